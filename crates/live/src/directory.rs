@@ -1,5 +1,5 @@
 //! The metadata log directory of a live node: Kafka's lock file, and a marker file that records how far live nodes have written the
-//! log.
+//! log. A *foreign* log has records past the marker, which Kafka must have written.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Seek as _, Write as _};
@@ -98,8 +98,8 @@ impl Directory {
         Ok(directory)
     }
 
-    /// The marker is written before the log grows, so that `kill -9` cannot leave the log ahead of it. It is not synced: after a power
-    /// loss, the log may be mistaken for one that Kafka wrote.
+    /// Records the log end in the marker file. Call this before appending, so that `kill -9` cannot leave the log ahead of the marker.
+    /// The file is not synced, so after a power loss the log may be mistaken for one that Kafka wrote.
     fn write_marker(&mut self, position: &str) -> disk::Result<()> {
         let mut write = || -> io::Result<()> {
             let file = if let Some(file) = &mut self.marker {

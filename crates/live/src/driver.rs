@@ -84,19 +84,20 @@ impl LiveNode {
         })
     }
 
-    /// Runs until the node has a fatal fault, or has stopped after SIGTERM or SIGINT. Sets the wall clock and properties of `start`.
+    /// Runs until the node has a fatal fault, or has stopped after SIGTERM or SIGINT. Records all inputs to `record_file`, if set.
+    /// The wall clock and the properties in `start` are overwritten with the current ones.
     pub fn run(
         mut self,
         rules: Rules,
         mut start: Start,
-        record: Option<File>,
+        record_file: Option<File>,
     ) -> Result<Termination, LiveError> {
         let unix_time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         (start.wall_clock_ms, start.properties) =
             (unix_time.as_millis() as i64, self.config.lines.clone());
         let started_at = Instant::now();
         let node_start = start.node(self.config.clone(), rules);
-        let recording = record
+        let recording = record_file
             .map(|file| Writer::begin(file, start, &self.config, &mut self.directory))
             .transpose()?;
         self.runtime.block_on(async {

@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn only_loopback_is_resolved_without_the_flag() {
+    async fn only_loopback_is_resolved_without_allow_remote() {
         for host in ["127.0.0.1", "127.9.9.9", "::1", "LocalHost"] {
             let addresses = NetworkPolicy::Loopback
                 .resolve(&Address::new(host, 9))

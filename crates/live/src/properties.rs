@@ -110,13 +110,13 @@ fn is_supported(config: &ServerConfig, key: &str) -> bool {
 pub struct IgnoredProperties {
     /// The ignored keys, in alphabetical order.
     pub names: Vec<String>,
-    /// The number of ignored lines that are withheld because they may be part of a password: malformed lines, and unknown keys if the
-    /// file has a secret.
+    /// The number of ignored properties whose names are hidden because they may be part of a password: malformed lines, and
+    /// unknown keys if the file has a secret.
     pub unnamed: usize,
 }
 
 impl IgnoredProperties {
-    /// Every property that the node is not known to honour.
+    /// Collects the properties of `config` that a live node does not support.
     pub fn from_config(config: &ServerConfig) -> Self {
         let is_secret = |key: &String| is_known_key(key) && may_be_secret(key);
         let has_secret = config.lines.keys().any(is_secret);
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn every_honoured_key_is_defined_by_kafka() {
+    fn every_supported_key_is_defined_by_kafka() {
         let configs =
             [Release::V3_7_2, Release::V3_9_2, Release::V4_4_0].map(|release| config(release, &[]));
         for key in SUPPORTED_KEYS {

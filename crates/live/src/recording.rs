@@ -1,4 +1,4 @@
-//! The inputs of a live node as JSON lines: first a [`Start`], then one line for each step.
+//! Records the inputs of a live node for replay, as JSON lines: first a [`Start`], then one line for each step.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -56,7 +56,7 @@ impl Start {
         NodeStart {
             config: Arc::new(NodeConfig::new(config)),
             rules: Arc::new(rules),
-            // Broker sessions expire only with `AllRoles`.
+            // Run all components, because broker sessions would otherwise never expire.
             parts: Components::AllRoles,
             chance: NodeRng::from_rng(Rng::from_seed(self.seed)),
             wall_clock: raft::WallClock::starting_at(self.wall_clock_ms),
@@ -90,7 +90,7 @@ impl Start {
             .chain([path::join(dir, METADATA_LOG_DIR_NAME)])
         {
             for entry in disk.list(&folder)? {
-                // Closing any handle of the lock file would release the lock. Indexes are large, and only their names are read.
+                // Record the lock file and indexes as empty: reading the former would release the lock, and the latter are large.
                 let EntryKind::File { size } = entry.kind else {
                     continue;
                 };

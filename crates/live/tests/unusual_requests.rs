@@ -35,7 +35,7 @@ const IGNORED_FIELDS: [&str; 6] = [
     "brokerEpoch",
 ];
 
-/// Each remaining kind of difference, with the names of its requests. `docs/live.md` has the same list.
+/// The known differences from Kafka, each with the requests that show it. `docs/live.md` has the same list.
 const KNOWN_DIFFERENCES: &[(&str, &[&str])] = &[
     (
         "A registration with a bad listener gets Kafka's error, but the controller does not resign",
@@ -109,7 +109,7 @@ impl Visitor for Fields {
     }
     fn end_struct(&mut self) {
         self.path.pop();
-        // Kafka lists features in hash order, so the fields of each become one value, which can be sorted.
+        // Kafka lists features in hash order, so join the fields of each feature and insert it in sorted order.
         if self
             .path
             .last()
@@ -370,13 +370,13 @@ fn find_differences(server: Server, count: usize) -> BTreeMap<String, String> {
 #[test]
 fn only_the_documented_responses_differ_from_kafka() {
     let mut differences = find_differences(Server::default(), 1_370);
-    let page = include_str!("../../../docs/live.md");
+    let docs = include_str!("../../../docs/live.md");
     for (kind, names) in KNOWN_DIFFERENCES {
         for name in *names {
             assert!(differences.remove(*name).is_some(), "{name} agrees now");
         }
         assert!(
-            page.contains(&format!("| {kind} | {} |", names.len())),
+            docs.contains(&format!("| {kind} | {} |", names.len())),
             "{kind}"
         );
     }

@@ -1,4 +1,4 @@
-//! The requests to a controller, and its replies.
+//! The requests to a controller, and its responses.
 
 use std::collections::BTreeMap;
 
@@ -68,10 +68,10 @@ pub enum ControllerRequest {
     WriteRecords(Vec<VersionedRecord>),
     /// Injects an unexpected exception, such as a `NullPointerException`, into the controller's event handler.
     MeetBug,
-    /// The general form of [`Self::CreateTopics`], with configs and manual assignments.
+    /// The general variant of [`Self::CreateTopics`], with configs and manual assignments.
     CreateConfiguredTopics(CreateTopics),
     CreatePartitions(CreatePartitions),
-    /// The general form of [`Self::SetConfigs`], with all operations and several resources.
+    /// The general variant of [`Self::SetConfigs`], with all operations and several resources.
     AlterConfigs(AlterConfigs),
     CreateAcls(Vec<AclBinding>),
     /// An administrator removes the ACLs that match any of the filters.
@@ -190,7 +190,7 @@ pub struct UpdateFeatures {
     pub execution: Execution,
 }
 
-/// The reply to a request.
+/// The response to a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reply {
     pub id: RequestId,
@@ -226,7 +226,7 @@ pub enum ControllerResponse {
     /// The results for the partitions that a leader reported.
     PartitionsAltered(PartitionOutcomes<Uuid, PartitionState>),
     Reassigned {
-        /// The value from the request.
+        /// Whether the request allowed the replication factor to change.
         replication_factor: FactorChange,
         topics: PartitionOutcomes<String, ()>,
     },
@@ -297,7 +297,7 @@ impl ControllerResponse {
 pub enum RequestError {
     #[error("this is not the active controller{}", active.map(|id| format!("; node {id} is")).unwrap_or_default())]
     NotController {
-        /// The active controller, if raft knows it.
+        /// The active controller, if Raft knows it.
         active: Option<NodeId>,
     },
     #[error("the controller is shutting down")]

@@ -15,6 +15,7 @@ pub enum Wire {
 
 /// A fault that a scenario injects into individual messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME MessageFault"]
 pub enum MessageFate {
     /// `drop …`: the message is lost.
     Dropped,

@@ -1,4 +1,4 @@
-//! Adds the content of raft messages to a digest.
+//! Adds the content of Raft messages to a digest.
 
 use determinism::Digest;
 use raft_log::batch::Batch;
@@ -145,7 +145,7 @@ fn hash_snapshot_id(id: Option<OffsetAndEpoch>, digest: &mut Digest) {
     digest.write_i64(i64::from(id.epoch));
 }
 
-/// Hashes a rare message in its text form.
+/// Hashes an infrequent message through its text representation.
 fn hash_text(name: &str, body: &dyn Text, digest: &mut Digest) {
     tuple(name, body, &mut |token| {
         digest.write_bytes(token.as_bytes());

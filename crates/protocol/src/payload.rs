@@ -66,8 +66,7 @@ pub enum Destination {
     },
 }
 
-/// A message between processes. `number` is a correlation id: the sender of a request chooses it, and the reply repeats
-/// it.
+/// A message between processes. `number` is a correlation id: the sender of a request chooses it, and the response repeats it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
     RaftRequest {
@@ -130,7 +129,7 @@ impl Payload {
         }
     }
 
-    /// The id of the request that this message answers; `None` for a request.
+    /// The id of the request that this message responds to; `None` for a request.
     pub fn in_reply_to(&self) -> Option<RequestId> {
         match self {
             Payload::RaftResponse { correlation_id, .. } => Some(RequestId::Raft(*correlation_id)),
@@ -163,8 +162,7 @@ impl Payload {
         }
     }
 
-    /// A more specific name, if there is one. `data-fetch-response` is a fetch response with records that raft itself
-    /// did not write.
+    /// Refines [`Self::kind`]: `data-fetch-response` for a fetch response with non-control records, otherwise `None`.
     pub fn subkind(&self) -> Option<&'static str> {
         match self {
             Payload::RaftResponse {

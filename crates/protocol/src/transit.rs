@@ -20,7 +20,7 @@ mod reply;
 
 pub use reply::decode_reply;
 
-/// Why a message was lost: it could not be encoded or decoded. This is a bug of the model.
+/// Why a message was lost: it could not be encoded or decoded. This is a bug in the simulator.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum WireFault {
@@ -37,9 +37,8 @@ const DEFAULT_SIZE_BYTES: u64 = 100;
 
 /// Encodes and decodes a message.
 ///
-/// If a version cannot represent a message at all, Kafka's sender does not send it, and makes the error response
-/// itself. In the model the receiver does that, so the message passes unchanged. So do the controller's responses, whose
-/// errors hold more than a code and a text, and requests that have no RPC.
+/// Three kinds of message are returned unchanged: requests that the negotiated version cannot represent (the simulated receiver
+/// rejects them), admin responses (encoding would lose details of their errors), and requests that have no RPC.
 pub fn round_trip(
     payload: Payload,
     sender: &Rules,
@@ -97,7 +96,7 @@ fn round_trip_controller_request(
     })
 }
 
-/// The encoded size of a raft message. Other messages count as a small constant.
+/// The encoded size of a Raft message. Other messages count as a small constant.
 pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
     let encoded = to_wire_message(payload).and_then(|(number, message)| {
         let api = message.kind().api;

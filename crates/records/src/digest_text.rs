@@ -17,7 +17,7 @@ use crate::{NodeId, ReplicaKey, TaggedField, TaggedFields, Uuid};
 /// Receives the text token by token.
 pub type TokenSink<'a> = &'a mut dyn FnMut(&str);
 
-/// A value with a frozen text form.
+/// A value with a stable text representation for hashing.
 pub trait Text {
     fn write(&self, out: TokenSink);
 
@@ -36,7 +36,7 @@ macro_rules! digest_text {
     ($($name:ident { $first:ident $(, $field:ident)* })+) => {
         $crate::digest_text! {$(
             $name => |value, out| {
-                // A field that is missing from the list must not compile, or it would stay out of the hash.
+                // Destructure exhaustively, so that a field missing from the list is a compile error.
                 let $name { $first: _ $(, $field: _)* } = value;
                 out(stringify!($name));
                 $crate::digest_text::field(" { ", stringify!($first), &value.$first, out);

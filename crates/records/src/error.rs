@@ -31,7 +31,7 @@ pub enum DecodeError {
     /// Frame version 0, which only the preview in 2.8 wrote, or a frame version that no release writes.
     #[error("byte 0: frame version: expected 1, found {found}{}", preview_note(*found))]
     FrameVersion { found: u32 },
-    /// No metadata record has this api key.
+    /// No metadata record has this API key.
     #[error(
         "byte {position}: api key: expected a metadata record type, found unknown type {found}"
     )]
@@ -143,7 +143,7 @@ pub enum TagProblem {
 }
 
 impl TagProblem {
-    /// The reason as the end of an error message.
+    /// A description for use in error messages.
     pub const fn reason(self) -> &'static str {
         match self {
             TagProblem::Known => "the schema has a field of this tag",

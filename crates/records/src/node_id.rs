@@ -1,4 +1,4 @@
-//! [`NodeId`]: the number of a controller or broker.
+//! [`NodeId`]: the id of a controller or broker.
 
 use std::fmt;
 

@@ -50,9 +50,9 @@ impl Uuid {
         high == 0 && (0..RESERVED_COUNT.cast_signed()).contains(&low)
     }
 
-    /// The id that Kafka generates from 16 random bytes; `None` if Kafka would draw new random bytes.
+    /// The id that Kafka generates from 16 random bytes; `None` if Kafka would retry with new bytes.
     ///
-    /// The version and variant bits are set to those of a random (version 4) id. Kafka draws again for reserved ids,
+    /// The version and variant bits are set to those of a random (version 4) id. Kafka retries for reserved ids,
     /// and for ids whose text starts with `-`, because such a text looks like a command-line option.
     pub fn generate_from(random: [u8; 16]) -> Option<Self> {
         let mut bytes = random;

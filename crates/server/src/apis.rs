@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use node::Node;
-use protocol::message::{ApiKey, ApiVersionsResponseForm, Errors};
+use protocol::message::{ApiKey, ApiVersionsResponseData, Errors};
 use protocol::wire::frame::RequestPrefix;
 use protocol::wire::{self, Api};
 use records::StructSchema;
@@ -94,12 +94,12 @@ pub(crate) fn api_versions(
     {
         // Respond in version 0 with the supported range, so that a newer client can retry (KIP-511).
         let supported_range = served_apis(rules).filter(|(key, _)| *key == prefix.api_key);
-        let response = ApiVersionsResponseForm::new(Errors::UNSUPPORTED_VERSION, supported_range);
+        let response = ApiVersionsResponseData::new(Errors::UNSUPPORTED_VERSION, supported_range);
         return Ok(prefix.response(&response, api_versions_layout(0))?);
     }
     let request: ApiVersionsRequest = RequestPrefix::request(frame, layout)?;
     if mode == Mode::Kafka && !request.is_valid(prefix.version) {
-        let response = ApiVersionsResponseForm::new(Errors::INVALID_REQUEST, []);
+        let response = ApiVersionsResponseData::new(Errors::INVALID_REQUEST, []);
         return Ok(prefix.response(&response, layout)?);
     }
     let supported = rules
@@ -114,7 +114,7 @@ pub(crate) fn api_versions(
             .levels
             .insert(KRAFT_VERSION.to_owned(), node.replica().log_kraft_version());
     }
-    let response = ApiVersionsResponseForm::new(Errors::NONE, served_apis(rules))
+    let response = ApiVersionsResponseData::new(Errors::NONE, served_apis(rules))
         .with_supported_features(supported, prefix.version)
         .with_finalized_features(finalized.epoch, finalized.levels);
     Ok(prefix.response(&response, layout)?)

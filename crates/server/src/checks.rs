@@ -1,4 +1,4 @@
-//! The requests that Kafka refuses before raft or the controller acts on them.
+//! The requests that Kafka refuses before Raft or the controller acts on them.
 
 use bytes::Bytes;
 use node::Node;
@@ -35,7 +35,7 @@ message! {
         index: i32 = "partitionIndex", since 0;
     }
 
-    /// The response of `DESCRIBE_QUORUM` without a quorum, so that its lists of replicas and nodes are empty.
+    /// An error response to `DESCRIBE_QUORUM`. Its lists of replicas and nodes are always empty.
     pub struct DescribeQuorumErrorResponse {
         error_code: Errors = "errorCode", since 0;
         error_message: Option<String> = ignorable "errorMessage", since 2, default Some(String::new());
@@ -87,7 +87,7 @@ pub(crate) fn wrong_partition_response(
         {
             Errors::INCONSISTENT_CLUSTER_ID
         }
-        // Kafka cannot encode the error of the partition: see `wire::as_sent`.
+        // Kafka fails to serialize a partition-level error in this API, and sends a server error instead.
         ApiKey::FetchSnapshot if !has_wrong_count => Errors::UNKNOWN_SERVER_ERROR,
         _ => Errors::INVALID_REQUEST,
     };
@@ -146,7 +146,7 @@ pub(crate) fn validation_error(
         Message::Controller(ControllerMessage::BrokerRegistrationRequest(body)) => {
             Ok(listener_error(node, &body.listeners))
         }
-        // The model would ignore the id of a topic that also has a name. Kafka refuses only that topic.
+        // A topic must not have both a name and an id. Kafka rejects only that topic; this server rejects the whole request.
         Message::Controller(ControllerMessage::DeleteTopicsRequest(body)) => Ok(body
             .topics
             .iter()
@@ -175,7 +175,7 @@ fn acl_error(
     )))
 }
 
-/// The error for an invalid listener, if any. In the log, an unknown protocol would crash every node that applies the record.
+/// The error for an invalid listener, if any. An unknown security protocol would crash every node that replays the registration.
 fn listener_error(node: &Node, listeners: &[RegisteredListener]) -> Option<(Errors, &'static str)> {
     let is_bad = |listener: &RegisteredListener| {
         listener.host.trim().is_empty()

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use bytes::Bytes;
 use determinism::Time;
 use node::{Destination, Node, Payload, RequestId};
-use protocol::message::{ApiKey, ApiVersionForm, ApiVersionsResponseForm, Errors, Request};
+use protocol::message::{ApiKey, ApiVersionData, ApiVersionsResponseData, Errors, Request};
 use protocol::wire::frame::{Frame, ResponseHeader};
 use protocol::wire::{Api, Message};
 use protocol::{Address, transit};
@@ -38,7 +38,7 @@ struct Target {
 struct Connection {
     target: Target,
     /// The API versions that the peer serves; `None` until the handshake is complete.
-    versions: Option<Vec<ApiVersionForm>>,
+    versions: Option<Vec<ApiVersionData>>,
     /// Queued and in-flight requests, oldest first.
     requests: VecDeque<PendingRequest>,
 }
@@ -192,13 +192,13 @@ fn target(node: &Node, to: &Destination) -> Option<Target> {
     }
 }
 
-fn handshake_response(frame: &Bytes) -> Option<Vec<ApiVersionForm>> {
+fn handshake_response(frame: &Bytes) -> Option<Vec<ApiVersionData>> {
     let root = Path::Root("response");
     let layout = apis::api_versions_layout(HANDSHAKE_VERSION);
     let mut input = Reader::shared(frame, 0);
     let correlation_id = i32::read(&root, layout, &mut input).ok()?;
-    let form = ApiVersionsResponseForm::read_fields(&root, layout, &mut input).ok()?;
-    (correlation_id == 0 && form.error_code == Errors::NONE).then_some(form.api_keys)
+    let data = ApiVersionsResponseData::read_fields(&root, layout, &mut input).ok()?;
+    (correlation_id == 0 && data.error_code == Errors::NONE).then_some(data.api_keys)
 }
 
 impl Connection {
@@ -239,7 +239,7 @@ impl Connection {
 
 impl PendingRequest {
     /// The frame in the newest version that both sides support; `None` if there is none, or if it cannot express the request.
-    fn encode(&mut self, node: &Node, peer_versions: &[ApiVersionForm]) -> Option<Bytes> {
+    fn encode(&mut self, node: &Node, peer_versions: &[ApiVersionData]) -> Option<Bytes> {
         let (correlation_id, message) = transit::to_wire_message(&self.payload)?;
         let api = message.kind().api;
         let local_versions = apis::versions(node.rules(), api.code())?;

@@ -65,7 +65,7 @@ impl EnvelopeRequest {
         let key = RequestPrefix::decode(&self.request)
             .map_err(|_| Errors::UNSUPPORTED_VERSION)?
             .api_key;
-        // Only the part that all versions of a header have is checked.
+        // Check only the header fields that are common to all header versions.
         if !KAFKA_APIS.iter().any(|keys| keys.contains(&key))
             || !lenient::has_header(&self.request, Layout::for_version(0, 1))
         {
@@ -79,7 +79,7 @@ impl EnvelopeRequest {
     }
 }
 
-/// The response with the frame of the inner response, or with an error for the broker itself.
+/// Encodes an envelope response that wraps `inner`: a response frame, or an error for the forwarding broker.
 pub(crate) fn encode_response(
     prefix: RequestPrefix,
     inner: Result<Bytes, Errors>,

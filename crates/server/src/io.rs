@@ -13,7 +13,7 @@ use records::NodeId;
 pub enum Input {
     /// A thread of the node handles one event.
     Run(Thread),
-    /// The node's requests that are overdue fail.
+    /// Fails the outgoing requests whose deadline has passed.
     Timeout,
     /// A request, with a unique id from the driver. Like Kafka, the driver reads no further request of that connection until it has
     /// the [`Output::Respond`].
@@ -57,7 +57,7 @@ impl Input {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Output {
-    /// Send the response to the request with this id, or else close its connection.
+    /// Send the response to the request with this id, or close its connection on `Err`.
     Respond(u64, Result<Bytes, Rejection>),
     /// Open a connection, which has this id from now on.
     Connect(u64, Address),
@@ -91,7 +91,7 @@ pub(crate) enum Mode {
     Strict,
 }
 
-/// Why a request gets no response. Kafka also closes the connection for a malformed request, but it serves more APIs.
+/// Why the server closes a connection instead of responding to a request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Rejection {

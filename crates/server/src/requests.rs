@@ -1,4 +1,4 @@
-//! Decodes incoming requests, routes them to the node, and encodes the node's replies.
+//! Decodes incoming requests, routes them to the node, and encodes the node's responses.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::envelope::EnvelopeRequest;
 use crate::io::{Mode, Output, Rejection, Step};
 use crate::{apis, checks, cluster, envelope, lenient};
 
-/// The incoming requests that await a reply from the node, by request id.
+/// The incoming requests that await a response from the node, by request id.
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
     pending: BTreeMap<u64, PendingRequest>,
@@ -46,7 +46,7 @@ struct PendingRequest {
     peer: Option<NodeId>,
 }
 
-/// Whether a request was answered at once or passed to the node.
+/// Whether a request gets an immediate response or is passed to the node.
 enum Route {
     Respond(Bytes),
     ToNode(Box<(PendingRequest, Payload)>),
@@ -84,11 +84,11 @@ impl Requests {
         self.pending.insert(request_id, pending);
     }
 
-    pub(crate) fn respond(&mut self, request_id: u64, reply: &Payload, step: &mut Step) {
+    pub(crate) fn respond(&mut self, request_id: u64, payload: &Payload, step: &mut Step) {
         if let Some(pending) = self.pending.remove(&request_id) {
-            step.record_sent(pending.peer, reply.kind());
+            step.record_sent(pending.peer, payload.kind());
             step.outputs
-                .push(Output::Respond(request_id, pending.response(reply)));
+                .push(Output::Respond(request_id, pending.response(payload)));
         }
     }
 }
@@ -196,11 +196,14 @@ fn sender(request: &Message) -> Option<NodeId> {
 }
 
 impl PendingRequest {
-    fn response(&self, reply: &Payload) -> Result<Bytes, Rejection> {
-        if let Some(outer) = self.envelope.filter(|_| envelope::is_not_controller(reply)) {
+    fn response(&self, payload: &Payload) -> Result<Bytes, Rejection> {
+        if let Some(outer) = self
+            .envelope
+            .filter(|_| envelope::is_not_controller(payload))
+        {
             return envelope::encode_response(outer, Err(Errors::NOT_CONTROLLER));
         }
-        match reply {
+        match payload {
             Payload::ControllerReply {
                 outcome: Ok(result),
                 ..
@@ -214,7 +217,7 @@ impl PendingRequest {
                 outcome: Err(error),
                 ..
             } => self.error(error_code(error), &error.to_string()),
-            _ => self.frame(transit::to_wire_message(reply).map(|(_, message)| message)),
+            _ => self.frame(transit::to_wire_message(payload).map(|(_, message)| message)),
         }
     }
 

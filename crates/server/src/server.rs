@@ -58,8 +58,9 @@ impl Server {
                     .err();
             }
             Input::Timeout => self.client.expire(node, now, &mut step),
-            Input::Request(number, frame) => {
-                self.requests.receive(node, now, *number, frame, &mut step);
+            Input::Request(request_id, frame) => {
+                self.requests
+                    .receive(node, now, *request_id, frame, &mut step);
             }
             Input::Response(connection, frame) => {
                 self.client

@@ -1,4 +1,4 @@
-//! The requests of brokers.
+//! The registration and heartbeat requests that brokers send to the controller.
 
 use records::feature::VersionRange;
 use records::{NodeId, Uuid};
@@ -49,7 +49,7 @@ pub struct BrokerHeartbeat {
     pub cordoned_log_dirs: Option<Vec<Uuid>>,
 }
 
-/// The reply to a heartbeat.
+/// The response to a heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(
     clippy::struct_excessive_bools,

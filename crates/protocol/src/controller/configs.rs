@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::Execution;
 
-/// A type of resource that can be configured. The numbers are the same as in records.
+/// A type of resource that can be configured. The discriminants are Kafka's resource type ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ResourceKind {
     /// A type that Kafka does not know.
@@ -52,7 +52,7 @@ pub struct SetConfigs {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct AlterConfigs {
-    /// If a resource changes a key several times, its last change applies.
+    /// The changes for each resource. If a key appears several times, its last change applies.
     pub resources: Vec<(ConfigResource, Vec<ConfigChange>)>,
     pub execution: Execution,
 }
@@ -109,7 +109,7 @@ impl fmt::Debug for ConfigChange {
     }
 }
 
-/// Kafka's `AlterConfigOp.OpType`, with its numbers.
+/// Kafka's `AlterConfigOp.OpType`, with its ids as discriminants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ConfigOperation {

@@ -160,6 +160,7 @@ pub enum ElectionKind {
 
 /// How a request identifies its topics; this depends on its version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME TopicAddressing"]
 pub enum AlterPartitionForm {
     /// By name (versions 0 and 1).
     ByName,
@@ -172,6 +173,7 @@ pub struct AlterPartition {
     pub broker: i32,
     /// The epoch of the broker's registration.
     pub broker_epoch: i64,
+    /// Whether topics are identified by name or by id.
     pub form: AlterPartitionForm,
     pub topics: Vec<AlteredTopic>,
 }
@@ -211,7 +213,7 @@ pub struct PartitionOutcome<T> {
 /// The results for partitions, grouped by topic.
 pub type PartitionOutcomes<K, T> = Vec<(K, Vec<PartitionOutcome<T>>)>;
 
-/// The state of a partition in the reply to its leader.
+/// The state of a partition in the response to its leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionState {
     pub leader: i32,
@@ -240,6 +242,7 @@ pub struct Reassign {
 
 /// Whether a reassignment can change the number of replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME ReplicationFactorChange"]
 pub enum FactorChange {
     Allowed,
     /// The number of replicas cannot change (4.1 and later).

@@ -1,4 +1,4 @@
-//! The `ApiVersions` RPC. A *form* is a wire struct with exactly the fields of Kafka's schema.
+//! The `ApiVersions` RPC. The `*Data` structs mirror Kafka's wire schema.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use super::errors::Errors;
 use super::rpc::{ContentError, Rpc};
 use crate::SupportedVersionRange;
 
-/// The only feature that raft looks up.
+/// The only feature that Raft looks up.
 const KRAFT_VERSION: &str = "kraft.version";
 /// The software name and version that Kafka's clients send if the version is unknown.
 ///
@@ -21,7 +21,7 @@ const SOFTWARE_VERSION: &str = "unknown";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ApiVersionsRequest;
 
-/// Response to `API_VERSIONS`, with the fields that raft uses.
+/// Response to `API_VERSIONS`, with the fields that Raft uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApiVersionsResponse {
     pub error_code: Errors,
@@ -41,7 +41,7 @@ impl ApiVersionsResponse {
 
 message! {
     /// `API_VERSIONS`.
-    pub struct ApiVersionsRequestForm {
+    pub struct ApiVersionsRequestData {
         /// `apache-kafka-java` for the clients of Kafka.
         client_software_name: String = ignorable "clientSoftwareName", since 3;
         client_software_version: String = ignorable "clientSoftwareVersion", since 3;
@@ -53,14 +53,14 @@ message! {
 
     /// Response to `API_VERSIONS`.
     #[non_exhaustive]
-    pub struct ApiVersionsResponseForm {
+    pub struct ApiVersionsResponseData {
         error_code: Errors = "errorCode", since 0;
         /// The supported APIs. Raft leaves this list empty.
-        api_keys: Vec<ApiVersionForm> = "apiKeys", since 0;
+        api_keys: Vec<ApiVersionData> = "apiKeys", since 0;
         /// Unused by Raft.
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 1;
         /// The features that the receiver supports.
-        supported_features: Vec<SupportedFeatureForm> = ignorable "supportedFeatures", since 3, tag 0;
+        supported_features: Vec<SupportedFeatureData> = ignorable "supportedFeatures", since 3, tag 0;
         /// The last offset that changed the finalized features; −1 if they are unknown.
         finalized_features_epoch: i64 = ignorable "finalizedFeaturesEpoch", since 3, default -1, tag 1;
         /// Omits features at level 0.
@@ -71,7 +71,7 @@ message! {
 
     /// The versions of an API that a node supports.
     #[non_exhaustive]
-    pub struct ApiVersionForm {
+    pub struct ApiVersionData {
         api_key: i16 = "apiKey", since 0;
         min_version: i16 = "minVersion", since 0;
         max_version: i16 = "maxVersion", since 0;
@@ -79,7 +79,7 @@ message! {
 
     /// The levels of a feature that a node supports.
     #[non_exhaustive]
-    pub struct SupportedFeatureForm {
+    pub struct SupportedFeatureData {
         name: String = "name", since 3;
         min_version: i16 = "minVersion", since 3;
         max_version: i16 = "maxVersion", since 3;
@@ -94,17 +94,17 @@ message! {
     }
 }
 
-impl ApiVersionsResponseForm {
+impl ApiVersionsResponseData {
     /// A response that lists these API keys with their versions, and no features.
     pub fn new(
         error_code: Errors,
         apis: impl IntoIterator<Item = (i16, RangeInclusive<i16>)>,
     ) -> Self {
-        let api_keys = apis.into_iter().map(|(api_key, versions)| ApiVersionForm {
+        let api_keys = apis.into_iter().map(|(api_key, versions)| ApiVersionData {
             api_key,
             min_version: *versions.start(),
             max_version: *versions.end(),
-            ..ApiVersionForm::default()
+            ..ApiVersionData::default()
         });
         Self {
             error_code,
@@ -124,14 +124,14 @@ impl ApiVersionsResponseForm {
         let supported = features
             .into_iter()
             .filter(|(_, levels)| version >= 4 || *levels.start() != 0);
-        let forms = supported.map(|(name, levels)| SupportedFeatureForm {
+        let entries = supported.map(|(name, levels)| SupportedFeatureData {
             name: name.to_owned(),
             min_version: *levels.start(),
             max_version: *levels.end(),
-            ..SupportedFeatureForm::default()
+            ..SupportedFeatureData::default()
         });
         Self {
-            supported_features: forms.collect(),
+            supported_features: entries.collect(),
             ..self
         }
     }
@@ -144,7 +144,7 @@ impl ApiVersionsResponseForm {
         levels: impl IntoIterator<Item = (String, i16)>,
     ) -> Self {
         let enabled = levels.into_iter().filter(|(_, level)| *level != 0);
-        let forms = enabled.map(|(name, level)| FinalizedFeatureForm {
+        let entries = enabled.map(|(name, level)| FinalizedFeatureForm {
             name,
             max_version_level: level,
             min_version_level: level,
@@ -152,44 +152,44 @@ impl ApiVersionsResponseForm {
         });
         Self {
             finalized_features_epoch: epoch.unwrap_or(-1),
-            finalized_features: forms.collect(),
+            finalized_features: entries.collect(),
             ..self
         }
     }
 }
 
 impl Rpc for ApiVersionsRequest {
-    type Form = ApiVersionsRequestForm;
+    type Data = ApiVersionsRequestData;
 
-    fn to_form(&self, _: i16) -> ApiVersionsRequestForm {
-        ApiVersionsRequestForm {
+    fn to_data(&self, _: i16) -> ApiVersionsRequestData {
+        ApiVersionsRequestData {
             client_software_name: SOFTWARE_NAME.to_owned(),
             client_software_version: SOFTWARE_VERSION.to_owned(),
-            ..ApiVersionsRequestForm::default()
+            ..ApiVersionsRequestData::default()
         }
     }
 
-    fn from_form(_: ApiVersionsRequestForm, _: i16) -> Result<Self, ContentError> {
+    fn from_data(_: ApiVersionsRequestData, _: i16) -> Result<Self, ContentError> {
         Ok(ApiVersionsRequest)
     }
 }
 
 impl Rpc for ApiVersionsResponse {
-    type Form = ApiVersionsResponseForm;
+    type Data = ApiVersionsResponseData;
 
     /// Raft uses only its own feature, and does not list APIs.
-    fn to_form(&self, version: i16) -> ApiVersionsResponseForm {
+    fn to_data(&self, version: i16) -> ApiVersionsResponseData {
         let features = self
             .kraft_version
             .map(|range| (KRAFT_VERSION, range.min..=range.max));
-        ApiVersionsResponseForm::new(self.error_code, []).with_supported_features(features, version)
+        ApiVersionsResponseData::new(self.error_code, []).with_supported_features(features, version)
     }
 
-    fn from_form(form: ApiVersionsResponseForm, _: i16) -> Result<Self, ContentError> {
-        let mut features = form.supported_features.into_iter();
+    fn from_data(data: ApiVersionsResponseData, _: i16) -> Result<Self, ContentError> {
+        let mut features = data.supported_features.into_iter();
         let kraft_version = features.find(|feature| feature.name == KRAFT_VERSION);
         Ok(ApiVersionsResponse {
-            error_code: form.error_code,
+            error_code: data.error_code,
             kraft_version: kraft_version.map(|feature| SupportedVersionRange {
                 min: feature.min_version,
                 max: feature.max_version,

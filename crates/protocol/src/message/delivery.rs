@@ -40,9 +40,9 @@ pub enum Inbound {
 /// A received request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InboundRequest {
-    /// A number that the caller chooses. The reply has the same token.
+    /// A number that the caller chooses. The response has the same token.
     pub token: u64,
-    /// The listener that received the request. The reply contains the leader's address for this listener.
+    /// The listener that received the request. The response contains the leader's address for this listener.
     pub listener_name: ListenerName,
     /// The version of the request.
     pub api_version: i16,

@@ -1,14 +1,14 @@
-//! The `DescribeQuorum` RPC. A *form* is a wire struct with exactly the fields of Kafka's schema.
+//! The `DescribeQuorum` RPC. The `*Data` structs mirror Kafka's wire schema.
 
 use std::sync::Arc;
 
 use records::wire::message;
 use records::{NodeId, ReplicaKey, Uuid};
 
-use super::describe::rpc;
 use super::errors::Errors;
+use super::macros::rpc;
 use super::rpc::{
-    ContentError, ListenerForm, METADATA_PARTITION, Rpc, WireField as _, at_most_one,
+    ContentError, ListenerData, METADATA_PARTITION, Rpc, WireField as _, at_most_one,
     check_partition, check_topic, exactly_one, metadata_topic,
 };
 use crate::Endpoints;
@@ -18,7 +18,7 @@ const FIRST_VERSION_WITH_NODES: i16 = 2;
 
 rpc! {
     /// `DESCRIBE_QUORUM`. It contains only the topic and the partition.
-    pub struct DescribeQuorumRequest in DescribeQuorumRequestForm {
+    pub struct DescribeQuorumRequest in DescribeQuorumRequestData {
         + topics: DescribeQuorumTopic "topicName", DescribeQuorumPartition "partitionIndex" {
         }
     }
@@ -93,15 +93,14 @@ impl DescribeQuorumResponse {
 
 message! {
     /// Response to `DESCRIBE_QUORUM`.
-    pub struct DescribeQuorumResponseForm {
+    pub struct DescribeQuorumResponseData {
         /// The top-level error.
         error_code: Errors = "errorCode", since 0;
         /// Unused by Raft.
         error_message: Option<String> = ignorable "errorMessage", since 2, default Some(String::new());
         /// The topic of the metadata log; empty if there is a top-level error.
         topics: Vec<DescribeQuorumResponseTopic> = "topics", since 0;
-        /// The listeners of the voters.
-        nodes: Vec<DescribedNodeForm> = "nodes", since 2;
+        nodes: Vec<DescribedNodeData> = "nodes", since 2;
     }
 
     /// The topic of the metadata log.
@@ -122,12 +121,12 @@ message! {
         leader_epoch: i32 = "leaderEpoch", since 0;
         /// High watermark of the leader; −1 if unknown.
         high_watermark: i64 = "highWatermark", since 0;
-        current_voters: Vec<ReplicaStateForm> = "currentVoters", since 0;
-        observers: Vec<ReplicaStateForm> = "observers", since 0;
+        current_voters: Vec<ReplicaStateData> = "currentVoters", since 0;
+        observers: Vec<ReplicaStateData> = "observers", since 0;
     }
 
     /// The state of one replica, as the leader knows it.
-    pub struct ReplicaStateForm {
+    pub struct ReplicaStateData {
         replica_id: i32 = "replicaId", since 0;
         replica_directory_id: Uuid = "replicaDirectoryId", since 2;
         /// Log end offset of the replica; −1 if unknown.
@@ -139,23 +138,22 @@ message! {
     }
 
     /// A voter and its endpoints (version 2).
-    pub struct DescribedNodeForm {
+    pub struct DescribedNodeData {
         node_id: i32 = "nodeId", since 2;
-        /// Addresses of the voter.
-        listeners: Vec<ListenerForm> = "listeners", since 2;
+        listeners: Vec<ListenerData> = "listeners", since 2;
     }
 }
 
 impl Rpc for DescribeQuorumResponse {
-    type Form = DescribeQuorumResponseForm;
+    type Data = DescribeQuorumResponseData;
 
-    fn to_form(&self, version: i16) -> DescribeQuorumResponseForm {
+    fn to_data(&self, version: i16) -> DescribeQuorumResponseData {
         let topics = self
             .partition
             .iter()
             .map(|partition| DescribeQuorumResponseTopic {
                 name: metadata_topic(),
-                partitions: vec![partition.to_form(version)],
+                partitions: vec![partition.to_data(version)],
                 ..DescribeQuorumResponseTopic::default()
             });
         // Older versions have no `nodes` field, and it is not ignorable.
@@ -163,33 +161,33 @@ impl Rpc for DescribeQuorumResponse {
             .nodes
             .iter()
             .filter(|_| version >= FIRST_VERSION_WITH_NODES);
-        let nodes = nodes.map(|node| DescribedNodeForm {
+        let nodes = nodes.map(|node| DescribedNodeData {
             node_id: node.node_id.0,
             listeners: node.listeners.to_field(),
-            ..DescribedNodeForm::default()
+            ..DescribedNodeData::default()
         });
-        DescribeQuorumResponseForm {
+        DescribeQuorumResponseData {
             error_code: self.error_code,
             topics: topics.collect(),
             nodes: nodes.collect(),
-            ..DescribeQuorumResponseForm::default()
+            ..DescribeQuorumResponseData::default()
         }
     }
 
-    fn from_form(form: DescribeQuorumResponseForm, _: i16) -> Result<Self, ContentError> {
+    fn from_data(data: DescribeQuorumResponseData, _: i16) -> Result<Self, ContentError> {
         let mut partition = None;
-        if let Some(topic) = at_most_one(form.topics, "topics")? {
+        if let Some(topic) = at_most_one(data.topics, "topics")? {
             check_topic(&topic.name, "topics[0].topicName")?;
             let decoded = exactly_one(topic.partitions, "topics[0].partitions")?;
             check_partition(decoded.index, "topics[0].partitions[0].partitionIndex")?;
-            partition = Some(DescribeQuorumPartitionResponse::from_form(&decoded));
+            partition = Some(DescribeQuorumPartitionResponse::from_data(&decoded));
         }
-        let nodes = form.nodes.into_iter().map(|node| VoterListeners {
+        let nodes = data.nodes.into_iter().map(|node| VoterListeners {
             node_id: NodeId(node.node_id),
             listeners: Endpoints::from_field(node.listeners),
         });
         Ok(DescribeQuorumResponse {
-            error_code: form.error_code,
+            error_code: data.error_code,
             partition,
             nodes: nodes.collect(),
         })
@@ -197,9 +195,9 @@ impl Rpc for DescribeQuorumResponse {
 }
 
 impl DescribeQuorumPartitionResponse {
-    fn to_form(&self, version: i16) -> DescribeQuorumResponsePartition {
+    fn to_data(&self, version: i16) -> DescribeQuorumResponsePartition {
         let states = |states: &[ReplicaStateInfo]| {
-            let states = states.iter().map(|state| state.to_form(version));
+            let states = states.iter().map(|state| state.to_data(version));
             states.collect()
         };
         DescribeQuorumResponsePartition {
@@ -214,45 +212,45 @@ impl DescribeQuorumPartitionResponse {
         }
     }
 
-    fn from_form(form: &DescribeQuorumResponsePartition) -> Self {
-        let states = |states: &[ReplicaStateForm]| {
-            let states = states.iter().map(ReplicaStateInfo::from_form);
+    fn from_data(data: &DescribeQuorumResponsePartition) -> Self {
+        let states = |states: &[ReplicaStateData]| {
+            let states = states.iter().map(ReplicaStateInfo::from_data);
             states.collect()
         };
         DescribeQuorumPartitionResponse {
-            error_code: form.error_code,
-            leader_id: form.leader_id,
-            leader_epoch: form.leader_epoch,
-            high_watermark: form.high_watermark,
-            current_voters: states(&form.current_voters),
-            observers: states(&form.observers),
+            error_code: data.error_code,
+            leader_id: data.leader_id,
+            leader_epoch: data.leader_epoch,
+            high_watermark: data.high_watermark,
+            current_voters: states(&data.current_voters),
+            observers: states(&data.observers),
         }
     }
 }
 
 impl ReplicaStateInfo {
-    fn to_form(self, version: i16) -> ReplicaStateForm {
+    fn to_data(self, version: i16) -> ReplicaStateData {
         let directory_id = if version < FIRST_VERSION_WITH_NODES {
             Uuid::ZERO
         } else {
             self.replica.directory_id_or_zero()
         };
-        ReplicaStateForm {
+        ReplicaStateData {
             replica_id: self.replica.id.0,
             replica_directory_id: directory_id,
             log_end_offset: self.log_end_offset,
             last_fetch_timestamp: self.last_fetch_timestamp,
             last_caught_up_timestamp: self.last_caught_up_timestamp,
-            ..ReplicaStateForm::default()
+            ..ReplicaStateData::default()
         }
     }
 
-    fn from_form(form: &ReplicaStateForm) -> Self {
+    fn from_data(data: &ReplicaStateData) -> Self {
         ReplicaStateInfo {
-            replica: ReplicaKey::new(NodeId(form.replica_id), form.replica_directory_id),
-            log_end_offset: form.log_end_offset,
-            last_fetch_timestamp: form.last_fetch_timestamp,
-            last_caught_up_timestamp: form.last_caught_up_timestamp,
+            replica: ReplicaKey::new(NodeId(data.replica_id), data.replica_directory_id),
+            log_end_offset: data.log_end_offset,
+            last_fetch_timestamp: data.last_fetch_timestamp,
+            last_caught_up_timestamp: data.last_caught_up_timestamp,
         }
     }
 }

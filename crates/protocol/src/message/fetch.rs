@@ -1,4 +1,4 @@
-//! The `Fetch` RPC. A *form* is a wire struct with exactly the fields of Kafka's schema.
+//! The `Fetch` RPC. The `*Data` structs mirror Kafka's wire schema.
 
 use std::sync::Arc;
 
@@ -8,9 +8,9 @@ use raft_log::batch::{Batch, read_batches};
 use records::{OffsetAndEpoch, Uuid};
 
 use super::errors::Errors;
-use super::fetch_form::{
-    EpochEndOffsetForm, FetchEndpointForm, FetchPartition, FetchRequestForm, FetchResponseForm,
-    FetchResponsePartition, FetchResponseTopic, FetchSnapshotIdForm, FetchTopic,
+use super::fetch_data::{
+    EpochEndOffsetData, FetchEndpointData, FetchPartition, FetchRequestData, FetchResponseData,
+    FetchResponsePartition, FetchResponseTopic, FetchSnapshotIdData, FetchTopic,
 };
 use super::node::NodeEndpoint;
 use super::rpc::{
@@ -25,7 +25,7 @@ const FIRST_VERSION_WITH_EPOCHS: i16 = 12;
 const FIRST_VERSION_WITH_TOPIC_ID: i16 = 13;
 /// From this version on, the replica id is in its own struct.
 const FIRST_VERSION_WITH_REPLICA_STATE: i16 = 15;
-/// First version with the leader's endpoint. Raft sends the endpoint only from version 17 on.
+/// First version with the leader's endpoint. Kafka's Raft client sets it only from version 17 on.
 const FIRST_VERSION_WITH_ENDPOINTS: i16 = 16;
 
 /// A replica asks the leader for the records from an offset on.
@@ -110,9 +110,9 @@ impl FetchResponse {
 }
 
 impl Rpc for FetchRequest {
-    type Form = FetchRequestForm;
+    type Data = FetchRequestData;
 
-    fn to_form(&self, version: i16) -> FetchRequestForm {
+    fn to_data(&self, version: i16) -> FetchRequestData {
         let partition = FetchPartition {
             index: METADATA_PARTITION,
             current_leader_epoch: self.current_leader_epoch,
@@ -132,23 +132,23 @@ impl Rpc for FetchRequest {
             partitions: vec![partition],
             ..FetchTopic::default()
         };
-        let mut form = FetchRequestForm {
+        let mut data = FetchRequestData {
             cluster_id: self.cluster_id.clone(),
             max_wait_ms: self.max_wait_ms,
             max_bytes: self.max_bytes,
             topics: vec![topic],
-            ..FetchRequestForm::default()
+            ..FetchRequestData::default()
         };
         if version < FIRST_VERSION_WITH_REPLICA_STATE {
-            form.replica_id = self.replica_id;
+            data.replica_id = self.replica_id;
         } else {
-            form.replica_state.replica_id = self.replica_id;
+            data.replica_state.replica_id = self.replica_id;
         }
-        form
+        data
     }
 
-    fn from_form(form: FetchRequestForm, version: i16) -> Result<Self, ContentError> {
-        let topic = exactly_one(form.topics, "topics")?;
+    fn from_data(data: FetchRequestData, version: i16) -> Result<Self, ContentError> {
+        let topic = exactly_one(data.topics, "topics")?;
         if version < FIRST_VERSION_WITH_TOPIC_ID {
             check_topic(&topic.name, "topics[0].topic")?;
         } else {
@@ -157,15 +157,15 @@ impl Rpc for FetchRequest {
         let partition = exactly_one(topic.partitions, "topics[0].partitions")?;
         check_partition(partition.index, "topics[0].partitions[0].partition")?;
         Ok(FetchRequest {
-            cluster_id: form.cluster_id,
+            cluster_id: data.cluster_id,
             replica_id: if version < FIRST_VERSION_WITH_REPLICA_STATE {
-                form.replica_id
+                data.replica_id
             } else {
-                form.replica_state.replica_id
+                data.replica_state.replica_id
             },
             replica_directory_id: partition.replica_directory_id,
-            max_wait_ms: form.max_wait_ms,
-            max_bytes: form.max_bytes,
+            max_wait_ms: data.max_wait_ms,
+            max_bytes: data.max_bytes,
             current_leader_epoch: partition.current_leader_epoch,
             fetch_offset: partition.fetch_offset,
             last_fetched_epoch: partition.last_fetched_epoch,
@@ -175,34 +175,34 @@ impl Rpc for FetchRequest {
 }
 
 impl Rpc for FetchResponse {
-    type Form = FetchResponseForm;
+    type Data = FetchResponseData;
 
-    fn to_form(&self, version: i16) -> FetchResponseForm {
+    fn to_data(&self, version: i16) -> FetchResponseData {
         let topics = self.partition.iter().map(|partition| FetchResponseTopic {
             name: metadata_topic(),
             id: Uuid::METADATA_TOPIC_ID,
-            partitions: vec![partition.to_form(version)],
+            partitions: vec![partition.to_data(version)],
             ..FetchResponseTopic::default()
         });
         let leader = self.node_endpoint.iter();
         let endpoints = leader.filter(|_| version >= FIRST_VERSION_WITH_ENDPOINTS);
-        let endpoints = endpoints.map(|endpoint| FetchEndpointForm {
+        let endpoints = endpoints.map(|endpoint| FetchEndpointData {
             node_id: endpoint.node_id,
             host: endpoint.address.host.clone(),
             port: endpoint.address.port.into(),
-            ..FetchEndpointForm::default()
+            ..FetchEndpointData::default()
         });
-        FetchResponseForm {
+        FetchResponseData {
             error_code: self.error_code,
             responses: topics.collect(),
             node_endpoints: endpoints.collect(),
-            ..FetchResponseForm::default()
+            ..FetchResponseData::default()
         }
     }
 
-    fn from_form(form: FetchResponseForm, version: i16) -> Result<Self, ContentError> {
+    fn from_data(data: FetchResponseData, version: i16) -> Result<Self, ContentError> {
         let mut partition = None;
-        if let Some(topic) = at_most_one(form.responses, "responses")? {
+        if let Some(topic) = at_most_one(data.responses, "responses")? {
             if version < FIRST_VERSION_WITH_TOPIC_ID {
                 check_topic(&topic.name, "responses[0].topic")?;
             } else {
@@ -210,10 +210,10 @@ impl Rpc for FetchResponse {
             }
             let decoded = exactly_one(topic.partitions, "responses[0].partitions")?;
             check_partition(decoded.index, "responses[0].partitions[0].partitionIndex")?;
-            partition = Some(FetchPartitionResponse::from_form(decoded)?);
+            partition = Some(FetchPartitionResponse::from_data(decoded)?);
         }
-        let mut endpoints = Vec::with_capacity(form.node_endpoints.len());
-        for endpoint in form.node_endpoints {
+        let mut endpoints = Vec::with_capacity(data.node_endpoints.len());
+        for endpoint in data.node_endpoints {
             let port = port(endpoint.port, "nodeEndpoints[].port")?;
             endpoints.push(NodeEndpoint {
                 node_id: endpoint.node_id,
@@ -225,7 +225,7 @@ impl Rpc for FetchResponse {
         }
         let leader_id = partition.as_ref().map(|partition| partition.leader_id);
         Ok(FetchResponse {
-            error_code: form.error_code,
+            error_code: data.error_code,
             partition,
             node_endpoint: node_endpoint(leader_id, endpoints),
         })
@@ -233,8 +233,8 @@ impl Rpc for FetchResponse {
 }
 
 impl FetchPartitionResponse {
-    fn to_form(&self, version: i16) -> FetchResponsePartition {
-        let mut form = FetchResponsePartition {
+    fn to_data(&self, version: i16) -> FetchResponsePartition {
+        let mut data = FetchResponsePartition {
             index: METADATA_PARTITION,
             error_code: self.error_code,
             high_watermark: self.high_watermark,
@@ -243,39 +243,39 @@ impl FetchPartitionResponse {
             ..FetchResponsePartition::default()
         };
         if version < FIRST_VERSION_WITH_EPOCHS {
-            return form;
+            return data;
         }
-        form.current_leader.leader_id = self.leader_id;
-        form.current_leader.leader_epoch = self.leader_epoch;
+        data.current_leader.leader_id = self.leader_id;
+        data.current_leader.leader_epoch = self.leader_epoch;
         if let Some(diverging) = self.diverging_epoch {
-            form.diverging_epoch.epoch = diverging.epoch;
-            form.diverging_epoch.end_offset = diverging.end_offset;
+            data.diverging_epoch.epoch = diverging.epoch;
+            data.diverging_epoch.end_offset = diverging.end_offset;
         }
         if let Some(id) = self.snapshot_id {
-            form.snapshot_id.end_offset = id.offset;
-            form.snapshot_id.epoch = id.epoch;
+            data.snapshot_id.end_offset = id.offset;
+            data.snapshot_id.epoch = id.epoch;
         }
-        form
+        data
     }
 
-    fn from_form(form: FetchResponsePartition) -> Result<Self, ContentError> {
-        let (diverging, snapshot) = (&form.diverging_epoch, &form.snapshot_id);
-        let bytes = form.records.unwrap_or_default();
+    fn from_data(data: FetchResponsePartition) -> Result<Self, ContentError> {
+        let (diverging, snapshot) = (&data.diverging_epoch, &data.snapshot_id);
+        let bytes = data.records.unwrap_or_default();
         let records = complete_batches(&bytes)?;
         let complete_bytes: usize = records.iter().map(Batch::size).sum();
         Ok(FetchPartitionResponse {
-            error_code: form.error_code,
-            high_watermark: form.high_watermark,
-            log_start_offset: form.log_start_offset,
-            diverging_epoch: (*diverging != EpochEndOffsetForm::default()).then_some(
+            error_code: data.error_code,
+            high_watermark: data.high_watermark,
+            log_start_offset: data.log_start_offset,
+            diverging_epoch: (*diverging != EpochEndOffsetData::default()).then_some(
                 DivergingEpoch {
                     epoch: diverging.epoch,
                     end_offset: diverging.end_offset,
                 },
             ),
-            leader_id: form.current_leader.leader_id,
-            leader_epoch: form.current_leader.leader_epoch,
-            snapshot_id: (*snapshot != FetchSnapshotIdForm::default())
+            leader_id: data.current_leader.leader_id,
+            leader_epoch: data.current_leader.leader_epoch,
+            snapshot_id: (*snapshot != FetchSnapshotIdData::default())
                 .then_some(OffsetAndEpoch::new(snapshot.end_offset, snapshot.epoch)),
             records,
             cut: bytes.slice(complete_bytes..),
@@ -307,7 +307,7 @@ fn concat_batches(batches: &[Batch], partial_batch: &Bytes) -> Bytes {
     }
 }
 
-/// The complete batches. The leader may cut the last batch at the maximum size of the response; readers ignore the
+/// The complete batches. The leader may truncate the last batch at the maximum size of the response; readers ignore the
 /// incomplete batch.
 fn complete_batches(records: &Bytes) -> Result<Vec<Batch>, ContentError> {
     let mut batches = Vec::new();

@@ -1,4 +1,4 @@
-//! The `FetchSnapshot` RPC. A *form* is a wire struct with exactly the fields of Kafka's schema.
+//! The `FetchSnapshot` RPC. The `*Data` structs mirror Kafka's wire schema.
 
 use std::sync::Arc;
 
@@ -6,17 +6,17 @@ use bytes::Bytes;
 use records::wire::message;
 use records::{OffsetAndEpoch, Uuid};
 
-use super::describe::rpc;
 use super::errors::Errors;
+use super::macros::rpc;
 use super::node::NodeEndpoint;
 use super::rpc::{
-    ContentError, METADATA_PARTITION, NodeEndpointForm, Rpc, SnapshotIdForm, WireField as _,
+    ContentError, METADATA_PARTITION, NodeEndpointData, Rpc, SnapshotIdData, WireField as _,
     at_most_one, check_partition, check_topic, exactly_one, metadata_topic, node_endpoint,
 };
 
 rpc! {
     /// `FETCH_SNAPSHOT` (KIP-630).
-    pub struct FetchSnapshotRequest in FetchSnapshotRequestForm {
+    pub struct FetchSnapshotRequest in FetchSnapshotRequestData {
         cluster_id: Option<Arc<str>> = "clusterId", since 0, tag 0;
         replica_id: i32 = "replicaId", since 0, default -1;
         /// Maximum number of bytes of the checkpoint in the response.
@@ -24,7 +24,7 @@ rpc! {
         + topics: FetchSnapshotTopic "name", FetchSnapshotPartition "partition" {
             /// The sender's epoch.
             current_leader_epoch: i32 = "currentLeaderEpoch", since 0;
-            snapshot_id: OffsetAndEpoch as SnapshotIdForm = "snapshotId", since 0;
+            snapshot_id: OffsetAndEpoch as SnapshotIdData = "snapshotId", since 0;
             /// Position of the first requested byte.
             position: i64 = "position", since 0;
             /// Id of the sender's directory (v1+).
@@ -75,7 +75,7 @@ impl FetchSnapshotResponse {
 
 message! {
     /// Response to [`FetchSnapshotRequest`].
-    pub struct FetchSnapshotResponseForm {
+    pub struct FetchSnapshotResponseData {
         /// Unused by Raft.
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 0;
         /// The top-level error.
@@ -83,7 +83,7 @@ message! {
         /// The topic of the metadata log; empty if there is a top-level error.
         topics: Vec<FetchSnapshotResponseTopic> = "topics", since 0;
         /// Endpoint of the leader; empty if unknown.
-        node_endpoints: Vec<NodeEndpointForm> = "nodeEndpoints", since 1, tag 0;
+        node_endpoints: Vec<NodeEndpointData> = "nodeEndpoints", since 1, tag 0;
     }
 
     /// The topic of the metadata log.
@@ -98,9 +98,9 @@ message! {
         /// Always 0.
         index: i32 = "index", since 0;
         error_code: Errors = "errorCode", since 0;
-        snapshot_id: SnapshotIdForm = "snapshotId", since 0;
+        snapshot_id: SnapshotIdData = "snapshotId", since 0;
         /// The leader known to the responder.
-        current_leader: CurrentLeaderForm = "currentLeader", since 0, tag 0;
+        current_leader: CurrentLeaderData = "currentLeader", since 0, tag 0;
         /// Size of the whole checkpoint file in bytes.
         size: i64 = "size", since 0;
         /// Position of the first byte in this response.
@@ -110,59 +110,59 @@ message! {
     }
 
     /// The leader known to the responder.
-    pub struct CurrentLeaderForm {
+    pub struct CurrentLeaderData {
         leader_id: i32 = "leaderId", since 0;
         leader_epoch: i32 = "leaderEpoch", since 0;
     }
 }
 
 impl Rpc for FetchSnapshotResponse {
-    type Form = FetchSnapshotResponseForm;
+    type Data = FetchSnapshotResponseData;
 
-    fn to_form(&self, version: i16) -> FetchSnapshotResponseForm {
+    fn to_data(&self, version: i16) -> FetchSnapshotResponseData {
         let topics = self
             .partition
             .iter()
             .map(|partition| FetchSnapshotResponseTopic {
                 name: metadata_topic(),
-                partitions: vec![partition.to_form()],
+                partitions: vec![partition.to_data()],
                 ..FetchSnapshotResponseTopic::default()
             });
-        FetchSnapshotResponseForm {
+        FetchSnapshotResponseData {
             error_code: self.error_code,
             topics: topics.collect(),
-            node_endpoints: NodeEndpointForm::for_version(self.node_endpoint.as_ref(), 1, version),
-            ..FetchSnapshotResponseForm::default()
+            node_endpoints: NodeEndpointData::for_version(self.node_endpoint.as_ref(), 1, version),
+            ..FetchSnapshotResponseData::default()
         }
     }
 
-    fn from_form(form: FetchSnapshotResponseForm, _: i16) -> Result<Self, ContentError> {
+    fn from_data(data: FetchSnapshotResponseData, _: i16) -> Result<Self, ContentError> {
         let mut partition = None;
-        if let Some(topic) = at_most_one(form.topics, "topics")? {
+        if let Some(topic) = at_most_one(data.topics, "topics")? {
             check_topic(&topic.name, "topics[0].name")?;
             let decoded = exactly_one(topic.partitions, "topics[0].partitions")?;
             check_partition(decoded.index, "topics[0].partitions[0].index")?;
-            partition = Some(FetchSnapshotPartitionResponse::from_form(decoded));
+            partition = Some(FetchSnapshotPartitionResponse::from_data(decoded));
         }
         let leader_id = partition.as_ref().map(|partition| partition.leader_id);
         Ok(FetchSnapshotResponse {
-            error_code: form.error_code,
+            error_code: data.error_code,
             partition,
-            node_endpoint: node_endpoint(leader_id, form.node_endpoints),
+            node_endpoint: node_endpoint(leader_id, data.node_endpoints),
         })
     }
 }
 
 impl FetchSnapshotPartitionResponse {
-    fn to_form(&self) -> FetchSnapshotResponsePartition {
+    fn to_data(&self) -> FetchSnapshotResponsePartition {
         FetchSnapshotResponsePartition {
             index: METADATA_PARTITION,
             error_code: self.error_code,
             snapshot_id: self.snapshot_id.to_field(),
-            current_leader: CurrentLeaderForm {
+            current_leader: CurrentLeaderData {
                 leader_id: self.leader_id,
                 leader_epoch: self.leader_epoch,
-                ..CurrentLeaderForm::default()
+                ..CurrentLeaderData::default()
             },
             size: self.size,
             position: self.position,
@@ -171,15 +171,15 @@ impl FetchSnapshotPartitionResponse {
         }
     }
 
-    fn from_form(form: FetchSnapshotResponsePartition) -> Self {
+    fn from_data(data: FetchSnapshotResponsePartition) -> Self {
         FetchSnapshotPartitionResponse {
-            error_code: form.error_code,
-            snapshot_id: OffsetAndEpoch::from_field(form.snapshot_id),
-            leader_id: form.current_leader.leader_id,
-            leader_epoch: form.current_leader.leader_epoch,
-            size: form.size,
-            position: form.position,
-            unaligned_records: form.unaligned_records,
+            error_code: data.error_code,
+            snapshot_id: OffsetAndEpoch::from_field(data.snapshot_id),
+            leader_id: data.current_leader.leader_id,
+            leader_epoch: data.current_leader.leader_epoch,
+            size: data.size,
+            position: data.position,
+            unaligned_records: data.unaligned_records,
         }
     }
 }

@@ -1,23 +1,22 @@
-//! The messages between replicas, with types and with Kafka's field names. Each message concerns exactly one
-//! partition.
+//! The typed messages that Raft replicas exchange. Each message concerns only the metadata partition.
 //!
-//! Batches and parts of checkpoints are shared bytes. The types have the fields of the newest version.
+//! Batches and snapshot chunks are not copied. The types have the fields of the newest version.
 //! [`Request::at_version`] removes the fields that an older version does not have. A response is always made for the
 //! version of its request.
 //!
 //! Each message is described here once, field by field, with Kafka's names and versions. `rpc!` describes a message
-//! with the same fields as Kafka's schema. If raft needs a different view of a message, `message!` describes its form
+//! with the same fields as Kafka's schema. If Raft needs a different view of a message, `message!` describes its wire struct
 //! in the schema, and the code converts in both directions. [`crate::wire`] encodes messages with these descriptions.
 
 mod api_key;
 mod api_versions;
 mod delivery;
-mod describe;
 mod describe_quorum;
 pub(crate) mod errors;
 mod fetch;
-mod fetch_form;
+mod fetch_data;
 mod fetch_snapshot;
+mod macros;
 mod node;
 mod quorum_epoch;
 mod registration;
@@ -30,8 +29,8 @@ mod voters;
 pub use api_key::{ApiKey, UnsupportedVersion};
 pub(crate) use api_versions::ApiVersionsRequest;
 pub use api_versions::{
-    ApiVersionForm, ApiVersionsResponse, ApiVersionsResponseForm, FinalizedFeatureForm,
-    SupportedFeatureForm,
+    ApiVersionData, ApiVersionsResponse, ApiVersionsResponseData, FinalizedFeatureForm,
+    SupportedFeatureData,
 };
 pub use delivery::{Inbound, InboundRequest, Outbound};
 pub(crate) use describe_quorum::DescribeQuorumRequest;

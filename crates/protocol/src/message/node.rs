@@ -15,10 +15,10 @@ impl Node {
     /// nodes.
     pub fn hash_code(&self, rule: NodeHash) -> i32 {
         let (host, port) = (hash_string(&self.address.host), self.address.port);
-        let without_rack = [host, self.id, i32::from(port), 0];
+        let fields = [host, self.id, i32::from(port), 0];
         match rule {
-            NodeHash::AddressAndId => hash_all(without_rack),
-            NodeHash::WithFencing => hash_all(without_rack.into_iter().chain([hash_bool(false)])),
+            NodeHash::AddressAndId => hash_all(fields),
+            NodeHash::WithFencing => hash_all(fields.into_iter().chain([hash_bool(false)])),
         }
     }
 }

@@ -1,21 +1,21 @@
-//! The `BeginQuorumEpoch` and `EndQuorumEpoch` RPCs. A *form* is a wire struct with exactly the fields of Kafka's schema.
+//! The `BeginQuorumEpoch` and `EndQuorumEpoch` RPCs. The `*Data` structs mirror Kafka's wire schema.
 
 use std::sync::Arc;
 
 use records::wire::message;
 use records::{NodeId, ReplicaKey, Uuid};
 
-use super::describe::{response, rpc};
 use super::errors::Errors;
+use super::macros::{response, rpc};
 use super::rpc::{
-    ContentError, ListenerForm, METADATA_PARTITION, Rpc, WireField as _, check_partition,
+    ContentError, ListenerData, METADATA_PARTITION, Rpc, WireField as _, check_partition,
     check_topic, exactly_one, metadata_topic,
 };
 use crate::Endpoints;
 
 rpc! {
     /// `BEGIN_QUORUM_EPOCH`: a new leader announces itself to the voters.
-    pub struct BeginQuorumEpochRequest in BeginQuorumEpochRequestForm {
+    pub struct BeginQuorumEpochRequest in BeginQuorumEpochRequestData {
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         /// Id of the receiver in the sender's voter set (v1+); else −1.
         voter_id: i32 = ignorable "voterId", since 1, default -1;
@@ -26,7 +26,7 @@ rpc! {
             leader_epoch: i32 = "leaderEpoch", since 0;
         }
         /// Addresses of the leader (v1+).
-        leader_endpoints: Endpoints as Vec<ListenerForm> = ignorable "leaderEndpoints", since 1;
+        leader_endpoints: Endpoints as Vec<ListenerData> = ignorable "leaderEndpoints", since 1;
     }
 }
 
@@ -45,12 +45,10 @@ pub struct EndQuorumEpochRequest {
 
 message! {
     /// `END_QUORUM_EPOCH`.
-    pub struct EndQuorumEpochRequestForm {
+    pub struct EndQuorumEpochRequestData {
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
-        /// The topic of the metadata log.
         topics: Vec<EndQuorumEpochTopic> = "topics", since 0;
-        /// Addresses of the leader.
-        leader_endpoints: Vec<ListenerForm> = ignorable "leaderEndpoints", since 1;
+        leader_endpoints: Vec<ListenerData> = ignorable "leaderEndpoints", since 1;
     }
 
     /// The topic of the metadata log.
@@ -69,11 +67,11 @@ message! {
         /// Ids of the voters that should try to become leader next.
         preferred_successors: Vec<i32> = ignorable "preferredSuccessors", since 0 until 0;
         /// The voters that should try to become leader next, with their directory ids.
-        preferred_candidates: Vec<ReplicaInfoForm> = ignorable "preferredCandidates", since 1;
+        preferred_candidates: Vec<ReplicaInfoData> = ignorable "preferredCandidates", since 1;
     }
 
     /// A preferred successor (v1+).
-    pub struct ReplicaInfoForm {
+    pub struct ReplicaInfoData {
         candidate_id: i32 = "candidateId", since 1;
         candidate_directory_id: Uuid = "candidateDirectoryId", since 1;
     }
@@ -81,14 +79,14 @@ message! {
 
 /// Version 0 has only the ids of the preferred candidates. Later versions also have their directory ids.
 impl Rpc for EndQuorumEpochRequest {
-    type Form = EndQuorumEpochRequestForm;
+    type Data = EndQuorumEpochRequestData;
 
-    fn to_form(&self, _: i16) -> EndQuorumEpochRequestForm {
+    fn to_data(&self, _: i16) -> EndQuorumEpochRequestData {
         let preferred = self.preferred_candidates.iter();
-        let candidate = |candidate: &ReplicaKey| ReplicaInfoForm {
+        let candidate = |candidate: &ReplicaKey| ReplicaInfoData {
             candidate_id: candidate.id.0,
             candidate_directory_id: candidate.directory_id_or_zero(),
-            ..ReplicaInfoForm::default()
+            ..ReplicaInfoData::default()
         };
         let partition = EndQuorumEpochPartition {
             index: METADATA_PARTITION,
@@ -103,16 +101,16 @@ impl Rpc for EndQuorumEpochRequest {
             partitions: vec![partition],
             ..EndQuorumEpochTopic::default()
         };
-        EndQuorumEpochRequestForm {
+        EndQuorumEpochRequestData {
             cluster_id: self.cluster_id.clone(),
             topics: vec![topic],
             leader_endpoints: self.leader_endpoints.to_field(),
-            ..EndQuorumEpochRequestForm::default()
+            ..EndQuorumEpochRequestData::default()
         }
     }
 
-    fn from_form(form: EndQuorumEpochRequestForm, version: i16) -> Result<Self, ContentError> {
-        let topic = exactly_one(form.topics, "topics")?;
+    fn from_data(data: EndQuorumEpochRequestData, version: i16) -> Result<Self, ContentError> {
+        let topic = exactly_one(data.topics, "topics")?;
         check_topic(&topic.name, "topics[0].topicName")?;
         let partition = exactly_one(topic.partitions, "topics[0].partitions")?;
         check_partition(partition.index, "topics[0].partitions[0].partitionIndex")?;
@@ -123,7 +121,7 @@ impl Rpc for EndQuorumEpochRequest {
                 .collect()
         } else {
             let candidates = partition.preferred_candidates.into_iter();
-            let key = |candidate: ReplicaInfoForm| {
+            let key = |candidate: ReplicaInfoData| {
                 ReplicaKey::new(
                     NodeId(candidate.candidate_id),
                     candidate.candidate_directory_id,
@@ -132,18 +130,18 @@ impl Rpc for EndQuorumEpochRequest {
             candidates.map(key).collect()
         };
         Ok(EndQuorumEpochRequest {
-            cluster_id: form.cluster_id,
+            cluster_id: data.cluster_id,
             leader_id: partition.leader_id,
             leader_epoch: partition.leader_epoch,
             preferred_candidates,
-            leader_endpoints: Endpoints::from_field(form.leader_endpoints),
+            leader_endpoints: Endpoints::from_field(data.leader_endpoints),
         })
     }
 }
 
 response! {
     /// Response to `BEGIN_QUORUM_EPOCH` and `END_QUORUM_EPOCH`.
-    pub struct QuorumEpochResponse in QuorumEpochResponseForm, QuorumEpochResponseTopic;
+    pub struct QuorumEpochResponse in QuorumEpochResponseData, QuorumEpochResponseTopic;
 
     /// The partition of a [`QuorumEpochResponse`].
     pub struct QuorumEpochPartitionResponse in QuorumEpochResponsePartition {

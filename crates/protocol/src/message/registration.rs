@@ -47,14 +47,14 @@ message! {
 macro_rules! impl_identity_rpc {
     ($($message:ty),*) => {$(
         impl Rpc for $message {
-            type Form = Self;
+            type Data = Self;
 
-            fn to_form(&self, _: i16) -> Self {
+            fn to_data(&self, _: i16) -> Self {
                 self.clone()
             }
 
-            fn from_form(form: Self, _: i16) -> Result<Self, ContentError> {
-                Ok(form)
+            fn from_data(data: Self, _: i16) -> Result<Self, ContentError> {
+                Ok(data)
             }
         }
     )*};

@@ -9,18 +9,18 @@ use super::rpc::Rpc;
 use super::vote::VoteRequest;
 use super::voters::{AddRaftVoterRequest, RemoveRaftVoterRequest, UpdateRaftVoterRequest};
 
-/// All requests that a replica sends or answers.
+/// All requests that a replica sends or handles.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// Asks for a vote or a pre-vote.
+    /// Requests a vote or a pre-vote.
     Vote(VoteRequest),
     /// The sender announces that it leads this epoch.
     BeginQuorumEpoch(BeginQuorumEpochRequest),
     /// The sender announces that it resigns as the leader of this epoch.
     EndQuorumEpoch(EndQuorumEpochRequest),
-    /// Asks for batches.
+    /// Requests batches.
     Fetch(FetchRequest),
-    /// Asks for a part of a checkpoint.
+    /// Requests a part of a checkpoint.
     FetchSnapshot(FetchSnapshotRequest),
     /// Asks a new voter which levels of kraft.version it supports.
     ApiVersions,
@@ -72,7 +72,7 @@ impl Request {
 
 /// Resets the ignorable fields that `version` lacks; `None` if it lacks a non-ignorable field that is set.
 fn downgrade<R: Rpc>(message: &R, version: i16) -> Option<R> {
-    let mut form = message.to_form(version);
-    form.reduce(version).ok()?;
-    R::from_form(form, version).ok()
+    let mut data = message.to_data(version);
+    data.reduce(version).ok()?;
+    R::from_data(data, version).ok()
 }

@@ -1,4 +1,4 @@
-//! The common parts of all RPCs. The *form* of a message is its wire struct, which has exactly the fields of Kafka's schema.
+//! The common parts of all RPCs. Each message converts to a wire struct (`*Data`) that mirrors Kafka's schema.
 
 use std::fmt;
 use std::sync::{Arc, LazyLock};
@@ -14,26 +14,25 @@ use crate::{Address, Endpoints, ListenerName, SupportedVersionRange};
 const METADATA_TOPIC: &str = "__cluster_metadata";
 pub(super) const METADATA_PARTITION: i32 = 0;
 
-/// A message of raft, together with its form in Kafka's schema. Bytes and JSON are made from the form.
+/// A message of Raft, together with its wire struct in Kafka's schema. Bytes and JSON are made from the wire struct.
 pub(crate) trait Rpc: Sized {
-    /// The message in Kafka's schema.
-    type Form: Described;
+    type Data: Described;
 
-    /// Converts the message to its form, for writing in `version`.
-    fn to_form(&self, version: i16) -> Self::Form;
+    /// Converts the message to its wire struct, for writing in `version`.
+    fn to_data(&self, version: i16) -> Self::Data;
 
-    /// Converts a form that was read in `version` to the message.
-    fn from_form(form: Self::Form, version: i16) -> Result<Self, ContentError>;
+    /// Converts a wire struct that was read in `version` to the message.
+    fn from_data(data: Self::Data, version: i16) -> Result<Self, ContentError>;
 }
 
-/// A valid message that raft does not accept.
+/// A valid message that Raft does not accept.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ContentError {
     /// A field with an unexpected value: another topic, several partitions, or an invalid port.
     Field {
         /// Path of the field inside the message.
         field: &'static str,
-        /// The values that raft accepts.
+        /// The values that Raft accepts.
         expected: &'static str,
         found: String,
     },
@@ -55,7 +54,7 @@ impl ContentError {
     }
 }
 
-/// Converts a field of a message to and from its type in the form.
+/// Converts a field of a message to and from its type in the wire struct.
 pub(super) trait WireField<F> {
     fn to_field(&self) -> F;
     fn from_field(field: F) -> Self;
@@ -73,44 +72,44 @@ impl<T: Clone> WireField<T> for T {
 
 message! {
     /// The address of a listener.
-    pub struct ListenerForm {
+    pub struct ListenerData {
         name: Arc<str> = "name", since 0;
         host: Arc<str> = "host", since 0;
         port: u16 = "port", since 0;
     }
 
     /// Address of the leader.
-    pub struct NodeEndpointForm {
+    pub struct NodeEndpointData {
         node_id: i32 = "nodeId", since 0;
         host: Arc<str> = "host", since 0;
         port: u16 = "port", since 0;
     }
 
     /// The end offset and epoch that name a checkpoint.
-    pub struct SnapshotIdForm {
+    pub struct SnapshotIdData {
         end_offset: i64 = "endOffset", since 0;
         epoch: i32 = "epoch", since 0;
     }
 
     /// Levels of kraft.version.
-    pub struct KRaftVersionFeatureForm {
+    pub struct KRaftVersionFeatureData {
         min: i16 = "minSupportedVersion", since 0;
         max: i16 = "maxSupportedVersion", since 0;
     }
 }
 
-impl WireField<Vec<ListenerForm>> for Endpoints {
-    fn to_field(&self) -> Vec<ListenerForm> {
-        let listeners = self.iter().map(|(name, address)| ListenerForm {
+impl WireField<Vec<ListenerData>> for Endpoints {
+    fn to_field(&self) -> Vec<ListenerData> {
+        let listeners = self.iter().map(|(name, address)| ListenerData {
             name: name.as_str().into(),
             host: address.host.clone(),
             port: address.port,
-            ..ListenerForm::default()
+            ..ListenerData::default()
         });
         listeners.collect()
     }
 
-    fn from_field(listeners: Vec<ListenerForm>) -> Self {
+    fn from_field(listeners: Vec<ListenerData>) -> Self {
         Endpoints::new(listeners.into_iter().map(|listener| {
             let name = ListenerName::normalised(&listener.name);
             (name, Address::new(&listener.host, listener.port))
@@ -118,30 +117,30 @@ impl WireField<Vec<ListenerForm>> for Endpoints {
     }
 }
 
-impl WireField<SnapshotIdForm> for OffsetAndEpoch {
-    fn to_field(&self) -> SnapshotIdForm {
-        SnapshotIdForm {
+impl WireField<SnapshotIdData> for OffsetAndEpoch {
+    fn to_field(&self) -> SnapshotIdData {
+        SnapshotIdData {
             end_offset: self.offset,
             epoch: self.epoch,
-            ..SnapshotIdForm::default()
+            ..SnapshotIdData::default()
         }
     }
 
-    fn from_field(id: SnapshotIdForm) -> Self {
+    fn from_field(id: SnapshotIdData) -> Self {
         OffsetAndEpoch::new(id.end_offset, id.epoch)
     }
 }
 
-impl WireField<KRaftVersionFeatureForm> for SupportedVersionRange {
-    fn to_field(&self) -> KRaftVersionFeatureForm {
-        KRaftVersionFeatureForm {
+impl WireField<KRaftVersionFeatureData> for SupportedVersionRange {
+    fn to_field(&self) -> KRaftVersionFeatureData {
+        KRaftVersionFeatureData {
             min: self.min,
             max: self.max,
-            ..KRaftVersionFeatureForm::default()
+            ..KRaftVersionFeatureData::default()
         }
     }
 
-    fn from_field(range: KRaftVersionFeatureForm) -> Self {
+    fn from_field(range: KRaftVersionFeatureData) -> Self {
         SupportedVersionRange {
             min: range.min,
             max: range.max,
@@ -149,7 +148,7 @@ impl WireField<KRaftVersionFeatureForm> for SupportedVersionRange {
     }
 }
 
-impl NodeEndpointForm {
+impl NodeEndpointData {
     /// The leader's endpoint for a response. Only versions from `min_version` on contain it. Raft leaves it out of earlier
     /// versions, because the schema would refuse it (`4.4:raft/…/RaftUtil.java`).
     pub(super) fn for_version(
@@ -158,23 +157,23 @@ impl NodeEndpointForm {
         version: i16,
     ) -> Vec<Self> {
         let included = endpoint.filter(|_| version >= min_version).into_iter();
-        let forms = included.map(|endpoint| NodeEndpointForm {
+        let entries = included.map(|endpoint| NodeEndpointData {
             node_id: endpoint.node_id,
             host: endpoint.address.host.clone(),
             port: endpoint.address.port,
-            ..NodeEndpointForm::default()
+            ..NodeEndpointData::default()
         });
-        forms.collect()
+        entries.collect()
     }
 }
 
-impl From<NodeEndpointForm> for NodeEndpoint {
-    fn from(form: NodeEndpointForm) -> Self {
+impl From<NodeEndpointData> for NodeEndpoint {
+    fn from(data: NodeEndpointData) -> Self {
         NodeEndpoint {
-            node_id: form.node_id,
+            node_id: data.node_id,
             address: Address {
-                host: form.host,
-                port: form.port,
+                host: data.host,
+                port: data.port,
             },
         }
     }
@@ -191,7 +190,7 @@ pub(super) fn node_endpoint<E: Into<NodeEndpoint>>(
     (index < endpoints.len()).then(|| endpoints.swap_remove(index))
 }
 
-/// The name of the metadata log's topic, shared.
+/// The name of the metadata log's topic, as a cached `Arc`.
 pub(super) fn metadata_topic() -> Arc<str> {
     static TOPIC: LazyLock<Arc<str>> = LazyLock::new(|| METADATA_TOPIC.into());
     TOPIC.clone()

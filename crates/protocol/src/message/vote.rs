@@ -2,12 +2,12 @@ use std::sync::Arc;
 
 use records::Uuid;
 
-use super::describe::{response, rpc};
 use super::errors::Errors;
+use super::macros::{response, rpc};
 
 rpc! {
     /// VOTE (KIP-595, KIP-853, KIP-996).
-    pub struct VoteRequest in VoteRequestForm {
+    pub struct VoteRequest in VoteRequestData {
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         /// Id of the receiver in the sender's voter set (v1+); else −1.
         voter_id: i32 = ignorable "voterId", since 1, default -1;
@@ -31,7 +31,7 @@ rpc! {
 
 response! {
     /// Response to [`VoteRequest`].
-    pub struct VoteResponse in VoteResponseForm, VoteResponseTopic;
+    pub struct VoteResponse in VoteResponseData, VoteResponseTopic;
 
     /// The partition of a [`VoteResponse`].
     pub struct VotePartitionResponse in VoteResponsePartition {

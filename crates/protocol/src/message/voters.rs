@@ -1,35 +1,33 @@
-//! The RPCs that change the voter set. A *form* is a wire struct with exactly the fields of Kafka's schema.
+//! The RPCs that change the voter set. The `*Data` structs mirror Kafka's wire schema.
 
 use std::sync::Arc;
 
 use records::Uuid;
 use records::wire::message;
 
-use super::describe::rpc;
 use super::errors::Errors;
-use super::rpc::{ContentError, KRaftVersionFeatureForm, ListenerForm, Rpc, port};
+use super::macros::rpc;
+use super::rpc::{ContentError, KRaftVersionFeatureData, ListenerData, Rpc, port};
 use crate::{Address, Endpoints, SupportedVersionRange};
 
 rpc! {
     /// `ADD_RAFT_VOTER` (KIP-853).
-    pub struct AddRaftVoterRequest in AddRaftVoterRequestForm {
+    pub struct AddRaftVoterRequest in AddRaftVoterRequestData {
         /// Id of the cluster, if the sender gives one.
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         /// How long the sender waits for the response, in ms.
         timeout_ms: i32 = "timeoutMs", since 0;
-        /// Id of the new voter.
         voter_id: i32 = "voterId", since 0;
         voter_directory_id: Uuid = "voterDirectoryId", since 0;
-        /// Addresses of the new voter.
-        listeners: Endpoints as Vec<ListenerForm> = "listeners", since 0;
-        /// Whether the leader answers only after the change is committed. If not, it answers after the append (v1+).
+        listeners: Endpoints as Vec<ListenerData> = "listeners", since 0;
+        /// Whether the leader responds only after the change is committed. If not, it responds after the append (v1+).
         ack_when_committed: bool = "ackWhenCommitted", since 1, default true;
     }
 }
 
 rpc! {
     /// `REMOVE_RAFT_VOTER` (KIP-853).
-    pub struct RemoveRaftVoterRequest in RemoveRaftVoterRequestForm {
+    pub struct RemoveRaftVoterRequest in RemoveRaftVoterRequestData {
         /// Id of the cluster, if the sender gives one.
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         voter_id: i32 = "voterId", since 0;
@@ -39,7 +37,7 @@ rpc! {
 
 rpc! {
     /// Response to `ADD_RAFT_VOTER` and `REMOVE_RAFT_VOTER`.
-    pub struct VoterChangeResponse in VoterChangeResponseForm {
+    pub struct VoterChangeResponse in VoterChangeResponseData {
         - throttle_time_ms: i32 = "throttleTimeMs";
         error_code: Errors = "errorCode", since 0;
         /// Explanation of the error; `None` if Kafka sends the standard text of the code.
@@ -67,16 +65,15 @@ impl VoterChangeResponse {
 
 rpc! {
     /// `UPDATE_RAFT_VOTER` (KIP-853).
-    pub struct UpdateRaftVoterRequest in UpdateRaftVoterRequestForm {
+    pub struct UpdateRaftVoterRequest in UpdateRaftVoterRequestData {
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         /// The sender's epoch.
         current_leader_epoch: i32 = "currentLeaderEpoch", since 0;
         voter_id: i32 = "voterId", since 0;
         voter_directory_id: Uuid = "voterDirectoryId", since 0;
-        /// Addresses of the voter.
-        listeners: Endpoints as Vec<ListenerForm> = "listeners", since 0;
+        listeners: Endpoints as Vec<ListenerData> = "listeners", since 0;
         /// The levels of kraft.version that the voter supports.
-        kraft_version_feature: SupportedVersionRange as KRaftVersionFeatureForm = "kRaftVersionFeature", since 0;
+        kraft_version_feature: SupportedVersionRange as KRaftVersionFeatureData = "kRaftVersionFeature", since 0;
     }
 }
 
@@ -94,16 +91,16 @@ pub struct UpdateRaftVoterResponse {
 
 message! {
     /// Response to [`UpdateRaftVoterRequest`].
-    pub struct UpdateRaftVoterResponseForm {
+    pub struct UpdateRaftVoterResponseData {
         /// Unused by Raft.
         throttle_time_ms: i32 = "throttleTimeMs", since 0;
         error_code: Errors = "errorCode", since 0;
         /// The leader known to the responder.
-        current_leader: CurrentLeaderForm = "currentLeader", since 0, tag 0;
+        current_leader: CurrentLeaderData = "currentLeader", since 0, tag 0;
     }
 
     /// The leader known to the responder.
-    pub struct CurrentLeaderForm {
+    pub struct CurrentLeaderData {
         /// Node id of the leader; −1 if unknown.
         leader_id: i32 = "leaderId", since 0, default -1;
         leader_epoch: i32 = "leaderEpoch", since 0, default -1;
@@ -115,31 +112,31 @@ message! {
 
 /// An empty host means that there is no address.
 impl Rpc for UpdateRaftVoterResponse {
-    type Form = UpdateRaftVoterResponseForm;
+    type Data = UpdateRaftVoterResponseData;
 
-    fn to_form(&self, _: i16) -> UpdateRaftVoterResponseForm {
-        let mut leader = CurrentLeaderForm {
+    fn to_data(&self, _: i16) -> UpdateRaftVoterResponseData {
+        let mut leader = CurrentLeaderData {
             leader_id: self.leader_id,
             leader_epoch: self.leader_epoch,
-            ..CurrentLeaderForm::default()
+            ..CurrentLeaderData::default()
         };
         if let Some(address) = &self.leader_address {
             leader.host = address.host.clone();
             leader.port = address.port.into();
         }
-        UpdateRaftVoterResponseForm {
+        UpdateRaftVoterResponseData {
             error_code: self.error_code,
             current_leader: leader,
-            ..UpdateRaftVoterResponseForm::default()
+            ..UpdateRaftVoterResponseData::default()
         }
     }
 
-    fn from_form(form: UpdateRaftVoterResponseForm, _: i16) -> Result<Self, ContentError> {
-        let leader = form.current_leader;
+    fn from_data(data: UpdateRaftVoterResponseData, _: i16) -> Result<Self, ContentError> {
+        let leader = data.current_leader;
         let port = port(leader.port, "currentLeader.port")?;
         let host = Some(leader.host).filter(|host| !host.is_empty());
         Ok(UpdateRaftVoterResponse {
-            error_code: form.error_code,
+            error_code: data.error_code,
             leader_id: leader.leader_id,
             leader_epoch: leader.leader_epoch,
             leader_address: host.map(|host| Address { host, port }),

@@ -37,10 +37,10 @@ trait MessageOperation {
     fn run<R: Rpc>(self, message: &R) -> Self::Output;
 }
 
-/// Each row has an API and side, the body type, the [`Message`] variant that wraps a body, and (after `of`) an
+/// Each row has an API and side, the body type, the [`Message`] variant that wraps a body, and (after `borrow`) an
 /// expression that borrows the body.
 macro_rules! messages {
-    ($($api:pat, $side:ident: $type:ident = |$body:ident| { $($message:tt)* } of $borrow:expr;)*) => {
+    ($($api:pat, $side:ident: $type:ident = |$body:ident| { $($message:tt)* } borrow $borrow:expr;)*) => {
         /// Runs an operation with the Rust type of a message kind.
         fn with_type<T: TypeOperation>(kind: Kind, operation: T) -> T::Output {
             match (kind.api, kind.side) {
@@ -62,46 +62,46 @@ macro_rules! messages {
 }
 
 messages! {
-    Api::Raft(ApiKey::Vote), Request: VoteRequest = |body| { Message::Request(Request::Vote(body)) } of body;
-    Api::Raft(ApiKey::Vote), Response: VoteResponse = |body| { Message::Response(Response::Vote(body)) } of body;
+    Api::Raft(ApiKey::Vote), Request: VoteRequest = |body| { Message::Request(Request::Vote(body)) } borrow body;
+    Api::Raft(ApiKey::Vote), Response: VoteResponse = |body| { Message::Response(Response::Vote(body)) } borrow body;
     Api::Raft(ApiKey::BeginQuorumEpoch), Request: BeginQuorumEpochRequest =
-        |body| { Message::Request(Request::BeginQuorumEpoch(body)) } of body;
+        |body| { Message::Request(Request::BeginQuorumEpoch(body)) } borrow body;
     Api::Raft(ApiKey::BeginQuorumEpoch), Response: QuorumEpochResponse =
-        |body| { Message::Response(Response::BeginQuorumEpoch(body)) } of body;
+        |body| { Message::Response(Response::BeginQuorumEpoch(body)) } borrow body;
     Api::Raft(ApiKey::EndQuorumEpoch), Request: EndQuorumEpochRequest =
-        |body| { Message::Request(Request::EndQuorumEpoch(body)) } of body;
+        |body| { Message::Request(Request::EndQuorumEpoch(body)) } borrow body;
     Api::Raft(ApiKey::EndQuorumEpoch), Response: QuorumEpochResponse =
-        |body| { Message::Response(Response::EndQuorumEpoch(body)) } of body;
-    Api::Raft(ApiKey::Fetch), Request: FetchRequest = |body| { Message::Request(Request::Fetch(body)) } of body;
-    Api::Raft(ApiKey::Fetch), Response: FetchResponse = |body| { Message::Response(Response::Fetch(body)) } of body;
+        |body| { Message::Response(Response::EndQuorumEpoch(body)) } borrow body;
+    Api::Raft(ApiKey::Fetch), Request: FetchRequest = |body| { Message::Request(Request::Fetch(body)) } borrow body;
+    Api::Raft(ApiKey::Fetch), Response: FetchResponse = |body| { Message::Response(Response::Fetch(body)) } borrow body;
     Api::Raft(ApiKey::FetchSnapshot), Request: FetchSnapshotRequest =
-        |body| { Message::Request(Request::FetchSnapshot(body)) } of body;
+        |body| { Message::Request(Request::FetchSnapshot(body)) } borrow body;
     Api::Raft(ApiKey::FetchSnapshot), Response: FetchSnapshotResponse =
-        |body| { Message::Response(Response::FetchSnapshot(body)) } of body;
+        |body| { Message::Response(Response::FetchSnapshot(body)) } borrow body;
     Api::Raft(ApiKey::ApiVersions), Request: ApiVersionsRequest =
-        |_body| { Message::Request(Request::ApiVersions) } of &ApiVersionsRequest;
+        |_body| { Message::Request(Request::ApiVersions) } borrow &ApiVersionsRequest;
     Api::Raft(ApiKey::ApiVersions), Response: ApiVersionsResponse =
-        |body| { Message::Response(Response::ApiVersions(body)) } of body;
+        |body| { Message::Response(Response::ApiVersions(body)) } borrow body;
     Api::Raft(ApiKey::AddRaftVoter), Request: AddRaftVoterRequest =
-        |body| { Message::Request(Request::AddRaftVoter(body)) } of body;
+        |body| { Message::Request(Request::AddRaftVoter(body)) } borrow body;
     Api::Raft(ApiKey::AddRaftVoter), Response: VoterChangeResponse =
-        |body| { Message::Response(Response::AddRaftVoter(body)) } of body;
+        |body| { Message::Response(Response::AddRaftVoter(body)) } borrow body;
     Api::Raft(ApiKey::RemoveRaftVoter), Request: RemoveRaftVoterRequest =
-        |body| { Message::Request(Request::RemoveRaftVoter(body)) } of body;
+        |body| { Message::Request(Request::RemoveRaftVoter(body)) } borrow body;
     Api::Raft(ApiKey::RemoveRaftVoter), Response: VoterChangeResponse =
-        |body| { Message::Response(Response::RemoveRaftVoter(body)) } of body;
+        |body| { Message::Response(Response::RemoveRaftVoter(body)) } borrow body;
     Api::Raft(ApiKey::UpdateRaftVoter), Request: UpdateRaftVoterRequest =
-        |body| { Message::Request(Request::UpdateRaftVoter(body)) } of body;
+        |body| { Message::Request(Request::UpdateRaftVoter(body)) } borrow body;
     Api::Raft(ApiKey::UpdateRaftVoter), Response: UpdateRaftVoterResponse =
-        |body| { Message::Response(Response::UpdateRaftVoter(body)) } of body;
+        |body| { Message::Response(Response::UpdateRaftVoter(body)) } borrow body;
     Api::Raft(ApiKey::DescribeQuorum), Request: DescribeQuorumRequest =
-        |_body| { Message::Request(Request::DescribeQuorum) } of &DescribeQuorumRequest {};
+        |_body| { Message::Request(Request::DescribeQuorum) } borrow &DescribeQuorumRequest {};
     Api::Raft(ApiKey::DescribeQuorum), Response: DescribeQuorumResponse =
-        |body| { Message::Response(Response::DescribeQuorum(body)) } of body;
+        |body| { Message::Response(Response::DescribeQuorum(body)) } borrow body;
     Api::ControllerRegistration, Request: ControllerRegistrationRequest =
-        |body| { Message::ControllerRegistrationRequest(body) } of body;
+        |body| { Message::ControllerRegistrationRequest(body) } borrow body;
     Api::ControllerRegistration, Response: ControllerRegistrationResponse =
-        |body| { Message::ControllerRegistrationResponse(body) } of body;
+        |body| { Message::ControllerRegistrationResponse(body) } borrow body;
 }
 
 macro_rules! controller_messages {
@@ -135,18 +135,18 @@ impl MessageOperation for Encode<'_> {
 
     fn run<R: Rpc>(self, message: &R) -> Self::Output {
         let (kind, version) = (self.kind, self.version);
-        let mut form = message.to_form(version);
+        let mut data = message.to_data(version);
         if !self.unknown.is_empty() {
-            attach_unknown_fields(&mut form, kind, version, self.unknown)?;
+            attach_unknown_fields(&mut data, kind, version, self.unknown)?;
         }
-        let result = form.write_fields(kind.api.layout(version), self.out);
+        let result = data.write_fields(kind.api.layout(version), self.out);
         result.map_err(|error| EncodeError::from_codec(kind, version, &error))
     }
 }
 
 /// Inserts unknown tagged fields into the structs to which they belong.
 fn attach_unknown_fields<F: Described>(
-    form: &mut F,
+    data: &mut F,
     kind: Kind,
     version: i16,
     unknown: &UnknownTaggedFields,
@@ -155,32 +155,40 @@ fn attach_unknown_fields<F: Described>(
     let mut attached_paths: Vec<String> = Vec::new();
     let mut tag_error = None;
     let mut attach = |path: &Path<'_>, schema, fields: &mut TaggedFields| {
-        let within = path.relative_to_root();
-        let Some((_, unknown_fields)) = unknown.iter().find(|(location, _)| *location == within)
+        let struct_path = path.relative_to_root();
+        let Some((_, unknown_fields)) = unknown
+            .iter()
+            .find(|(location, _)| *location == struct_path)
         else {
             return;
         };
         if let Some((tag, problem)) = unknown_fields.problem(schema) {
-            tag_error.get_or_insert((within.clone(), tag, problem.reason()));
+            tag_error.get_or_insert((struct_path.clone(), tag, problem.reason()));
         }
         *fields = unknown_fields.clone();
-        attached_paths.push(within);
+        attached_paths.push(struct_path);
     };
     if layout.encoding == Encoding::Flexible {
-        form.each_struct(&Path::Root(kind.name()), layout, &mut attach);
+        data.each_struct(&Path::Root(kind.name()), layout, &mut attach);
     }
-    let unattached_fields = unknown
-        .iter()
-        .find(|(location, _)| !attached_paths.iter().any(|within| within == location));
-    if let Some((within, fields)) = unattached_fields {
+    let unattached_fields = unknown.iter().find(|(location, _)| {
+        !attached_paths
+            .iter()
+            .any(|struct_path| struct_path == location)
+    });
+    if let Some((struct_path, fields)) = unattached_fields {
         let tag = fields.as_slice().first().map_or(0, |field| field.tag);
-        tag_error = Some((within.to_owned(), tag, "no such struct with tagged fields"));
+        tag_error = Some((
+            struct_path.to_owned(),
+            tag,
+            "no such struct with tagged fields",
+        ));
     }
     match tag_error {
         None => Ok(()),
-        Some((within, tag, reason)) => Err(EncodeError::UnknownTag {
+        Some((struct_path, tag, reason)) => Err(EncodeError::UnknownTag {
             kind,
-            within,
+            within: struct_path,
             tag,
             reason,
         }),
@@ -213,12 +221,12 @@ impl<'a> Decode<'a> {
         })
     }
 
-    fn form<F: Described>(&self) -> Result<F, DecodeError> {
+    fn read_data<F: Described>(&self) -> Result<F, DecodeError> {
         let root = Path::Root(self.kind.name());
         let mut reader = Reader::shared(self.bytes, self.position);
-        let form = F::read_fields(&root, self.kind.api.layout(self.version), &mut reader)?;
+        let data = F::read_fields(&root, self.kind.api.layout(self.version), &mut reader)?;
         reader.finish(&root)?;
-        Ok(form)
+        Ok(data)
     }
 }
 
@@ -227,19 +235,19 @@ impl TypeOperation for Decode<'_> {
 
     fn run<R: Rpc>(self, into_message: fn(R) -> Message) -> Self::Output {
         let (kind, version) = (self.kind, self.version);
-        let mut form: R::Form = self.form()?;
+        let mut data: R::Data = self.read_data()?;
         let mut unknown = UnknownTaggedFields::none();
         let mut take = |path: &Path<'_>, _, fields: &mut TaggedFields| {
             if !fields.is_empty() {
                 unknown.insert(path.relative_to_root(), std::mem::take(fields));
             }
         };
-        form.each_struct(
+        data.each_struct(
             &Path::Root(kind.name()),
             kind.api.layout(version),
             &mut take,
         );
-        let message = R::from_form(form, version);
+        let message = R::from_data(data, version);
         let message = message.map_err(|content| DecodeError::from_content(kind, content))?;
         Ok((into_message(message), unknown))
     }
@@ -252,8 +260,8 @@ impl TypeOperation for VisitBytes<'_> {
 
     fn run<R: Rpc>(self, _: fn(R) -> Message) -> Self::Output {
         let VisitBytes(decoder, visitor) = self;
-        let form: R::Form = decoder.form()?;
-        form.visit_fields(decoder.kind.api.layout(decoder.version), visitor);
+        let data: R::Data = decoder.read_data()?;
+        data.visit_fields(decoder.kind.api.layout(decoder.version), visitor);
         Ok(())
     }
 }
@@ -265,8 +273,8 @@ impl MessageOperation for VisitMessage<'_> {
 
     fn run<R: Rpc>(self, message: &R) {
         let VisitMessage(kind, version, visitor) = self;
-        let form = message.to_form(version);
-        form.visit_fields(kind.api.layout(version), visitor);
+        let data = message.to_data(version);
+        data.visit_fields(kind.api.layout(version), visitor);
     }
 }
 
@@ -276,7 +284,7 @@ impl TypeOperation for Schema {
     type Output = &'static StructSchema;
 
     fn run<R: Rpc>(self, _: fn(R) -> Message) -> Self::Output {
-        R::Form::SCHEMA
+        R::Data::SCHEMA
     }
 }
 
@@ -313,13 +321,13 @@ pub(super) fn encode_onto(
         let api = kind.api;
         return Err(EncodeError::NoSuchVersion { api, version });
     }
-    let write = Encode {
+    let operation = Encode {
         kind,
         version,
         unknown,
         out,
     };
-    with_message(message, write)
+    with_message(message, operation)
 }
 
 /// Decodes a message without a header. All bytes must belong to the message.

@@ -58,12 +58,12 @@ pub enum DecodeError {
         /// The stated size.
         found: i32,
     },
-    /// A valid message that raft does not accept: it has another topic, several partitions or an invalid port.
+    /// A valid message that Raft does not accept: it has another topic, several partitions or an invalid port.
     #[error("{field}: expected {expected}, found {found}")]
     Content {
         /// Path of the field.
         field: String,
-        /// The values that raft accepts.
+        /// The values that Raft accepts.
         expected: &'static str,
         found: String,
     },
@@ -87,7 +87,7 @@ impl EncodeError {
 }
 
 impl DecodeError {
-    /// Converts an error for a valid message that raft does not accept.
+    /// Converts an error for a valid message that Raft does not accept.
     pub(super) fn from_content(kind: Kind, content: ContentError) -> Self {
         match content {
             ContentError::Field {

@@ -112,8 +112,8 @@ impl Frame<RequestHeader> {
         out.extend_from_slice(&header.api.code().to_be_bytes());
         out.extend_from_slice(&header.version.to_be_bytes());
         out.extend_from_slice(&header.correlation_id.to_be_bytes());
-        let written = header.client_id.write("clientId", HEADER_LAYOUT, &mut out);
-        written.map_err(|error| EncodeError::TooLong {
+        let result = header.client_id.write("clientId", HEADER_LAYOUT, &mut out);
+        result.map_err(|error| EncodeError::TooLong {
             kind,
             reason: error.to_string(),
         })?;
@@ -148,11 +148,11 @@ impl Frame<ResponseHeader> {
         finish(self, version, out)
     }
 
-    /// Decodes a response from a frame without its size prefix. It answers a request of `api` in `version`.
+    /// Decodes a response from a frame without its size prefix. `api` and `version` are taken from the request.
     pub fn decode(api: Api, version: i16, frame: &Bytes) -> Result<Self, DecodeError> {
         let mut input = Reader::shared(frame, 0);
         let correlation_id = header_field("correlationId", &mut input)?;
-        let unknown = read_unknown(response_header_encoding(api, version), &mut input)?;
+        let unknown = read_unknown_tags(response_header_encoding(api, version), &mut input)?;
         let (message, unknown_tagged_fields) =
             decode_from(api.response(), version, frame, input.position())?;
         Ok(Frame {
@@ -194,17 +194,17 @@ impl RequestPrefix {
         let mut input = Reader::shared(frame, 0);
         Self::read(&mut input)?;
         header_field::<Option<String>>("clientId", &mut input)?;
-        read_unknown(layout.encoding, &mut input)?;
+        read_unknown_tags(layout.encoding, &mut input)?;
         let root = Path::Root("request");
-        let form = F::read_fields(&root, layout, &mut input)?;
+        let data = F::read_fields(&root, layout, &mut input)?;
         input.finish(&root)?;
-        Ok(form)
+        Ok(data)
     }
 
     /// Encodes a response that [`Message`] does not cover, including the size prefix.
     pub fn response(
         self,
-        form: &impl Described,
+        data: &impl Described,
         layout: Layout,
     ) -> Result<Bytes, records::EncodeError> {
         let mut out = frame_buffer();
@@ -212,7 +212,7 @@ impl RequestPrefix {
         if self.api_key != ApiKey::ApiVersions.code() {
             write_tagged(&TaggedFields::new(), layout.encoding, &mut out);
         }
-        form.write_fields(layout, &mut out)?;
+        data.write_fields(layout, &mut out)?;
         let size = (out.len() - SIZE_BYTES) as u32;
         out[..SIZE_BYTES].copy_from_slice(&size.to_be_bytes());
         Ok(out.into())
@@ -226,7 +226,6 @@ fn response_header_encoding(api: Api, version: i16) -> Encoding {
     }
 }
 
-/// A buffer for a frame, with space for its size.
 fn frame_buffer() -> Vec<u8> {
     let mut out = Vec::with_capacity(INITIAL_CAPACITY);
     out.resize(SIZE_BYTES, 0);
@@ -283,11 +282,11 @@ fn read_request_header(input: &mut Reader<'_>) -> Result<RequestHeader, DecodeEr
         version,
         correlation_id: header_field("correlationId", input)?,
         client_id: header_field("clientId", input)?,
-        unknown_tagged_fields: read_unknown(api.layout(version).encoding, input)?,
+        unknown_tagged_fields: read_unknown_tags(api.layout(version).encoding, input)?,
     })
 }
 
-fn read_unknown(
+fn read_unknown_tags(
     encoding: Encoding,
     input: &mut Reader<'_>,
 ) -> Result<TaggedFields, records::DecodeError> {

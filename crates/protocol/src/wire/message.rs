@@ -4,7 +4,7 @@ use crate::message::{
     ControllerRegistrationRequest, ControllerRegistrationResponse, Request, Response,
 };
 
-/// A wire message. `Request` and `Response` are those of Raft.
+/// A wire message. `Request` and `Response` hold Raft messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
     Request(Request),

@@ -13,7 +13,7 @@
 //! the error texts of `DescribeQuorum`, and the list of APIs in `ApiVersions`. They are written with their defaults,
 //! and ignored when read.
 //!
-//! Reading order: [`Api`], [`Kind`], [`Message`]; [`version_for`]; [`encode`], [`decode`] and their `_with_unknown_tags`
+//! Overview: [`Api`], [`Kind`], [`Message`]; [`version_for`]; [`encode`], [`decode`] and their `_with_unknown_tags`
 //! variants; [`frame`] (headers and sizes); [`visit`] and [`visit_message`] (named fields); [`as_sent`] (how a server changes
 //! a response before sending it). Internal: `codec` (the type for each API and side).
 //!

@@ -1,13 +1,14 @@
 use crate::message::{Errors, FetchSnapshotResponse, Response};
 
-/// Changes a response of raft in the same way as a Kafka server does before it sends it.
+/// Returns the response that a Kafka server actually sends for a Raft response.
 ///
 /// Only one kind of response changes: `FETCH_SNAPSHOT` with a partition error. Such a response has no records, but
-/// its schema does not allow null there, so Kafka fails to serialize it. The server then answers with a top-level
+/// its schema does not allow null there, so Kafka fails to serialize it. The server then responds with a top-level
 /// `UNKNOWN_SERVER_ERROR`. The follower therefore learns neither that the checkpoint is missing nor who leads.
 /// Source: `handleFetchSnapshotRequest` in `4.4:raft/…/KafkaRaftClient.java`, `handleRaftRequest` in
-/// `4.4:core/…/ControllerApis.scala`. Controllers of 3.9.2 and 4.4.0 were asked for a checkpoint that does not exist,
-/// and answered `00000007 00 00000000 ffff 01 00`.
+/// `4.4:core/…/ControllerApis.scala`. For a missing checkpoint, real 3.9.2 and 4.4.0 controllers
+/// respond with `00000007 00 00000000 ffff 01 00`.
+#[deprecated = "RENAME apply_server_rewrites"]
 pub fn as_sent(response: Response) -> Response {
     match response {
         Response::FetchSnapshot(FetchSnapshotResponse {

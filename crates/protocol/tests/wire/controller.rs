@@ -9,7 +9,7 @@ use records::feature::{Line, VersionRange};
 use records::{NodeId, Uuid};
 use releases::{Release, controller_api_versions};
 
-use crate::library::reference_codec;
+use crate::reference_codec::reference_codec;
 
 pub(crate) fn requests() -> Vec<ControllerRequest> {
     let (id, name) = (Uuid::from_bytes([7; 16]), || "orders".to_owned());
@@ -195,16 +195,16 @@ fn requests_round_trip_and_match_kafka_protocol() {
         };
         let newest = versions(Line::V4_4).max().unwrap();
         for version in 0..=newest {
-            let Some(form) = ControllerMessage::from_request(&request, version) else {
+            let Some(data) = ControllerMessage::from_request(&request, version) else {
                 assert!(version < newest, "{api:?}");
                 continue;
             };
-            let bytes = wire::encode(&Message::Controller(form.clone()), version).unwrap();
+            let bytes = wire::encode(&Message::Controller(data.clone()), version).unwrap();
             let decoded = wire::decode(Api::from(api).request(), version, &bytes);
-            assert_eq!(decoded, Ok(Message::Controller(form.clone())));
+            assert_eq!(decoded, Ok(Message::Controller(data.clone())));
             if version == newest {
                 let general = request.to_general_variant().unwrap_or(request.clone());
-                assert_eq!(form.into_request(), Ok(general));
+                assert_eq!(data.into_request(), Ok(general));
             }
             if let Some(reencode) = reference_codec(Api::from(api).request())
                 .filter(|_| versions(Line::V4_1).any(|supported| supported == version))
@@ -284,15 +284,15 @@ fn topic_config_and_election_responses_round_trip() {
 }
 
 #[test]
-fn content_that_the_model_lacks_is_an_error() {
-    let mut form = BrokerRegistrationRequest::default();
+fn an_unsupported_rack_is_rejected() {
+    let mut data = BrokerRegistrationRequest::default();
     assert!(
-        ControllerMessage::BrokerRegistrationRequest(form.clone())
+        ControllerMessage::BrokerRegistrationRequest(data.clone())
             .into_request()
             .is_ok()
     );
-    form.rack = Some("a".to_owned());
-    let decoded = ControllerMessage::BrokerRegistrationRequest(form).into_request();
+    data.rack = Some("a".to_owned());
+    let decoded = ControllerMessage::BrokerRegistrationRequest(data).into_request();
     assert_eq!(decoded.unwrap_err().0, "a rack");
 }
 

@@ -6,10 +6,10 @@
 mod controller;
 mod expected;
 mod frames;
-mod hostile;
 mod json;
-mod library;
+mod malformed_input;
 mod recorded;
+mod reference_codec;
 mod replies;
 mod reply_errors;
 mod round_trips;

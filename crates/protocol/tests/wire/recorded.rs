@@ -27,7 +27,6 @@ pub(crate) struct Sample {
 }
 
 impl Sample {
-    /// The name of this line in the message of a failing test.
     pub(crate) fn label(&self) -> String {
         format!("{} {} \"{}\"", self.kind, self.version, self.name)
     }
@@ -177,7 +176,7 @@ fn headers_are_the_same_bytes() {
 }
 
 /// If Kafka refuses to write a message in a version, the encoder here must refuse it too. One exception: an endpoint
-/// in a response of version 0 is left out, because raft does the same (`4.4:raft/…/RaftUtil.java`).
+/// in a response of version 0 is left out, because Raft does the same (`4.4:raft/…/RaftUtil.java`).
 #[test]
 fn unrepresentable_values_are_rejected() {
     let newest = newest();
@@ -223,7 +222,7 @@ fn an_older_version_is_written_as_kafka_writes_it() {
     let mut count = 0;
     for (sample, bytes) in encoded_samples() {
         let (_, message) = &newest[&(sample.kind, sample.name.clone())];
-        // Releases without a field write the message without it. Releases that know the field refuse the message.
+        // These two samples set a field that older releases do not define and so omit. Our encoder rejects them instead.
         let is_omitted = ["prospective", "acknowledged when appended"].contains(&&sample.name[..])
             && !sample.releases.contains(&"4.4.0".to_owned());
         if is_omitted || sample.name.contains("unknown") {
@@ -231,7 +230,7 @@ fn an_older_version_is_written_as_kafka_writes_it() {
         }
         let actual = wire::encode(message, sample.version)
             .unwrap_or_else(|error| panic!("{}: {error}", sample.label()));
-        // This sample was given to Kafka with the minimum 1. A server omits a feature with the minimum 0 (KAFKA-17492).
+        // Kafka encoded this sample with minimum level 1, but a server omits a feature whose minimum level is 0 (KAFKA-17492).
         if sample.name == "kraft.version from 0" && sample.version == 3 {
             assert_eq!(actual[..], [0, 0, 1, 0, 0, 0, 0, 0]);
             continue;

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::*;
-use protocol::message::{ApiKey, ApiVersionsResponseForm, Errors};
+use protocol::message::{ApiKey, ApiVersionsResponseData, Errors};
 use protocol::payload::{FinalizedFeatures, Payload};
 use protocol::transit::{WireFault, decode_reply, response_frame, to_wire_message};
 use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
@@ -72,8 +72,8 @@ pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
             .end();
         for version in 0..=newest {
             let request = for_version(request.clone(), version);
-            let form = ControllerMessage::from_request(&request, version);
-            cases.push((request, version, form.unwrap()));
+            let data = ControllerMessage::from_request(&request, version);
+            cases.push((request, version, data.unwrap()));
         }
     }
     cases
@@ -124,7 +124,7 @@ fn topic_properties(version: i16, partitions: usize) -> TopicProperties {
     }
 }
 
-/// A response of the model in which each part has the outcome `item_result`.
+/// A typed response in which each item has the outcome `item_result`.
 pub(crate) fn sample_response(
     request: &ControllerRequest,
     version: i16,
@@ -197,11 +197,11 @@ pub(crate) fn sample_response(
         Req::UpdateFeatures(_) if version < 2 => {
             Resp::Features([(name(), item_result().map_err(RequestError::Refused))].into())
         }
-        _ => result_without_parts(request),
+        _ => response_without_items(request),
     }
 }
 
-fn result_without_parts(request: &ControllerRequest) -> ControllerResponse {
+fn response_without_items(request: &ControllerRequest) -> ControllerResponse {
     use ControllerRequest as Req;
     use ControllerResponse as Resp;
     match request {
@@ -223,10 +223,10 @@ fn result_without_parts(request: &ControllerRequest) -> ControllerResponse {
 
 #[test]
 fn results_round_trip() {
-    for (request, version, form) in cases() {
+    for (request, version, data) in cases() {
         for item_result in [Ok(()), api_error(ErrorCode::InvalidConfig)] {
             let result = sample_response(&request, version, &item_result);
-            let decoded = round_trip(&request, version, form.response(&result).unwrap());
+            let decoded = round_trip(&request, version, data.response(&result).unwrap());
             assert_eq!(decoded, Ok(Ok(result)), "{} {version}", request.name());
         }
     }
@@ -256,7 +256,7 @@ fn controlled_shutdown_is_inferred_only_while_waiting_to_stop() {
 #[test]
 fn topics_are_in_the_order_of_the_request() {
     let names = ["c", "a", "b"].map(str::to_owned);
-    let new = |name| NewTopic {
+    let new_topic = |name| NewTopic {
         name,
         partitions: 3,
         replication_factor: 2,
@@ -278,9 +278,9 @@ fn topics_are_in_the_order_of_the_request() {
         ControllerResponse::TopicsCreated(items.to_vec())
     };
     let check = |request: ControllerRequest, sent, expected| {
-        let form = ControllerMessage::from_request(&request, 6).unwrap();
+        let data = ControllerMessage::from_request(&request, 6).unwrap();
         assert_eq!(
-            round_trip(&request, 6, form.response(&sent).unwrap()),
+            round_trip(&request, 6, data.response(&sent).unwrap()),
             Ok(Ok(expected))
         );
     };
@@ -291,7 +291,7 @@ fn topics_are_in_the_order_of_the_request() {
         ControllerRequest::CreateTopics(
             order
                 .iter()
-                .map(|index| new(names[*index].clone()))
+                .map(|index| new_topic(names[*index].clone()))
                 .collect(),
         )
     };
@@ -301,7 +301,7 @@ fn topics_are_in_the_order_of_the_request() {
         created_in_order([2, 0, 1]),
         created_in_order([0, 1, 2]),
     );
-    // Kafka returns one result for a repeated name. The model deduplicates names only when creating topics.
+    // Kafka returns one result for a repeated name. The simulator deduplicates names only when creating topics.
     check(
         delete(&[0, 1, 0, 2]),
         deleted([2, 0, 1]),
@@ -316,20 +316,20 @@ fn topics_are_in_the_order_of_the_request() {
 }
 
 #[test]
-fn a_feature_update_has_its_own_reply() {
-    for (request, version, form) in cases() {
+fn a_feature_update_decodes_to_its_dedicated_payload() {
+    for (request, version, data) in cases() {
         let ControllerRequest::UpdateFeatures(update) = request.clone() else {
             continue;
         };
         let (number, result) = (3, sample_response(&request, version, &Ok(())));
         let frame = frame(
             version,
-            Message::Controller(form.response(&result).unwrap()),
+            Message::Controller(data.response(&result).unwrap()),
         );
         let request = Payload::UpdateFeatures { number, update };
         let outcome = Ok(result);
         assert_eq!(
-            decode_reply(&request, form.kind().api, version, &frame),
+            decode_reply(&request, data.kind().api, version, &frame),
             Ok(Payload::UpdateFeaturesReply { number, outcome })
         );
     }
@@ -365,11 +365,11 @@ fn a_registration_keeps_its_outcome() {
 }
 
 pub(crate) fn decode_features(
-    form: &ApiVersionsResponseForm,
+    data: &ApiVersionsResponseData,
     version: i16,
 ) -> Result<Payload, WireFault> {
     let mut bytes = 99_i32.to_be_bytes().to_vec();
-    form.write_fields(Layout::for_version(version, 3), &mut bytes)
+    data.write_fields(Layout::for_version(version, 3), &mut bytes)
         .unwrap();
     let request = Payload::AskForFeatures { number: 2 };
     decode_reply(&request, ApiKey::ApiVersions.into(), version, &bytes.into())
@@ -384,7 +384,7 @@ fn finalized_features_omit_kraft_version() {
                 .clone()
                 .into_iter()
                 .chain([("kraft.version".to_owned(), 1)]);
-            let form = ApiVersionsResponseForm::new(Errors::NONE, [(18, 0..=5)]);
+            let data = ApiVersionsResponseData::new(Errors::NONE, [(18, 0..=5)]);
             let features = match version {
                 0..3 => FinalizedFeatures::default(),
                 _ => FinalizedFeatures {
@@ -393,7 +393,7 @@ fn finalized_features_omit_kraft_version() {
                 },
             };
             assert_eq!(
-                decode_features(&form.with_finalized_features(epoch, levels), version),
+                decode_features(&data.with_finalized_features(epoch, levels), version),
                 Ok(Payload::Features {
                     number: 2,
                     features

@@ -4,7 +4,7 @@ use std::fmt::Debug;
 
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::*;
-use protocol::message::{ApiKey, ApiVersionsResponseForm, Errors, Request, Response};
+use protocol::message::{ApiKey, ApiVersionsResponseData, Errors, Request, Response};
 use protocol::payload::{Payload, error_code};
 use protocol::transit::{WireFault, decode_reply};
 use protocol::wire::controller_rpc::*;
@@ -24,30 +24,30 @@ fn case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage) {
     matching.min_by_key(|(_, version, _)| -version).unwrap()
 }
 
-fn decode_failure(api: ControllerApi, code: Errors) -> Result<Outcome, WireFault> {
-    let (request, version, form) = case(api);
+fn round_trip_error(api: ControllerApi, code: Errors) -> Result<Outcome, WireFault> {
+    let (request, version, data) = case(api);
     round_trip(
         &request,
         version,
-        form.error_response(code, Some("why")).unwrap(),
+        data.error_response(code, Some("why")).unwrap(),
     )
 }
 
 #[track_caller]
-fn assert_fault(result: Result<impl Debug, WireFault>, text: &str) {
+fn assert_error(result: Result<impl Debug, WireFault>, text: &str) {
     let fault = result.unwrap_err().to_string();
     assert!(fault.contains(text), "{fault}");
 }
 
 /// Builds an error response. Version 0 of `ELECT_LEADERS` has no top-level code, so each partition carries the code.
 fn failure_response(
-    (request, version, form): &(ControllerRequest, i16, ControllerMessage),
+    (request, version, data): &(ControllerRequest, i16, ControllerMessage),
     code: Errors,
 ) -> ControllerMessage {
     if !matches!((request, version), (ControllerRequest::ElectLeaders(_), 0)) {
-        return form.error_response(code, Some("why")).unwrap();
+        return data.error_response(code, Some("why")).unwrap();
     }
-    let mut response = form
+    let mut response = data
         .response(&sample_response(request, 0, &Ok(())))
         .unwrap();
     if let ControllerMessage::ElectLeadersResponse(body) = &mut response {
@@ -154,9 +154,9 @@ fn errors_keep_their_variant_and_message() {
             },
         ),
     ] {
-        assert_eq!(decode_failure(api, error_code(&error)), Ok(Err(error)));
+        assert_eq!(round_trip_error(api, error_code(&error)), Ok(Err(error)));
     }
-    let outcome = decode_failure(Rpc::CreateTopics, Errors::TOPIC_ALREADY_EXISTS);
+    let outcome = round_trip_error(Rpc::CreateTopics, Errors::TOPIC_ALREADY_EXISTS);
     assert_eq!(
         outcome.unwrap().unwrap().first_error().unwrap().reason,
         "why"
@@ -166,17 +166,17 @@ fn errors_keep_their_variant_and_message() {
 #[test]
 fn item_errors_do_not_fail_the_request() {
     let (request, version, _) = case(ControllerApi::CreatePartitions);
-    let parts = [
+    let items = [
         ("a", api_error(ErrorCode::UnknownServerError)),
         ("b", Ok(())),
     ];
-    let parts = parts
+    let items = items
         .map(|(name, outcome)| (name.to_owned(), outcome))
         .to_vec();
     assert_round_trip(
         &request,
         version,
-        ControllerResponse::PartitionsCreated(parts),
+        ControllerResponse::PartitionsCreated(items),
     );
 
     // A leader with a newer epoch than the controller's gets `NOT_CONTROLLER` for its partition.
@@ -195,85 +195,85 @@ fn item_errors_do_not_fail_the_request() {
 /// For each `mutation => text` row, mutates a successful response and expects a decoding error that contains `text`.
 macro_rules! assert_mutations_fail {
     ($api:ident, $response:ident, |$body:ident| { $($change:expr => $text:literal,)+ }) => {$({
-        let (request, version, form) = case(ControllerApi::$api);
-        let mut response = form
+        let (request, version, data) = case(ControllerApi::$api);
+        let mut response = data
             .response(&sample_response(&request, version, &Ok(())))
             .unwrap();
         if let ControllerMessage::$response($body) = &mut response {
             $change;
         }
-        assert_fault(round_trip(&request, version, response), $text);
+        assert_error(round_trip(&request, version, response), $text);
     })+};
 }
 
 #[test]
-fn a_missing_or_unrequested_result_is_a_fault() {
-    assert_mutations_fail!(DeleteTopics, DeleteTopicsResponse, |form| {
-        form.responses.clear() => "none for \"orders\"",
-        form.responses.push(form.responses[0].clone()) => "one result",
+fn a_missing_or_unrequested_result_is_rejected() {
+    assert_mutations_fail!(DeleteTopics, DeleteTopicsResponse, |data| {
+        data.responses.clear() => "none for \"orders\"",
+        data.responses.push(data.responses[0].clone()) => "one result",
     });
-    assert_mutations_fail!(CreateTopics, CreateTopicsResponse, |form| {
-        form.topics.push(CreatedTopicForm::default()) => "only parts",
+    assert_mutations_fail!(CreateTopics, CreateTopicsResponse, |data| {
+        data.topics.push(CreatedTopicData::default()) => "only parts",
     });
-    assert_mutations_fail!(CreateAcls, CreateAclsResponse, |form| {
-        form.results.clear() => "none for 0",
+    assert_mutations_fail!(CreateAcls, CreateAclsResponse, |data| {
+        data.results.clear() => "none for 0",
     });
-    assert_mutations_fail!(ElectLeaders, ElectLeadersResponse, |form| {
-        form.replica_election_results[0].partition_result.pop() => "none for",
+    assert_mutations_fail!(ElectLeaders, ElectLeadersResponse, |data| {
+        data.replica_election_results[0].partition_result.pop() => "none for",
     });
-    assert_mutations_fail!(AssignReplicasToDirs, AssignReplicasToDirsResponse, |form| {
-        form.directories.clear() => "none for",
+    assert_mutations_fail!(AssignReplicasToDirs, AssignReplicasToDirsResponse, |data| {
+        data.directories.clear() => "none for",
     });
     let (request, ..) = case(ControllerApi::UpdateFeatures);
     let empty = ControllerMessage::UpdateFeaturesResponse(UpdateFeaturesResponse::default());
-    assert_fault(round_trip(&request, 1, empty), "none for");
+    assert_error(round_trip(&request, 1, empty), "none for");
 }
 
 #[test]
-fn unrepresentable_content_is_a_fault() {
-    fn config(form: &mut CreateTopicsResponse) -> &mut CreatedConfig {
-        &mut form.topics[0].configs.as_mut().unwrap()[0]
+fn unrepresentable_content_is_rejected() {
+    fn config(data: &mut CreateTopicsResponse) -> &mut CreatedConfig {
+        &mut data.topics[0].configs.as_mut().unwrap()[0]
     }
-    assert_mutations_fail!(CreateTopics, CreateTopicsResponse, |form| {
-        config(form).name.push('x') => "CreateTopicsResponse.topics.configs.name",
-        config(form).config_source = 6 => "configSource",
-        config(form).read_only = true => "readOnly",
-        config(form).is_sensitive = true => "isSensitive",
-        form.topics[0].num_partitions = -1 => "numPartitions",
-        form.topics[0].topic_config_error_code = Errors::TOPIC_AUTHORIZATION_FAILED => "topicConfigErrorCode",
+    assert_mutations_fail!(CreateTopics, CreateTopicsResponse, |data| {
+        config(data).name.push('x') => "CreateTopicsResponse.topics.configs.name",
+        config(data).config_source = 6 => "configSource",
+        config(data).read_only = true => "readOnly",
+        config(data).is_sensitive = true => "isSensitive",
+        data.topics[0].num_partitions = -1 => "numPartitions",
+        data.topics[0].topic_config_error_code = Errors::TOPIC_AUTHORIZATION_FAILED => "topicConfigErrorCode",
     });
-    assert_mutations_fail!(DeleteTopics, DeleteTopicsResponse, |form| {
-        form.responses[0].name = None => "a name",
+    assert_mutations_fail!(DeleteTopics, DeleteTopicsResponse, |data| {
+        data.responses[0].name = None => "a name",
     });
-    assert_mutations_fail!(DeleteAcls, DeleteAclsResponse, |form| {
-        form.filter_results[0].matching_acls[0].error_code = Errors::UNKNOWN_SERVER_ERROR => "matchingAcls",
+    assert_mutations_fail!(DeleteAcls, DeleteAclsResponse, |data| {
+        data.filter_results[0].matching_acls[0].error_code = Errors::UNKNOWN_SERVER_ERROR => "matchingAcls",
     });
-    assert_mutations_fail!(CreatePartitions, CreatePartitionsResponse, |form| {
-        form.results[0].error_code = Errors::REQUEST_TIMED_OUT => "REQUEST_TIMED_OUT",
+    assert_mutations_fail!(CreatePartitions, CreatePartitionsResponse, |data| {
+        data.results[0].error_code = Errors::REQUEST_TIMED_OUT => "REQUEST_TIMED_OUT",
     });
-    assert_mutations_fail!(BrokerHeartbeat, BrokerHeartbeatResponse, |form| {
-        form.throttle_time_ms = 5 => "throttleTimeMs",
+    assert_mutations_fail!(BrokerHeartbeat, BrokerHeartbeatResponse, |data| {
+        data.throttle_time_ms = 5 => "throttleTimeMs",
     });
 }
 
 #[test]
-fn features_with_an_error_or_a_range_are_a_fault() {
-    let form = ApiVersionsResponseForm::new(Errors::INVALID_REQUEST, []);
-    assert_fault(decode_features(&form, 4), "INVALID_REQUEST");
-    let form = ApiVersionsResponseForm::new(Errors::NONE, []);
-    let mut form = form.with_finalized_features(Some(1), [("a".to_owned(), 2)]);
-    form.finalized_features[0].min_version_level = 1;
-    assert_fault(decode_features(&form, 4), "one level");
+fn features_with_an_error_or_a_range_are_rejected() {
+    let data = ApiVersionsResponseData::new(Errors::INVALID_REQUEST, []);
+    assert_error(decode_features(&data, 4), "INVALID_REQUEST");
+    let data = ApiVersionsResponseData::new(Errors::NONE, []);
+    let mut data = data.with_finalized_features(Some(1), [("a".to_owned(), 2)]);
+    data.finalized_features[0].min_version_level = 1;
+    assert_error(decode_features(&data, 4), "one level");
 }
 
 #[test]
-fn unknown_tagged_fields_are_a_fault() {
-    let (request, version, form) = case(ControllerApi::DeleteTopics);
-    let response = form
+fn unknown_tagged_fields_are_rejected() {
+    let (request, version, data) = case(ControllerApi::DeleteTopics);
+    let response = data
         .response(&sample_response(&request, version, &Ok(())))
         .unwrap();
     let (api, bytes) = (
-        form.kind().api,
+        data.kind().api,
         frame(version, Message::Controller(response)),
     );
     let request = Payload::Controller {
@@ -288,7 +288,7 @@ fn unknown_tagged_fields_are_a_fault() {
         }
         let frame = frame.encode(version).unwrap().slice(SIZE_BYTES..);
         let text = format!("{struct_path}.taggedFields: expected a known tag, found 9");
-        assert_fault(decode_reply(&request, api, version, &frame), &text);
+        assert_error(decode_reply(&request, api, version, &frame), &text);
     }
     for length in 0..bytes.len() {
         assert!(decode_reply(&request, api, version, &bytes.slice(..length)).is_err());
@@ -296,11 +296,11 @@ fn unknown_tagged_fields_are_a_fault() {
 }
 
 #[test]
-fn the_response_of_another_api_is_a_fault() {
-    let (_, version, form) = case(ControllerApi::UnregisterBroker);
-    let response = form.response(&ControllerResponse::Done).unwrap();
+fn the_response_of_another_api_is_rejected() {
+    let (_, version, data) = case(ControllerApi::UnregisterBroker);
+    let response = data.response(&ControllerResponse::Done).unwrap();
     let other = ControllerRequest::UnregisterController(NodeId(3));
-    assert_fault(
+    assert_error(
         round_trip(&other, version, response),
         "unregisterController",
     );
@@ -316,7 +316,7 @@ fn the_response_of_another_api_is_a_fault() {
         },
         Payload::AskForFeatures { number: 1 },
     ] {
-        assert_fault(
+        assert_error(
             decode_reply(&request, Api::Raft(ApiKey::Vote), 0, &vote),
             request.kind(),
         );

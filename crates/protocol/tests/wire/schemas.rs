@@ -100,8 +100,13 @@ fn format_range(versions: (i16, i16)) -> String {
 }
 
 /// Appends a row for each field, recursively. The versions of a field are limited to `parent_range`.
-fn push_rows(shape: &StructSchema, parent: &str, parent_range: (i16, i16), rows: &mut Vec<String>) {
-    for field in shape.fields {
+fn push_rows(
+    struct_schema: &StructSchema,
+    parent: &str,
+    parent_range: (i16, i16),
+    rows: &mut Vec<String>,
+) {
+    for field in struct_schema.fields {
         let path = format!("{parent}{}", field.name.to_lowercase());
         let (kind, nullable) = match field.kind {
             FieldKind::Nullable(kind) => (*kind, "nullable"),

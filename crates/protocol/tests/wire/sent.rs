@@ -24,7 +24,7 @@ fn response(error_code: Errors) -> Response {
 fn fetch_snapshot_partition_errors_are_sent_as_server_errors() {
     let sent = as_sent(response(Errors::SNAPSHOT_NOT_FOUND));
     let bytes = wire::encode(&Message::Response(sent), 1).unwrap();
-    // A real controller answered with the same bytes.
+    // A real controller responded with the same bytes.
     assert_eq!(bytes[..], [0, 0, 0, 0, 0xff, 0xff, 1, 0]);
     let success = response(Errors::NONE);
     assert_eq!(as_sent(success.clone()), success);

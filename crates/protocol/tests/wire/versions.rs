@@ -93,7 +93,7 @@ fn all_release_pairs_negotiate_their_highest_common_version() {
 }
 
 #[test]
-fn apis_have_their_numbers() {
+fn api_keys_match_kafka() {
     let codes: Vec<i16> = Api::all().map(Api::code).collect();
     assert_eq!(
         codes,

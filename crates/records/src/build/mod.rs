@@ -2,7 +2,7 @@
 //!
 //! * [`Build`] describes the additions of one build, and [`Schemas`] uses them to decode records.
 //! * A record of an unknown type is kept as bytes: see [`VersionedRecord::as_opaque`](crate::metadata::VersionedRecord::as_opaque).
-//! * An unknown version of a known type is read without its new fields, which its [`Shape`] locates.
+//! * An unknown version of a known type is decoded by skipping its new fields. A [`Shape`] gives their layout.
 
 mod opaque;
 mod registry;

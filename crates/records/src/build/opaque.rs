@@ -1,13 +1,13 @@
 //! [`OpaqueRecord`]: a record of a type that kraftsim does not know.
 //!
-//! [`MetadataRecord`] is exhaustive, so such a record is stored as a no-op record with its name and bytes in tagged fields. It then
+//! [`MetadataRecord`] has no variant for such a record, so it is stored as a no-op record with its name and bytes in tagged fields. It
 //! keeps its offset, and has no effect on the metadata image.
 
 use bytes::Bytes;
 
 use crate::metadata::{MetadataRecord, NoOpRecord, VersionedRecord};
 
-/// Kafka's tags are not negative as Java `int`s, so no schema uses these two tags.
+/// These two tags are negative as Java `int`s, so no Kafka schema can use them.
 const NAME_TAG: u32 = u32::MAX - 1;
 const BYTES_TAG: u32 = u32::MAX;
 
@@ -22,7 +22,7 @@ pub struct OpaqueRecord<'a> {
 }
 
 impl VersionedRecord {
-    pub(super) fn wrapping_unknown(type_name: &str, version: i16, bytes: &[u8]) -> Self {
+    pub(super) fn new_opaque(type_name: &str, version: i16, bytes: &[u8]) -> Self {
         let mut record = NoOpRecord::default();
         for (tag, content) in [(NAME_TAG, type_name.as_bytes()), (BYTES_TAG, bytes)] {
             record

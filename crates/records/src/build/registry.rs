@@ -45,12 +45,13 @@ impl Build {
         build
     }
 
-    /// The declared builds, in order.
+    /// All builds, in order of registration.
     pub fn all() -> impl Iterator<Item = &'static Build> {
         std::iter::successors(HEAD.get().copied(), |build| build.next.get().copied())
     }
 
     /// The build that owns this table; `None` for the table of a published release.
+    #[deprecated = "RENAME for_features"]
     pub fn of(features: &FeatureTable) -> Option<&'static Build> {
         Build::all().find(|build| std::ptr::eq(&raw const build.features, features))
     }

@@ -13,21 +13,22 @@ pub enum Schemas {
     /// The schemas of the published releases.
     Published,
     /// The published schemas, plus the additions of one build.
-    Of(&'static Build),
+    WithBuild(&'static Build),
     /// The published schemas, plus the additions of all declared builds, for readers that see the records of all nodes.
     Declared,
 }
 
 impl Schemas {
     /// The schemas of a node with these features.
+    #[deprecated = "RENAME for_features"]
     pub fn of(features: &FeatureTable) -> Self {
-        Build::of(features).map_or(Schemas::Published, Schemas::Of)
+        Build::of(features).map_or(Schemas::Published, Schemas::WithBuild)
     }
 
     fn builds(self) -> impl Iterator<Item = &'static Build> {
         Build::all().filter(move |build| match self {
             Schemas::Published => false,
-            Schemas::Of(selected) => std::ptr::eq(selected, *build),
+            Schemas::WithBuild(selected) => std::ptr::eq(selected, *build),
             Schemas::Declared => true,
         })
     }
@@ -37,7 +38,7 @@ impl Schemas {
         self.builds().any(|build| !build.records.is_empty())
     }
 
-    /// Reads the value of one data record. A new record that does not fit its declared shape is read as a published release would.
+    /// Reads the value of one data record. If no schema that a build adds matches, the published schemas are used.
     pub fn decode(self, bytes: &[u8]) -> Result<VersionedRecord, DecodeError> {
         let record = self
             .builds()
@@ -54,14 +55,14 @@ fn decode_added_record(build: &Build, bytes: &[u8]) -> Option<VersionedRecord> {
     let addition = build.record(api_key, version.try_into().ok()?)?;
     let (frame, mut body) = bytes.split_at(reader.position());
     let Some(shape) = &addition.shape else {
-        return Some(VersionedRecord::wrapping_unknown(
+        return Some(VersionedRecord::new_opaque(
             &addition.type_name,
             addition.version,
             bytes,
         ));
     };
     let mut known_fields = frame.to_vec();
-    shape.copy_known(
+    shape.copy_known_fields(
         RecordKind::from_api_key(api_key)?,
         addition.version,
         &mut body,

@@ -1,4 +1,4 @@
-//! [`Shape`]: as much of a schema as is needed to find the end of each field.
+//! Describes the byte layout of a record, so that a decoder can skip the fields that it does not know.
 
 use crate::metadata::RecordKind;
 use crate::wire::{FieldKind, FieldSchema, Path, Reader, StructSchema, write_uvarint};
@@ -15,7 +15,7 @@ pub enum Shape {
     Array(Box<Shape>),
     /// The untagged fields with their names, followed by any tagged fields.
     Struct(Vec<(String, Shape)>),
-    /// A struct after a byte that is negative for null.
+    /// A nullable struct: a marker byte (negative for null), followed by the struct if it is present.
     Nullable(Box<Shape>),
 }
 
@@ -112,7 +112,7 @@ impl Shape {
     }
 
     /// Removes the body of a record from `input`, and appends it to `out` without the untagged fields that kraftsim does not know.
-    pub(super) fn copy_known(
+    pub(super) fn copy_known_fields(
         &self,
         kind: RecordKind,
         version: i16,

@@ -1,4 +1,4 @@
-//! Control records: the records that raft itself writes into the log, and at both ends of a checkpoint.
+//! Control records: the records that Raft itself writes into the log, and at both ends of a checkpoint.
 //!
 //! * [`ControlRecord`] is the key and the value of one record.
 //! * `messages` describes the values.

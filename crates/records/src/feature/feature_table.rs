@@ -1,4 +1,4 @@
-//! [`FeatureTable`]: the features that a line of releases supports.
+//! [`FeatureTable`]: the features that a release line supports.
 
 use determinism::java::{HashTable, hash_string};
 
@@ -6,7 +6,7 @@ use super::{Capability, Line, METADATA_VERSION, MetadataVersion, MetadataVersion
 
 /// The features of one release line. All patch releases of a line share this table.
 ///
-/// Up to 3.9, the unstable levels of `metadata.version` have a different meaning in the next line.
+/// The unstable `metadata.version` levels of Kafka 3.7 to 3.9 were each redefined by the next minor release.
 #[derive(Debug, PartialEq, Eq)]
 pub struct FeatureTable {
     pub line: Line,
@@ -152,7 +152,7 @@ impl FeatureTable {
     }
 
     /// The features that a controller of this line advertises when it registers: each feature with a supported level of at
-    /// least 1. They are in the iteration order of a Java hash map that grew from one bucket.
+    /// least 1. They are in the iteration order of a Java `HashMap` with an initial capacity of 1.
     ///
     /// Source: `4.4:metadata/src/main/java/org/apache/kafka/controller/QuorumFeatures.java`, which is the same on all
     /// branches.

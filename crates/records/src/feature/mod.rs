@@ -1,4 +1,4 @@
-//! Feature levels: their names, the supported levels and the defaults in each line of releases.
+//! Feature levels: their names, the supported levels and the defaults in each release line.
 //!
 //! * [`Line`] is a minor release with its patch releases, and [`MetadataVersion`] a level of `metadata.version`.
 //! * [`FeatureTable`] describes the features of one line. `tables` holds the data, with one table for each line.
@@ -19,7 +19,7 @@ pub use metadata_version::{MetadataChange, MetadataVersion, MetadataVersionInfo}
 
 /// Name of the feature whose level is the metadata.version.
 pub const METADATA_VERSION: &str = "metadata.version";
-/// Name of the feature that raft itself manages, in control records.
+/// Name of the feature that Raft itself manages, in control records.
 pub const KRAFT_VERSION: &str = "kraft.version";
 /// Name of the transaction protocol's feature.
 pub const TRANSACTION_VERSION: &str = "transaction.version";

@@ -3,7 +3,7 @@
 //! Source: `…:server-common/src/main/java/org/apache/kafka/server/common/{MetadataVersion,Feature,*Version}.java` of
 //! each branch. The patch releases of a line differ in only one point: in 3.9.0, 3.9.1, 4.0.0, 4.0.1 and 4.1.0, level 1
 //! of kraft.version depends on metadata.version 3.9-IV0.
-//! KAFKA-19719 removed this dependency, and enabling the quirk `KAFKA-19719` restores it.
+//! KAFKA-19719 removed this dependency, and enabling the known bug `KAFKA-19719` restores it.
 
 use super::feature_table::{Feature, FeatureLevel, FeatureTable};
 use super::metadata_version::MetadataChange::{self, Changed};
@@ -14,6 +14,7 @@ use super::{
 
 impl FeatureTable {
     /// The features of this line's releases.
+    #[deprecated = "RENAME for_line"]
     pub fn of(line: Line) -> &'static FeatureTable {
         [&V3_7, &V3_8, &V3_9, &V4_0, &V4_1, &V4_2, &V4_3, &V4_4][line as usize]
     }

@@ -9,7 +9,7 @@ message! {
         broker_id: i32 = "brokerId", since 0;
         /// Whether the broker belongs to a `ZooKeeper` cluster under migration.
         is_migrating_zk_broker: bool = "isMigratingZkBroker", since 2;
-        /// A random id; each start of the broker's process draws a new one.
+        /// A random id; it is regenerated at each process start.
         incarnation_id: Uuid = "incarnationId", since 0;
         /// Offset of this record, which the controller predicts before the append.
         broker_epoch: i64 = "brokerEpoch", since 0;

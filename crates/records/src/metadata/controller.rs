@@ -7,7 +7,7 @@ message! {
     /// A controller registered with the active controller.
     pub struct RegisterControllerRecord {
         controller_id: i32 = "controllerId", since 0;
-        /// A random id; each start of the controller's process draws a new one.
+        /// A random id; it is regenerated at each process start.
         incarnation_id: Uuid = "incarnationId", since 0;
         /// Whether the controller is ready for a migration from `ZooKeeper`.
         zk_migration_ready: bool = "zkMigrationReady", since 0;

@@ -18,10 +18,10 @@ macro_rules! metadata_records {
         }
 
         impl RecordKind {
-            /// All kinds, ordered by api key.
+            /// All kinds, ordered by API key.
             pub const ALL: &'static [RecordKind] = &[$(RecordKind::$variant),*];
 
-            /// The kind with this api key.
+            /// The kind with this API key.
             pub fn from_api_key(api_key: u32) -> Option<Self> {
                 match api_key {
                     $($api_key => Some(RecordKind::$variant),)*

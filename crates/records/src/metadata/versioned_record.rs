@@ -55,7 +55,7 @@ impl VersionedRecord {
         }
     }
 
-    /// Appends the frame version, api key, version and body to `out`. An error leaves `out` unchanged.
+    /// Appends the frame version, API key, version and body to `out`. An error leaves `out` unchanged.
     pub fn encode(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
         write_frame(self.record.kind(), self.version, out, |out| {
             self.record.write(self.version, out)

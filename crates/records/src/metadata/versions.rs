@@ -1,10 +1,10 @@
-//! The record versions that each line of releases can read, and the version that it writes at a metadata.version.
+//! The record versions that each release line can read, and the version that it writes at a metadata.version.
 
 use super::RecordKind;
 use crate::feature::{Line, MetadataVersion};
 
-/// (record, first release line, highest schema version). A record that is not in this table has
-/// version 0 in every line. If a record is in the table, the lines before its first row do not know it.
+/// Each row is (record, first release line, highest schema version). An unlisted record has version 0 in all releases.
+/// A listed record is unknown to releases older than its first row.
 ///
 /// Source: `…:metadata/src/main/resources/common/metadata/*.json` of each branch.
 const MAX_VERSIONS: &[(RecordKind, Line, i16)] = &[
@@ -32,10 +32,10 @@ pub fn valid_versions(line: Line, kind: RecordKind) -> Option<(i16, i16)> {
     Some((0, *highest))
 }
 
-/// The version of a record that a line writes at each metadata.version.
+/// The version of a record that a release line writes at each metadata.version.
 struct WriteRule {
     kind: RecordKind,
-    /// The first line to which this row applies. The row applies until the line of the record's next row.
+    /// The first release line to which the rule applies. A later rule for the same record replaces it.
     line: Line,
     /// (first metadata.version, written version), ascending. If the list is empty, the record is not written any
     /// more.
@@ -53,8 +53,7 @@ const fn rule(kind: RecordKind, line: Line, since: &'static [(i16, i16)]) -> Wri
     }
 }
 
-/// One row for each record and line at which the written versions change, in ascending order. Before its first row, a record is
-/// not written.
+/// The rules of each record, oldest release line first. Releases older than a record's first rule do not write it.
 #[rustfmt::skip]
 const WRITE_RULES: &[WriteRule] = &[
     rule(RecordKind::RegisterBroker, Line::V3_7, &[(1, 0), (7, 1), (8, 2), (17, 3)]),

@@ -120,7 +120,7 @@ pub fn read_tagged_field<T: Wire>(
 ) -> Result<bool, DecodeError> {
     let path = Path::Field(path, schema.name);
     if !schema.is_in(layout.version) {
-        // The generated readers of Kafka do the same.
+        // Kafka's generated readers also reject a tag from another version.
         return Err(DecodeError::InvalidValue {
             position,
             what: path.to_string(),
@@ -137,7 +137,7 @@ pub fn read_tagged_field<T: Wire>(
     Ok(true)
 }
 
-/// Visits one field, unless the version does not have it, or it is a tagged field with its default value.
+/// Visits one field, unless it is hidden (`Exposure::Beside`), absent from the version, or tagged and set to its default.
 pub fn visit_field<T: Wire>(
     value: &T,
     schema: &FieldSchema,

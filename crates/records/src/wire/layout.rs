@@ -44,7 +44,7 @@ impl Layout {
     }
 }
 
-/// The path to a value inside a message. It is a chain on the call stack, and is converted to text only for an error
+/// The path to a value inside a message. It is a stack-allocated linked list, and is converted to text only for an error
 /// or an unknown tagged field.
 #[derive(Clone, Copy, Debug)]
 pub enum Path<'a> {

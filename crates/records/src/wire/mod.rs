@@ -6,7 +6,7 @@
 //! * `writer` writes lengths.
 //! * `field` decides whether a version has a field, and whether it is tagged.
 //! * `layout` describes the encoding of a version, and paths to values inside a message.
-//! * `schema` contains the description as data, for tests and tables.
+//! * `schema` exposes message schemas at run time.
 //! * `tagged_fields` keeps tagged fields that this version does not know.
 //! * `trace` receives the position of each field that is read.
 //! * `message` is the macro.

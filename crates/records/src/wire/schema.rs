@@ -1,4 +1,4 @@
-//! The description of a message as data.
+//! Message schemas that can be inspected at run time.
 
 use crate::visit::{Secrecy, Visitor};
 

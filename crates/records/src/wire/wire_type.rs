@@ -23,7 +23,7 @@ pub type EachStruct<'a> = dyn FnMut(&Path<'_>, &'static StructSchema, &mut Tagge
 pub trait Wire: Sized + PartialEq {
     const KIND: FieldKind;
 
-    /// Minimum number of bytes of a value. This limits how many elements an array can have before they are read.
+    /// Minimum number of bytes of a value. Used to reject an impossible array length before reading elements.
     fn min_size(layout: Layout) -> usize;
     fn write(
         &self,
@@ -39,7 +39,7 @@ pub trait Wire: Sized + PartialEq {
     fn reduce(&mut self, _: i16) -> Result<(), EncodeError> {
         Ok(())
     }
-    /// Calls the callback for the structs in this value that the layout has, inner structs first.
+    /// Calls the callback for each nested struct that exists in the given version, inner structs first.
     fn each_struct(&mut self, _: &Path<'_>, _: Layout, _: &mut EachStruct<'_>) {}
 }
 
@@ -76,10 +76,10 @@ pub trait NullableWire: Wire {
 
 /// A struct described with `message!`.
 pub trait Described: Sized {
-    /// The description as data.
+    /// The schema, for inspection at run time.
     const SCHEMA: &'static StructSchema;
 
-    /// Minimum number of bytes: those of the fields, and the number of tagged fields.
+    /// The minimum encoded size in bytes, including the tagged field count.
     fn min_size(layout: Layout) -> usize;
     fn write_fields(&self, layout: Layout, out: &mut Vec<u8>) -> Result<(), EncodeError>;
     /// Reads the fields and advances the reader.
@@ -96,7 +96,7 @@ pub trait Described: Sized {
     fn each_struct(&mut self, path: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>);
 }
 
-/// Minimum number of bytes of a value with a length.
+/// The minimum size of a length prefix that takes `plain` bytes in the plain encoding.
 fn length_prefix_size(plain: usize, layout: Layout) -> usize {
     match layout.encoding {
         Encoding::Plain => plain,

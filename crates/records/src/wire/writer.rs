@@ -3,7 +3,6 @@
 use super::Encoding;
 use crate::error::EncodeError;
 
-/// Writes an unsigned varint.
 pub(crate) fn write_uvarint(out: &mut Vec<u8>, mut value: u32) {
     while value >= 0x80 {
         out.push(value as u8 | 0x80);

@@ -3,7 +3,7 @@
 
 mod common;
 mod feature_tables;
-mod measured_bytes;
+mod golden_bytes;
 mod record_tables;
 mod recorded;
 mod round_trips;

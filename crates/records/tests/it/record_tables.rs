@@ -187,7 +187,7 @@ fn level(line: Line, name: &str) -> i16 {
         .0
 }
 
-/// Records the version that a row of `metadata_record_versions.tsv` names, for each of its lines, levels and records.
+/// Expands a row of `metadata_record_versions.tsv` into one expected version per release line and level.
 fn add_expected_versions(row: &Row, expected: &mut BTreeMap<(Line, i16, RecordKind), i16>) {
     let kind = kind_named(&row["record"]);
     let lines: Vec<Line> = match row["branches"].as_str() {
@@ -215,8 +215,7 @@ fn add_expected_versions(row: &Row, expected: &mut BTreeMap<(Line, i16, RecordKi
 #[test]
 fn written_versions_match_every_row() {
     let mut rows = fact_table("metadata_record_versions.tsv");
-    // The rows of `PartitionChangeRecord` describe the limits up to 3.9 in words. They are the same as for
-    // `PartitionRecord`.
+    // For releases up to 3.9, the table covers `PartitionChangeRecord` only in prose. Its versions match `PartitionRecord`.
     let before_4_0: Vec<Row> = rows
         .iter()
         .filter(|row| row["record"] == "PartitionRecord" && row["branches"].starts_with("3."))

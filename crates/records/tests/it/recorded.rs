@@ -1,8 +1,7 @@
-//! Records from the logs of real servers: one of each shape, with the JSON that Kafka's own tool printed.
+//! Decodes sample records from the logs of real servers, and compares them with the JSON that Kafka's own tool printed.
 //!
 //! `fixtures/recorded.tsv` has these columns: the recording, the key (`-` for a metadata record) and the value in
-//! hexadecimal, the type, the version, and the JSON. Ids, ports and times come from the bytes, and everything else
-//! from the tool.
+//! hexadecimal, the type, the version, and the JSON. In that JSON, ids, ports and timestamps were filled in from the bytes.
 
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;

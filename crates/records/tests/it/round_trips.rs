@@ -151,7 +151,7 @@ fn default_bytes(field: &FieldSchema) -> Vec<u8> {
     encoder.1
 }
 
-/// Every kind in every version of any line, and in the next higher version.
+/// Every kind in every version of any Kafka release, and in the next higher version.
 fn kinds_and_versions() -> Vec<(RecordKind, i16)> {
     let newest = |kind| {
         records::feature::Line::ALL

@@ -1,10 +1,10 @@
-//! Converts a response frame to the payload that a modelled node would send.
+//! Converts a response frame to the payload that a simulated node would send.
 
-mod content;
-mod content_results;
 mod outcome;
 mod partition_results;
+mod resource_results;
 mod status;
+mod validation;
 
 use std::collections::BTreeMap;
 
@@ -12,11 +12,11 @@ use bytes::Bytes;
 use records::feature::KRAFT_VERSION;
 use records::wire::{Described as _, Layout, Path, Reader};
 
-use self::content::{DecodeResult, require_default, unexpected};
 use self::outcome::{api_mismatch, outcome};
+use self::validation::{DecodeResult, require_default, unexpected};
 use super::WireFault;
 use crate::controller::ControllerRequest;
-use crate::message::{ApiKey, ApiVersionsResponseForm, Errors};
+use crate::message::{ApiKey, ApiVersionsResponseData, Errors};
 use crate::payload::{FinalizedFeatures, Payload};
 use crate::wire::frame::{Frame, ResponseHeader};
 use crate::wire::{Api, DecodeError, Message};
@@ -25,11 +25,10 @@ use crate::wire::{Api, DecodeError, Message};
 /// `request` was sent as `api` in `version`. The result has the correlation id of `request`, not that of the frame.
 ///
 /// Errors keep their code. If the wire lacks the fields of the matching
-/// [`RequestError`](crate::controller::RequestError) variant, the error becomes `Refused`. In versions that lack them,
-/// a new topic has the zero id and no configs. `UPDATE_FEATURES` before version 2 always has a result for each feature.
+/// [`RequestError`](crate::controller::RequestError) variant, the error becomes `Refused`. Old versions report
+/// a created topic with a zero id and no configs. `UPDATE_FEATURES` before version 2 always has a result for each feature.
 ///
-/// Unknown tagged fields, results that do not match the parts of the request, and codes or content that the types cannot express
-/// are faults.
+/// Fails on unknown tagged fields, on results that do not match the requested items, and on values that the types cannot express.
 pub fn decode_reply(
     request: &Payload,
     api: Api,
@@ -115,21 +114,21 @@ fn payload(
     })
 }
 
-/// Reads the frame again, because raft's type for this response does not keep the finalized features.
+/// Reads the frame again, because Raft's type for this response does not keep the finalized features.
 fn finalized_features(version: i16, frame: &Bytes) -> DecodeResult<FinalizedFeatures> {
     let api = Api::from(ApiKey::ApiVersions);
     let layout = Layout::for_version(version, api.first_flexible_version());
     // In every version of this API, the header is only the correlation id.
     let mut input = Reader::shared(frame, size_of::<i32>());
     let root = Path::Root(api.response().name());
-    let form = ApiVersionsResponseForm::read_fields(&root, layout, &mut input)?;
-    if form.error_code != Errors::NONE {
-        let code = form.error_code;
+    let data = ApiVersionsResponseData::read_fields(&root, layout, &mut input)?;
+    if data.error_code != Errors::NONE {
+        let code = data.error_code;
         return Err(unexpected("errorCode", "no error", format_args!("{code}")));
     }
-    require_default("throttleTimeMs", form.throttle_time_ms)?;
+    require_default("throttleTimeMs", data.throttle_time_ms)?;
     let mut levels = BTreeMap::new();
-    for feature in form.finalized_features {
+    for feature in data.finalized_features {
         let level = feature.max_version_level;
         if feature.min_version_level != level {
             return Err(unexpected("finalizedFeatures", "one level", feature));
@@ -138,6 +137,6 @@ fn finalized_features(version: i16, frame: &Bytes) -> DecodeResult<FinalizedFeat
             levels.insert(feature.name, level);
         }
     }
-    let epoch = Some(form.finalized_features_epoch).filter(|epoch| *epoch != -1);
+    let epoch = Some(data.finalized_features_epoch).filter(|epoch| *epoch != -1);
     Ok(FinalizedFeatures { epoch, levels })
 }

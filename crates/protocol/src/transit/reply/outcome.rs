@@ -1,14 +1,14 @@
 //! Converts a wire response to the typed outcome of its request (`4.4:core/…/server/ControllerApis.scala`).
 
-use super::content::{DecodeResult, require_default, require_same_keys, unexpected};
-use super::content_results::{
-    altered_configs, altered_credentials, altered_quotas, created_acls, created_partitions,
-    created_topics, deleted_acls, deleted_topics, set_configs,
-};
 use super::partition_results::{
     altered_partitions, assigned_replicas, elected_leaders, reassigned_partitions,
 };
+use super::resource_results::{
+    altered_configs, altered_credentials, altered_quotas, created_acls, created_partitions,
+    created_topics, deleted_acls, deleted_topics, set_configs,
+};
 use super::status::{Failure, ResponseResult, Status, status};
+use super::validation::{DecodeResult, require_default, require_same_keys, unexpected};
 use crate::controller::{
     BrokerHeartbeat, ControllerRequest, ControllerResponse, HeartbeatReply, RequestError,
     RequestedBrokerState, UpdateFeatures,
@@ -30,14 +30,14 @@ pub(super) fn outcome(
     let result = match (request, response) {
         (
             ControllerRequest::RegisterController(_),
-            Message::ControllerRegistrationResponse(form),
+            Message::ControllerRegistrationResponse(data),
         ) => {
-            require_default("throttleTimeMs", form.throttle_time_ms)?;
-            empty_response(status!(form))
+            require_default("throttleTimeMs", data.throttle_time_ms)?;
+            empty_response(status!(data))
         }
-        (_, Message::Controller(form)) => {
-            require_default("throttleTimeMs", throttle_time_ms(form))?;
-            convert_response(request, form, version)
+        (_, Message::Controller(data)) => {
+            require_default("throttleTimeMs", throttle_time_ms(data))?;
+            convert_response(request, data, version)
         }
         _ => return Err(api_mismatch(request.name())),
     };
@@ -56,7 +56,7 @@ macro_rules! throttle_times {
     ($($api:ident = $code:literal, flexible since $flexible:literal: $request:ident, $response:ident;)*) => {
         fn throttle_time_ms(message: &ControllerMessage) -> i32 {
             match message {
-                $(ControllerMessage::$response(form) => form.throttle_time_ms,)*
+                $(ControllerMessage::$response(data) => data.throttle_time_ms,)*
                 _ => 0,
             }
         }
@@ -83,64 +83,64 @@ fn convert_response(
     response: &ControllerMessage,
     version: i16,
 ) -> ResponseResult {
-    use ControllerMessage as Form;
+    use ControllerMessage as Wire;
     use ControllerRequest as Req;
     match (request, response) {
-        (Req::CreateTopics(body), Form::CreateTopicsResponse(form)) => {
-            created_topics(&body.as_slice().into(), form, version)
+        (Req::CreateTopics(body), Wire::CreateTopicsResponse(data)) => {
+            created_topics(&body.as_slice().into(), data, version)
         }
-        (Req::CreateConfiguredTopics(body), Form::CreateTopicsResponse(form)) => {
-            created_topics(body, form, version)
+        (Req::CreateConfiguredTopics(body), Wire::CreateTopicsResponse(data)) => {
+            created_topics(body, data, version)
         }
-        (Req::DeleteTopics(body), Form::DeleteTopicsResponse(form)) => deleted_topics(body, form),
-        (Req::CreatePartitions(body), Form::CreatePartitionsResponse(form)) => {
-            created_partitions(body, form)
+        (Req::DeleteTopics(body), Wire::DeleteTopicsResponse(data)) => deleted_topics(body, data),
+        (Req::CreatePartitions(body), Wire::CreatePartitionsResponse(data)) => {
+            created_partitions(body, data)
         }
-        (Req::SetConfigs(body), Form::IncrementalAlterConfigsResponse(form)) => {
-            set_configs(body, form)
+        (Req::SetConfigs(body), Wire::IncrementalAlterConfigsResponse(data)) => {
+            set_configs(body, data)
         }
-        (Req::AlterConfigs(body), Form::IncrementalAlterConfigsResponse(form)) => {
-            altered_configs(body, form)
+        (Req::AlterConfigs(body), Wire::IncrementalAlterConfigsResponse(data)) => {
+            altered_configs(body, data)
         }
-        (Req::CreateAcls(body), Form::CreateAclsResponse(form)) => created_acls(body, form),
-        (Req::DeleteAcls(body), Form::DeleteAclsResponse(form)) => deleted_acls(body, form),
-        (Req::AlterClientQuotas(body), Form::AlterClientQuotasResponse(form)) => {
-            altered_quotas(body, form)
+        (Req::CreateAcls(body), Wire::CreateAclsResponse(data)) => created_acls(body, data),
+        (Req::DeleteAcls(body), Wire::DeleteAclsResponse(data)) => deleted_acls(body, data),
+        (Req::AlterClientQuotas(body), Wire::AlterClientQuotasResponse(data)) => {
+            altered_quotas(body, data)
         }
-        (Req::AlterScramCredentials(body), Form::AlterUserScramCredentialsResponse(form)) => {
-            altered_credentials(body, form)
+        (Req::AlterScramCredentials(body), Wire::AlterUserScramCredentialsResponse(data)) => {
+            altered_credentials(body, data)
         }
-        (Req::ElectLeaders(body), Form::ElectLeadersResponse(form)) => {
-            elected_leaders(body, form, version)
+        (Req::ElectLeaders(body), Wire::ElectLeadersResponse(data)) => {
+            elected_leaders(body, data, version)
         }
-        (Req::Reassign(body), Form::AlterPartitionReassignmentsResponse(form)) => {
-            reassigned_partitions(body, form)
+        (Req::Reassign(body), Wire::AlterPartitionReassignmentsResponse(data)) => {
+            reassigned_partitions(body, data)
         }
-        (Req::AlterPartition(body), Form::AlterPartitionResponse(form)) => {
-            altered_partitions(body, form)
+        (Req::AlterPartition(body), Wire::AlterPartitionResponse(data)) => {
+            altered_partitions(body, data)
         }
-        (Req::AssignReplicas(body), Form::AssignReplicasToDirsResponse(form)) => {
-            assigned_replicas(body, form)
+        (Req::AssignReplicas(body), Wire::AssignReplicasToDirsResponse(data)) => {
+            assigned_replicas(body, data)
         }
-        (Req::UpdateFeatures(body), Form::UpdateFeaturesResponse(form)) => {
-            updated_features(body, form, version)
+        (Req::UpdateFeatures(body), Wire::UpdateFeaturesResponse(data)) => {
+            updated_features(body, data, version)
         }
-        (Req::BrokerHeartbeat(body), Form::BrokerHeartbeatResponse(form)) => heartbeat(body, form),
-        (Req::RegisterBroker(_), Form::BrokerRegistrationResponse(form)) => {
-            Status::new(form.error_code, None).check_top_level()?;
-            let epoch = form.broker_epoch;
+        (Req::BrokerHeartbeat(body), Wire::BrokerHeartbeatResponse(data)) => heartbeat(body, data),
+        (Req::RegisterBroker(_), Wire::BrokerRegistrationResponse(data)) => {
+            Status::new(data.error_code, None).check_top_level()?;
+            let epoch = data.broker_epoch;
             Ok(ControllerResponse::BrokerRegistered { epoch })
         }
-        (Req::AllocateProducerIds { .. }, Form::AllocateProducerIdsResponse(form)) => {
-            Status::new(form.error_code, None).check_top_level()?;
-            let (first, count) = (form.producer_id_start, form.producer_id_len);
+        (Req::AllocateProducerIds { .. }, Wire::AllocateProducerIdsResponse(data)) => {
+            Status::new(data.error_code, None).check_top_level()?;
+            let (first, count) = (data.producer_id_start, data.producer_id_len);
             Ok(ControllerResponse::ProducerIds { first, count })
         }
-        (Req::UnregisterBroker(_), Form::UnregisterBrokerResponse(form)) => {
-            empty_response(status!(form))
+        (Req::UnregisterBroker(_), Wire::UnregisterBrokerResponse(data)) => {
+            empty_response(status!(data))
         }
-        (Req::UnregisterController(_), Form::UnregisterControllerResponse(form)) => {
-            empty_response(status!(form))
+        (Req::UnregisterController(_), Wire::UnregisterControllerResponse(data)) => {
+            empty_response(status!(data))
         }
         _ => Err(api_mismatch(request.name()).into()),
     }
@@ -152,16 +152,16 @@ fn empty_response(status: Status) -> ResponseResult {
 
 fn updated_features(
     request: &UpdateFeatures,
-    form: &UpdateFeaturesResponse,
+    data: &UpdateFeaturesResponse,
     version: i16,
 ) -> ResponseResult {
-    status!(form).check_top_level()?;
+    status!(data).check_top_level()?;
     if version > LAST_VERSION_WITH_RESULTS {
         return Ok(ControllerResponse::FeaturesUpdated);
     }
     let names = request.updates.iter().map(|update| &update.feature);
-    require_same_keys(names, form.results.iter().map(|entry| &entry.feature))?;
-    let results = form.results.iter().map(|entry| {
+    require_same_keys(names, data.results.iter().map(|entry| &entry.feature))?;
+    let results = data.results.iter().map(|entry| {
         let result = match entry.error_code {
             Errors::NONE => Ok(()),
             _ => Err(status!(entry).request_error()?),
@@ -173,17 +173,18 @@ fn updated_features(
     ))
 }
 
-fn heartbeat(request: &BrokerHeartbeat, form: &BrokerHeartbeatResponse) -> ResponseResult {
-    Status::new(form.error_code, None).check_top_level()?;
-    let wants_to_stop = matches!(
-        request.wish,
+fn heartbeat(request: &BrokerHeartbeat, data: &BrokerHeartbeatResponse) -> ResponseResult {
+    Status::new(data.error_code, None).check_top_level()?;
+    let requested_state = request.wish;
+    let wants_shutdown = matches!(
+        requested_state,
         RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown
     );
     Ok(ControllerResponse::Heartbeat(HeartbeatReply {
-        is_caught_up: form.is_caught_up,
-        is_fenced: form.is_fenced,
+        is_caught_up: data.is_caught_up,
+        is_fenced: data.is_fenced,
         // This flag is not on the wire. A broker that wants to stop and must still wait is in a controlled shutdown.
-        in_controlled_shutdown: wants_to_stop && !form.is_fenced && !form.should_shut_down,
-        should_shut_down: form.should_shut_down,
+        in_controlled_shutdown: wants_shutdown && !data.is_fenced && !data.should_shut_down,
+        should_shut_down: data.should_shut_down,
     }))
 }

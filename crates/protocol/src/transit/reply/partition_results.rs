@@ -1,9 +1,9 @@
-//! Converts the wire responses (*forms*) that have a top-level error code and a result for each partition.
+//! Converts the wire responses that have a top-level error code and a result for each partition.
 
 use std::fmt::Debug;
 
-use super::content::{DecodeResult, require_same_keys, unexpected};
 use super::status::{ResponseResult, Status, check_request_wide_error, status};
+use super::validation::{DecodeResult, require_same_keys, unexpected};
 use crate::controller::{
     AlterPartition, AlterPartitionForm, AssignReplicas, ControllerResponse, ElectLeaders,
     FactorChange, PartitionOutcome, PartitionOutcomes, PartitionState, Reassign,
@@ -44,16 +44,16 @@ fn collect_topics<
 
 pub(super) fn elected_leaders(
     request: &ElectLeaders,
-    form: &ElectLeadersResponse,
+    data: &ElectLeadersResponse,
     version: i16,
 ) -> ResponseResult {
-    let results = &form.replica_election_results;
+    let results = &data.replica_election_results;
     let items = results.iter().flat_map(|topic| &topic.partition_result);
-    // Only the partition results carry an error message. In version 0, only they carry an error code.
+    // Only the partition results carry an error message. Version 0 also lacks a top-level error code.
     let message = items
         .clone()
         .find_map(|result| result.error_message.clone());
-    Status::new(form.error_code, message).check_top_level()?;
+    Status::new(data.error_code, message).check_top_level()?;
     if version == 0 {
         let statuses: Vec<Status> = items.map(|result| status!(result)).collect();
         check_request_wide_error(&statuses, Some(Errors::POLICY_VIOLATION))?;
@@ -73,19 +73,19 @@ pub(super) fn elected_leaders(
 
 pub(super) fn reassigned_partitions(
     request: &Reassign,
-    form: &AlterPartitionReassignmentsResponse,
+    data: &AlterPartitionReassignmentsResponse,
 ) -> ResponseResult {
-    status!(form).check_top_level()?;
+    status!(data).check_top_level()?;
     let request = request.topics.iter();
     let request =
         request.flat_map(|(name, items)| items.iter().map(move |(index, _)| (name, *index)));
-    let response_items = form.responses.iter().map(|topic| {
+    let response_items = data.responses.iter().map(|topic| {
         let items = topic.partitions.iter();
         let decoded = items.map(|result| outcome(result.partition_index, status!(result), ()));
         (topic.name.clone(), decoded)
     });
     Ok(ControllerResponse::Reassigned {
-        replication_factor: if form.allow_replication_factor_change {
+        replication_factor: if data.allow_replication_factor_change {
             FactorChange::Allowed
         } else {
             FactorChange::Refused
@@ -96,13 +96,13 @@ pub(super) fn reassigned_partitions(
 
 pub(super) fn altered_partitions(
     request: &AlterPartition,
-    form: &AlterPartitionResponse,
+    data: &AlterPartitionResponse,
 ) -> ResponseResult {
-    Status::new(form.error_code, None).check_top_level()?;
+    Status::new(data.error_code, None).check_top_level()?;
     let mut response_items = Vec::new();
-    for topic in &form.topics {
+    for topic in &data.topics {
         let name = &topic.topic_name;
-        // Old versions have only the name, and the model repeats the id from the request.
+        // Versions 0 and 1 identify a topic by name, so look up its id in the request.
         let id = match request.form {
             AlterPartitionForm::ById => topic.topic_id,
             AlterPartitionForm::ByName => {
@@ -139,9 +139,9 @@ fn partition_state(result: &IsrPartitionResult) -> DecodeResult<PartitionOutcome
 
 pub(super) fn assigned_replicas(
     request: &AssignReplicas,
-    form: &AssignReplicasToDirsResponse,
+    data: &AssignReplicasToDirsResponse,
 ) -> ResponseResult {
-    Status::new(form.error_code, None).check_top_level()?;
+    Status::new(data.error_code, None).check_top_level()?;
     let decode_topic = |topic: &DirectoryTopicResult| {
         let items = topic.partitions.iter();
         let decoded = items.map(|result| {
@@ -153,7 +153,7 @@ pub(super) fn assigned_replicas(
         });
         Ok((topic.topic_id, decoded.collect::<DecodeResult<_>>()?))
     };
-    let decoded = form.directories.iter().map(|directory| {
+    let decoded = data.directories.iter().map(|directory| {
         let topics = directory.topics.iter().map(decode_topic);
         Ok((directory.id, topics.collect::<DecodeResult<_>>()?))
     });

@@ -1,6 +1,6 @@
 //! Converts error codes and messages to typed errors.
 
-use super::content::{DecodeResult, unexpected};
+use super::validation::{DecodeResult, unexpected};
 use crate::api_error::{ApiError, ErrorCode};
 use crate::controller::{ControllerResponse, RequestError};
 use crate::message::Errors;
@@ -30,8 +30,8 @@ pub(super) struct Status {
 
 /// The [`Status`] of a wire struct with `error_code` and `error_message` fields.
 macro_rules! status {
-    ($form:expr) => {
-        $crate::transit::reply::status::Status::new($form.error_code, $form.error_message.clone())
+    ($data:expr) => {
+        $crate::transit::reply::status::Status::new($data.error_code, $data.error_message.clone())
     };
 }
 
@@ -42,7 +42,7 @@ impl Status {
         Status { code, message }
     }
 
-    /// Reads the status of the whole request.
+    /// Returns [`Failure::Request`] if this top-level status is an error.
     pub(super) fn check_top_level(self) -> Result<(), Failure> {
         match self.code {
             Errors::NONE => Ok(()),
@@ -50,7 +50,7 @@ impl Status {
         }
     }
 
-    /// Reads the status of one part of a request.
+    /// Converts the status of one item, such as a topic, to a result.
     pub(super) fn into_item_result(self) -> DecodeResult<Result<(), ApiError>> {
         match self.code {
             Errors::NONE => Ok(Ok(())),
@@ -94,22 +94,22 @@ impl Status {
 /// Detects a request-level error in a response without a top-level code, where Kafka repeats the code in every item.
 /// `request_wide_code` is an API-specific code that also counts as request-level.
 ///
-/// An `UNKNOWN_SERVER_ERROR` in every item is ambiguous. Treating it as request-level is the safe reading, because the
+/// An `UNKNOWN_SERVER_ERROR` in every item is ambiguous. Treating it as request-level is the safe choice, because the
 /// changes may then have been applied.
 pub(super) fn check_request_wide_error<'a>(
-    parts: impl IntoIterator<Item = &'a Status>,
+    items: impl IntoIterator<Item = &'a Status>,
     request_wide_code: Option<Errors>,
 ) -> Result<(), Failure> {
-    let mut parts = parts.into_iter();
-    let Some(first) = parts.next() else {
+    let mut items = items.into_iter();
+    let Some(first) = items.next() else {
         return Ok(());
     };
-    let is_general = matches!(
+    let is_generic_error = matches!(
         first.code,
         Errors::NOT_CONTROLLER | Errors::REQUEST_TIMED_OUT | Errors::UNKNOWN_SERVER_ERROR
     );
-    if (is_general || request_wide_code == Some(first.code))
-        && parts.all(|part| part.code == first.code)
+    if (is_generic_error || request_wide_code == Some(first.code))
+        && items.all(|item| item.code == first.code)
     {
         return Err(Failure::Request(first.clone()));
     }

@@ -1,37 +1,38 @@
-//! The RPCs that the active controller serves, in the form of Kafka's schemas.
+//! The RPCs that the active controller serves, as wire structs that mirror Kafka's schemas.
 //!
-//! [`ControllerMessage::into_request`] and [`ControllerMessage::from_request`] convert between a wire struct (a *form*) and the typed
+//! [`ControllerMessage::into_request`] and [`ControllerMessage::from_request`] convert between a wire struct and the typed
 //! [request](crate::controller::ControllerRequest). A valid request with
-//! content that the model does not implement, such as a rack, is an error and is never dropped silently.
+//! content that the simulator does not implement, such as a rack, is an error and is never dropped silently.
 
-mod admin_forms;
-mod broker_forms;
-mod content_forms;
-mod content_writing;
-mod reading;
-mod responding;
-mod writing;
+mod admin_schemas;
+mod broker_schemas;
+mod from_wire;
+mod resource_schemas;
+mod resources_to_wire;
+mod responses;
+mod to_wire;
 
-pub use admin_forms::{
+pub use admin_schemas::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, AlterableConfig,
     AlterableResource, AlteredResource, CreatableAssignment, CreatableConfig, CreatableTopic,
-    CreateTopicsRequest, CreateTopicsResponse, CreatedConfig, CreatedTopicForm, DeletableTopic,
+    CreateTopicsRequest, CreateTopicsResponse, CreatedConfig, CreatedTopicData, DeletableTopic,
     DeleteTopicsRequest, DeleteTopicsResponse, DeletedTopic, ElectLeadersRequest,
-    ElectLeadersResponse, ElectedPartition, ElectedTopic, ElectionTopic, FeatureUpdateForm,
+    ElectLeadersResponse, ElectedPartition, ElectedTopic, ElectionTopic, FeatureUpdateData,
     IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse, ReassignablePartition,
     ReassignableTopic, ReassignedPartition, ReassignedTopic, UnregisterControllerRequest,
     UnregisterControllerResponse, UpdateFeaturesRequest, UpdateFeaturesResponse, UpdatedFeature,
 };
-pub use broker_forms::{
+pub use broker_schemas::{
     AllocateProducerIdsRequest, AllocateProducerIdsResponse, AlterPartitionRequest,
     AlterPartitionResponse, AssignReplicasToDirsRequest, AssignReplicasToDirsResponse,
     BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest,
-    BrokerRegistrationResponse, DirectoryForm, DirectoryPartition, DirectoryPartitionResult,
+    BrokerRegistrationResponse, DirectoryData, DirectoryPartition, DirectoryPartitionResult,
     DirectoryResult, DirectoryTopic, DirectoryTopicResult, IsrMember, IsrPartition,
     IsrPartitionResult, IsrTopic, IsrTopicResult, UnregisterBrokerRequest,
     UnregisterBrokerResponse,
 };
-pub use content_forms::{
+pub use from_wire::Unmodelled;
+pub use resource_schemas::{
     AclCreation, AclCreationResult, AlterClientQuotasRequest, AlterClientQuotasResponse,
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, CreateAclsRequest,
     CreateAclsResponse, CreatePartitionsAssignment, CreatePartitionsRequest,
@@ -40,7 +41,6 @@ pub use content_forms::{
     QuotaEntityPart, QuotaEntry, QuotaEntryResult, QuotaOp, ScramCredentialDeletion,
     ScramCredentialResult, ScramCredentialUpsertion,
 };
-pub use reading::Unmodelled;
 
 use records::wire::Wire as _;
 

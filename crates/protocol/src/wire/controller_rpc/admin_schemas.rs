@@ -42,12 +42,12 @@ message! {
     #[non_exhaustive]
     pub struct CreateTopicsResponse {
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 2;
-        topics: Vec<CreatedTopicForm> = "topics", since 0;
+        topics: Vec<CreatedTopicData> = "topics", since 0;
     }
 
     /// An element of `topics` in [`CreateTopicsResponse`].
     #[non_exhaustive]
-    pub struct CreatedTopicForm {
+    pub struct CreatedTopicData {
         name: String = "name", since 0;
         topic_id: Uuid = ignorable "topicId", since 7;
         error_code: Errors = "errorCode", since 0;
@@ -58,7 +58,7 @@ message! {
         configs: Option<Vec<CreatedConfig>> = ignorable "configs", since 5;
     }
 
-    /// An element of `configs` in [`CreatedTopicForm`].
+    /// An element of `configs` in [`CreatedTopicData`].
     #[non_exhaustive]
     pub struct CreatedConfig {
         name: String = "name", since 5;
@@ -227,13 +227,13 @@ message! {
     #[non_exhaustive]
     pub struct UpdateFeaturesRequest {
         timeout_ms: i32 = "timeoutMs", since 0, default 60000;
-        feature_updates: Vec<FeatureUpdateForm> = "featureUpdates", since 0;
+        feature_updates: Vec<FeatureUpdateData> = "featureUpdates", since 0;
         validate_only: bool = "validateOnly", since 1;
     }
 
     /// An element of `featureUpdates` in [`UpdateFeaturesRequest`].
     #[non_exhaustive]
-    pub struct FeatureUpdateForm {
+    pub struct FeatureUpdateData {
         feature: String = "feature", since 0;
         max_version_level: i16 = "maxVersionLevel", since 0;
         allow_downgrade: bool = "allowDowngrade", since 0 until 0;

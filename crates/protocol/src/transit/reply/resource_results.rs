@@ -1,4 +1,4 @@
-//! Converts the wire responses (*forms*) for topics, configs, ACLs, quotas and credentials, which have no top-level error code.
+//! Converts the wire responses for topics, configs, ACLs, quotas and credentials, which have no top-level error code.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
@@ -8,8 +8,8 @@ use releases::Release;
 use releases::admin::AdminRules;
 use releases::topic_configs::TopicConfig;
 
-use super::content::{DecodeResult, require_default, require_same_keys, unexpected};
 use super::status::{Failure, ResponseResult, Status, check_request_wide_error, status};
+use super::validation::{DecodeResult, require_default, require_same_keys, unexpected};
 use crate::controller::{
     Acl, AclBinding, AclFilter, AlterClientQuotas, AlterConfigs, AlterScramCredentials,
     ConfigResource, ConfigSource, ConfiguredTopic, ControllerResponse, CreatePartitions,
@@ -19,7 +19,7 @@ use crate::controller::{
 use crate::message::Errors;
 use crate::wire::controller_rpc::{
     AlterClientQuotasResponse, AlterUserScramCredentialsResponse, CreateAclsResponse,
-    CreatePartitionsResponse, CreateTopicsResponse, CreatedConfig, CreatedTopicForm,
+    CreatePartitionsResponse, CreateTopicsResponse, CreatedConfig, CreatedTopicData,
     DeleteAclsMatchingAcl, DeleteAclsResponse, DeleteTopicsResponse,
     IncrementalAlterConfigsResponse,
 };
@@ -32,14 +32,14 @@ const FIRST_VERSION_WITH_COUNTS: i16 = 5;
 /// The results in the order of the response, unless the whole request has failed.
 fn outcomes<'a, K: Debug + Ord + 'a>(
     request: impl IntoIterator<Item = &'a K>,
-    parts: Vec<(K, Status)>,
+    items: Vec<(K, Status)>,
     request_wide_code: Option<Errors>,
 ) -> Result<Outcomes<K>, Failure> {
     let request: Vec<&K> = request.into_iter().collect();
-    require_same_keys(request, parts.iter().map(|(key, _)| key))?;
-    check_request_wide_error(parts.iter().map(|(_, status)| status), request_wide_code)?;
+    require_same_keys(request, items.iter().map(|(key, _)| key))?;
+    check_request_wide_error(items.iter().map(|(_, status)| status), request_wide_code)?;
     let convert = |(key, status): (K, Status)| Ok((key, status.into_item_result()?));
-    parts.into_iter().map(convert).collect()
+    items.into_iter().map(convert).collect()
 }
 
 /// Orders results by these names. Kafka gives only one result for a name that a request repeats.
@@ -61,28 +61,28 @@ fn order_by_names<'a, T>(
 
 pub(super) fn created_topics(
     request: &CreateTopics,
-    form: &CreateTopicsResponse,
+    data: &CreateTopicsResponse,
     version: i16,
 ) -> ResponseResult {
     let names = || request.topics.iter().map(|topic| &topic.topic.name);
-    let parts = form
+    let items = data
         .topics
         .iter()
         .map(|topic| (topic.name.clone(), status!(topic)));
-    let results = outcomes(names(), parts.collect(), BATCH_LIMIT_ERROR)?;
+    let results = outcomes(names(), items.collect(), BATCH_LIMIT_ERROR)?;
     let mut by_name: BTreeMap<&String, Vec<&ConfiguredTopic>> = BTreeMap::new();
     for topic in &request.topics {
         by_name.entry(&topic.topic.name).or_default().push(topic);
     }
     let mut created = Vec::new();
-    for ((name, outcome), topic) in results.into_iter().zip(&form.topics) {
+    for ((name, outcome), topic) in results.into_iter().zip(&data.topics) {
         let outcome = match outcome {
             Ok(()) => Ok(properties(by_name[&name][0], topic, version)?),
             Err(error) => Err(error),
         };
         created.push((name, outcome));
     }
-    // The model puts the names that the request repeats at the end.
+    // Like the simulated controller, list duplicated topic names last.
     let unique = names().filter(|name| by_name[name].len() == 1);
     let duplicates = by_name.iter().filter(|(_, entries)| entries.len() > 1);
     let ordered = order_by_names(unique.chain(duplicates.map(|(name, _)| *name)), created)?;
@@ -94,13 +94,13 @@ pub(super) fn created_topics(
 
 fn properties(
     request: &ConfiguredTopic,
-    form: &CreatedTopicForm,
+    data: &CreatedTopicData,
     version: i16,
 ) -> DecodeResult<TopicProperties> {
-    require_default("topics.topicConfigErrorCode", form.topic_config_error_code)?;
+    require_default("topics.topicConfigErrorCode", data.topic_config_error_code)?;
     let (partitions, factor) = match request.assignments.first() {
         _ if version >= FIRST_VERSION_WITH_COUNTS => {
-            (form.num_partitions, form.replication_factor.into())
+            (data.num_partitions, data.replication_factor.into())
         }
         Some((_, replicas)) => (request.assignments.len() as i32, replicas.len() as i32),
         None => (request.topic.partitions, request.topic.replication_factor),
@@ -108,25 +108,25 @@ fn properties(
     let count = |field, count: i32| {
         usize::try_from(count).map_err(|_| unexpected(field, "a known number", count))
     };
-    let configs = form.configs.iter().flatten().map(effective_config);
+    let configs = data.configs.iter().flatten().map(effective_config);
     let mut configs = configs.collect::<DecodeResult<Vec<_>>>()?;
     configs.sort_by_key(|config| config.name);
     Ok(TopicProperties {
-        id: form.topic_id,
+        id: data.topic_id,
         partitions: count("topics.numPartitions", partitions)?,
         replication_factor: count("topics.replicationFactor", factor)?,
         configs,
     })
 }
 
-fn effective_config(form: &CreatedConfig) -> DecodeResult<EffectiveConfig> {
-    require_default("topics.configs.readOnly", form.read_only)?;
-    require_default("topics.configs.isSensitive", form.is_sensitive)?;
+fn effective_config(data: &CreatedConfig) -> DecodeResult<EffectiveConfig> {
+    require_default("topics.configs.readOnly", data.read_only)?;
+    require_default("topics.configs.isSensitive", data.is_sensitive)?;
     let known = Line::ALL
         .iter()
-        .find_map(|line| TopicConfig::named(*line, &form.name))
-        .ok_or_else(|| unexpected("topics.configs.name", "a known topic config", &form.name))?;
-    let source = match form.config_source {
+        .find_map(|line| TopicConfig::named(*line, &data.name))
+        .ok_or_else(|| unexpected("topics.configs.name", "a known topic config", &data.name))?;
+    let source = match data.config_source {
         1 => ConfigSource::Topic,
         2 => ConfigSource::Node,
         3 => ConfigSource::Cluster,
@@ -136,18 +136,18 @@ fn effective_config(form: &CreatedConfig) -> DecodeResult<EffectiveConfig> {
     };
     Ok(EffectiveConfig {
         name: known.name,
-        value: form.value.clone(),
+        value: data.value.clone(),
         source,
     })
 }
 
 /// Restores the request order, because Kafka shuffles the results (`deleteTopics` in `4.4:core/…/server/ControllerApis.scala`).
-pub(super) fn deleted_topics(names: &[String], form: &DeleteTopicsResponse) -> ResponseResult {
-    let parts = form.responses.iter().map(|topic| match &topic.name {
+pub(super) fn deleted_topics(names: &[String], data: &DeleteTopicsResponse) -> ResponseResult {
+    let items = data.responses.iter().map(|topic| match &topic.name {
         Some(name) => Ok((name.clone(), status!(topic))),
         None => Err(unexpected("responses.name", "a name", &topic.name)),
     });
-    let results = outcomes(names, parts.collect::<DecodeResult<_>>()?, None)?;
+    let results = outcomes(names, items.collect::<DecodeResult<_>>()?, None)?;
     Ok(ControllerResponse::TopicsDeleted(order_by_names(
         names, results,
     )?))
@@ -155,22 +155,22 @@ pub(super) fn deleted_topics(names: &[String], form: &DeleteTopicsResponse) -> R
 
 pub(super) fn created_partitions(
     request: &CreatePartitions,
-    form: &CreatePartitionsResponse,
+    data: &CreatePartitionsResponse,
 ) -> ResponseResult {
     let names = request.topics.iter().map(|topic| &topic.topic);
-    let parts = form
+    let items = data
         .results
         .iter()
         .map(|result| (result.name.clone(), status!(result)));
-    outcomes(names, parts.collect(), BATCH_LIMIT_ERROR).map(ControllerResponse::PartitionsCreated)
+    outcomes(names, items.collect(), BATCH_LIMIT_ERROR).map(ControllerResponse::PartitionsCreated)
 }
 
 fn resource_outcomes(
     request: &[&ConfigResource],
-    form: &IncrementalAlterConfigsResponse,
+    data: &IncrementalAlterConfigsResponse,
     request_wide_code: Option<Errors>,
 ) -> Result<Outcomes<ConfigResource>, Failure> {
-    let parts = form.responses.iter().map(|result| {
+    let items = data.responses.iter().map(|result| {
         let mut kinds = request.iter().map(|resource| resource.kind);
         let kind = kinds.find(|kind| *kind as i8 == result.resource_type);
         let kind = kind.ok_or_else(|| {
@@ -182,16 +182,16 @@ fn resource_outcomes(
     });
     outcomes(
         request.iter().copied(),
-        parts.collect::<DecodeResult<_>>()?,
+        items.collect::<DecodeResult<_>>()?,
         request_wide_code,
     )
 }
 
 pub(super) fn set_configs(
     request: &SetConfigs,
-    form: &IncrementalAlterConfigsResponse,
+    data: &IncrementalAlterConfigsResponse,
 ) -> ResponseResult {
-    let results = resource_outcomes(&[&request.resource], form, None)?;
+    let results = resource_outcomes(&[&request.resource], data, None)?;
     let [(resource, outcome)] = <[_; 1]>::try_from(results)
         .map_err(|entries| unexpected("responses", "one result", entries.len()))?;
     Ok(ControllerResponse::Configs { resource, outcome })
@@ -199,41 +199,41 @@ pub(super) fn set_configs(
 
 pub(super) fn altered_configs(
     request: &AlterConfigs,
-    form: &IncrementalAlterConfigsResponse,
+    data: &IncrementalAlterConfigsResponse,
 ) -> ResponseResult {
     let resources: Vec<_> = request
         .resources
         .iter()
         .map(|(resource, _)| resource)
         .collect();
-    resource_outcomes(&resources, form, BATCH_LIMIT_ERROR).map(ControllerResponse::ConfigsAltered)
+    resource_outcomes(&resources, data, BATCH_LIMIT_ERROR).map(ControllerResponse::ConfigsAltered)
 }
 
 /// Like [`outcomes`], for ACL results, which are matched to the request by index.
 fn by_position(
     count: usize,
-    parts: impl Iterator<Item = Status>,
+    items: impl Iterator<Item = Status>,
     request_wide_code: Option<Errors>,
 ) -> Result<Outcomes<usize>, Failure> {
     let positions: Vec<usize> = (0..count).collect();
-    outcomes(&positions, parts.enumerate().collect(), request_wide_code)
+    outcomes(&positions, items.enumerate().collect(), request_wide_code)
 }
 
-pub(super) fn created_acls(request: &[AclBinding], form: &CreateAclsResponse) -> ResponseResult {
-    let parts = form.results.iter().map(|result| status!(result));
-    let results = by_position(request.len(), parts, BATCH_LIMIT_ERROR)?;
+pub(super) fn created_acls(request: &[AclBinding], data: &CreateAclsResponse) -> ResponseResult {
+    let items = data.results.iter().map(|result| status!(result));
+    let results = by_position(request.len(), items, BATCH_LIMIT_ERROR)?;
     let results = results.into_iter().map(|(_, outcome)| outcome);
     Ok(ControllerResponse::AclsCreated(results.collect()))
 }
 
-pub(super) fn deleted_acls(request: &[AclFilter], form: &DeleteAclsResponse) -> ResponseResult {
+pub(super) fn deleted_acls(request: &[AclFilter], data: &DeleteAclsResponse) -> ResponseResult {
     // A valid filter gets `INVALID_REQUEST` only if the whole request matches too many ACLs.
     let limit_error = request.iter().any(is_valid);
     let limit_error = limit_error.then_some(Errors::INVALID_REQUEST);
-    let parts = form.filter_results.iter().map(|result| status!(result));
-    let results = by_position(request.len(), parts, limit_error)?;
+    let items = data.filter_results.iter().map(|result| status!(result));
+    let results = by_position(request.len(), items, limit_error)?;
     let converted = results.into_iter().map(|(position, outcome)| {
-        let matching = &form.filter_results[position].matching_acls;
+        let matching = &data.filter_results[position].matching_acls;
         Ok(match outcome {
             Ok(()) => Ok(matching
                 .iter()
@@ -275,27 +275,27 @@ fn deleted_acl(acl: &DeleteAclsMatchingAcl) -> DecodeResult<AclBinding> {
 
 pub(super) fn altered_quotas(
     request: &AlterClientQuotas,
-    form: &AlterClientQuotasResponse,
+    data: &AlterClientQuotasResponse,
 ) -> ResponseResult {
-    let parts = form.entries.iter().map(|entry| {
+    let items = data.entries.iter().map(|entry| {
         let names = entry.entity.iter();
         let entity = names.map(|part| (part.entity_type.clone(), part.entity_name.clone()));
         (entity.collect::<QuotaEntity>(), status!(entry))
     });
     let entities = request.entries.iter().map(|(entity, _)| entity);
-    outcomes(entities, parts.collect(), BATCH_LIMIT_ERROR)
+    outcomes(entities, items.collect(), BATCH_LIMIT_ERROR)
         .map(ControllerResponse::ClientQuotasAltered)
 }
 
 pub(super) fn altered_credentials(
     request: &AlterScramCredentials,
-    form: &AlterUserScramCredentialsResponse,
+    data: &AlterUserScramCredentialsResponse,
 ) -> ResponseResult {
     let deleted = request.deletions.iter().map(|(user, _)| user);
     let users = deleted.chain(request.upsertions.iter().map(|upsertion| &upsertion.user));
-    let parts = form
+    let items = data
         .results
         .iter()
         .map(|result| (result.user.clone(), status!(result)));
-    outcomes(users, parts.collect(), None).map(ControllerResponse::ScramCredentialsAltered)
+    outcomes(users, items.collect(), None).map(ControllerResponse::ScramCredentialsAltered)
 }

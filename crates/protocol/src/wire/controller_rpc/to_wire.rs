@@ -2,15 +2,15 @@
 
 use records::feature::VersionRange;
 
-use super::content_writing::{
+use super::resources_to_wire::{
     alter_configs, alter_credentials, alter_quotas, create_acls, create_partitions, create_topics,
-    delete_acls, form, map_all, message,
+    data, delete_acls, map_all, message,
 };
 use super::{
     AllocateProducerIdsRequest, AlterPartitionReassignmentsRequest, AlterPartitionRequest,
     AssignReplicasToDirsRequest, BrokerHeartbeatRequest, BrokerRegistrationRequest, ControllerApi,
-    ControllerMessage, DeletableTopic, DeleteTopicsRequest, DirectoryForm, DirectoryPartition,
-    DirectoryTopic, ElectLeadersRequest, ElectionTopic, FeatureUpdateForm, IsrMember, IsrPartition,
+    ControllerMessage, DeletableTopic, DeleteTopicsRequest, DirectoryData, DirectoryPartition,
+    DirectoryTopic, ElectLeadersRequest, ElectionTopic, FeatureUpdateData, IsrMember, IsrPartition,
     IsrTopic, ReassignablePartition, ReassignableTopic, UnregisterBrokerRequest,
     UnregisterControllerRequest, UpdateFeaturesRequest,
 };
@@ -80,14 +80,14 @@ impl ControllerMessage {
                 })
             }
             ControllerRequest::DeleteTopics(names) => message!(DeleteTopicsRequest {
-                topics: map_all(names, |name| form!(DeletableTopic {
+                topics: map_all(names, |name| data!(DeletableTopic {
                     name: Some(name.clone())
                 })),
             }),
             ControllerRequest::ElectLeaders(body) => message!(ElectLeadersRequest {
                 election_type: i8::from(body.kind == ElectionKind::Unclean),
                 topic_partitions: Some(map_all(&body.partitions, |(topic, partitions)| {
-                    form!(ElectionTopic {
+                    data!(ElectionTopic {
                         topic: topic.clone(),
                         partitions: partitions.clone()
                     })
@@ -153,7 +153,7 @@ fn update_features(update: &UpdateFeatures, version: i16) -> ControllerMessage {
         let allow_downgrade = version == 0 && change.upgrade_type == UpgradeType::SafeDowngrade;
         let upgrade_type =
             (1..=3).find(|code| UpgradeType::from_code(*code) == change.upgrade_type);
-        form!(FeatureUpdateForm {
+        data!(FeatureUpdateData {
             feature: change.feature.clone(),
             max_version_level: change.level,
             allow_downgrade,
@@ -180,11 +180,11 @@ fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMes
                 state
                     .isr
                     .split_at(if version < 3 { state.isr.len() } else { 0 });
-            form!(IsrPartition {
+            data!(IsrPartition {
                 partition_index: state.partition,
                 leader_epoch: state.leader_epoch,
                 new_isr: map_all(ids_only, |(id, _)| *id),
-                new_isr_with_epochs: map_all(with_epochs, |(id, epoch)| form!(IsrMember {
+                new_isr_with_epochs: map_all(with_epochs, |(id, epoch)| data!(IsrMember {
                     broker_id: *id,
                     broker_epoch: *epoch
                 })),
@@ -192,7 +192,7 @@ fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMes
                 partition_epoch: state.partition_epoch,
             })
         });
-        form!(IsrTopic {
+        data!(IsrTopic {
             topic_name: topic.name.clone(),
             topic_id: topic.id,
             partitions
@@ -208,12 +208,12 @@ fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMes
 fn reassign(reassignment: &Reassign) -> ControllerMessage {
     let topics = map_all(&reassignment.topics, |(name, targets)| {
         let partitions = map_all(targets, |(index, replicas)| {
-            form!(ReassignablePartition {
+            data!(ReassignablePartition {
                 partition_index: *index,
                 replicas: replicas.clone()
             })
         });
-        form!(ReassignableTopic {
+        data!(ReassignableTopic {
             name: name.clone(),
             partitions
         })
@@ -228,16 +228,16 @@ fn assign_replicas(assignment: &AssignReplicas) -> ControllerMessage {
     let directories = map_all(&assignment.directories, |(id, topics)| {
         let topics = map_all(topics, |(id, indexes)| {
             let partitions = map_all(indexes, |index| {
-                form!(DirectoryPartition {
+                data!(DirectoryPartition {
                     partition_index: *index
                 })
             });
-            form!(DirectoryTopic {
+            data!(DirectoryTopic {
                 topic_id: *id,
                 partitions
             })
         });
-        form!(DirectoryForm { id: *id, topics })
+        data!(DirectoryData { id: *id, topics })
     });
     message!(AssignReplicasToDirsRequest {
         broker_id: assignment.broker,
@@ -248,7 +248,7 @@ fn assign_replicas(assignment: &AssignReplicas) -> ControllerMessage {
 
 impl From<&Endpoint> for RegisteredListener {
     fn from(endpoint: &Endpoint) -> Self {
-        form!(Self {
+        data!(Self {
             name: endpoint.name.clone(),
             host: endpoint.host.clone(),
             port: endpoint.port,
@@ -259,7 +259,7 @@ impl From<&Endpoint> for RegisteredListener {
 
 impl From<&(String, VersionRange)> for RegisteredFeature {
     fn from((name, range): &(String, VersionRange)) -> Self {
-        form!(Self {
+        data!(Self {
             name: name.clone(),
             min_supported_version: range.min,
             max_supported_version: range.max

@@ -2,7 +2,7 @@
 
 use records::Uuid;
 
-use super::content_writing::{entity_parts, form, map_all, message};
+use super::resources_to_wire::{data, entity_parts, map_all, message};
 #[allow(clippy::wildcard_imports, reason = "this module makes every response")]
 use super::*;
 use crate::api_error::ApiError;
@@ -25,15 +25,15 @@ fn status<T>(outcome: &Result<T, ApiError>) -> Status {
 
 /// Builds a wire struct from a [`Status`] and these other fields.
 macro_rules! item {
-    ($status:expr, $form:ident { $($fields:tt)* }) => {{
+    ($status:expr, $data:ident { $($fields:tt)* }) => {{
         let (error_code, error_message): Status = $status;
-        form!($form { error_code, error_message, $($fields)* })
+        data!($data { error_code, error_message, $($fields)* })
     }};
 }
 
 /// Like `item!`, but wraps the struct in the [`ControllerMessage`] variant of the same name.
 macro_rules! status_response {
-    ($status:expr, $form:ident { $($fields:tt)* }) => { ControllerMessage::$form(item!($status, $form { $($fields)* })) };
+    ($status:expr, $data:ident { $($fields:tt)* }) => { ControllerMessage::$data(item!($status, $data { $($fields)* })) };
 }
 
 impl ControllerMessage {
@@ -84,7 +84,7 @@ impl ControllerMessage {
                 responses: map_all(topics, reassigned_topic),
             }),
             Resp::ReplicasAssigned(directories) => message!(AssignReplicasToDirsResponse {
-                directories: map_all(directories, |(id, topics)| form!(DirectoryResult {
+                directories: map_all(directories, |(id, topics)| data!(DirectoryResult {
                     id: *id,
                     topics: map_all(topics, assigned_topic)
                 }))
@@ -126,7 +126,7 @@ impl ControllerMessage {
             Self::CreateTopicsRequest(request) => message!(CreateTopicsResponse {
                 topics: map_all(&request.topics, |topic| item!(
                     error(),
-                    CreatedTopicForm {
+                    CreatedTopicData {
                         name: topic.name.clone()
                     }
                 ))
@@ -246,7 +246,7 @@ impl ControllerMessage {
             _ => None,
         };
         let topics = topics.iter().enumerate().map(|(index, (id, partitions))| {
-            form!(IsrTopicResult {
+            data!(IsrTopicResult {
                 topic_name: name(index).unwrap_or_default(),
                 topic_id: *id,
                 partitions: map_all(partitions, altered_partition),
@@ -272,18 +272,18 @@ fn updated_feature((feature, outcome): (&String, &Result<(), RequestError>)) -> 
     )
 }
 
-fn created_topic(topic: &CreatedTopic) -> CreatedTopicForm {
-    let form = item!(
+fn created_topic(topic: &CreatedTopic) -> CreatedTopicData {
+    let data = item!(
         status(&topic.outcome),
-        CreatedTopicForm {
+        CreatedTopicData {
             name: topic.name.clone()
         }
     );
     let Ok(created) = &topic.outcome else {
-        return form;
+        return data;
     };
     let configs = map_all(&created.configs, |config| {
-        form!(CreatedConfig {
+        data!(CreatedConfig {
             name: config.name.to_owned(),
             value: config.value.clone(),
             config_source: match config.source {
@@ -295,12 +295,12 @@ fn created_topic(topic: &CreatedTopic) -> CreatedTopicForm {
             },
         })
     });
-    CreatedTopicForm {
+    CreatedTopicData {
         topic_id: created.id,
         num_partitions: created.partitions as i32,
         replication_factor: created.replication_factor as i16,
         configs: Some(configs),
-        ..form
+        ..data
     }
 }
 
@@ -315,12 +315,12 @@ fn altered_resource(resource: &ConfigResource, outcome: &Result<(), ApiError>) -
 }
 
 fn altered_partition(result: &PartitionOutcome<PartitionState>) -> IsrPartitionResult {
-    let form = form!(IsrPartitionResult {
+    let data = data!(IsrPartitionResult {
         partition_index: result.partition,
         error_code: status(&result.outcome).0
     });
     let Ok(state) = &result.outcome else {
-        return form;
+        return data;
     };
     IsrPartitionResult {
         leader_id: state.leader,
@@ -328,7 +328,7 @@ fn altered_partition(result: &PartitionOutcome<PartitionState>) -> IsrPartitionR
         isr: state.isr.clone(),
         leader_recovery_state: state.recovery_state,
         partition_epoch: state.partition_epoch,
-        ..form
+        ..data
     }
 }
 
@@ -341,7 +341,7 @@ fn elected_topic((name, partitions): &(String, Vec<PartitionOutcome<()>>)) -> El
             }
         )
     });
-    form!(ElectedTopic {
+    data!(ElectedTopic {
         topic: name.clone(),
         partition_result
     })
@@ -356,7 +356,7 @@ fn reassigned_topic((name, partitions): &(String, Vec<PartitionOutcome<()>>)) ->
             }
         )
     });
-    form!(ReassignedTopic {
+    data!(ReassignedTopic {
         name: name.clone(),
         partitions
     })
@@ -364,12 +364,12 @@ fn reassigned_topic((name, partitions): &(String, Vec<PartitionOutcome<()>>)) ->
 
 fn assigned_topic((id, partitions): &(Uuid, Vec<PartitionOutcome<()>>)) -> DirectoryTopicResult {
     let partitions = map_all(partitions, |result| {
-        form!(DirectoryPartitionResult {
+        data!(DirectoryPartitionResult {
             partition_index: result.partition,
             error_code: status(&result.outcome).0
         })
     });
-    form!(DirectoryTopicResult {
+    data!(DirectoryTopicResult {
         topic_id: *id,
         partitions
     })
@@ -377,7 +377,7 @@ fn assigned_topic((id, partitions): &(Uuid, Vec<PartitionOutcome<()>>)) -> Direc
 
 fn deleted_acls(outcome: &Result<Vec<AclBinding>, ApiError>) -> DeleteAclsFilterResult {
     let matching_acls = map_all(outcome.as_deref().unwrap_or_default(), |acl| {
-        form!(DeleteAclsMatchingAcl {
+        data!(DeleteAclsMatchingAcl {
             resource_type: acl.resource_type,
             resource_name: acl.resource_name.clone(),
             pattern_type: acl.pattern_type,

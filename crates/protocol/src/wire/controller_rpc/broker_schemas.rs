@@ -131,17 +131,17 @@ message! {
     pub struct AssignReplicasToDirsRequest {
         broker_id: i32 = "brokerId", since 0;
         broker_epoch: i64 = "brokerEpoch", since 0, default -1;
-        directories: Vec<DirectoryForm> = "directories", since 0;
+        directories: Vec<DirectoryData> = "directories", since 0;
     }
 
     /// An element of `directories` in [`AssignReplicasToDirsRequest`].
     #[non_exhaustive]
-    pub struct DirectoryForm {
+    pub struct DirectoryData {
         id: Uuid = "id", since 0;
         topics: Vec<DirectoryTopic> = "topics", since 0;
     }
 
-    /// An element of `topics` in [`DirectoryForm`].
+    /// An element of `topics` in [`DirectoryData`].
     #[non_exhaustive]
     pub struct DirectoryTopic {
         topic_id: Uuid = "topicId", since 0;

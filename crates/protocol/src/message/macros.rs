@@ -1,15 +1,15 @@
-//! `rpc!` and `response!` describe a message once. They generate the message, its form (wire struct) in Kafka's schema, and the
+//! `rpc!` and `response!` describe a message once. They generate the message, its wire struct (Kafka's `*Data` class), and the
 //! conversions between them.
 
-/// Describes a message with the same fields as its form. `as` names the type that a field has in the form, if it is
-/// different. Fields after a `-` exist only in the form, because raft does not use them.
+/// Describes a message with the same fields as its wire struct. `as` names the wire type of a field, if it is
+/// different. Fields after a `-` exist only in the wire struct, because Raft does not use them.
 ///
 /// The fields in a `+ topics` block belong to the only partition of the only topic. The block names the structs
 /// of the topic and the partition, and the schema's names for the topic name and the partition index.
 macro_rules! rpc {
     (
         $(#[$meta:meta])*
-        pub struct $name:ident in $form:ident {
+        pub struct $name:ident in $data:ident {
             $(- $unused:ident: $unused_type:ty = $unused_json:literal;)*
             $($(#[$doc:meta])* $field:ident: $type:ty $(as $as:ty)? = $($ignorable:ident)? $json:literal,
                 since $since:literal $(, default $default:expr)? $(, tag $tag:literal)?;)*
@@ -23,27 +23,27 @@ macro_rules! rpc {
 
         ::records::wire::message! {
             $(#[$meta])*
-            pub struct $form {
-                $(/// Left at its default.
+            pub struct $data {
+                $(/// Unused by Raft.
                 $unused: $unused_type = $unused_json, since 0;)*
-                $($(#[$doc])* $field: $crate::message::describe::rpc!(@form $type $(, $as)?) = $($ignorable)? $json,
+                $($(#[$doc])* $field: $crate::message::macros::rpc!(@data $type $(, $as)?) = $($ignorable)? $json,
                     since $since $(, default $default)? $(, tag $tag)?;)*
             }
         }
 
         impl $crate::message::rpc::Rpc for $name {
-            type Form = $form;
+            type Data = $data;
 
-            fn to_form(&self, _: i16) -> $form {
-                $form {
+            fn to_data(&self, _: i16) -> $data {
+                $data {
                     $($field: $crate::message::rpc::WireField::to_field(&self.$field),)*
-                    ..$form::default()
+                    ..$data::default()
                 }
             }
 
-            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::ContentError> {
+            fn from_data(data: $data, _: i16) -> Result<Self, $crate::message::rpc::ContentError> {
                 Ok($name {
-                    $($field: $crate::message::rpc::WireField::from_field(form.$field),)*
+                    $($field: $crate::message::rpc::WireField::from_field(data.$field),)*
                 })
             }
         }
@@ -51,7 +51,7 @@ macro_rules! rpc {
 
     (
         $(#[$meta:meta])*
-        pub struct $name:ident in $form:ident {
+        pub struct $name:ident in $data:ident {
             $($(#[$doc:meta])* $field:ident: $type:ty $(as $as:ty)? = $($ignorable:ident)? $json:literal,
                 since $since:literal $(, default $default:expr)? $(, tag $tag:literal)?;)*
             + topics: $topic:ident $topic_name:literal, $partition:ident $index:literal {
@@ -73,12 +73,11 @@ macro_rules! rpc {
 
         ::records::wire::message! {
             $(#[$meta])*
-            pub struct $form {
-                $($(#[$doc])* $field: $crate::message::describe::rpc!(@form $type $(, $as)?) = $($ignorable)? $json,
+            pub struct $data {
+                $($(#[$doc])* $field: $crate::message::macros::rpc!(@data $type $(, $as)?) = $($ignorable)? $json,
                     since $since $(, default $default)? $(, tag $tag)?;)*
-                /// The topic of the metadata log.
                 topics: Vec<$topic> = "topics", since 0;
-                $($(#[$last_doc])* $last: $crate::message::describe::rpc!(@form $last_type $(, $last_as)?) = $($last_ignorable)? $last_json,
+                $($(#[$last_doc])* $last: $crate::message::macros::rpc!(@data $last_type $(, $last_as)?) = $($last_ignorable)? $last_json,
                     since $last_since;)*
             }
 
@@ -93,15 +92,15 @@ macro_rules! rpc {
             pub struct $partition {
                 /// Always 0.
                 index: i32 = $index, since 0;
-                $($(#[$in_doc])* $in_field: $crate::message::describe::rpc!(@form $in_type $(, $in_as)?) = $($in_ignorable)? $in_json,
+                $($(#[$in_doc])* $in_field: $crate::message::macros::rpc!(@data $in_type $(, $in_as)?) = $($in_ignorable)? $in_json,
                     since $in_since $(, default $in_default)? $(, tag $in_tag)?;)*
             }
         }
 
         impl $crate::message::rpc::Rpc for $name {
-            type Form = $form;
+            type Data = $data;
 
-            fn to_form(&self, _: i16) -> $form {
+            fn to_data(&self, _: i16) -> $data {
                 let partition = $partition {
                     index: $crate::message::rpc::METADATA_PARTITION,
                     $($in_field: $crate::message::rpc::WireField::to_field(&self.$in_field),)*
@@ -112,42 +111,42 @@ macro_rules! rpc {
                     partitions: vec![partition],
                     ..$topic::default()
                 };
-                $form {
+                $data {
                     $($field: $crate::message::rpc::WireField::to_field(&self.$field),)*
                     topics: vec![topic],
                     $($last: $crate::message::rpc::WireField::to_field(&self.$last),)*
-                    ..$form::default()
+                    ..$data::default()
                 }
             }
 
-            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::ContentError> {
+            fn from_data(data: $data, _: i16) -> Result<Self, $crate::message::rpc::ContentError> {
                 use $crate::message::rpc::{check_partition, check_topic, exactly_one};
-                let topic = exactly_one(form.topics, "topics")?;
+                let topic = exactly_one(data.topics, "topics")?;
                 check_topic(&topic.name, concat!("topics[0].", $topic_name))?;
                 let partition = exactly_one(topic.partitions, "topics[0].partitions")?;
                 check_partition(partition.index, concat!("topics[0].partitions[0].", $index))?;
                 Ok($name {
-                    $($field: $crate::message::rpc::WireField::from_field(form.$field),)*
+                    $($field: $crate::message::rpc::WireField::from_field(data.$field),)*
                     $($in_field: $crate::message::rpc::WireField::from_field(partition.$in_field),)*
-                    $($last: $crate::message::rpc::WireField::from_field(form.$last),)*
+                    $($last: $crate::message::rpc::WireField::from_field(data.$last),)*
                 })
             }
         }
     };
 
-    (@form $type:ty) => { $type };
-    (@form $type:ty, $as:ty) => { $as };
+    (@data $type:ty) => { $type };
+    (@data $type:ty, $as:ty) => { $as };
 }
 
-/// Describes a response about the partition. It has a top-level error, the partition if there is no such error, and,
+/// Describes a response for the metadata partition. It has a top-level error, the partition if there is no such error, and,
 /// from version 1 on, the leader's endpoint.
 macro_rules! response {
     (
         $(#[$meta:meta])*
-        pub struct $name:ident in $form:ident, $topic:ident;
+        pub struct $name:ident in $data:ident, $topic:ident;
 
-        $(#[$part_meta:meta])*
-        pub struct $part:ident in $partition:ident {
+        $(#[$partition_meta:meta])*
+        pub struct $typed_partition:ident in $partition:ident {
             $($(#[$doc:meta])* $field:ident: $type:ty = $json:literal, since $since:literal;)*
         }
     ) => {
@@ -157,7 +156,7 @@ macro_rules! response {
             /// The top-level error.
             pub error_code: Errors,
             /// `None` if there is a top-level error.
-            pub partition: Option<$part>,
+            pub partition: Option<$typed_partition>,
             /// The leader's endpoint, if it is known (v1+).
             pub node_endpoint: Option<$crate::message::node::NodeEndpoint>,
         }
@@ -169,21 +168,21 @@ macro_rules! response {
             }
         }
 
-        $(#[$part_meta])*
+        $(#[$partition_meta])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub struct $part {
+        pub struct $typed_partition {
             $($(#[$doc])* pub $field: $type,)*
         }
 
         ::records::wire::message! {
             $(#[$meta])*
-            pub struct $form {
+            pub struct $data {
                 /// The top-level error.
                 error_code: Errors = "errorCode", since 0;
                 /// The topic of the metadata log; empty if there is a top-level error.
                 topics: Vec<$topic> = "topics", since 0;
                 /// Endpoint of the leader; empty if unknown.
-                node_endpoints: Vec<$crate::message::rpc::NodeEndpointForm> = "nodeEndpoints", since 1, tag 0;
+                node_endpoints: Vec<$crate::message::rpc::NodeEndpointData> = "nodeEndpoints", since 1, tag 0;
             }
 
             /// The topic of the metadata log.
@@ -193,7 +192,7 @@ macro_rules! response {
                 partitions: Vec<$partition> = "partitions", since 0;
             }
 
-            $(#[$part_meta])*
+            $(#[$partition_meta])*
             pub struct $partition {
                 /// Always 0.
                 index: i32 = "partitionIndex", since 0;
@@ -202,41 +201,41 @@ macro_rules! response {
         }
 
         impl $crate::message::rpc::Rpc for $name {
-            type Form = $form;
+            type Data = $data;
 
-            fn to_form(&self, version: i16) -> $form {
+            fn to_data(&self, version: i16) -> $data {
                 let endpoint = self.node_endpoint.as_ref();
-                let topic = |part: &$part| $topic {
+                let topic = |partition: &$typed_partition| $topic {
                     name: $crate::message::rpc::metadata_topic(),
                     partitions: vec![$partition {
                         index: $crate::message::rpc::METADATA_PARTITION,
-                        $($field: part.$field,)*
+                        $($field: partition.$field,)*
                         ..$partition::default()
                     }],
                     ..$topic::default()
                 };
-                $form {
+                $data {
                     error_code: self.error_code,
                     topics: self.partition.iter().map(topic).collect(),
-                    node_endpoints: $crate::message::rpc::NodeEndpointForm::for_version(endpoint, 1, version),
-                    ..$form::default()
+                    node_endpoints: $crate::message::rpc::NodeEndpointData::for_version(endpoint, 1, version),
+                    ..$data::default()
                 }
             }
 
-            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::ContentError> {
+            fn from_data(data: $data, _: i16) -> Result<Self, $crate::message::rpc::ContentError> {
                 use $crate::message::rpc::{at_most_one, check_partition, check_topic, node_endpoint, exactly_one};
                 let mut partition = None;
-                if let Some(topic) = at_most_one(form.topics, "topics")? {
+                if let Some(topic) = at_most_one(data.topics, "topics")? {
                     check_topic(&topic.name, "topics[0].topicName")?;
                     let decoded = exactly_one(topic.partitions, "topics[0].partitions")?;
                     check_partition(decoded.index, "topics[0].partitions[0].partitionIndex")?;
-                    partition = Some($part { $($field: decoded.$field,)* });
+                    partition = Some($typed_partition { $($field: decoded.$field,)* });
                 }
                 let leader_id = partition.map(|partition| partition.leader_id);
                 Ok($name {
-                    error_code: form.error_code,
+                    error_code: data.error_code,
                     partition,
-                    node_endpoint: node_endpoint(leader_id, form.node_endpoints),
+                    node_endpoint: node_endpoint(leader_id, data.node_endpoints),
                 })
             }
         }

@@ -13,16 +13,16 @@ use crate::controller::{
 };
 
 /// Builds a wire struct with these fields, and defaults for the others.
-macro_rules! form {
-    ($form:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => { $form { $($field $(: $value)?,)* ..Default::default() } };
+macro_rules! data {
+    ($data:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => { $data { $($field $(: $value)?,)* ..Default::default() } };
 }
 
-/// Like `form!`, but wraps the struct in the [`ControllerMessage`] variant of the same name.
+/// Like `data!`, but wraps the struct in the [`ControllerMessage`] variant of the same name.
 macro_rules! message {
-    ($form:ident { $($fields:tt)* }) => { ControllerMessage::$form(form!($form { $($fields)* })) };
+    ($data:ident { $($fields:tt)* }) => { ControllerMessage::$data(data!($data { $($fields)* })) };
 }
 
-pub(super) use form;
+pub(super) use data;
 pub(super) use message;
 
 pub(super) fn map_all<A, B>(items: &[A], convert: impl Fn(&A) -> B) -> Vec<B> {
@@ -31,17 +31,17 @@ pub(super) fn map_all<A, B>(items: &[A], convert: impl Fn(&A) -> B) -> Vec<B> {
 
 pub(super) fn create_topics(request: &CreateTopics) -> Option<ControllerMessage> {
     let topics = request.topics.iter().map(|spec| {
-        Some(form!(CreatableTopic {
+        Some(data!(CreatableTopic {
             name: spec.topic.name.clone(),
             num_partitions: spec.topic.partitions,
             replication_factor: spec.topic.replication_factor.try_into().ok()?,
-            assignments: map_all(&spec.assignments, |(index, replicas)| form!(
+            assignments: map_all(&spec.assignments, |(index, replicas)| data!(
                 CreatableAssignment {
                     partition_index: *index,
                     broker_ids: replicas.clone()
                 }
             )),
-            configs: map_all(&spec.configs, |(name, value)| form!(CreatableConfig {
+            configs: map_all(&spec.configs, |(name, value)| data!(CreatableConfig {
                 name: name.clone(),
                 value: value.clone()
             })),
@@ -57,12 +57,12 @@ pub(super) fn create_topics(request: &CreateTopics) -> Option<ControllerMessage>
 
 pub(super) fn create_partitions(request: &CreatePartitions) -> ControllerMessage {
     let assignment = |replicas: &Vec<i32>| {
-        form!(CreatePartitionsAssignment {
+        data!(CreatePartitionsAssignment {
             broker_ids: replicas.clone()
         })
     };
     let topics = map_all(&request.topics, |topic| {
-        form!(CreatePartitionsTopic {
+        data!(CreatePartitionsTopic {
             name: topic.topic.clone(),
             count: topic.count,
             assignments: topic
@@ -80,10 +80,10 @@ pub(super) fn create_partitions(request: &CreatePartitions) -> ControllerMessage
 
 pub(super) fn alter_configs(request: &AlterConfigs) -> ControllerMessage {
     let resources = map_all(&request.resources, |(resource, changes)| {
-        form!(AlterableResource {
+        data!(AlterableResource {
             resource_type: resource.kind as i8,
             resource_name: resource.name.clone(),
-            configs: map_all(changes, |change| form!(AlterableConfig {
+            configs: map_all(changes, |change| data!(AlterableConfig {
                 name: change.name.clone(),
                 config_operation: change.operation as i8,
                 value: change.value.clone()
@@ -99,7 +99,7 @@ pub(super) fn alter_configs(request: &AlterConfigs) -> ControllerMessage {
 
 pub(super) fn create_acls(acls: &[AclBinding]) -> ControllerMessage {
     let creations = map_all(acls, |acl| {
-        form!(AclCreation {
+        data!(AclCreation {
             resource_type: acl.resource_type,
             resource_name: acl.resource_name.clone(),
             resource_pattern_type: acl.pattern_type,
@@ -114,7 +114,7 @@ pub(super) fn create_acls(acls: &[AclBinding]) -> ControllerMessage {
 
 pub(super) fn delete_acls(filters: &[AclFilter]) -> ControllerMessage {
     let filters = map_all(filters, |filter| {
-        form!(DeleteAclsFilter {
+        data!(DeleteAclsFilter {
             resource_type_filter: filter.resource_type,
             resource_name_filter: filter.resource_name.clone(),
             pattern_type_filter: filter.pattern_type,
@@ -130,13 +130,13 @@ pub(super) fn delete_acls(filters: &[AclFilter]) -> ControllerMessage {
 pub(super) fn alter_quotas(request: &AlterClientQuotas) -> ControllerMessage {
     let entries = map_all(&request.entries, |(entity, changes)| {
         let ops = map_all(changes, |(key, value)| {
-            form!(QuotaOp {
+            data!(QuotaOp {
                 key: key.clone(),
                 value: value.unwrap_or_default(),
                 remove: value.is_none()
             })
         });
-        form!(QuotaEntry {
+        data!(QuotaEntry {
             entity: entity_parts(entity),
             ops
         })
@@ -150,13 +150,13 @@ pub(super) fn alter_quotas(request: &AlterClientQuotas) -> ControllerMessage {
 
 pub(super) fn alter_credentials(request: &AlterScramCredentials) -> ControllerMessage {
     let deletions = map_all(&request.deletions, |(user, mechanism)| {
-        form!(ScramCredentialDeletion {
+        data!(ScramCredentialDeletion {
             name: user.clone(),
             mechanism: *mechanism
         })
     });
     let upsertions = map_all(&request.upsertions, |upsertion| {
-        form!(ScramCredentialUpsertion {
+        data!(ScramCredentialUpsertion {
             name: upsertion.user.clone(),
             mechanism: upsertion.mechanism,
             iterations: upsertion.iterations,
@@ -172,7 +172,7 @@ pub(super) fn alter_credentials(request: &AlterScramCredentials) -> ControllerMe
 
 pub(super) fn entity_parts(entity: &QuotaEntity) -> Vec<QuotaEntityPart> {
     let parts = entity.iter().map(|(kind, name)| {
-        form!(QuotaEntityPart {
+        data!(QuotaEntityPart {
             entity_type: kind.clone(),
             entity_name: name.clone()
         })

@@ -9,11 +9,11 @@ use records::wire::message;
 use super::errors::Errors;
 
 message! {
-    /// The fields of FETCH in the versions that raft uses. Fields that only consumers use keep their default values.
-    pub struct FetchRequestForm {
+    /// The fields of FETCH in the versions that Raft uses. Fields that only consumers use keep their default values.
+    pub struct FetchRequestData {
         cluster_id: Option<Arc<str>> = ignorable "clusterId", since 12, tag 0;
         replica_id: i32 = "replicaId", since 0 until 14, default -1;
-        replica_state: ReplicaStateForm = "replicaState", since 15, tag 1;
+        replica_state: ReplicaStateData = "replicaState", since 15, tag 1;
         /// How long the leader may wait before it responds, in ms.
         max_wait_ms: i32 = "maxWaitMs", since 0;
         min_bytes: i32 = "minBytes", since 0;
@@ -22,14 +22,13 @@ message! {
         isolation_level: i8 = ignorable "isolationLevel", since 4;
         session_id: i32 = ignorable "sessionId", since 7;
         session_epoch: i32 = ignorable "sessionEpoch", since 7, default -1;
-        /// The topic of the metadata log.
         topics: Vec<FetchTopic> = "topics", since 0;
-        forgotten_topics_data: Vec<ForgottenTopicForm> = "forgottenTopicsData", since 7;
+        forgotten_topics_data: Vec<ForgottenTopicData> = "forgottenTopicsData", since 7;
         rack_id: String = ignorable "rackId", since 11;
     }
 
     /// The replica that fetches (v15+).
-    pub struct ReplicaStateForm {
+    pub struct ReplicaStateData {
         /// Node id of the replica; −1 if it has none.
         replica_id: i32 = "replicaId", since 15, default -1;
         replica_epoch: i64 = "replicaEpoch", since 15, default -1;
@@ -62,14 +61,14 @@ message! {
     }
 
     /// A topic that is removed from a fetch session.
-    pub struct ForgottenTopicForm {
+    pub struct ForgottenTopicData {
         topic: String = ignorable "topic", since 7 until 12;
         topic_id: Uuid = ignorable "topicId", since 13;
         partitions: Vec<i32> = "partitions", since 7;
     }
 
     /// Response to [`super::FetchRequest`].
-    pub struct FetchResponseForm {
+    pub struct FetchResponseData {
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 1;
         /// The top-level error.
         error_code: Errors = ignorable "errorCode", since 7;
@@ -77,7 +76,7 @@ message! {
         /// The topic of the metadata log; empty if there is a top-level error.
         responses: Vec<FetchResponseTopic> = "responses", since 0;
         /// Endpoint of the leader; empty if unknown.
-        node_endpoints: Vec<FetchEndpointForm> = "nodeEndpoints", since 16, tag 0;
+        node_endpoints: Vec<FetchEndpointData> = "nodeEndpoints", since 16, tag 0;
     }
 
     /// The topic of the metadata log.
@@ -99,43 +98,43 @@ message! {
         /// The leader's log start offset.
         log_start_offset: i64 = ignorable "logStartOffset", since 5, default -1;
         /// The position at which the follower must truncate its log.
-        diverging_epoch: EpochEndOffsetForm = "divergingEpoch", since 12, tag 0;
+        diverging_epoch: EpochEndOffsetData = "divergingEpoch", since 12, tag 0;
         /// The leader known to the responder.
-        current_leader: LeaderIdAndEpochForm = "currentLeader", since 12, tag 1;
+        current_leader: LeaderIdAndEpochData = "currentLeader", since 12, tag 1;
         /// The checkpoint that the follower must fetch.
-        snapshot_id: FetchSnapshotIdForm = "snapshotId", since 12, tag 2;
-        aborted_transactions: Option<Vec<AbortedTransactionForm>> = ignorable "abortedTransactions",
+        snapshot_id: FetchSnapshotIdData = "snapshotId", since 12, tag 2;
+        aborted_transactions: Option<Vec<AbortedTransactionData>> = ignorable "abortedTransactions",
             since 4, default Some(Vec::new());
         preferred_read_replica: i32 = "preferredReadReplica", since 11, default -1;
         records: Option<Bytes> = "records", since 0;
     }
 
     /// The end of an epoch; both fields are −1 for none.
-    pub struct EpochEndOffsetForm {
+    pub struct EpochEndOffsetData {
         epoch: i32 = "epoch", since 12, default -1;
         end_offset: i64 = "endOffset", since 12, default -1;
     }
 
     /// A leader with its epoch; both fields are −1 for none.
-    pub struct LeaderIdAndEpochForm {
+    pub struct LeaderIdAndEpochData {
         leader_id: i32 = "leaderId", since 12, default -1;
         leader_epoch: i32 = "leaderEpoch", since 12, default -1;
     }
 
     /// Id of a checkpoint; both fields are −1 for none.
-    pub struct FetchSnapshotIdForm {
+    pub struct FetchSnapshotIdData {
         end_offset: i64 = "endOffset", since 0, default -1;
         epoch: i32 = "epoch", since 0, default -1;
     }
 
     /// An aborted transaction of a producer. The metadata log has none.
-    pub struct AbortedTransactionForm {
+    pub struct AbortedTransactionData {
         producer_id: i64 = "producerId", since 4;
         first_offset: i64 = "firstOffset", since 4;
     }
 
     /// Address of the leader.
-    pub struct FetchEndpointForm {
+    pub struct FetchEndpointData {
         node_id: i32 = "nodeId", since 16;
         host: Arc<str> = "host", since 16;
         port: i32 = "port", since 16;

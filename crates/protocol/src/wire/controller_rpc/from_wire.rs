@@ -20,43 +20,43 @@ use crate::controller::{
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
-/// A valid message that is not a request, or that uses something the model does not implement.
+/// A valid message that is not a request, or that uses something the simulator does not implement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the model does not serve {0}")]
 #[non_exhaustive]
 pub struct Unmodelled(pub &'static str);
 
-/// The error names the content that the model does not implement.
+/// The error names the content that the simulator does not implement.
 type ConversionResult = Result<ControllerRequest, &'static str>;
 
 impl ControllerMessage {
-    /// Converts the message to a typed request. Fails for a response, and for content that the model does not implement.
+    /// Converts the message to a typed request. Fails for a response, and for content that the simulator does not implement.
     pub fn into_request(self) -> Result<ControllerRequest, Unmodelled> {
         let result = match self {
-            Self::CreateTopicsRequest(form) => Ok(create_topics(form)),
-            Self::CreatePartitionsRequest(form) => Ok(create_partitions(form)),
-            Self::CreateAclsRequest(form) => Ok(create_acls(form)),
-            Self::DeleteAclsRequest(form) => Ok(delete_acls(form)),
-            Self::AlterClientQuotasRequest(form) => Ok(alter_quotas(form)),
-            Self::AlterUserScramCredentialsRequest(form) => Ok(alter_credentials(form)),
-            Self::DeleteTopicsRequest(form) => delete_topics(form),
-            Self::ElectLeadersRequest(form) => elect_leaders(form),
-            Self::IncrementalAlterConfigsRequest(form) => alter_configs(form),
-            Self::AlterPartitionReassignmentsRequest(form) => Ok(reassign(form)),
-            Self::AlterPartitionRequest(form) => Ok(alter_partition(form)),
-            Self::UpdateFeaturesRequest(form) => Ok(update_features(form)),
-            Self::BrokerRegistrationRequest(form) => register_broker(form),
-            Self::BrokerHeartbeatRequest(form) => Ok(heartbeat(form)),
-            Self::AssignReplicasToDirsRequest(form) => Ok(assign_replicas(form)),
-            Self::UnregisterBrokerRequest(form) => {
-                Ok(ControllerRequest::UnregisterBroker(NodeId(form.broker_id)))
+            Self::CreateTopicsRequest(data) => Ok(create_topics(data)),
+            Self::CreatePartitionsRequest(data) => Ok(create_partitions(data)),
+            Self::CreateAclsRequest(data) => Ok(create_acls(data)),
+            Self::DeleteAclsRequest(data) => Ok(delete_acls(data)),
+            Self::AlterClientQuotasRequest(data) => Ok(alter_quotas(data)),
+            Self::AlterUserScramCredentialsRequest(data) => Ok(alter_credentials(data)),
+            Self::DeleteTopicsRequest(data) => delete_topics(data),
+            Self::ElectLeadersRequest(data) => elect_leaders(data),
+            Self::IncrementalAlterConfigsRequest(data) => alter_configs(data),
+            Self::AlterPartitionReassignmentsRequest(data) => Ok(reassign(data)),
+            Self::AlterPartitionRequest(data) => Ok(alter_partition(data)),
+            Self::UpdateFeaturesRequest(data) => Ok(update_features(data)),
+            Self::BrokerRegistrationRequest(data) => register_broker(data),
+            Self::BrokerHeartbeatRequest(data) => Ok(heartbeat(data)),
+            Self::AssignReplicasToDirsRequest(data) => Ok(assign_replicas(data)),
+            Self::UnregisterBrokerRequest(data) => {
+                Ok(ControllerRequest::UnregisterBroker(NodeId(data.broker_id)))
             }
-            Self::UnregisterControllerRequest(form) => Ok(ControllerRequest::UnregisterController(
-                NodeId(form.controller_id),
+            Self::UnregisterControllerRequest(data) => Ok(ControllerRequest::UnregisterController(
+                NodeId(data.controller_id),
             )),
-            Self::AllocateProducerIdsRequest(form) => Ok(ControllerRequest::AllocateProducerIds {
-                broker: NodeId(form.broker_id),
-                broker_epoch: form.broker_epoch,
+            Self::AllocateProducerIdsRequest(data) => Ok(ControllerRequest::AllocateProducerIds {
+                broker: NodeId(data.broker_id),
+                broker_epoch: data.broker_epoch,
             }),
             _ => Err("a response"),
         };
@@ -76,8 +76,8 @@ fn execution(validate_only: bool) -> Execution {
     }
 }
 
-fn create_topics(form: CreateTopicsRequest) -> ControllerRequest {
-    let topics = map_vec(form.topics, |topic| ConfiguredTopic {
+fn create_topics(data: CreateTopicsRequest) -> ControllerRequest {
+    let topics = map_vec(data.topics, |topic| ConfiguredTopic {
         topic: NewTopic {
             name: topic.name,
             partitions: topic.num_partitions,
@@ -90,12 +90,12 @@ fn create_topics(form: CreateTopicsRequest) -> ControllerRequest {
     });
     ControllerRequest::CreateConfiguredTopics(CreateTopics::new(
         topics,
-        execution(form.validate_only),
+        execution(data.validate_only),
     ))
 }
 
-fn create_partitions(form: CreatePartitionsRequest) -> ControllerRequest {
-    let topics = map_vec(form.topics, |topic| {
+fn create_partitions(data: CreatePartitionsRequest) -> ControllerRequest {
+    let topics = map_vec(data.topics, |topic| {
         let assignments = topic
             .assignments
             .map(|partitions| map_vec(partitions, |assignment| assignment.broker_ids));
@@ -103,12 +103,12 @@ fn create_partitions(form: CreatePartitionsRequest) -> ControllerRequest {
     });
     ControllerRequest::CreatePartitions(CreatePartitions::new(
         topics,
-        execution(form.validate_only),
+        execution(data.validate_only),
     ))
 }
 
-fn create_acls(form: CreateAclsRequest) -> ControllerRequest {
-    let acls = map_vec(form.creations, |acl| {
+fn create_acls(data: CreateAclsRequest) -> ControllerRequest {
+    let acls = map_vec(data.creations, |acl| {
         Acl::new(
             (
                 acl.resource_type,
@@ -121,8 +121,8 @@ fn create_acls(form: CreateAclsRequest) -> ControllerRequest {
     ControllerRequest::CreateAcls(acls)
 }
 
-fn delete_acls(form: DeleteAclsRequest) -> ControllerRequest {
-    let filters = map_vec(form.filters, |filter| {
+fn delete_acls(data: DeleteAclsRequest) -> ControllerRequest {
+    let filters = map_vec(data.filters, |filter| {
         Acl::new(
             (
                 filter.resource_type_filter,
@@ -140,23 +140,23 @@ fn delete_acls(form: DeleteAclsRequest) -> ControllerRequest {
     ControllerRequest::DeleteAcls(filters)
 }
 
-fn alter_quotas(form: AlterClientQuotasRequest) -> ControllerRequest {
-    let entries = map_vec(form.entries, |entry| {
+fn alter_quotas(data: AlterClientQuotasRequest) -> ControllerRequest {
+    let entries = map_vec(data.entries, |entry| {
         let entity = map_vec(entry.entity, |part| (part.entity_type, part.entity_name));
         let changes = map_vec(entry.ops, |op| (op.key, (!op.remove).then_some(op.value)));
         (entity.into_iter().collect(), changes)
     });
     ControllerRequest::AlterClientQuotas(AlterClientQuotas::new(
         entries,
-        execution(form.validate_only),
+        execution(data.validate_only),
     ))
 }
 
-fn alter_credentials(form: AlterUserScramCredentialsRequest) -> ControllerRequest {
-    let deletions = map_vec(form.deletions, |deletion| {
+fn alter_credentials(data: AlterUserScramCredentialsRequest) -> ControllerRequest {
+    let deletions = map_vec(data.deletions, |deletion| {
         (deletion.name, deletion.mechanism)
     });
-    let upsertions = map_vec(form.upsertions, |upsertion| {
+    let upsertions = map_vec(data.upsertions, |upsertion| {
         ScramUpsertion::new(
             upsertion.name,
             upsertion.mechanism,
@@ -168,24 +168,24 @@ fn alter_credentials(form: AlterUserScramCredentialsRequest) -> ControllerReques
     ControllerRequest::AlterScramCredentials(AlterScramCredentials::new(deletions, upsertions))
 }
 
-fn delete_topics(form: DeleteTopicsRequest) -> ConversionResult {
-    let names_since_v6 = form
+fn delete_topics(data: DeleteTopicsRequest) -> ConversionResult {
+    let names_since_v6 = data
         .topics
         .into_iter()
         .map(|topic| topic.name.ok_or("a topic id"));
-    let names = form.topic_names.into_iter().map(Ok).chain(names_since_v6);
+    let names = data.topic_names.into_iter().map(Ok).chain(names_since_v6);
     names
         .collect::<Result<_, _>>()
         .map(ControllerRequest::DeleteTopics)
 }
 
-fn elect_leaders(form: ElectLeadersRequest) -> ConversionResult {
-    let kind = match form.election_type {
+fn elect_leaders(data: ElectLeadersRequest) -> ConversionResult {
+    let kind = match data.election_type {
         0 => ElectionKind::Preferred,
         1 => ElectionKind::Unclean,
         _ => return Err("an unknown election type"),
     };
-    let topics = form
+    let topics = data
         .topic_partitions
         .ok_or("an election for all partitions")?;
     let partitions = map_vec(topics, |topic| (topic.topic, topic.partitions));
@@ -195,12 +195,12 @@ fn elect_leaders(form: ElectLeadersRequest) -> ConversionResult {
     }))
 }
 
-fn alter_configs(form: IncrementalAlterConfigsRequest) -> ConversionResult {
-    let resources = form.resources.into_iter().map(config_changes);
+fn alter_configs(data: IncrementalAlterConfigsRequest) -> ConversionResult {
+    let resources = data.resources.into_iter().map(config_changes);
     let resources = resources.collect::<Result<Vec<_>, _>>()?;
     Ok(ControllerRequest::AlterConfigs(AlterConfigs::new(
         resources,
-        execution(form.validate_only),
+        execution(data.validate_only),
     )))
 }
 
@@ -234,15 +234,15 @@ fn config_changes(
     ))
 }
 
-fn reassign(form: AlterPartitionReassignmentsRequest) -> ControllerRequest {
-    let topics = map_vec(form.topics, |topic| {
+fn reassign(data: AlterPartitionReassignmentsRequest) -> ControllerRequest {
+    let topics = map_vec(data.topics, |topic| {
         let targets = map_vec(topic.partitions, |partition| {
             (partition.partition_index, partition.replicas)
         });
         (topic.name, targets)
     });
     ControllerRequest::Reassign(Reassign {
-        replication_factor: if form.allow_replication_factor_change {
+        replication_factor: if data.allow_replication_factor_change {
             FactorChange::Allowed
         } else {
             FactorChange::Refused
@@ -251,7 +251,7 @@ fn reassign(form: AlterPartitionReassignmentsRequest) -> ControllerRequest {
     })
 }
 
-fn alter_partition(form: AlterPartitionRequest) -> ControllerRequest {
+fn alter_partition(data: AlterPartitionRequest) -> ControllerRequest {
     let isr_change = |partition: IsrPartition| {
         let with_epochs = partition
             .new_isr_with_epochs
@@ -270,15 +270,15 @@ fn alter_partition(form: AlterPartitionRequest) -> ControllerRequest {
             recovery_state: partition.leader_recovery_state,
         }
     };
-    let has_names = form.topics.iter().any(|topic| !topic.topic_name.is_empty());
-    let topics = map_vec(form.topics, |topic| AlteredTopic {
+    let has_names = data.topics.iter().any(|topic| !topic.topic_name.is_empty());
+    let topics = map_vec(data.topics, |topic| AlteredTopic {
         name: topic.topic_name,
         id: topic.topic_id,
         partitions: topic.partitions.into_iter().map(isr_change).collect(),
     });
     ControllerRequest::AlterPartition(AlterPartition {
-        broker: form.broker_id,
-        broker_epoch: form.broker_epoch,
+        broker: data.broker_id,
+        broker_epoch: data.broker_epoch,
         form: if has_names {
             AlterPartitionForm::ByName
         } else {
@@ -288,8 +288,8 @@ fn alter_partition(form: AlterPartitionRequest) -> ControllerRequest {
     })
 }
 
-fn update_features(form: UpdateFeaturesRequest) -> ControllerRequest {
-    let updates = map_vec(form.feature_updates, |update| FeatureUpdate {
+fn update_features(data: UpdateFeaturesRequest) -> ControllerRequest {
+    let updates = map_vec(data.feature_updates, |update| FeatureUpdate {
         feature: update.feature,
         level: update.max_version_level,
         upgrade_type: if update.allow_downgrade {
@@ -300,45 +300,45 @@ fn update_features(form: UpdateFeaturesRequest) -> ControllerRequest {
     });
     ControllerRequest::UpdateFeatures(UpdateFeatures {
         updates,
-        execution: execution(form.validate_only),
+        execution: execution(data.validate_only),
     })
 }
 
-fn register_broker(form: BrokerRegistrationRequest) -> ConversionResult {
-    if form.rack.is_some() {
+fn register_broker(data: BrokerRegistrationRequest) -> ConversionResult {
+    if data.rack.is_some() {
         return Err("a rack");
     }
-    if form.is_migrating_zk_broker {
+    if data.is_migrating_zk_broker {
         return Err("a broker that migrates from ZooKeeper");
     }
     Ok(ControllerRequest::RegisterBroker(BrokerRegistration {
-        broker_id: NodeId(form.broker_id),
-        incarnation_id: form.incarnation_id,
-        endpoints: form.listeners.into_iter().map(Endpoint::from).collect(),
-        features: form.features.into_iter().map(Into::into).collect(),
-        log_dirs: form.log_dirs,
-        previous_epoch: Some(form.previous_broker_epoch).filter(|epoch| *epoch != -1),
+        broker_id: NodeId(data.broker_id),
+        incarnation_id: data.incarnation_id,
+        endpoints: data.listeners.into_iter().map(Endpoint::from).collect(),
+        features: data.features.into_iter().map(Into::into).collect(),
+        log_dirs: data.log_dirs,
+        previous_epoch: Some(data.previous_broker_epoch).filter(|epoch| *epoch != -1),
     }))
 }
 
-fn heartbeat(form: BrokerHeartbeatRequest) -> ControllerRequest {
+fn heartbeat(data: BrokerHeartbeatRequest) -> ControllerRequest {
     ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
-        broker_id: NodeId(form.broker_id),
-        broker_epoch: form.broker_epoch,
-        metadata_offset: form.current_metadata_offset,
-        wish: match (form.want_fence, form.want_shut_down) {
+        broker_id: NodeId(data.broker_id),
+        broker_epoch: data.broker_epoch,
+        metadata_offset: data.current_metadata_offset,
+        wish: match (data.want_fence, data.want_shut_down) {
             (false, false) => RequestedBrokerState::Serve,
             (true, false) => RequestedBrokerState::Fence,
             (false, true) => RequestedBrokerState::ShutDown,
             (true, true) => RequestedBrokerState::FenceAndShutDown,
         },
-        offline_log_dirs: form.offline_log_dirs,
-        cordoned_log_dirs: form.cordoned_log_dirs,
+        offline_log_dirs: data.offline_log_dirs,
+        cordoned_log_dirs: data.cordoned_log_dirs,
     })
 }
 
-fn assign_replicas(form: AssignReplicasToDirsRequest) -> ControllerRequest {
-    let directories = map_vec(form.directories, |directory| {
+fn assign_replicas(data: AssignReplicasToDirsRequest) -> ControllerRequest {
+    let directories = map_vec(data.directories, |directory| {
         let topics = map_vec(directory.topics, |topic| {
             let indexes = map_vec(topic.partitions, |partition| partition.partition_index);
             (topic.topic_id, indexes)
@@ -346,8 +346,8 @@ fn assign_replicas(form: AssignReplicasToDirsRequest) -> ControllerRequest {
         (directory.id, topics)
     });
     ControllerRequest::AssignReplicas(AssignReplicas {
-        broker: form.broker_id,
-        broker_epoch: form.broker_epoch,
+        broker: data.broker_id,
+        broker_epoch: data.broker_epoch,
         directories,
     })
 }
