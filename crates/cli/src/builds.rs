@@ -30,7 +30,7 @@ pub(crate) fn argument(release: Release) -> String {
     }
 }
 
-/// The `--jars` option of `sweep`. A new field in `SweepArgs` would break callers that use a struct literal.
+/// The `--jars` option of `sweep`. It is separate from `SweepArgs`, whose fields are fixed for backward compatibility.
 pub(crate) fn flags() -> Vec<Arg> {
     let command = JarsArgs::augment_args(Command::new("jars"));
     let flags = command.get_arguments().cloned();
@@ -45,7 +45,7 @@ pub(crate) fn requested(matches: &ArgMatches) -> Result<JarsArgs, clap::Error> {
     }
 }
 
-/// The error for `--with`, `--without` and `--rule`, which would otherwise turn jars into their modelled base release.
+/// The error for combining `--with`, `--without` or `--rule` with real jars. Only the model supports these overrides.
 pub(crate) fn overrides_on_jars_error() -> Diagnosis {
     Diagnosis::new("known bugs and rules cannot be switched in jars")
         .advice("leave out --with, --without and --rule, or name a modelled release")

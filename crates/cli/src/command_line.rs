@@ -8,7 +8,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit, Style};
 
 use crate::{cli, command, help, secrets_arg};
 
-/// Runs one command line like a process; its first word is the name of the program. The output goes to the console.
+/// Runs a command line, whose first argument is the program name, and writes its output to `console`.
 ///
 /// ```
 /// # use cli as kraftsim;
@@ -30,18 +30,18 @@ where
     let args: Vec<OsString> = args.into_iter().map(Into::into).collect();
     let command_line = args.iter().map(|word| word.to_string_lossy().into_owned());
     guarded.typed = command_line.collect();
-    let mut unused = Vec::new();
-    let args = match command::rehearse::path_file::expand(args, &mut unused) {
+    let mut ignored_options = Vec::new();
+    let args = match command::rehearse::path_file::expand(args, &mut ignored_options) {
         Ok(args) => args,
         Err(diagnosis) => return finish(Err(diagnosis.into()), &mut guarded),
     };
-    if !unused.is_empty() {
-        unused.dedup();
-        // If standard error is closed, nobody can read the note.
+    if !ignored_options.is_empty() {
+        ignored_options.dedup();
+        // A failed write to standard error cannot be reported.
         let _ = writeln!(
             guarded.err,
             "note: diagnose examines the nodes as they are, and ignores these lines of the path: {}",
-            unused.join(", ")
+            ignored_options.join(", ")
         );
     }
     let args = match command::format::normalize_args(args) {
@@ -97,7 +97,7 @@ fn finish(outcome: Result<Exit, CommandError>, console: &mut Console) -> Exit {
 }
 
 fn print_error(console: &mut Console, diagnosis: &Diagnosis) -> Exit {
-    // If standard error is closed, nobody can read the message.
+    // A failed write to standard error cannot be reported.
     let _ = write!(console.err, "{diagnosis}");
     Exit::BadInput
 }

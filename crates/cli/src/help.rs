@@ -77,12 +77,11 @@ const EXAMPLES: &str = "  kraftsim examples run kip-1170
   kraftsim matrix --kafka 4.3.1,4.4.0
   kraftsim examples write demo && kraftsim rehearse --path demo/upgrades/to-4.4.path";
 
-/// The only command that needs the in-page simulator.
+/// The only command that needs the WebAssembly build of the simulator.
 const PLAYGROUND: &str = "playground";
 
 const WIDTH: usize = 100;
 
-/// Which commands the help lists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Listing {
     Main,
@@ -102,7 +101,7 @@ impl Listing {
 
 /// The `--help-all` flag. clap treats it like `--help`, and [`grouped`] selects the longer template.
 pub(crate) fn all_flag() -> Arg {
-    // This is the position of clap's own flags.
+    // clap gives this display order to `--help` and `--version`.
     const LAST: usize = 999;
     Arg::new("help_all")
         .long("help-all")

@@ -1,4 +1,4 @@
-//! `--log`: prints the steps of the simulated components to standard error, with simulated times.
+//! `--log`: prints the log events of the simulated components to standard error, with simulated times.
 
 use std::sync::OnceLock;
 use std::{fmt, io};
@@ -18,7 +18,6 @@ use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::registry::LookupSpan;
 use world::SCOPE_TARGET;
 
-/// The crates whose steps can be printed.
 const CRATES: [&str; 4] = ["raft", "quorum_controller", "image", "node"];
 const LEVELS: [&str; 5] = ["error", "warn", "info", "debug", "trace"];
 
@@ -80,17 +79,17 @@ impl LogArgs {
         let targets = Targets::new()
             .with_targets(self.log.iter().cloned())
             .with_target(SCOPE_TARGET, LevelFilter::ERROR);
-        let lines = layer().with_writer(writer).event_format(SimulatedTime);
+        let lines = layer().with_writer(writer).event_format(LogFormatter);
         NOOP_DISPATCH.get_or_init(|| Dispatch::new(NoSubscriber::default()));
         let subscriber = Registry::default().with(targets).with(lines);
         tracing::subscriber::set_default(subscriber)
     }
 }
 
-/// A format such as `   0.150300s  node 1  INFO raft: takes a role role=Leader epoch=3`.
-struct SimulatedTime;
+/// Formats log lines such as `   0.150300s  node 1  INFO raft: takes a role role=Leader epoch=3`.
+struct LogFormatter;
 
-impl<S, N> FormatEvent<S, N> for SimulatedTime
+impl<S, N> FormatEvent<S, N> for LogFormatter
 where
     S: Subscriber + for<'a> LookupSpan<'a>,
     N: for<'a> FormatFields<'a> + 'static,

@@ -34,7 +34,7 @@ impl ReleaseArgs {
     }
 }
 
-/// The options that add or remove known bugs, and change rules.
+/// The options that inject (`planted`) or fix (`mended`) known bugs, and change rules.
 #[derive(Clone, Debug, Default, Args)]
 pub struct OverrideArgs {
     /// Inject a known bug into every release that does not have it (kraftsim explain lists them); or, with a rule-set file, use its
@@ -66,6 +66,14 @@ impl OverrideArgs {
         })
     }
 
+    pub(crate) fn injected_bugs(&self) -> &[&'static str] {
+        &self.planted
+    }
+
+    pub(crate) fn fixed_bugs(&self) -> &[&'static str] {
+        &self.mended
+    }
+
     /// The ids of the injected bugs and of the changed rules.
     pub(crate) fn added_ids(&self) -> Vec<&'static str> {
         self.planted
@@ -82,7 +90,7 @@ impl OverrideArgs {
         Ok(())
     }
 
-    /// The rules of a release with all these options.
+    /// The rules of `release`, with the overrides applied.
     pub(crate) fn rules_of(&self, release: Release) -> Result<Rules, Diagnosis> {
         self.reject_overrides_on_jars(release)?;
         let rules = self
@@ -136,7 +144,7 @@ pub fn release_parser() -> impl TypedValueParser<Value = Release> {
     ReleaseParser(files::rule_files::release)
 }
 
-/// Like [`release_parser`], and reads `jars:DIR`.
+/// Like [`release_parser`], but also accepts `jars:DIR`.
 pub(crate) fn release_or_jars_parser() -> impl TypedValueParser<Value = Release> {
     ReleaseParser(crate::builds::parse_release)
 }

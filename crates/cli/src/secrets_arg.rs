@@ -5,7 +5,6 @@ use files::json::Secrets;
 
 const ID: &str = "show_secrets";
 
-/// The flag with its help text.
 pub(crate) fn flag(help: &'static str) -> Arg {
     Arg::new(ID)
         .long("show-secrets")

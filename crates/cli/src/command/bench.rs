@@ -76,7 +76,7 @@ impl Benchmark {
         }
     }
 
-    /// The name in the help and in text output. JSON has [`Self::name`].
+    /// The name in the help and in text output. JSON output uses [`Self::name`].
     fn label(self) -> &'static str {
         match self {
             Benchmark::Fixed(Workload::Rig) => "raft-simulation",
@@ -84,7 +84,6 @@ impl Benchmark {
         }
     }
 
-    /// Whether the number of controllers can be chosen.
     fn takes_voters(self) -> bool {
         matches!(self, Benchmark::Fixed(workload) if workload != Workload::Rig)
     }
@@ -156,7 +155,6 @@ fn workload_parser() -> impl clap::builder::TypedValueParser<Value = Benchmark> 
     })
 }
 
-/// The sums over all runs of one workload.
 #[derive(Serialize)]
 struct Measurement {
     workload: &'static str,
@@ -168,8 +166,10 @@ struct Measurement {
     simulated_us: u64,
     /// The median of all measurements.
     cpu_us: u64,
-    least_cpu_us: u64,
-    most_cpu_us: u64,
+    #[serde(rename = "least_cpu_us")]
+    min_cpu_us: u64,
+    #[serde(rename = "most_cpu_us")]
+    max_cpu_us: u64,
     peak_rss_bytes: Option<u64>,
     hash: String,
 }
@@ -227,8 +227,8 @@ fn measure((workload, voters): (Benchmark, u64), runs: u64, times: u64) -> Measu
         messages: sum.messages,
         simulated_us: sum.simulated.as_micros(),
         cpu_us: cpu_us[cpu_us.len() / 2],
-        least_cpu_us: cpu_us[0],
-        most_cpu_us: cpu_us[cpu_us.len() - 1],
+        min_cpu_us: cpu_us[0],
+        max_cpu_us: cpu_us[cpu_us.len() - 1],
         peak_rss_bytes: process::peak_bytes(),
         hash: format!("{:016x}", digest.value()),
     }
@@ -237,8 +237,8 @@ fn measure((workload, voters): (Benchmark, u64), runs: u64, times: u64) -> Measu
 fn format_measurement(benchmark: Benchmark, measurement: &Measurement) -> String {
     let (median, fastest, slowest) = (
         measurement.cpu_us,
-        measurement.least_cpu_us,
-        measurement.most_cpu_us,
+        measurement.min_cpu_us,
+        measurement.max_cpu_us,
     );
     let cpu = median.max(1);
     let spread = if fastest == slowest {

@@ -1,7 +1,7 @@
 //! `kraftsim diagnose`: explains why a quorum has no leader, and which data each recovery procedure would lose.
 
 mod deployment;
-mod page;
+mod render;
 
 use std::path::PathBuf;
 
@@ -14,7 +14,7 @@ use terminal::{CommandError, Console, Exit};
 use self::deployment::NodeFiles;
 use super::rehearse::cluster::LoadedCluster;
 use super::rehearse::runner::Runner;
-use super::rehearse::{CopiesArgs, exit, report_interruption};
+use super::rehearse::{CopiesArgs, exit_status, report_interruption};
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputFormat};
 
@@ -67,13 +67,13 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     diagnosis.verdict.notes.extend(runs.note());
     if runner.finish() {
         diagnosis.verdict.add([ProblemKind::Interrupted.into()]);
-        // The best procedure may be one that was not tried.
+        // The search is incomplete and may have missed the safest procedure, so recommend none.
         diagnosis.procedures.clear();
     }
     match (args.output.format(), args.procedure) {
         (OutputFormat::Json, _) => json::print(console, &diagnosis)?,
-        (OutputFormat::Text, Some(number)) => page::print_procedure(console, &diagnosis, number)?,
-        (OutputFormat::Text, None) => page::print(console, &diagnosis, args.verbose)?,
+        (OutputFormat::Text, Some(number)) => render::print_procedure(console, &diagnosis, number)?,
+        (OutputFormat::Text, None) => render::print(console, &diagnosis, args.verbose)?,
     }
-    Ok(exit(&diagnosis.verdict))
+    Ok(exit_status(&diagnosis.verdict))
 }

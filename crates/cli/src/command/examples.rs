@@ -71,7 +71,7 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
         Some(Action::List(args)) => list(args, console),
         Some(Action::Run(args)) => run_scenarios(args, console),
         Some(Action::Write { dir, names }) => {
-            let files = with_inputs(&select(names)?);
+            let files = with_data_files(&select(names)?);
             write(dir, &files)?;
             writeln!(console.out, "wrote {}", counted(files.len() as u64, "file"))?;
             if files.iter().any(|(name, _)| is_scenario(name)) {
@@ -141,12 +141,12 @@ fn select(names: &[String]) -> Result<Vec<File>, Diagnosis> {
 }
 
 /// Returns `files` together with the data files in the same top-level folders.
-fn with_inputs(files: &[File]) -> Vec<File> {
+fn with_data_files(files: &[File]) -> Vec<File> {
     let all = simulations::FILES.iter().copied();
     all.filter(|(name, _)| {
-        let is_input = !is_scenario(name) && !is_path_file(name);
+        let is_data_file = !is_scenario(name) && !is_path_file(name);
         files.iter().any(|(selected_name, _)| {
-            selected_name == name || (is_input && folder(selected_name) == folder(name))
+            selected_name == name || (is_data_file && folder(selected_name) == folder(name))
         })
     })
     .collect()
@@ -255,7 +255,7 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
     let temporary = tempfile::tempdir().or_else(|_| tempfile::tempdir_in("."));
     let temporary = temporary.map_err(|error| write_error(&error))?;
     let root = temporary.path().join("examples");
-    write(&root, &with_inputs(&files))?;
+    write(&root, &with_data_files(&files))?;
     let paths: Vec<PathBuf> = files.iter().map(|(name, _)| root.join(name)).collect();
     let mut sources = scenarios::find(&paths)?;
     for (source, (name, _)) in sources.iter_mut().zip(&files) {

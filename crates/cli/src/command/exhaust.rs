@@ -1,6 +1,6 @@
-//! `kraftsim exhaust`: tries every combination of a few faults, starting from the final state of a scenario.
+//! `kraftsim exhaust`: tries every combination of a few faults (a path), starting from the final state of a scenario.
 
-mod page;
+mod render;
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -19,10 +19,10 @@ use scenario::LineColumn;
 use search::exhaust::{Bounds, Counterexample, ExhaustiveSearch, Reductions, StartError};
 use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar, until_interrupted};
 
-use self::page::{Limit, Outcome};
+use self::render::{Limit, Outcome};
 use super::bench::process::peak_bytes;
 use super::outcomes;
-use super::run::page::print_search_warnings;
+use super::run::render::print_search_warnings;
 use super::run::report::{RunReport, reproducer, with_text};
 use crate::output::{check_output_file, reject, strings};
 use crate::output_args::OutputArgs;
@@ -100,8 +100,8 @@ fn count_parser() -> impl clap::builder::TypedValueParser<Value = u32> {
 /// Parses a delay of at most 30 s, which leaves the cluster time to recover within the liveness bound (LIVE-1).
 fn parse_delay(text: &str) -> Result<Time, String> {
     let time = scenario::duration::parse(text).map_err(|problem| problem.to_string())?;
-    let is_possible = (Time::from_millis(1)..=Time::from_secs(30)).contains(&time);
-    is_possible
+    let is_in_range = (Time::from_millis(1)..=Time::from_secs(30)).contains(&time);
+    is_in_range
         .then_some(time)
         .ok_or_else(|| "expected a time from 1ms to 30s".to_owned())
 }
@@ -137,9 +137,9 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Some(Err(StartError::Scenario(problem))) => {
             return reject(console, &LocatedProblem::new(&source, problem));
         }
-        Some(Err(other)) => return Err(cannot_start(&source, &other).into()),
+        Some(Err(other)) => return Err(start_error(&source, &other).into()),
     };
-    super::run::page::print_warnings(console, &source, &search.warnings)?;
+    super::run::render::print_warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
         search.reductions = Reductions::Off;
     }
@@ -150,7 +150,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .expectations
         .first()
         .map(|expectation| LineColumn::from_offset(&source.text, expectation.span.start).line);
-    outcome.rows = page::rows(&outcome.results, &source.masked_text(), |commands| {
+    outcome.rows = render::rows(&outcome.results, &source.masked_text(), |commands| {
         outcomes::insert_command((&source, &scenario), &options, &[(expect_line, commands)])
     });
     outcome.unused_rules = unused_rules(
@@ -182,7 +182,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .as_deref()
         .filter(|_| matches!(write_result, Some(Ok(()))));
     let repeat_command = file.map(|file| command_to_run(file, &options));
-    page::print(
+    render::print(
         console,
         args.output.format(),
         (&source.name, args.bounds()),
@@ -197,7 +197,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     )
 }
 
-fn cannot_start(source: &ScenarioText, reason: &StartError) -> Diagnosis {
+fn start_error(source: &ScenarioText, reason: &StartError) -> Diagnosis {
     let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
     Diagnosis::new(reason.to_string())
         .at(source.name.clone())
@@ -233,7 +233,7 @@ fn unused_rules(
     })
 }
 
-/// The scenario with the commands of a path at whose end an expectation fails.
+/// Builds a scenario from the first path that fails an expectation; `None` if no path does.
 fn failing_scenario(
     source: &ScenarioText,
     outcome: &Outcome,

@@ -4,7 +4,7 @@ mod compare;
 mod conditions;
 mod document;
 mod errors;
-mod page;
+mod markdown;
 mod tickets;
 
 use std::io;
@@ -40,7 +40,6 @@ pub struct ExplainArgs {
     pub output: OutputArgs,
 }
 
-/// The item that the user has asked `explain` about.
 enum Topic {
     Everything,
     Release(Release),
@@ -65,25 +64,25 @@ type InvariantEntry = (&'static str, &'static str, &'static str);
 /// Runs the command.
 pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandError> {
     if args.page {
-        write!(console.out, "{}", page::page())?;
+        write!(console.out, "{}", markdown::page())?;
         return Ok(Exit::SUCCESS);
     }
-    let subject = match (args.subject.as_deref(), args.other) {
+    let topic = match (args.subject.as_deref(), args.other) {
         (Some(first), Some(other)) => {
             let first = files::rule_files::release(first).map_err(Diagnosis::new)?;
             Topic::Comparison(None, compare::Comparison::new(&[first, other]))
         }
-        (subject, _) => find(subject)?,
+        (query, _) => find(query)?,
     };
     match args.output.format() {
-        OutputFormat::Json => print_json(&subject, console)?,
-        OutputFormat::Text => print(&subject, console)?,
+        OutputFormat::Json => print_json(&topic, console)?,
+        OutputFormat::Text => print(&topic, console)?,
     }
     Ok(Exit::SUCCESS)
 }
 
-fn find(subject: Option<&str>) -> Result<Topic, Diagnosis> {
-    let Some(name) = subject else {
+fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
+    let Some(name) = query else {
         return Ok(Topic::Everything);
     };
     match name.parse::<Release>() {
@@ -101,7 +100,7 @@ fn find(subject: Option<&str>) -> Result<Topic, Diagnosis> {
     }
     if name.eq_ignore_ascii_case("activation") {
         let mut rows = reference_rules().rows();
-        rows.retain(compare::decides_activation);
+        rows.retain(compare::affects_activation);
         return Ok(Topic::Activation(rows));
     }
     if name.eq_ignore_ascii_case("KIP-1170") {
@@ -172,13 +171,13 @@ fn unknown_name(name: &str) -> Diagnosis {
         ))
 }
 
-/// A rule set from which to list the rules. Releases differ only in the behaviour of each rule.
+/// An arbitrary rule set, used to list the rule names, which are the same in all releases.
 fn reference_rules() -> Rules {
     Release::V4_4_0.rules()
 }
 
-fn print(subject: &Topic, console: &mut Console) -> io::Result<()> {
-    match subject {
+fn print(topic: &Topic, console: &mut Console) -> io::Result<()> {
+    match topic {
         Topic::Everything => print_everything(console),
         Topic::Release(release) => print_release(*release, console),
         Topic::Rule(rows) => rows.iter().try_for_each(|row| print_rule(row, console)),
@@ -259,7 +258,7 @@ fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
     let rules = release.rules();
     print_line(console, Tone::Strong, &release.title())?;
     let table = rules.features;
-    let name = |version| page::version_name(&rules, version);
+    let name = |version| markdown::version_name(&rules, version);
     writeln!(
         console.out,
         "metadata.version {} to {}, {} at most for production",
@@ -341,9 +340,9 @@ fn join_releases(names: &[&str]) -> String {
     }
 }
 
-fn print_json(subject: &Topic, console: &mut Console) -> Result<(), CommandError> {
+fn print_json(topic: &Topic, console: &mut Console) -> Result<(), CommandError> {
     use files::json::print;
-    match subject {
+    match topic {
         Topic::Everything => print(console, &document::index(&reference_rules())),
         Topic::Release(release) => print(console, &document::release(*release)),
         Topic::KnownBug(bug) => print(console, &document::known_bug(bug)),

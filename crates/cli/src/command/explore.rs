@@ -11,10 +11,10 @@ mod document;
 mod failures;
 mod jars;
 pub mod merge;
-mod page;
 mod path_failures;
 mod profile_parser;
 mod release_set;
+mod render;
 mod report;
 mod rule_sets;
 mod shard;
@@ -42,7 +42,7 @@ use crate::output_args::OutputFormat;
 #[doc(hidden)]
 pub use self::bundled_recipe as shipped;
 
-/// Refuses options that do not fit together, and files that cannot be written later.
+/// Rejects incompatible options and unwritable output paths.
 fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
     let quorum_only_error = |option: &str| {
         Diagnosis::new(format!("{option} is for --profile quorum"))
@@ -107,7 +107,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     let args = &args.resolve_releases()?;
     let jvm_guard = crate::jars_args::JvmGuard::new(args.jars().into_iter().chain(args.baseline));
     let mut runner = Runner::new(args.jobs, args.length)?;
-    runner.on_slow_seed = page::warn_slow_seed;
+    runner.on_slow_seed = render::warn_slow_seed;
     if args.writes_failures() || args.baseline.is_some() && args.shard.is_none() {
         runner.shrink_reserve = args.length.unwrap_or_default() / 4;
     }
@@ -171,13 +171,13 @@ fn explore(
     if seeds.is_empty() && args.output.format() == OutputFormat::Text {
         return Ok(earlier_exit);
     }
-    let progress = page::progress(runner, seeds.iter().map(|range| range.count()).sum());
+    let progress = render::progress(runner, seeds.iter().map(|range| range.count()).sum());
     let (mut summary, stop_reason) = runner.run(campaign, &seeds, |result, before| {
         if args.check_jars().is_err() {
             return;
         }
         ledger.record(result);
-        page::report_seed(console, args, &progress, result, before);
+        render::report_seed(console, args, &progress, result, before);
     });
     progress.finish_and_clear();
     args.check_jars()?;
@@ -186,7 +186,7 @@ fn explore(
     report::conclude(args, campaign, runner, ledger, result, console)
 }
 
-/// Reports what earlier runs with `--resume` have done. `seeds` are the remaining seeds.
+/// Prints the results of earlier `--resume` runs. `seeds` are the seeds that have not run yet.
 fn print_resumed(
     console: &mut Console,
     args: &ExploreArgs,

@@ -49,12 +49,12 @@ pub fn run(args: &InspectArgs, console: &mut Console) -> Result<Exit, CommandErr
             OutputFormat::Text => diff::print(&report, &other, &files, console)?,
         }
         let differences = files.iter().filter(|file| file.status.is_difference());
-        let unread_count = (report.source.not_read.len() + other.source.not_read.len()) as u64;
+        let unreadable_count = (report.source.not_read.len() + other.source.not_read.len()) as u64;
         return Ok(
-            Exit::failed_if(differences.count() as u64).max(Exit::bad_input_if(unread_count))
+            Exit::failed_if(differences.count() as u64).max(Exit::bad_input_if(unreadable_count))
         );
     }
-    let depth = if args.brief {
+    let verbosity = if args.brief {
         Verbosity::Brief
     } else {
         Verbosity::Full
@@ -64,7 +64,7 @@ pub fn run(args: &InspectArgs, console: &mut Console) -> Result<Exit, CommandErr
             let report = &report;
             json::print(console, &Document { report, secrets })?;
         }
-        OutputFormat::Text => text::print(&report, depth, secrets, console)?,
+        OutputFormat::Text => text::print(&report, verbosity, secrets, console)?,
     }
     Ok(Exit::failed_if(report.damaged_count() as u64)
         .max(Exit::bad_input_if(report.source.not_read.len() as u64)))

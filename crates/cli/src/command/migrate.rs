@@ -13,7 +13,7 @@ use scenario::{Command, LineColumn, Statement, VERSION, with_version_line};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::run::report::{RunReport, RunStatus, with_text};
-use super::run::{page, report};
+use super::run::{render, report};
 use crate::output::{overwrite, reject};
 
 const AFTER_HELP: &str = "\
@@ -24,7 +24,6 @@ conditions also get their standard names and `all of`, and the result must pass 
 rewritten in place, so keep them under version control and read the diff.\n\n\
 Exit status: 0 all scenarios have the version; 1 some need your decision; 2 a scenario cannot be read.";
 
-/// The highest seed that `--reseed` tries.
 const MAX_SEED: u64 = 100;
 
 /// Arguments of `kraftsim migrate`.
@@ -84,7 +83,7 @@ fn migrate(
     .to_owned();
     if run.scenario.requires_effects() && !run.outcome.mismatches.is_empty() {
         let advice = "; its transcript differs, and `kraftsim run --bless` renews it";
-        return refuse(&run, advice, console);
+        return report_failure(&run, advice, console);
     }
     if !run.outcome.expectations_hold() && !is_fixed_by(args.to, &run) {
         // Another seed would only hide a violation.
@@ -99,7 +98,7 @@ fn migrate(
             } else {
                 ""
             };
-            return refuse(&run, advice, console);
+            return report_failure(&run, advice, console);
         };
         message = format!(
             "its expectations depend on the seed, and hold with seed {seed}; the transcript is updated"
@@ -114,8 +113,12 @@ fn migrate(
     write(&run, &text, &message, console)
 }
 
-fn refuse(run: &RunReport, advice: &str, console: &mut Console) -> Result<Exit, CommandError> {
-    page::print_details(console, run)?;
+fn report_failure(
+    run: &RunReport,
+    advice: &str,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    render::print_details(console, run)?;
     let name = visible(&run.source.name);
     writeln!(console.out, "{name}: NOT migrated{advice}")?;
     Ok(Exit::Failed)
@@ -154,7 +157,7 @@ fn convert(
             ""
         };
         let reason = format!(", because it fails in version {version}{advice}");
-        return refuse(&new, &reason, console);
+        return report_failure(&new, &reason, console);
     }
     let mut lines = vec![format!("has version {version} now")];
     if !old.outcome.mismatches.is_empty() {

@@ -1,9 +1,5 @@
 //! The subcommands. Each has its own module with its arguments (a clap struct) and
 //! `fn run(&Args, &mut Console) -> Result<Exit, CommandError>`.
-//!
-//! Main commands: [`examples`], [`rehearse`], [`diagnose`], [`run`], [`explore`], [`shrink`], [`sweep`], [`replay`]. Step by step: [`step`], [`playground`], [`drive`]. Speed: [`mod@bench`].
-//! Showing data: [`matrix`], [`inspect`], [`explain`]. Commands of kafka-storage: [`mod@format`], [`info`],
-//! [`random_uuid`], [`version_mapping`], [`feature_dependencies`]. For shells: [`completions`], [`man`].
 
 pub mod bench;
 mod checks;

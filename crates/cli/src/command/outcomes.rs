@@ -46,7 +46,7 @@ impl<Run> Tally<Run> {
             outcome: outcome.clone(),
             count: *count,
             failures: Vec::new(),
-            again: repeat_command(run),
+            repeat_command: repeat_command(run),
         });
         most_frequent_first(rows.collect())
     }
@@ -60,8 +60,8 @@ pub(crate) struct Row {
     pub(crate) count: u64,
     /// The failed expectations and invariants. Only `exhaust` fills this.
     pub(crate) failures: Vec<String>,
-    /// The command that repeats one of the runs.
-    pub(crate) again: String,
+    #[serde(rename = "again")]
+    pub(crate) repeat_command: String,
 }
 
 pub(crate) fn most_frequent_first(mut rows: Vec<Row>) -> Vec<Row> {
@@ -84,7 +84,7 @@ pub(crate) fn print(console: &mut Console, heading: &str, rows: &[Row]) -> io::R
             let failure = console.paint(Tone::Bad, &visible(failure));
             writeln!(console.out, "         {failure}")?;
         }
-        writeln!(console.out, "         {}", visible(&row.again))?;
+        writeln!(console.out, "         {}", visible(&row.repeat_command))?;
     }
     Ok(())
 }

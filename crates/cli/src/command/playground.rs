@@ -37,10 +37,10 @@ pub fn run(args: &PlaygroundArgs, console: &mut Console) -> Result<Exit, Command
             .into());
     }
     check_new_file(&args.page, "PAGE")?;
-    let mut exercises = Vec::new();
+    let mut entries = Vec::new();
     for source in scenarios::find(&args.paths)? {
         match run::report(source, &Options::default()) {
-            Ok(report) if report.loaded.is_empty() => exercises.push(PlaygroundScenario {
+            Ok(report) if report.loaded.is_empty() => entries.push(PlaygroundScenario {
                 text: report.source.masked_text(),
                 file: report.source.name,
             }),
@@ -49,9 +49,9 @@ pub fn run(args: &PlaygroundArgs, console: &mut Console) -> Result<Exit, Command
         }
     }
     let mut out = BufWriter::new(new_file(&args.page, "PAGE")?);
-    let result = viewer::write_playground(&mut out, &exercises).and_then(|()| out.flush());
+    let result = viewer::write_playground(&mut out, &entries).and_then(|()| out.flush());
     result.map_err(|error| discard_partial_file(&args.page, &error))?;
-    let count = counted(exercises.len() as u64, "scenario");
+    let count = counted(entries.len() as u64, "scenario");
     writeln!(console.out, "{count}")?;
-    Ok(Exit::bad_input_if(u64::from(exercises.is_empty())))
+    Ok(Exit::bad_input_if(u64::from(entries.is_empty())))
 }

@@ -1,4 +1,4 @@
-//! A random id in Kafka's text form.
+//! `kraftsim random-uuid`: prints a random UUID in Kafka's base64 format.
 
 use clap::Args;
 use files::system_draws::random_uuid;

@@ -10,7 +10,6 @@ mod jars;
 mod junit;
 mod logs;
 mod markdown;
-mod page;
 pub(crate) mod path_file;
 mod plan;
 pub(super) mod runner;
@@ -20,6 +19,7 @@ mod steps;
 pub(super) mod summary;
 pub(super) mod text;
 pub(super) mod tool_outputs;
+mod verbose;
 
 use config::ProcessRole;
 use files::given::{InputNode, no_such_node};
@@ -91,7 +91,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     // If several roll orders were tried, the worst verdict decides.
     verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
     // After a failed step, it is normal that the jars of later steps never ran.
-    if exit(&verdicts[0]) == Exit::SUCCESS {
+    if exit_status(&verdicts[0]) == Exit::SUCCESS {
         builds.check_used()?;
     }
     let summaries: Vec<Summary> = verdicts
@@ -100,7 +100,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         .collect();
     // Write errors are returned only after the results have been printed.
     let write_result = write(args, console, (&cluster, &builds), &runs, &summaries[0]);
-    if args.output.form() == ReportFormat::Json {
+    if args.output.format() == ReportFormat::Json {
         let secrets = Secrets::shown_if(args.show_secrets);
         let verdict = verdicts[0].report();
         let document = document::document(&cluster, &runs, verdict, unused_rules, &builds, secrets);
@@ -109,7 +109,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         print(args, console, &cluster, &runs, &summaries)?;
     }
     write_result?;
-    Ok(exit(&verdicts[0]))
+    Ok(exit_status(&verdicts[0]))
 }
 
 /// Validates the options early, so that an error does not appear only after all runs.
@@ -188,20 +188,20 @@ fn write(
     if args.copies.nodes.now.is_none() {
         command_line.extend(["--now".to_owned(), moment::format(plans[0].clock_ms)]);
     }
-    let page = export::Page {
-        verdict: &summary.for_page(),
+    let html = export::HtmlSettings {
+        verdict: &summary.for_html(),
         secrets: Secrets::shown_if(args.show_secrets),
         command_line: &command_line,
         jars: builds.releases(),
     };
     let write_result = args.write.as_deref().map_or(Ok(()), |dir| {
-        export::write(plans, runs, dir, &page, console)
+        export::write(plans, runs, dir, &html, console)
     });
     if args.write.is_some() && write_result.is_ok() {
         builds.print_bindings(console)?;
     }
     let report_result = args.report.as_deref().map_or(Ok(()), |file| {
-        export::report(plans, runs, file, &page, console)
+        export::report(plans, runs, file, &html, console)
     });
     let keep_result = args
         .keep
@@ -218,7 +218,7 @@ fn print(
     summaries: &[Summary],
 ) -> std::io::Result<()> {
     let note = (runs.per_plan[0].count() > 1).then_some(COUNTS_NOTE);
-    match args.output.form() {
+    match args.output.format() {
         ReportFormat::JUnit => junit::print(console, summaries),
         ReportFormat::Markdown => {
             summaries
@@ -231,7 +231,7 @@ fn print(
                 .iter()
                 .try_for_each(|summary| text::print(console, summary))?;
             if args.verbose {
-                page::print(console, &cluster.sources, &runs.first)?;
+                verbose::print(console, &cluster.sources, &runs.first)?;
             }
             let clock = format!(
                 "clock {}",
@@ -253,7 +253,7 @@ pub(super) fn report_interruption(console: &mut Console) -> Result<Exit, Command
     Ok(Exit::Interrupted)
 }
 
-pub(super) fn exit(verdict: &Verdict) -> Exit {
+pub(super) fn exit_status(verdict: &Verdict) -> Exit {
     match verdict.exit_status() {
         0 => Exit::SUCCESS,
         130 => Exit::Interrupted,

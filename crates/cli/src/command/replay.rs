@@ -74,7 +74,8 @@ struct RunTrace {
 struct TraceEvent {
     at_us: u64,
     node: Option<i32>,
-    what: String,
+    #[serde(rename = "what")]
+    message: String,
     /// The event type. Recordings from kraftsim 0.1.0 have neither `kind` nor `release`.
     #[serde(default)]
     kind: String,
@@ -141,7 +142,7 @@ pub(crate) fn run_with(
         let mut first = read_recording(path).map_err(ReplayError::Input)?;
         if secrets == Secrets::Redacted {
             for event in &mut first.trace {
-                event.what = output_without_secrets(&event.what);
+                event.message = output_without_secrets(&event.message);
             }
         }
         let options = Options {
@@ -198,11 +199,11 @@ impl RunTrace {
 }
 
 fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
-    let read_error = |found: String| {
+    let read_error = |reason: String| {
         Diagnosis::new("the recorded run cannot be read")
             .at(path.display().to_string())
             .expected("the output of `kraftsim run --trace --json` for one scenario")
-            .found(found)
+            .found(reason)
     };
     let bytes = regular::read(path, MAX_RECORDED_RUN_BYTES);
     let bytes = bytes.map_err(|error| read_error(error.to_string()))?;
@@ -223,7 +224,7 @@ fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
         .map_err(|runs| read_error(format!("{} scenarios", runs.len())))?;
     for event in run.trace.iter_mut().filter(|event| event.kind.is_empty()) {
         if let Some(node) = event.node {
-            (event.kind, event.release) = compat::event_kind_and_release(node, &event.what);
+            (event.kind, event.release) = compat::event_kind_and_release(node, &event.message);
         }
     }
     Ok(run)
@@ -233,7 +234,8 @@ fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
 struct Comparison<'a> {
     identical: bool,
     same_events: usize,
-    other_releases: Vec<String>,
+    #[serde(rename = "other_releases")]
+    release_differences: Vec<String>,
     difference: Option<[Option<&'a TraceEvent>; 2]>,
     without_effect: Vec<LineMessage>,
     failures: Vec<LineMessage>,
@@ -242,7 +244,7 @@ struct Comparison<'a> {
 fn compare(
     first: &RunTrace,
     second: &RunTrace,
-    form: OutputFormat,
+    format: OutputFormat,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let events = first.trace.iter().zip(&second.trace);
@@ -260,15 +262,15 @@ fn compare(
             .filter(|problem| !first.iter().any(|old| matches(old, problem)));
         added.cloned().collect()
     };
-    let releases = other_releases(&first.trace[..common], &second.trace[..common]);
+    let releases = release_differences(&first.trace[..common], &second.trace[..common]);
     let warnings = added(&first.warnings, &second.warnings);
     let failures = added(&first.failures, &second.failures);
     let exit = Exit::failed_if(u64::from(!identical));
-    if form == OutputFormat::Json {
+    if format == OutputFormat::Json {
         let document = Comparison {
             identical,
             same_events: common,
-            other_releases: releases,
+            release_differences: releases,
             difference: (!identical).then_some([left, right]),
             without_effect: warnings,
             failures,
@@ -315,12 +317,12 @@ fn compare(
     Ok(exit)
 }
 
-/// Describes each distinct pair of releases on which the same process start differs between the runs.
-fn other_releases(first: &[TraceEvent], second: &[TraceEvent]) -> Vec<String> {
+/// Lists the distinct pairs of releases for nodes that start on different releases in the two runs.
+fn release_differences(first: &[TraceEvent], second: &[TraceEvent]) -> Vec<String> {
     let pairs = first
         .iter()
         .zip(second)
-        .filter(|(left, right)| left.what != right.what);
+        .filter(|(left, right)| left.message != right.message);
     let pairs: BTreeSet<_> = pairs
         .filter_map(|(left, right)| Some((left.release.as_ref()?, right.release.as_ref()?)))
         .collect();
@@ -329,16 +331,15 @@ fn other_releases(first: &[TraceEvent], second: &[TraceEvent]) -> Vec<String> {
 }
 
 impl TraceEvent {
-    /// Whether the events are equal, ignoring the release on which a process starts. [`other_releases`] reports that separately.
+    /// Whether the events are equal, ignoring the release on which a process starts. [`release_differences`] reports that separately.
     fn matches(&self, other: &TraceEvent) -> bool {
         (self.at_us, self.node) == (other.at_us, other.node)
-            && (is_same_output(&self.what, &other.what)
+            && (is_same_output(&self.message, &other.message)
                 || self.release.is_some() && other.release.is_some())
     }
 
-    /// Says whether the events differ only in time, only in text, or entirely.
     fn describe_difference(&self, other: &TraceEvent) -> &'static str {
-        if (self.node, &self.what) == (other.node, &other.what) {
+        if (self.node, &self.message) == (other.node, &other.message) {
             "differs in its time"
         } else if (self.at_us, self.node) == (other.at_us, other.node) {
             "differs in its text"
@@ -351,6 +352,6 @@ impl TraceEvent {
 impl fmt::Display for TraceEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let time = Time::from_micros(self.at_us);
-        write!(f, "{time}  {}", visible(&self.what))
+        write!(f, "{time}  {}", visible(&self.message))
     }
 }

@@ -10,7 +10,7 @@ use world::Wire;
 use crate::command::run::{insertion, parse_wire};
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
 
-/// The options that select the run. They are not fields of `StepArgs` or `ShrinkArgs`, to keep struct literals compiling.
+/// The options that select the run. They are separate from `StepArgs` and `ShrinkArgs` for backward compatibility.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct RerunArgs {
     /// Take the run that `run --seeds` makes with this seed

@@ -6,9 +6,9 @@ pub(crate) mod html;
 pub(crate) mod insertion;
 pub(crate) mod kafka_logs;
 pub(crate) mod keep;
-pub(crate) mod page;
+pub(crate) mod render;
 pub(crate) mod report;
-mod schedules;
+mod seeds;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -60,7 +60,7 @@ pub struct RunArgs {
     #[arg(long)]
     pub deny_warnings: bool,
     /// Also check the expectations with other seeds, each with random delays: 1 to N, A..B without B, or A..=B
-    #[arg(long, value_name = "N|A..B", value_parser = schedules::parse_seeds)]
+    #[arg(long, value_name = "N|A..B", value_parser = seeds::parse_seeds)]
     pub seeds: Option<Seeds>,
     /// How many seeds run at once; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
@@ -140,12 +140,12 @@ pub(crate) fn run_sources(
     let jvm_guard = JvmGuard::new(args.all_jars());
     let (mut reports, unreadable) = run_each(args, &options, sources, console)?;
     let is_interrupted = match args.seeds {
-        Some(seeds) => schedules::check(&mut reports, seeds, args.jobs)?,
+        Some(seeds) => seeds::check(&mut reports, seeds, args.jobs)?,
         None => false,
     };
     jars_args::check_drivers(args.all_jars())?;
     jvm_guard.print_notes(console)?;
-    let unused_rules = schedules::unused_rules(&reports, args.seeds.filter(|_| !is_interrupted));
+    let unused_rules = seeds::unused_rules(&reports, args.seeds.filter(|_| !is_interrupted));
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
     if args.deny_warnings && !unused_rules.is_empty() {
         writeln!(console.err, "this fails because of --deny-warnings")?;
@@ -168,7 +168,7 @@ pub(crate) fn run_sources(
     )
     .max(Exit::interrupted_if(is_interrupted))
     .max(Exit::bad_input_if(unreadable as u64));
-    let save_result = save_page(args, &options, &reports, exit, console);
+    let save_result = save_html(args, &options, &reports, exit, console);
     match args.output.format() {
         OutputFormat::Json => {
             let include = document::Include {
@@ -182,7 +182,7 @@ pub(crate) fn run_sources(
             for report in reports.iter().filter(|_| args.transcript) {
                 writeln!(console.out, "{}", report.transcript())?;
             }
-            page::print(console, &reports, unreadable, args.trace.is_on())?;
+            render::print(console, &reports, unreadable, args.trace.is_on())?;
         }
     }
     keep_result?;
@@ -204,7 +204,7 @@ impl RunArgs {
     }
 }
 
-/// The reports, and the number of scenarios that cannot run.
+/// Runs each scenario. Returns the reports, and the number of scenarios that could not run.
 fn run_each(
     args: &RunArgs,
     options: &Options,
@@ -237,7 +237,7 @@ fn run_each(
                 {
                     report.outcome.ignore_transcript();
                 }
-                schedules::ignore_timing_mismatches(&mut report);
+                seeds::ignore_timing_mismatches(&mut report);
                 let baseline = args.baseline.filter(|_| report.has_real_node());
                 report.change = baseline
                     .map(|baseline| baseline::compare(&report, baseline))
@@ -291,8 +291,7 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
     })
 }
 
-/// Writes the page of `--report`.
-fn save_page(
+fn save_html(
     args: &RunArgs,
     options: &Options,
     reports: &[RunReport],
@@ -318,17 +317,17 @@ fn save_page(
     let command_line = is_changed.then(|| console.typed.clone());
     let failures = reports.iter().flat_map(|report| {
         let failed = report
-            .schedules
+            .seed_runs
             .iter()
             .filter_map(|seed_runs| seed_runs.failed.first());
         failed.map(|(seed, _)| format!("{} fails with --seed {seed}", report.source.name))
     });
-    let page = html::PageOptions {
+    let html_options = html::HtmlOptions {
         command_line: command_line.as_deref(),
         secrets: Secrets::shown_if(args.show_secrets),
-        ..html::PageOptions::new(exit, failures.collect())
+        ..html::HtmlOptions::new(exit, failures.collect())
     };
-    page.save(file, reports)?.warn(file, console);
+    html_options.save(file, reports)?.warn(file, console);
     Ok(())
 }
 
@@ -405,7 +404,7 @@ fn run_once(
         outcome.ignore_transcript();
     }
     Ok(RunReport {
-        schedules: None,
+        seed_runs: None,
         timing_lines: Vec::new(),
         inserted: None,
         change: None,

@@ -96,13 +96,13 @@ struct ShrinkResult {
     commands: usize,
     runs: u64,
     /// Whether nothing shorter was found, so that this is the input scenario.
-    is_given: bool,
+    is_unchanged: bool,
     /// The invariant checks of the input scenario.
     checks: Checks,
 }
 
 impl ShrinkResult {
-    fn of_violation(shrunk: &ShrunkScenario, bugs: Vec<&'static str>, checks: Checks) -> Self {
+    fn from_violation(shrunk: &ShrunkScenario, bugs: Vec<&'static str>, checks: Checks) -> Self {
         let id = shrunk.violation.id;
         ShrinkResult {
             checks,
@@ -119,11 +119,15 @@ impl ShrinkResult {
             commands_before: shrunk.commands_before,
             commands: shrunk.commands,
             runs: shrunk.runs,
-            is_given: shrunk.is_given,
+            is_unchanged: shrunk.is_given,
         }
     }
 
-    fn of_expectation(shrunk: &ShrunkExpectation, bugs: Vec<&'static str>, checks: Checks) -> Self {
+    fn from_expectation(
+        shrunk: &ShrunkExpectation,
+        bugs: Vec<&'static str>,
+        checks: Checks,
+    ) -> Self {
         let verdict = visible(&shrunk.failure).into_owned();
         ShrinkResult {
             text: format!("# {verdict}.\n{}", shrunk.scenario),
@@ -142,7 +146,7 @@ impl ShrinkResult {
             commands_before: shrunk.commands_before,
             commands: shrunk.commands,
             runs: shrunk.runs,
-            is_given: shrunk.is_given,
+            is_unchanged: shrunk.is_given,
         }
     }
 }
@@ -174,7 +178,7 @@ pub(crate) fn run_with(
         Ok(Some(shrunk)) => shrunk,
         Err(problem) => return reject(console, &problem),
     };
-    let text = if shrunk.is_given {
+    let text = if shrunk.is_unchanged {
         source.text.clone()
     } else {
         plain_run(source, jars, &shrunk.text)?.file_text()
@@ -202,7 +206,7 @@ pub(crate) fn run_with(
                 commands_before: shrunk.commands_before,
                 commands: shrunk.commands,
                 runs: shrunk.runs,
-                is_given: shrunk.is_given,
+                is_unchanged: shrunk.is_unchanged,
                 interrupted,
                 scenario: &text,
                 expectation: shrunk.expectation.as_deref(),
@@ -235,7 +239,8 @@ struct Document<'a> {
     commands_before: usize,
     commands: usize,
     runs: u64,
-    is_given: bool,
+    #[serde(rename = "is_given")]
+    is_unchanged: bool,
     interrupted: bool,
     scenario: &'a str,
     expectation: Option<&'a str>,
@@ -265,13 +270,13 @@ fn nothing_to_shrink(
 
 fn summary(shrunk: &ShrinkResult, interrupted: bool) -> String {
     let before = counted(shrunk.commands_before as u64, "command");
-    let line = if shrunk.is_given {
+    let line = if shrunk.is_unchanged {
         format!("nothing shorter was found, so this is the given scenario with its {before}")
     } else {
         format!("{before} became {}", shrunk.commands)
     };
     let runs = counted(shrunk.runs, "run");
-    match (interrupted, shrunk.is_given) {
+    match (interrupted, shrunk.is_unchanged) {
         (true, _) => format!("{line}; the search was interrupted"),
         (false, true) => format!("{line}, after {runs}; a larger --effort tries more"),
         (false, false) => format!("{line}, after {runs}"),
@@ -348,8 +353,8 @@ fn shrink(
     let scenario = scenario.with_jars(jars);
     let locate = |problem| LocatedProblem::new(source, problem);
     let options = Options::default();
-    let repeatable = ScenarioInputs::new(&scenario, &options, &loaded);
-    let Some(judgement) = until_interrupted(|| repeatable.judge_up_to_error()) else {
+    let inputs = ScenarioInputs::new(&scenario, &options, &loaded);
+    let Some(judgement) = until_interrupted(|| inputs.judge_up_to_error()) else {
         return Ok(None);
     };
     let judgement = judgement.map_err(locate)?;
@@ -374,13 +379,14 @@ fn shrink(
         let is_known = entry.causes.iter().flatten().next().is_some();
         (is_known, entry.violation.at)
     }) else {
-        let shrunk = search
-            .with_progress(|first_of| shrink_expectation(&scenario, &loaded, first_of, max_events));
+        let shrunk = search.with_progress(|find_first| {
+            shrink_expectation(&scenario, &loaded, find_first, max_events)
+        });
         return match shrunk {
             // Ctrl-C ends the first run with an error.
             Err(_) if jobs.interrupted() => Ok(None),
             shrunk => Ok(shrunk.map_err(locate)?.as_ref().map(|shrunk| {
-                ShrinkResult::of_expectation(shrunk, Vec::from_iter(judgement.causes()), checks)
+                ShrinkResult::from_expectation(shrunk, Vec::from_iter(judgement.causes()), checks)
             })),
         };
     };
@@ -388,7 +394,7 @@ fn shrink(
     let shrunk = search
         .run(&scenario, &loaded, (TrialEnd::at(&target.violation), &bugs))
         .map_err(locate)?;
-    Ok(shrunk.map(|shrunk| ShrinkResult::of_violation(&shrunk, bugs, checks)))
+    Ok(shrunk.map(|shrunk| ShrinkResult::from_violation(&shrunk, bugs, checks)))
 }
 
 /// Runs the shrunk scenario, with its violation as a comment above it. The causes of that violation are known already.

@@ -1,6 +1,6 @@
 //! `kraftsim sweep`: reruns a scenario with one fault, once for each disk operation and once for each message.
 
-mod page;
+mod render;
 mod results;
 
 use std::path::{Path, PathBuf};
@@ -114,7 +114,7 @@ pub(crate) fn run_with(
         Some(Err(problem)) => return reject(console, &LocatedProblem::new(&source, problem)),
     };
     builds.check_used()?;
-    run::page::print_warnings(console, &source, &sweep.warnings)?;
+    run::render::print_warnings(console, &source, &sweep.warnings)?;
     let is_wanted = |point: &&SweepPoint| match args.only {
         None => true,
         Some(SweepKind::Crashes) => matches!(point, SweepPoint::Crash { .. }),
@@ -124,7 +124,7 @@ pub(crate) fn run_with(
     let results = Results::compute((&source, &scenario), jars, &sweep, &points, &jobs);
     builds.check()?;
     builds.print_notes(console)?;
-    run::page::print_search_warnings(
+    run::render::print_search_warnings(
         console,
         (&source, &scenario),
         &sweep.warnings,
@@ -135,7 +135,6 @@ pub(crate) fn run_with(
     conclude(args, (secrets, &builds), &results, unused_rules, console)
 }
 
-/// Prints and writes the results.
 fn conclude(
     args: &SweepArgs,
     (secrets, builds): (Secrets, &Builds),
@@ -159,21 +158,22 @@ fn conclude(
     let save_result = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(source, results.jars, sweep, &results.groups)?;
         let details = Vec::from_iter(results.failure_without_fault());
-        let page = html::PageOptions {
+        let html_options = html::HtmlOptions {
             command_line: Some(&console.typed),
             secrets,
-            ..html::PageOptions::new(exit, details)
+            ..html::HtmlOptions::new(exit, details)
         };
-        page.save(file, &reports)
+        html_options
+            .save(file, &reports)
             .map(|access| access.warn(file, console))
     });
     match args.output.format() {
         OutputFormat::Json => {
-            let document = page::document(results, builds.caveats(), unused_rules, exit);
+            let document = render::document(results, builds.caveats(), unused_rules, exit);
             files::json::print(console, &document)?;
         }
         OutputFormat::Text => {
-            page::print(console, results)?;
+            render::print(console, results)?;
             builds.print_limitations(console)?;
         }
     }

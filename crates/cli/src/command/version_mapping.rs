@@ -1,4 +1,4 @@
-//! Feature levels that come with a metadata.version.
+//! `kraftsim version-mapping`: prints the default feature levels of a metadata.version, as `kafka-storage` does.
 
 use clap::Args;
 use serde::Serialize;
@@ -35,8 +35,8 @@ pub fn run(args: &VersionMappingArgs, console: &mut Console) -> Result<Exit, Com
     let rules = args.release.rules()?;
     let mapping = match version_mapping(&rules, args.release_version.as_deref()) {
         Ok(mapping) => mapping,
-        Err(refusal) => {
-            writeln!(console.err, "{refusal}")?;
+        Err(error) => {
+            writeln!(console.err, "{error}")?;
             return Ok(Exit::Failed);
         }
     };

@@ -1,4 +1,4 @@
-//! The headings in the help of `explore` and `rehearse`. Many of their options are shared with commands that have no headings.
+//! Groups the options of `explore` and `rehearse` under help headings. Attributes cannot, because other commands share the options.
 
 use clap::{Arg, Command};
 

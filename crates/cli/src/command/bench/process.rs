@@ -1,5 +1,4 @@
-//! Reads CPU time and memory of this process from the operating system. Without Linux, the wall clock is used
-//! instead.
+//! Reads this process's CPU time and memory use from `/proc`. On other systems than Linux, wall-clock time replaces CPU time.
 
 use std::time::{Duration, Instant};
 use std::{fs, thread};

@@ -29,11 +29,10 @@ pub(super) const KIP_1170: &str = "KIP-1170 moves the bootstrap records from boo
     These rules differ between the release before it, the one that shipped it, its drafts, and its final text \
     (simulations/kip-1170/final.toml). `kraftsim explain activation` lists all behaviours.";
 
-pub(super) fn decides_activation(row: &RuleRow) -> bool {
+pub(super) fn affects_activation(row: &RuleRow) -> bool {
     row.room == "bootstrap" || ACTIVATION_RULES.contains(&row.full_name().as_str())
 }
 
-/// The differences between several releases.
 pub(super) struct Comparison {
     names: Vec<&'static str>,
     /// For each rule that differs, its row in each release.
@@ -51,7 +50,8 @@ struct RuleDifference {
 
 #[derive(Serialize)]
 struct OtherDifference<'a> {
-    what: &'a str,
+    #[serde(rename = "what")]
+    label: &'a str,
     values: &'a [String],
 }
 
@@ -110,7 +110,7 @@ impl Comparison {
             Release::Kip1170,
             final_kip,
         ]);
-        comparison.rows.retain(|row| decides_activation(&row[0]));
+        comparison.rows.retain(|row| affects_activation(&row[0]));
         comparison.others.clear();
         comparison
     }
@@ -135,9 +135,9 @@ impl Comparison {
                 writeln!(console.out, "    {}", behaviour.sentence)?;
             }
         }
-        for (what, values) in &self.others {
+        for (label, values) in &self.others {
             let columns = zip(names, values).map(|(name, value)| format!("{name}: {value}"));
-            let heading = console.paint(Tone::Strong, what);
+            let heading = console.paint(Tone::Strong, label);
             writeln!(console.out, "{heading}\n  {}", join(columns, "; "))?;
         }
         Ok(())
@@ -152,7 +152,7 @@ impl Comparison {
         let others = self
             .others
             .iter()
-            .map(|(what, values)| OtherDifference { what, values });
+            .map(|(label, values)| OtherDifference { label, values });
         Document {
             releases: self.names.clone(),
             rules: rules.collect(),

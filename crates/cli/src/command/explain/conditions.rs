@@ -1,4 +1,4 @@
-//! Explains the conditions of scenarios.
+//! Explains the conditions that scenario commands such as `expect` and `never` accept.
 
 use scenario::condition_table::{CONDITIONS, OLDER_NAMES, standard_name};
 use serde::Serialize;
@@ -10,7 +10,7 @@ const OPERATORS_HELP: &str = "\
 `no` negates a condition, and `and` combines two. A COUNT is `7`, `at-least 7` or `at-most 7`.
 A group of nodes can follow `any of` or `all of`, as in `never fenced any of brokers`.";
 
-/// The syntax and the meaning of some conditions.
+/// The `(syntax, meaning)` of each condition that matches a query.
 pub(super) struct Explanation(Vec<(&'static str, &'static str)>);
 
 fn names(syntax: &str) -> impl Iterator<Item = &str> {

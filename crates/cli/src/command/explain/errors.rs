@@ -40,7 +40,8 @@ pub(super) fn find(text: &str) -> Option<Explanation> {
 struct ErrorDocument<'a> {
     error: &'static str,
     code: Option<i16>,
-    also: &'a [&'static str],
+    #[serde(rename = "also")]
+    aliases: &'a [&'static str],
     meaning: &'static str,
     causes: &'a [&'static str],
 }
@@ -91,7 +92,7 @@ impl Explanation {
         let errors = self.symptoms.iter().map(|symptom| ErrorDocument {
             error: symptom.names[0],
             code: symptom.code,
-            also: &symptom.names[1..],
+            aliases: &symptom.names[1..],
             meaning: symptom.meaning,
             causes: symptom.causes,
         });

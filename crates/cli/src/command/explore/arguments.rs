@@ -250,8 +250,8 @@ impl ExploreArgs {
         )
     }
 
-    /// The arguments for the run in a failure folder's HTML report.
-    pub(super) fn for_page(&self) -> Self {
+    /// A copy of the arguments that records a run in enough detail for an HTML report, with logging off.
+    pub(super) fn for_html(&self) -> Self {
         ExploreArgs {
             report: Some(self.failures.clone()),
             log: LogArgs::default(),
@@ -308,7 +308,6 @@ impl ExploreArgs {
         }
     }
 
-    /// The releases of all `--kafka` options.
     pub(super) fn kafka_releases(&self) -> Vec<releases::Release> {
         self.kafka.iter().flat_map(|set| set.0.clone()).collect()
     }
@@ -332,7 +331,6 @@ impl ExploreArgs {
         format!("{options} # profile {:016x}", content.value())
     }
 
-    /// The command that repeats one seed.
     pub(super) fn repeat_command(&self, seed: u64) -> String {
         self.repeat_command_on(&self.kafka_argument(), &self.selection(), seed)
     }
@@ -388,7 +386,7 @@ impl ExploreArgs {
         parts.extend(self.beyond.then(|| unsupported_flag.to_owned()));
         parts.extend(crate::release_args::override_flags(
             &self.quirks.added_ids(),
-            &self.quirks.mended,
+            self.quirks.fixed_bugs(),
         ));
         parts.join(" ")
     }

@@ -38,11 +38,11 @@ pub(super) fn report(
         .filter(|_| args.campaign_report().is_none())
     {
         let details = replay.description.lines().filter(|_| is_unreproduced);
-        let page = html::PageOptions {
+        let html_options = html::HtmlOptions {
             command_line: Some(command_line),
-            ..html::PageOptions::new(exit, details.map(str::to_owned).collect())
+            ..html::HtmlOptions::new(exit, details.map(str::to_owned).collect())
         };
-        page.save(path, std::slice::from_ref(&report))?;
+        html_options.save(path, std::slice::from_ref(&report))?;
     }
     if let Some(dir) = &args.keep {
         keep::keep(std::slice::from_ref(&report), dir)?;
@@ -50,21 +50,20 @@ pub(super) fn report(
     Ok(report)
 }
 
-/// Writes the HTML report of a campaign.
-pub(super) fn save_page(
+pub(super) fn save_html(
     path: &Path,
     runs: &[RunReport],
-    page: html::PageOptions<'_>,
+    html_options: html::HtmlOptions<'_>,
     console: &mut Console,
 ) -> Result<(), CommandError> {
     if runs.is_empty() {
         writeln!(console.err, "no seed ran, so --report writes no page")?;
     } else {
-        let page = html::PageOptions {
+        let html_options = html::HtmlOptions {
             command_line: Some(&console.typed),
-            ..page
+            ..html_options
         };
-        page.save(path, runs)?;
+        html_options.save(path, runs)?;
     }
     Ok(())
 }

@@ -13,7 +13,7 @@ use super::arguments::ExploreArgs;
 use super::stored_options::{jars_read_error, options};
 
 impl ExploreArgs {
-    /// The releases that the baseline replaces. The jars of `--from` stay, so that both builds are upgraded from the same release.
+    /// The releases that the baseline replaces. `--from` is excluded, so that both builds are upgraded from the same release.
     fn patched_releases(&mut self) -> impl Iterator<Item = &mut Release> {
         let targets = self.upgrade.to.iter_mut().flat_map(|list| &mut list.0);
         self.kafka
@@ -54,7 +54,7 @@ impl ExploreArgs {
         Ok(Some(gate))
     }
 
-    /// The classes that differ from the baseline's, each with whether a run has loaded it so far.
+    /// Maps each class that differs from the baseline to whether any run has loaded the class.
     pub(super) fn changed_classes(&self) -> Result<BTreeMap<String, bool>, Diagnosis> {
         let mut classes = BTreeMap::new();
         let Some(baseline) = self.baseline.and_then(Jars::of) else {

@@ -1,4 +1,4 @@
-//! Builds the campaign from the arguments.
+//! Builds a campaign (one randomized simulation per seed) from the arguments of `explore`.
 
 use campaign::{Campaign, SeedKind};
 use engine::run::BugOverrides;
@@ -22,7 +22,7 @@ impl ExploreArgs {
         if let Some(bug) = self
             .accept
             .iter()
-            .find(|cause| self.quirks.planted.contains(cause))
+            .find(|cause| self.quirks.injected_bugs().contains(cause))
         {
             let message = format!("--with injects {bug}, and an injected bug is never accepted");
             return Err(Diagnosis::new(message).advice("remove it from --with or from --accept"));
@@ -38,7 +38,7 @@ impl ExploreArgs {
             return Vec::new();
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
-        let injected = self.quirks.planted.iter().copied();
+        let injected = self.quirks.injected_bugs().iter().copied();
         let has_delta_bugs =
             self.runs_upgrade_paths() || self.profile == SeedKind::Faults(Profile::Limits);
         injected
@@ -134,7 +134,6 @@ impl ExploreArgs {
         })
     }
 
-    /// The bugs that are added to these releases, and removed from them.
     fn bug_overrides(&self, releases: &[Release]) -> Result<BugOverrides, Diagnosis> {
         for release in releases {
             self.quirks.rules_of(*release)?;

@@ -26,16 +26,17 @@ pub(super) struct Document<'a> {
     seeds: Seeds,
     ran: u64,
     interrupted: bool,
-    ended: StopReason,
-    /// The older name of `passed_count`.
-    held: u64,
+    #[serde(rename = "ended")]
+    stop_reason: StopReason,
+    #[serde(rename = "held")]
+    legacy_passed_count: u64,
     passed_count: u64,
     failed: u64,
-    /// The number of seeds that failed with no known cause.
-    new: u64,
+    #[serde(rename = "new")]
+    unexplained_count: u64,
     new_only: bool,
-    /// The number of seeds whose failures were accepted.
-    hidden: u64,
+    #[serde(rename = "hidden")]
+    accepted_count: u64,
     violations: BTreeMap<&'a str, u64>,
     events: u64,
     messages: u64,
@@ -49,7 +50,7 @@ pub(super) struct Document<'a> {
 pub(super) fn document<'a>(
     args: &'a ExploreArgs,
     summary: &'a Summary,
-    ended: StopReason,
+    stop_reason: StopReason,
 ) -> Document<'a> {
     let releases = args.kafka_releases();
     let failures = summary.failures.iter().map(|result| failure(args, result));
@@ -59,18 +60,18 @@ pub(super) fn document<'a>(
         situations: args.situation_names(),
         voters: args.voters,
         quorum: args.quorum.map(QuorumKind::name),
-        with: &args.quirks.planted,
-        without: &args.quirks.mended,
+        with: args.quirks.injected_bugs(),
+        without: args.quirks.fixed_bugs(),
         seeds: args.seeds,
         ran: summary.seed_count(),
-        interrupted: ended == StopReason::Interrupted,
-        ended,
-        held: summary.seed_count() - summary.failed,
+        interrupted: stop_reason == StopReason::Interrupted,
+        stop_reason,
+        legacy_passed_count: summary.seed_count() - summary.failed,
         passed_count: summary.seed_count() - summary.failed,
         failed: summary.failed,
-        new: summary.new,
+        unexplained_count: summary.new,
         new_only: args.new_only,
-        hidden: summary.hidden,
+        accepted_count: summary.hidden,
         violations: by_invariant(summary),
         events: summary.events,
         messages: summary.messages,
@@ -89,8 +90,8 @@ pub(super) fn document<'a>(
 struct FailedSeed<'a> {
     seed: u64,
     hash: String,
-    /// A description of the generated cluster.
-    drawn: &'a str,
+    #[serde(rename = "drawn")]
+    cluster_description: &'a str,
     violations: &'a [ViolationRecord],
     faults: u64,
     command: String,
@@ -100,7 +101,7 @@ fn failure<'a>(args: &ExploreArgs, outcome: &'a SeedResult) -> FailedSeed<'a> {
     FailedSeed {
         seed: outcome.seed,
         hash: format!("{:016x}", outcome.hash),
-        drawn: &outcome.description,
+        cluster_description: &outcome.description,
         violations: &outcome.violations,
         faults: outcome.faults,
         command: args.repeat_command(outcome.seed),

@@ -18,16 +18,14 @@ use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
-use crate::command::run::html::{PAGE_NAME, PageOptions};
+use crate::command::run::html::{HtmlOptions, REPORT_FILE};
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
 use crate::command::shrink::{Shrinker, report_of};
 
 const SUMMARY_NAME: &str = "failure.json";
-/// The name of the shortest scenario.
 pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
 
-/// The folder of a group of failures.
 pub(super) struct FailureFolder {
     failures: Vec<DistinctFailure>,
     /// For each failure, its own folder from an earlier run, if there is one.
@@ -41,13 +39,13 @@ pub(super) struct FailureFolder {
 struct WrittenFailure {
     commands: usize,
     /// Whether Ctrl-C or `--for` ended the search for a shorter scenario.
-    is_cut_short: bool,
+    is_interrupted: bool,
     /// The run of the shortest scenario, if `--report` needs it.
     run: Option<RunReport>,
 }
 
 /// Shrinks the worst failure of each group, new failures first, and writes it to a folder. After Ctrl-C, failures are written
-/// unshrunk. After the `--for` deadline, no more are written once one has been.
+/// unshrunk. After the `--for` deadline, the remaining failures are skipped, provided that at least one was written.
 pub(super) fn write_all(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -71,8 +69,8 @@ pub(super) fn write_all(
                     at + 1,
                     distinct.violation.id
                 );
-                let search = shrinker_for(args, runner, distinct, message, count - at);
-                written = Some(write(args, campaign, distinct, &name, &search)?);
+                let shrinker = shrinker_for(args, runner, distinct, message, count - at);
+                written = Some(write(args, campaign, distinct, &name, &shrinker)?);
             }
             folder = Some(args.failures.join(name));
         }
@@ -107,7 +105,7 @@ fn shrinker_for<'a>(
         |until: Instant| now + until.saturating_duration_since(now) / remaining as u32;
     // An injected bug gets the full budget, because users inject a bug to get its shortest reproducer.
     let causes = &distinct.violation.known_bugs;
-    let injected_bugs = &args.quirks.planted;
+    let injected_bugs = args.quirks.injected_bugs();
     let is_injected = causes.iter().any(|id| injected_bugs.contains(&id.as_str()));
     let effort = args.shrink_budget(args.has_jars() || !causes.is_empty() && !is_injected);
     // A hang is not shrunk, because every attempt would wait for the JVM watchdog.
@@ -128,8 +126,8 @@ fn folder_for(
     folders: &[FailureFolder],
 ) -> Result<(String, bool), Diagnosis> {
     let (violation, seed) = (&distinct.violation, distinct.earliest);
-    // Returns the first name that is free or has this failure.
-    let search = |stem: String| {
+    // Finds the first folder name that is unused, or that already holds the same failure.
+    let find_name = |stem: String| {
         let names = [stem.clone(), format!("{stem}-{seed}")].into_iter();
         for name in names.chain((2..u32::MAX).map(|number| format!("{stem}-{seed}-{number}"))) {
             let folder = args.failures.join(&name);
@@ -144,8 +142,8 @@ fn folder_for(
         Err(Diagnosis::new("there is no free name for a failure")
             .at(args.failures.display().to_string()))
     };
-    match search(crate::compat::long_folder_name(violation))? {
-        (_, false) => search(folder_name(violation)),
+    match find_name(crate::compat::long_folder_name(violation))? {
+        (_, false) => find_name(folder_name(violation)),
         stored => Ok(stored),
     }
 }
@@ -167,7 +165,7 @@ fn contains_failure(folder: &Path, distinct: &DistinctFailure) -> Result<bool, D
         && symptom.is_none_or(|name| name == distinct.violation.symptom))
 }
 
-/// The invariant with the symptom, or with the last word of the exit reason: `EXIT-1-LevelTooOld`.
+/// Names a folder after the invariant and the last word of the exit reason or symptom, such as `EXIT-1-LevelTooOld`.
 fn folder_name(violation: &ViolationRecord) -> String {
     let detail = violation.exit.as_ref().unwrap_or(&violation.symptom);
     let mut words = detail.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
@@ -175,12 +173,12 @@ fn folder_name(violation: &ViolationRecord) -> String {
     format!("{}-{last}", violation.id)
 }
 
-/// The run of the earliest seed, its shortest scenario, and the run of this scenario.
+/// Shrinks a failure. Returns the original run, the shrunk scenario, and the run of the shrunk scenario.
 fn shrink_failure(
     args: &ExploreArgs,
     campaign: &Campaign,
     distinct: &DistinctFailure,
-    search: &Shrinker<'_>,
+    shrinker: &Shrinker<'_>,
 ) -> Result<(RunReport, ShrunkScenario, RunReport), Diagnosis> {
     let outcome = &campaign.replay(distinct.earliest);
     let names = KNOWN_BUGS
@@ -204,7 +202,7 @@ fn shrink_failure(
         } else {
             engine::TrialEnd::at(violation)
         };
-        let shrunk = search.run(&outcome.scenario, &InputFiles::new(), (end, &bugs));
+        let shrunk = shrinker.run(&outcome.scenario, &InputFiles::new(), (end, &bugs));
         shrunk.ok()
     });
     let shrunk = shrunk.flatten().ok_or_else(|| {
@@ -237,10 +235,10 @@ pub(super) fn runs_to_show(
         let (distinct, remaining) = (group.worst, groups.len() - at);
         let (id, seed) = (&distinct.violation.id, distinct.earliest);
         let message = format!("{id}: looking for a shorter scenario");
-        let search = shrinker_for(args, runner, distinct, message, remaining);
+        let shrinker = shrinker_for(args, runner, distinct, message, remaining);
         let mut run = match cached_runs.next().flatten() {
             Some(run) => run,
-            None => shrink_failure(args, campaign, distinct, &search)?.2,
+            None => shrink_failure(args, campaign, distinct, &shrinker)?.2,
         };
         let count = counted(distinct.count, "seed");
         run.outcome.title = Some(format!(
@@ -257,16 +255,16 @@ fn write(
     campaign: &Campaign,
     distinct: &DistinctFailure,
     name: &str,
-    search: &Shrinker<'_>,
+    shrinker: &Shrinker<'_>,
 ) -> Result<WrittenFailure, Diagnosis> {
-    let (original, shrunk, mut report) = shrink_failure(args, campaign, distinct, search)?;
+    let (original, shrunk, mut report) = shrink_failure(args, campaign, distinct, shrinker)?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
-    let is_cut_short = search.should_stop();
+    let is_interrupted = shrinker.should_stop();
     let summary = document(args, distinct, &shrunk);
     write_folder(&args.failures, name, (&original, &report), &summary)?;
     Ok(WrittenFailure {
         commands: shrunk.commands,
-        is_cut_short,
+        is_interrupted,
         run: args.report.is_some().then_some(report),
     })
 }
@@ -286,8 +284,11 @@ pub(super) fn write_folder(
         folder.file("original.scenario", text_of(original).as_bytes())?;
         folder.file(SHRUNK_NAME, text_of(shrunk).as_bytes())?;
         folder.file("events.txt", events(shrunk).as_bytes())?;
-        let page = PageOptions::new(terminal::Exit::Failed, Vec::new());
-        folder.file(PAGE_NAME, &page.render(std::slice::from_ref(shrunk)))?;
+        let html_options = HtmlOptions::new(terminal::Exit::Failed, Vec::new());
+        folder.file(
+            REPORT_FILE,
+            &html_options.render(std::slice::from_ref(shrunk)),
+        )?;
         folder.file(SUMMARY_NAME, format!("{summary}\n").as_bytes())
     })
     .map_err(|error: files::new_folder::WriteError| {
@@ -312,8 +313,8 @@ fn events(shrunk: &RunReport) -> String {
     lines.map(|line| line + "\n").collect()
 }
 
-/// The content of `failure.json`. `steps` is set for upgrade paths; `signature` and `probably` (the likely causes) are set for
-/// fault runs on real jars. `again` has the commands that rerun the seeds.
+/// The content of `failure.json`. Only upgrade paths set `steps`; only fault runs on real jars set the last two fields.
+/// fault runs on real jars. `repeat_command` has the commands that rerun the seeds.
 #[derive(Serialize)]
 pub(super) struct FailureFile {
     pub(super) version: u64,
@@ -328,11 +329,13 @@ pub(super) struct FailureFile {
     pub(super) commands: usize,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) steps: Option<Vec<String>>,
-    pub(super) again: Vec<String>,
+    #[serde(rename = "again")]
+    pub(super) repeat_commands: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) signature: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) probably: Option<Vec<String>>,
+    #[serde(rename = "probably")]
+    pub(super) likely_causes: Option<Vec<String>>,
 }
 
 fn document(
@@ -340,7 +343,7 @@ fn document(
     distinct: &DistinctFailure,
     shrunk: &ShrunkScenario,
 ) -> FailureFile {
-    let again = |seed: &u64| args.repeat_command(*seed);
+    let repeat_command = |seed: &u64| args.repeat_command(*seed);
     FailureFile {
         version: format_version::CURRENT,
         violation: Some(files::json::violation(&shrunk.violation)),
@@ -353,11 +356,11 @@ fn document(
         commands_before: shrunk.commands_before,
         commands: shrunk.commands,
         steps: None,
-        again: distinct.seeds.iter().map(again).collect(),
+        repeat_commands: distinct.seeds.iter().map(repeat_command).collect(),
         signature: args
             .has_jars()
             .then(|| distinct.violation.signature.clone()),
-        probably: args
+        likely_causes: args
             .has_jars()
             .then(|| distinct.violation.likely_causes.clone()),
     }
@@ -366,7 +369,8 @@ fn document(
 #[derive(Serialize)]
 pub(super) struct Entry<'a> {
     id: &'a str,
-    place: &'a str,
+    #[serde(rename = "place")]
+    normalized_message: &'a str,
     seeds: u64,
     symptom: &'a str,
     first_seeds: &'a [u64],
@@ -385,7 +389,7 @@ impl FailureFolder {
         let written = self.written.as_ref().filter(|_| earlier.is_none());
         Some(Entry {
             id: &failure.violation.id,
-            place: &failure.violation.normalized_message,
+            normalized_message: &failure.violation.normalized_message,
             seeds: failure.count,
             symptom: &failure.violation.symptom,
             first_seeds: &failure.seeds,
@@ -418,7 +422,7 @@ impl FailureFolder {
             None => {
                 format!("{run}  # this folder exists already and was not changed")
             }
-            Some(written) if written.is_cut_short => {
+            Some(written) if written.is_interrupted => {
                 format!("{run}\n  shrinking was cut short; to continue: kraftsim shrink {file}")
             }
             Some(written) => format!("{run}  # {}", counted(written.commands as u64, "command")),

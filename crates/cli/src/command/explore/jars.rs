@@ -1,4 +1,4 @@
-//! `explore` with real Kafka nodes, which run from jars.
+//! Validates the options and reports the results of `explore` when it runs real Kafka jars instead of the model.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -31,7 +31,7 @@ impl ExploreArgs {
         !self.jars().is_empty()
     }
 
-    /// Fails if a run with jars could not be simulated.
+    /// Fails if the JVM driver of any build has failed.
     pub(super) fn check_jars(&self) -> Result<(), Diagnosis> {
         jars_args::check_drivers(self.jars().into_iter().chain(self.baseline))
     }
@@ -73,7 +73,8 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         }
         return Ok(());
     }
-    if args.new_only || !args.quirks.added_ids().is_empty() || !args.quirks.mended.is_empty() {
+    if args.new_only || !args.quirks.added_ids().is_empty() || !args.quirks.fixed_bugs().is_empty()
+    {
         let message = "known bugs and rules cannot be switched in jars";
         return Err(Diagnosis::new(message).advice(
             "leave out --new-only, --with, --without and --rule, and compare with --baseline DIR",

@@ -18,8 +18,9 @@ use crate::command::run::report::RunStatus;
 #[derive(Serialize)]
 pub(super) struct FailedPath {
     id: String,
-    /// The location of the violation, which is always empty for upgrade paths.
-    place: &'static str,
+    /// Always empty for upgrade paths.
+    #[serde(rename = "place")]
+    normalized_message: &'static str,
     seeds: u64,
     symptom: Option<String>,
     first_seeds: [u64; 1],
@@ -28,8 +29,8 @@ pub(super) struct FailedPath {
     commands: Option<usize>,
     known_bugs: Vec<String>,
     /// The likely causes, if the failure occurred on real jars.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    probably: Vec<String>,
+    #[serde(rename = "probably", skip_serializing_if = "Vec::is_empty")]
+    likely_causes: Vec<String>,
     steps: Vec<String>,
     /// Whether Ctrl-C or `--for` ended the shrinking.
     cut_short: bool,
@@ -38,7 +39,7 @@ pub(super) struct FailedPath {
     pub(super) replay: Replay,
 }
 
-/// The distinct failures, the new ones first. They are shrunk if folders are to be written.
+/// Returns the distinct failures, with unexplained failures first. Shrinks them only if failure folders will be written.
 pub(super) fn shrink_all(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -86,7 +87,7 @@ pub(super) fn shrink_all(
                 id: failure
                     .and_then(|failure| failure.invariant.clone())
                     .unwrap_or_else(|| "upgrade path".to_owned()),
-                place: "",
+                normalized_message: "",
                 seeds,
                 symptom: failure.and_then(|failure| failure.symptom.clone()),
                 first_seeds: [seed],
@@ -94,7 +95,7 @@ pub(super) fn shrink_all(
                 existed: false,
                 commands: None,
                 known_bugs: causes.to_vec(),
-                probably: failure
+                likely_causes: failure
                     .map(|failure| failure.likely_causes.clone())
                     .unwrap_or_default(),
                 steps: replay.steps.clone(),
@@ -107,8 +108,7 @@ pub(super) fn shrink_all(
 }
 
 impl FailedPath {
-    /// Writes the failure's folder, unless it exists. Its name contains the run's hash, so an existing folder holds the same
-    /// run.
+    /// Writes the failure's folder, unless it exists. The name contains the run's hash, so an existing folder has the same run.
     pub(super) fn write(
         &mut self,
         args: &ExploreArgs,
@@ -121,7 +121,7 @@ impl FailedPath {
         self.existed = folder.join(SHRUNK_NAME).is_file();
         if !self.existed {
             let original = campaign.replay(seed);
-            let mut shrunk = run_as_scenario(&args.for_page(), &self.replay)?;
+            let mut shrunk = run_as_scenario(&args.for_html(), &self.replay)?;
             SHRUNK_NAME.clone_into(&mut shrunk.source.name);
             if shrunk.status() != RunStatus::Failed {
                 shrunk.source.text.push_str(NOT_REPRODUCED_NOTE);
@@ -145,11 +145,11 @@ impl FailedPath {
                 commands_before: original.scenario.statements().count(),
                 commands,
                 steps: Some(self.steps.clone()),
-                again: vec![args.repeat_command(seed)],
+                repeat_commands: vec![args.repeat_command(seed)],
                 signature: None,
-                probably: None,
+                likely_causes: None,
             };
-            let original = run_without_causes(&args.for_page(), &original)?;
+            let original = run_without_causes(&args.for_html(), &original)?;
             write_folder(&args.failures, &name, (&original, &shrunk), &summary)?;
         }
         self.folder = Some(folder.display().to_string());
@@ -169,7 +169,7 @@ impl FailedPath {
             "{}, {}: {}{explain}",
             self.id,
             counted(self.seeds, "seed"),
-            args.describe_causes(&self.known_bugs, &self.probably)
+            args.describe_causes(&self.known_bugs, &self.likely_causes)
         )];
         for line in self.replay.description.lines() {
             lines.push(format!("  {line}"));

@@ -9,7 +9,7 @@ use terminal::{CommandError, Console, Exit};
 use super::arguments::ExploreArgs;
 use super::failures::{self, FailureFolder};
 use super::path_failures::{self, FailedPath};
-use super::{as_scenario, coverage, document, jars, page, upgrade, verdict};
+use super::{as_scenario, coverage, document, jars, render, upgrade, verdict};
 use crate::command::run::document::Trace;
 use crate::command::{checks, run};
 use crate::output_args::OutputFormat;
@@ -65,9 +65,10 @@ pub(super) fn conclude(
     ledger_saved?;
     let exit = exit_status(summary, stop_reason, earlier_failures);
     if let Some(path) = args.campaign_report() {
-        let mut page = run::html::PageOptions::new(exit, Vec::new());
+        let mut html_options = run::html::HtmlOptions::new(exit, Vec::new());
         let runs = if args.runs_upgrade_paths() {
-            page.verdict = Some(upgrade::page_verdict(args, (summary, stop_reason), &paths));
+            html_options.verdict =
+                Some(upgrade::html_verdict(args, (summary, stop_reason), &paths));
             let replays = upgrade::replays(campaign, summary, paths);
             replays
                 .iter()
@@ -76,7 +77,7 @@ pub(super) fn conclude(
         } else {
             failures::runs_to_show(args, campaign, summary, folders, runner)
         };
-        as_scenario::save_page(path, &runs?, page, console)?;
+        as_scenario::save_html(path, &runs?, html_options, console)?;
     }
     Ok(exit)
 }
@@ -89,7 +90,6 @@ fn exit_status(summary: &Summary, stop_reason: StopReason, earlier_failures: &[S
         .max(Exit::interrupted_if(stop_reason == StopReason::Interrupted))
 }
 
-/// The result as JSON. It has either `faults` or `paths`.
 #[derive(Serialize)]
 struct Document<'a> {
     #[serde(flatten)]
@@ -98,7 +98,8 @@ struct Document<'a> {
     paths: Option<upgrade::Document<'a>>,
     rules_not_consulted: Vec<String>,
     accept: &'a [&'static str],
-    excused: BTreeMap<String, verdict::SeedCount>,
+    #[serde(rename = "excused")]
+    accepted: BTreeMap<String, verdict::SeedCount>,
     skipped: BTreeMap<String, verdict::SeedCount>,
     checks: checks::Document,
     #[serde(flatten)]
@@ -152,7 +153,7 @@ fn print(
             paths: is_upgrade.then(|| upgrade::document(args, summary, stop_reason)),
             rules_not_consulted: unused_rules,
             accept: &args.accept,
-            excused: verdict::document(&summary.excused),
+            accepted: verdict::document(&summary.excused),
             skipped: verdict::document(&summary.skipped),
             checks: checks::document(&summary.checks()),
             jars: jars::document(args, summary),
@@ -165,12 +166,12 @@ fn print(
         return files::json::print(console, &document);
     }
     if let Some(report) = traced_run {
-        run::page::print_trace(console, report)?;
+        run::render::print_trace(console, report)?;
     }
     if is_upgrade {
         upgrade::print_verdict(console, args, (summary, stop_reason), paths)?;
     } else {
-        page::print_verdict(console, args, summary, stop_reason)?;
+        render::print_verdict(console, args, summary, stop_reason)?;
     }
     verdict::print(console, args, summary, failures)?;
     jars::print(console, args, summary)?;
@@ -178,7 +179,7 @@ fn print(
     if is_detailed {
         writeln!(console.out)?;
         if !is_upgrade {
-            page::print_failures(console, args, summary)?;
+            render::print_failures(console, args, summary)?;
         }
         if let Some(replay) = single_run.filter(|_| paths.is_empty()) {
             writeln!(console.out, "{}", replay.description)?;
@@ -186,12 +187,12 @@ fn print(
         if is_upgrade {
             upgrade::print_tables(console, args, summary)?;
         } else {
-            page::print_totals(console, summary)?;
+            render::print_totals(console, summary)?;
         }
     }
     if is_detailed || ledger.coverage().is_some() {
         coverage::print(console, summary, ledger)?;
     }
     console.out.flush()?;
-    Ok(page::note_one_seed(console, args)?)
+    Ok(render::note_one_seed(console, args)?)
 }

@@ -1,4 +1,4 @@
-//! Warnings about a user-defined rule set.
+//! Warns if a user-defined rule set (a release with changed behaviour) loses bootstrap records, or has no effect.
 
 use std::collections::BTreeSet;
 

@@ -9,7 +9,7 @@ use engine::describe::{counted, visible};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
-use super::page;
+use super::render;
 use super::stored_options::options;
 
 /// How often the file is saved. A killed shard loses at most this much work.
@@ -77,10 +77,10 @@ pub(super) fn run(
         let seeds = counted(initial_file.summary.seed_count(), "seed");
         writeln!(console.err, "shard {shard}: {seeds} ran before")?;
     }
-    let progress = page::progress(runner, remaining.iter().map(|seeds| seeds.count()).sum());
+    let progress = render::progress(runner, remaining.iter().map(|seeds| seeds.count()).sum());
     let mut last_write = Instant::now();
     let (summary, _) = runner.run(campaign, &remaining, |result, before| {
-        page::report_seed(console, args, &progress, result, before);
+        render::report_seed(console, args, &progress, result, before);
         if last_write.elapsed() >= WRITE_INTERVAL {
             // If the error persists, the final write reports it.
             let _ = save(before);

@@ -44,8 +44,8 @@ struct StoredOptions<'a> {
     with: &'a [&'static str],
     without: &'a [&'static str],
     new_only: bool,
-    /// The value of `--unsupported`.
-    beyond: bool,
+    #[serde(rename = "beyond")]
+    allow_unsupported: bool,
     brokers: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     accept: Option<&'a [&'static str]>,
@@ -85,10 +85,10 @@ pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
         situation: args.situation_names(),
         voters: Vec::from_iter(args.voters.map(|voters| voters.to_string())),
         quorum: Vec::from_iter(args.quorum.map(QuorumKind::name).map(str::to_owned)),
-        with: &args.quirks.planted,
-        without: &args.quirks.mended,
+        with: args.quirks.injected_bugs(),
+        without: args.quirks.fixed_bugs(),
         new_only: args.new_only,
-        beyond: args.beyond,
+        allow_unsupported: args.beyond,
         brokers: args.brokers,
         accept: (!args.accept.is_empty()).then_some(&args.accept),
         from,
@@ -104,7 +104,7 @@ struct StoredCommand {
     args: ExploreArgs,
 }
 
-/// The arguments with which one machine would run the whole campaign. A file can set no other options than those of [`options`].
+/// Restores the arguments of the whole campaign from a shard file. Only the options that [`options`] stores are read.
 pub(super) fn arguments(file: &ShardFile, jars: &[Release]) -> Result<ExploreArgs, String> {
     let options = &file.options;
     let flags = FLAGS
@@ -157,7 +157,7 @@ fn stored_names<'a>(
     Ok(vec![names.join(",")])
 }
 
-/// Replaces each digest in the value of an option by the path of the given jars that have it.
+/// Replaces each jar digest in an option's value with the path of the matching build in `builds`.
 fn with_paths(key: &str, value: &str, builds: &[Release]) -> Result<String, String> {
     let names = value.split(',').map(str::trim).map(|name| {
         let Some(digest) = name

@@ -16,13 +16,12 @@ use terminal::{CommandError, Console, Exit};
 
 use super::arguments::ExploreArgs;
 use super::document::by_invariant;
-use super::page;
 use super::release_set::ReleaseSet;
+use super::render;
 use crate::output::{join, print_line};
 use crate::output_args::OutputFormat;
 
-/// How many voters are tried, unless a number is given.
-const VOTERS: [u64; 2] = [3, 5];
+const DEFAULT_VOTER_COUNTS: [u64; 2] = [3, 5];
 /// How many failing seeds of a cell are listed.
 const MAX_LISTED: usize = 3;
 
@@ -36,11 +35,10 @@ struct Cell {
     campaign: Campaign,
 }
 
-/// A cell with its result.
 struct Row {
     cell: Cell,
     summary: Summary,
-    ended: StopReason,
+    stop_reason: StopReason,
     elapsed: Duration,
 }
 
@@ -51,7 +49,7 @@ pub(super) fn run(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let cells = cells(args)?;
-    let progress = page::progress(runner, args.seeds.count() * cells.len() as u64);
+    let progress = render::progress(runner, args.seeds.count() * cells.len() as u64);
     let started_at = Instant::now();
     let mut rows: Vec<Row> = Vec::new();
     if args.output.format() == OutputFormat::Text {
@@ -63,20 +61,20 @@ pub(super) fn run(
             break;
         }
         let started_at = Instant::now();
-        let (summary, ended) = runner.run(&cell.campaign, &[args.seeds], |result, before| {
-            page::advance(&progress, result, before);
+        let (summary, stop_reason) = runner.run(&cell.campaign, &[args.seeds], |result, before| {
+            render::advance(&progress, result, before);
         });
         let row = Row {
             cell,
             summary,
-            ended,
+            stop_reason,
             elapsed: started_at.elapsed(),
         };
         if args.output.format() == OutputFormat::Text && row.summary.seed_count() > 0 {
             progress.suspend(|| print_row(console, args, &row))?;
         }
         rows.push(row);
-        if ended == StopReason::Interrupted {
+        if stop_reason == StopReason::Interrupted {
             break;
         }
     }
@@ -89,13 +87,14 @@ pub(super) fn run(
     Ok(Exit::failed_if(total.failed).max(Exit::interrupted_if(total.interrupted)))
 }
 
-/// Release sets × voters × kinds of quorum × situations.
 fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
     let sets = match args.kafka.as_slice() {
         [] => ReleaseSet::table_defaults(),
         selected => selected.to_vec(),
     };
-    let voters = args.voters.map_or(VOTERS.to_vec(), |count| vec![count]);
+    let voters = args
+        .voters
+        .map_or(DEFAULT_VOTER_COUNTS.to_vec(), |count| vec![count]);
     let quorums = args
         .quorum
         .map_or(QuorumKind::ALL.to_vec(), |kind| vec![kind]);
@@ -133,7 +132,6 @@ fn pairs(voters: &[u64], quorums: &[QuorumKind]) -> Vec<(u64, QuorumKind)> {
     pairs.collect()
 }
 
-/// The totals of all rows.
 struct Total {
     cells: usize,
     /// The number of cells in the table, including those that Ctrl-C or `--for` skipped.
@@ -157,7 +155,9 @@ impl Total {
             events: sum(|summary| summary.events),
             simulated_us: sum(|summary| summary.simulated_us),
             elapsed,
-            interrupted: rows.iter().any(|row| row.ended == StopReason::Interrupted),
+            interrupted: rows
+                .iter()
+                .any(|row| row.stop_reason == StopReason::Interrupted),
         }
     }
 

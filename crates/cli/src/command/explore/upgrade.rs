@@ -70,9 +70,8 @@ pub(super) fn print_tables(
     Ok(())
 }
 
-/// The first line of the result.
-fn headline(args: &ExploreArgs, summary: &Summary, ended: StopReason) -> String {
-    let paths = super::page::describe_seed_count(args, summary, ended, "path");
+fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> String {
+    let paths = super::render::describe_seed_count(args, summary, stop_reason, "path");
     let failed = summary.failed;
     let result = if summary.seed_count() == 0 {
         "nothing was checked".to_owned()
@@ -104,7 +103,6 @@ fn headline(args: &ExploreArgs, summary: &Summary, ended: StopReason) -> String 
     format!("{}: {paths}: {result}", args.title())
 }
 
-/// The lines below the headline, in the terminal and on the page.
 fn details(args: &ExploreArgs, summary: &Summary, failures: &[FailedPath]) -> Vec<String> {
     let mut sections: Vec<Vec<String>> =
         failures.iter().map(|failure| failure.lines(args)).collect();
@@ -122,7 +120,7 @@ fn details(args: &ExploreArgs, summary: &Summary, failures: &[FailedPath]) -> Ve
 pub(super) fn print_verdict(
     console: &mut Console,
     args: &ExploreArgs,
-    (summary, ended): (&Summary, StopReason),
+    (summary, stop_reason): (&Summary, StopReason),
     failures: &[FailedPath],
 ) -> io::Result<()> {
     let tone = if summary.failed > 0 {
@@ -130,7 +128,7 @@ pub(super) fn print_verdict(
     } else {
         Tone::Strong
     };
-    print_line(console, tone, &headline(args, summary, ended))?;
+    print_line(console, tone, &headline(args, summary, stop_reason))?;
     if args.counting.until_saturated {
         writeln!(console.out, "{}", saturation(summary))?;
     }
@@ -143,15 +141,15 @@ pub(super) fn print_verdict(
     Ok(())
 }
 
-/// The banner of the HTML report. A known hazard is a warning, so that the page is green only if every path has passed.
-pub(super) fn page_verdict(
+/// The banner of the HTML report. A known Kafka problem is a warning, so the banner is green only if every path passed.
+pub(super) fn html_verdict(
     args: &ExploreArgs,
-    (summary, ended): (&Summary, StopReason),
+    (summary, stop_reason): (&Summary, StopReason),
     failures: &[FailedPath],
 ) -> viewer::Verdict {
     let status = match summary.failed {
         0 if summary.has_no_verdict()
-            || ended == StopReason::Interrupted
+            || stop_reason == StopReason::Interrupted
             || summary.ends.times(&PathOutcome::KnownCause) > 0 =>
         {
             viewer::Status::Warning
@@ -161,12 +159,12 @@ pub(super) fn page_verdict(
     };
     let mut lines = details(args, summary, failures);
     lines.extend(super::comparison::lines(args, summary));
-    viewer::Verdict::new(status, headline(args, summary, ended))
+    viewer::Verdict::new(status, headline(args, summary, stop_reason))
         .details(lines)
         .not_checked(checks::gaps(&summary.checks(), "--json"))
 }
 
-/// The runs for the HTML report: each failure, and a path for each accepted cause, or else the last path.
+/// Selects the runs for the HTML report: each failure, and one path per accepted cause. Falls back to the last path.
 pub(super) fn replays(
     campaign: &Campaign,
     summary: &Summary,
@@ -253,7 +251,8 @@ pub(super) struct Document<'a> {
     seeds: Seeds,
     ran: u64,
     interrupted: bool,
-    ended: StopReason,
+    #[serde(rename = "ended")]
+    stop_reason: StopReason,
     #[serde(flatten)]
     ends: Option<ResultCounts>,
     failed: u64,
@@ -270,7 +269,7 @@ pub(super) struct Document<'a> {
 pub(super) fn document<'a>(
     args: &'a ExploreArgs,
     summary: &'a Summary,
-    ended: StopReason,
+    stop_reason: StopReason,
 ) -> Document<'a> {
     let table = table(summary);
     let outcomes = table.cells().map(|(beyond, ending, count)| OutcomeCount {
@@ -323,12 +322,12 @@ pub(super) fn document<'a>(
     Document {
         profile: args.profile.name(),
         beyond: is_profile.then_some(args.beyond),
-        with: &args.quirks.planted,
-        without: &args.quirks.mended,
+        with: args.quirks.injected_bugs(),
+        without: args.quirks.fixed_bugs(),
         seeds: args.seeds,
         ran: summary.seed_count(),
-        interrupted: ended == StopReason::Interrupted,
-        ended,
+        interrupted: stop_reason == StopReason::Interrupted,
+        stop_reason,
         ends: is_profile.then_some(ends),
         failed: summary.failed,
         new: summary.new,

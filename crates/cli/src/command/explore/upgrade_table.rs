@@ -119,17 +119,17 @@ impl UpgradeTable {
             .iter()
             .map(|stage| RollbackRow::new(summary, *stage))
             .collect();
-        let tried = rollbacks
+        let tested_rows = rollbacks
             .iter()
             .filter(|row| row.is_standard_stage() && row.total() > 0);
-        let reversible = tried
+        let reversible_rows = tested_rows
             .take_while(|row| row.failed + row.unsupported == 0 && row.passed > row.known_hazard);
         let passed_count = summary.ends.times(&PathOutcome::Completed);
         UpgradeTable {
             passed_count,
             hazard_count: summary.seed_count() - passed_count - summary.failed,
             hazards,
-            last_reversible_step: reversible.last().map(|row| row.after),
+            last_reversible_step: reversible_rows.last().map(|row| row.after),
             rollbacks,
             made_dynamic: summary.path_events.times(&PathEvent::MadeDynamic),
         }
@@ -183,12 +183,13 @@ impl UpgradeTable {
             None => "unknown, because no path shows one".to_owned(),
         };
         lines.push(format!("last step that can be rolled back: {last}"));
-        let untried = self
+        let untested_rows = self
             .rollbacks
             .iter()
             .filter(|row| row.is_standard_stage() && row.total() == 0);
         lines.extend(
-            untried.map(|row| format!("  no path has tried a rollback after {}", row.label())),
+            untested_rows
+                .map(|row| format!("  no path has tried a rollback after {}", row.label())),
         );
         if self.made_dynamic > 0 {
             let paths = counted(self.made_dynamic, "path");

@@ -145,7 +145,6 @@ pub(super) struct SeedCount {
     first_seed: u64,
 }
 
-/// For each name, the number of its seeds and the first one.
 pub(super) fn document(counts: &Counts<String>) -> BTreeMap<String, SeedCount> {
     let entries = counts.iter().map(|(name, count)| {
         let (seeds, first_seed) = (count.times, count.first_seed);

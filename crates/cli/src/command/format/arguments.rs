@@ -1,13 +1,12 @@
 //! Reads the options of `kafka-storage format` like the tool's own parser (argparse4j 0.7.0 in every simulated
 //! release). They can be abbreviated, joined, repeated, or read from files. A value must not look like an option.
 //!
-//! The result is passed to clap in a single form, together with the options that only kraftsim has.
+//! The options are passed to clap as `--name=value`, together with the options that only kraftsim has.
 
 use std::collections::VecDeque;
 
 use files::config_file::read_referenced_file;
 
-/// An option that Kafka's storage tool knows.
 struct ToolOption {
     long: &'static str,
     short: char,
@@ -245,7 +244,7 @@ impl Parser {
         Ok(())
     }
 
-    /// Whether the next argument is an option. If it is a file of arguments, its content replaces it first.
+    /// Whether the next argument is an option. An `@FILE` argument is first replaced by the lines of the file.
     fn is_option_next(&mut self) -> Result<bool, String> {
         while let Some(file) = self
             .remaining
@@ -288,7 +287,7 @@ enum OptionMatch {
     Unknown,
 }
 
-/// The option with this name, or the only option that begins with it.
+/// Finds the option that `flag` names, either exactly or as an unambiguous prefix.
 fn resolve(flag: &str) -> Result<OptionMatch, String> {
     let names =
         |option: &'static ToolOption| [option.long.to_owned(), format!("-{}", option.short)];

@@ -27,7 +27,7 @@ const NOT_CHECKED: &str = "Invariants: they need the state of all nodes, and a r
 struct ReplayResult {
     steps: u64,
     hash: Digest,
-    ended: Option<Termination>,
+    termination: Option<Termination>,
     /// The line number and content of the first step whose output differs from the recording.
     difference: Option<(u64, RecordedStep)>,
 }
@@ -37,11 +37,11 @@ pub(super) fn run(
     path: &Path,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let read_error = |found: String| {
+    let read_error = |reason: String| {
         Diagnosis::new("the recording cannot be read")
             .at(path.display().to_string())
             .expected("a file that `kraftsim live --record` wrote")
-            .found(visible(&found))
+            .found(visible(&reason))
     };
     let corruption_error = |error: RecordingError| read_error(error.to_string());
     check_output_file(args.report.as_deref(), "--report")?;
@@ -62,7 +62,11 @@ pub(super) fn run(
             .map(|down| format!(", because the node does not start: {down}"));
         return Err(read_error(format!("no step{}", reason.unwrap_or_default())).into());
     }
-    let mut outcome = run.finish(result.ended.as_ref(), result.hash.value(), result.steps);
+    let mut outcome = run.finish(
+        result.termination.as_ref(),
+        result.hash.value(),
+        result.steps,
+    );
     outcome.title = Some(format!("Live node {id} on {release}"));
     let steps = counted(result.steps, "step");
     let (tone, status, headline) = match &result.difference {
@@ -82,8 +86,8 @@ pub(super) fn run(
             (Tone::Bad, Status::Failed, text)
         }
     };
-    let exit_note = match (&result.ended, &result.difference) {
-        (Some(ended), _) => Some(format!("node {id} exits: {}", visible(&ended.to_string()))),
+    let exit_note = match (&result.termination, &result.difference) {
+        (Some(exit), _) => Some(format!("node {id} exits: {}", visible(&exit.to_string()))),
         (None, None) => Some(format!(
             "node {id} has not exited: it was killed or still runs, or the recording is truncated"
         )),
@@ -93,12 +97,12 @@ pub(super) fn run(
     exit_note
         .iter()
         .try_for_each(|line| writeln!(console.out, "{line}"))?;
-    if let Some(page) = &args.report {
+    if let Some(report_path) = &args.report {
         let verdict = Verdict::new(status, headline)
             .details(exit_note)
             .not_checked([NOT_CHECKED.to_owned()]);
-        write_report(page, path, &verdict, &outcome, files)?;
-        writeln!(console.err, "wrote {}", page.display())?;
+        write_report(report_path, path, &verdict, &outcome, files)?;
+        writeln!(console.err, "wrote {}", report_path.display())?;
     }
     Ok(Exit::failed_if(result.difference.is_some().into()))
 }
@@ -145,7 +149,7 @@ fn replay(
         run.observe();
     }
     while let Some(recorded) = reader.next_step()? {
-        let step = match result.ended {
+        let step = match result.termination {
             None => run.with_node(recorded.at, |node, disk| {
                 server.handle(node, recorded.at, &recorded.input, disk)
             }),
@@ -166,13 +170,13 @@ fn replay(
         };
         result.steps += 1;
         result.hash.write_u64(step.hash);
-        result.ended = step.ended;
+        result.termination = step.ended;
     }
     Ok(result)
 }
 
 fn write_report(
-    page: &Path,
+    report_path: &Path,
     recording: &Path,
     verdict: &Verdict,
     outcome: &ScenarioOutcome,
@@ -189,14 +193,14 @@ fn write_report(
         scenario: &Scenario { lines: Vec::new() },
         outcome,
         options: &Options::default(),
-        // With loaded files, the page redacts secrets and bounds its size.
+        // With loaded files, the report redacts secrets and limits its size.
         loaded: &BTreeMap::from([(name.clone(), files)]),
     };
     let mut report = Report::default();
     (report.verdict, report.made_by) = (Some(verdict), Some(made_by.as_str()));
-    let mut out = BufWriter::new(new_file(page, "--report")?);
+    let mut out = BufWriter::new(new_file(report_path, "--report")?);
     report
         .write(&mut out, &[run])
         .and_then(|()| out.flush())
-        .map_err(|error| discard_partial_file(page, &error))
+        .map_err(|error| discard_partial_file(report_path, &error))
 }

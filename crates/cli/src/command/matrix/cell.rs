@@ -11,27 +11,24 @@ use scenario::action::QuorumKind;
 
 use super::fixture::Fixture;
 
-/// A cell of the matrix. `T` is the type of its rows.
+/// A cell of the matrix. `T` identifies the row: the formatting release, or the directory state.
 pub(super) struct Cell<T> {
     pub row: T,
-    /// How the controller learns its voters.
     pub quorum: QuorumKind,
     pub server: Release,
     pub outcome: CellOutcome,
     pub judgement: Judgement,
 }
 
-/// The result of starting a server with a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CellOutcome {
-    /// Whether the controller is active without having written the records that were formatted.
+    /// Whether the controller became active, but ignored the bootstrap records that `format` wrote.
     pub loses_formatted_records: bool,
     pub deletes_legacy_file: bool,
     /// Whether the controller became active, found no leader, or exited.
     pub verdict: PhaseVerdict,
     /// The source of the bootstrap records.
     pub source: SourceKind,
-    /// Number of bootstrap records.
     pub records: usize,
     /// How the bootstrap records were written, if there were any.
     pub write: Option<WriteMode>,
@@ -41,12 +38,10 @@ pub(super) struct CellOutcome {
     pub refusal: Option<String>,
 }
 
-/// How bootstrap records are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WriteMode {
     /// In a metadata transaction, between its begin and end records.
     Transaction,
-    /// In one batch.
     AtomicBatch,
 }
 

@@ -84,7 +84,6 @@ impl DirectoryState {
         self as u8
     }
 
-    /// Description of the files on the disk of this server.
     pub(super) fn files(self, server: Release) -> String {
         let [legacy, zero] = versions(server);
         let legacy = format!("bootstrap.checkpoint ({legacy})");
@@ -100,7 +99,7 @@ impl DirectoryState {
         }
     }
 
-    /// The file that is meant to supply the bootstrap records. The zero checkpoint wins if both have some.
+    /// The file that should supply the bootstrap records. The zero checkpoint takes precedence.
     fn expected_source(self) -> Option<SourceKind> {
         match self {
             DirectoryState::Neither => None,
@@ -116,7 +115,7 @@ impl DirectoryState {
     }
 }
 
-/// A controller before its first start.
+/// The configuration and disk of a controller before its first start.
 #[derive(Clone, Debug)]
 pub(super) struct Fixture {
     pub config: NodeConfig,
@@ -176,12 +175,12 @@ impl Fixture {
             .expect("every release formats the matrix's configuration")
     }
 
-    /// Whether another disk lacks the legacy file that this one has.
+    /// Whether the fixture has `bootstrap.checkpoint` and `disk` does not.
     pub(super) fn is_legacy_file_deleted_on(&self, disk: &SimDisk) -> bool {
         self.disk.has_entry(LEGACY_FILE) && !disk.has_entry(LEGACY_FILE)
     }
 
-    /// Formats with the release of the server, and then creates the state with the legacy file of 3.9.2 and the zero checkpoint of 4.4.0.
+    /// Creates a disk for `server` in `state`, using the legacy file from 3.9.2 and the zero checkpoint from 4.4.0.
     pub(super) fn in_state(state: DirectoryState, server: Release, quorum: QuorumKind) -> Self {
         let mut fixture = Self::must_format(server.base(), quorum, None);
         fixture.expected_source = state.expected_source();

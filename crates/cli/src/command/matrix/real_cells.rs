@@ -1,11 +1,11 @@
-//! [`RealCells`]: the verdict on the cells whose formatter or server is a real Kafka build.
+//! Collects the invariant checks of the bootstrap matrix cells in which a real Kafka build formats or runs.
 
 use engine::judge::Checks;
 
 use super::cell::Cell;
 use super::cells::Matrix;
 
-/// The invariant checks of these cells. An exit or a missing leader is a valid outcome, not a failure.
+/// The merged checks of the cells that use real jars. A process exit or a missing leader is not a failure.
 #[derive(Default)]
 pub(super) struct RealCells {
     pub(super) checks: Checks,

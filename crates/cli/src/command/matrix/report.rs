@@ -22,7 +22,6 @@ use crate::output::strings;
 const NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
                     come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";
 
-/// A cell with the scenario that shows it.
 struct CellScenario<'a> {
     outcome: &'a CellOutcome,
     title: String,
@@ -84,12 +83,12 @@ pub(super) fn save(
             .collect(),
     });
     let grids: Vec<Grid> = grids.collect();
-    let page = html::PageOptions {
+    let html_options = html::HtmlOptions {
         grids: &grids,
         command_line: Some(command_line),
-        ..html::PageOptions::new(terminal::Exit::SUCCESS, Vec::new())
+        ..html::HtmlOptions::new(terminal::Exit::SUCCESS, Vec::new())
     };
-    page.save(path, &reports?).map(drop)
+    html_options.save(path, &reports?).map(drop)
 }
 
 fn latest_patches() -> Vec<Release> {
@@ -224,7 +223,7 @@ impl CellScenario<'_> {
     }
 }
 
-/// The outcome of the scenario, and which bootstrap records the controller wrote if it stayed active.
+/// Returns the verdict of a run, the source of its bootstrap records, and their count.
 fn outcome_of(report: &RunReport) -> (PhaseVerdict, SourceKind, usize) {
     let is_exit = |entry: &JournalEntry| {
         matches!(

@@ -33,10 +33,13 @@ pub(super) enum CellFormat {
 type Line = ([String; 2], Vec<(String, PhaseVerdict)>);
 
 /// Prints the tables of formatters and of states.
-pub(super) fn print(console: &mut Console, matrix: &Matrix, form: CellFormat) -> io::Result<()> {
-    let title = |console: &mut Console, what: &str, quorum: QuorumKind| {
-        let title = console.paint(Tone::Strong, &format!("{what}, {} quorum", quorum.name()));
-        let cells = if form == CellFormat::Descriptions {
+pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) -> io::Result<()> {
+    let title = |console: &mut Console, heading: &str, quorum: QuorumKind| {
+        let title = console.paint(
+            Tone::Strong,
+            &format!("{heading}, {} quorum", quorum.name()),
+        );
+        let cells = if format == CellFormat::Descriptions {
             "; cells: the source of the bootstrap records, and their metadata.version"
         } else {
             ""
@@ -52,8 +55,13 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, form: CellFormat) ->
         title(console, "Formatted by", *quorum)?;
         let rows = releases
             .iter()
-            .map(|row| line(label(*row), &matrix.formatters, (row, *quorum), form));
-        print_table(console, merge_equal(rows.collect(), form), releases, form)?;
+            .map(|row| line(label(*row), &matrix.formatters, (row, *quorum), format));
+        print_table(
+            console,
+            merge_equal(rows.collect(), format),
+            releases,
+            format,
+        )?;
     }
     for (quorum, releases) in kinds {
         title(console, "State of KIP-1170", *quorum)?;
@@ -65,16 +73,16 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, form: CellFormat) ->
                 "zero checkpoint",
                 "both files",
             ][usize::from(row.number())];
-            let name = if form == CellFormat::Descriptions {
+            let name = if format == CellFormat::Descriptions {
                 format!("state {}: {files}", row.number())
             } else {
                 format!("state {}", row.number())
             };
-            line(name, &matrix.states, (row, *quorum), form)
+            line(name, &matrix.states, (row, *quorum), format)
         });
-        print_table(console, rows.collect(), releases, form)?;
+        print_table(console, rows.collect(), releases, format)?;
     }
-    if form == CellFormat::Descriptions {
+    if format == CellFormat::Descriptions {
         return Ok(());
     }
     for state in DirectoryState::ALL {
@@ -103,12 +111,12 @@ fn line<T: PartialEq>(
     name: String,
     cells: &[Cell<T>],
     (row, quorum): (&T, QuorumKind),
-    form: CellFormat,
+    format: CellFormat,
 ) -> Line {
     let row_cells = cells
         .iter()
         .filter(|cell| cell.quorum == quorum && cell.row == *row);
-    let text = if form == CellFormat::Descriptions {
+    let text = if format == CellFormat::Descriptions {
         CellOutcome::description
     } else {
         CellOutcome::code
@@ -121,9 +129,9 @@ fn line<T: PartialEq>(
     )
 }
 
-fn merge_equal(mut lines: Vec<Line>, form: CellFormat) -> Vec<Line> {
+fn merge_equal(mut lines: Vec<Line>, format: CellFormat) -> Vec<Line> {
     lines.dedup_by(|([_, name], next), ([_, last], cells)| {
-        let is_same = form == CellFormat::Codes && next == cells;
+        let is_same = format == CellFormat::Codes && next == cells;
         if is_same {
             last.clone_from(name);
         }
@@ -136,7 +144,7 @@ fn print_table(
     console: &mut Console,
     rows: Vec<Line>,
     servers: &[Release],
-    form: CellFormat,
+    format: CellFormat,
 ) -> io::Result<()> {
     let columns = servers.iter().enumerate().map(|(at, server)| {
         (
@@ -144,7 +152,7 @@ fn print_table(
             rows.iter().map(|(_, cells)| cells[at].clone()).collect(),
         )
     });
-    let columns = merge_equal(columns.collect(), form);
+    let columns = merge_equal(columns.collect(), format);
     let range = |[first, last]: &[String; 2], gap: &str| {
         if first == last {
             first.clone()

@@ -13,7 +13,6 @@ use super::steps::PathArgs;
 use crate::log_args::LogArgs;
 use crate::release_args::OverrideArgs;
 
-/// The upper limit of `--seeds`.
 const MAX_SEEDS: u64 = 10_000;
 
 const AFTER_HELP: &str = "\
@@ -142,7 +141,7 @@ pub struct ReportArgs {
 
 impl ReportArgs {
     /// The requested format.
-    pub fn form(&self) -> ReportFormat {
+    pub fn format(&self) -> ReportFormat {
         match self {
             ReportArgs { json: true, .. } => ReportFormat::Json,
             ReportArgs { junit: true, .. } => ReportFormat::JUnit,
@@ -160,8 +159,8 @@ pub enum Requirement {
     /// A controller is active at the end, and no loss was found
     NoLoss,
     /// After every step the cluster can roll back to the earlier releases
-    #[value(name = "rollback", alias = "way-back")]
-    WayBack,
+    #[value(alias = "way-back")]
+    Rollback,
     /// The verdict is passed or warning: no file is damaged, and after every step all nodes run and follow an active controller,
     /// every broker is unfenced, and no request is refused
     Healthy,
@@ -178,7 +177,7 @@ impl From<Requirement> for verdict::Requirement {
         match requirement {
             Requirement::Active => Self::Active,
             Requirement::NoLoss => Self::NoLoss,
-            Requirement::WayBack => Self::Rollback,
+            Requirement::Rollback => Self::Rollback,
             Requirement::Healthy => Self::Healthy,
             Requirement::Available => Self::Available,
             Requirement::Messages => Self::Messages,

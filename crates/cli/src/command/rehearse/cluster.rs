@@ -1,4 +1,4 @@
-//! Builds the inputs of a verdict from the arguments and the user's files.
+//! Loads the user's node files, and builds the plans (sequences of upgrade steps) to simulate on them.
 
 use files::collect::UnreadReason;
 use files::given::node_files::NodeFile;
@@ -15,7 +15,6 @@ use super::step_arg::StepArg;
 
 /// The nodes that the user has supplied, and the plans to rehearse on them.
 pub(in crate::command) struct LoadedCluster {
-    /// The configuration and files of each node.
     pub(in crate::command) sources: Vec<InputNode>,
     pub(in crate::command) inputs: Inputs,
     /// Whether the directories were copied from running nodes.
@@ -23,7 +22,7 @@ pub(in crate::command) struct LoadedCluster {
 }
 
 impl LoadedCluster {
-    /// Reads the nodes, and makes the plans of their first start and these steps.
+    /// Reads the nodes, and builds the plans that start them and then apply `steps`.
     pub(super) fn read(
         copies: &CopiesArgs,
         steps: &[StepArg],
@@ -88,7 +87,7 @@ fn with_archive_defaults(copies: &CopiesArgs, sources: &[InputNode]) -> CopiesAr
     copies
 }
 
-fn unread_folder(reason: UnreadReason) -> UnreadFolder {
+fn convert_reason(reason: UnreadReason) -> UnreadFolder {
     match reason {
         UnreadReason::SwapFile => UnreadFolder::SwapFile,
         UnreadReason::OldFormat => UnreadFolder::OldFormat,
@@ -103,9 +102,9 @@ fn unread_folder(reason: UnreadReason) -> UnreadFolder {
 fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInput {
     let mut node = NodeInput::default();
     node.segments = std::mem::take(&mut source.segments);
-    let unread = std::mem::take(&mut source.unread_folders).into_iter();
-    node.unread_folders = unread
-        .map(|(folder, reason)| (folder, unread_folder(reason)))
+    let unreadable = std::mem::take(&mut source.unread_folders).into_iter();
+    node.unread_folders = unreadable
+        .map(|(folder, reason)| (folder, convert_reason(reason)))
         .collect();
     // A leftover lock file means an unclean stop, so a missing clean-shutdown marker was not lost in copying.
     node.is_complete = source.collection.is_some() || source.has_lock_file;

@@ -1,4 +1,4 @@
-//! Descriptions of steps and their results.
+//! Describes the phases of a rehearsal. A phase is the initial start of the cluster, or one upgrade step.
 
 use engine::describe::nodes;
 use rehearse::{

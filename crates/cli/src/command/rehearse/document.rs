@@ -33,7 +33,8 @@ impl<T: Serialize> Serialize for ByNode<T> {
 
 #[derive(Serialize)]
 struct Document {
-    found: ByNode<InputFiles>,
+    #[serde(rename = "found")]
+    inputs: ByNode<InputFiles>,
     phases: Vec<Phase>,
     violations: Vec<Value>,
     hash: String,
@@ -62,7 +63,7 @@ pub(super) fn document(
             groups.map(|group| outcome(plan, group))
         });
     Document {
-        found: ByNode(sources.iter().map(input_files).collect()),
+        inputs: ByNode(sources.iter().map(input_files).collect()),
         phases: rehearsal
             .phases
             .iter()
@@ -92,9 +93,10 @@ struct StepResult {
     quorum: Option<Quorum>,
     brokers: Brokers,
     exited: Vec<i32>,
-    answers: Vec<Response>,
-    /// The older name of `rollback`.
-    way_back: Vec<RollbackDocument>,
+    #[serde(rename = "answers")]
+    responses: Vec<Response>,
+    #[serde(rename = "way_back")]
+    legacy_rollback: Vec<RollbackDocument>,
     rollback: Vec<RollbackDocument>,
     reasons: Vec<String>,
 }
@@ -107,7 +109,6 @@ struct Outcome {
     hash: String,
 }
 
-/// The runs that share one outcome.
 fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
     let phases = steps
@@ -125,13 +126,13 @@ fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
                 .filter(|(_, node)| node.refusal.is_some())
                 .map(|(id, _)| id.0)
                 .collect(),
-            answers: phase
+            responses: phase
                 .answers
                 .iter()
                 .cloned()
                 .map(|(command, answer)| Response { command, answer })
                 .collect(),
-            way_back: phase.way_back.iter().map(rollback).collect(),
+            legacy_rollback: phase.way_back.iter().map(rollback).collect(),
             rollback: phase.way_back.iter().map(rollback).collect(),
             reasons: strings(deduplicate(&phase.findings)),
         });

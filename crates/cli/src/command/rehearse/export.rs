@@ -19,15 +19,14 @@ use terminal::{Console, Diagnosis};
 use super::descriptions;
 use super::runner::Runs;
 use crate::command::run;
-use crate::command::run::html::{PAGE_NAME, PageOptions};
+use crate::command::run::html::{HtmlOptions, REPORT_FILE};
 use crate::command::run::keep;
 use crate::command::run::report::RunReport;
 
 /// The folder for the directories that the scenarios load.
 const INPUT_DIR: &str = "found";
 
-/// The settings of a rehearsal's HTML report.
-pub(super) struct Page<'a> {
+pub(super) struct HtmlSettings<'a> {
     pub(super) verdict: &'a viewer::Verdict,
     pub(super) secrets: Secrets,
     /// The command line that repeats the rehearsal.
@@ -36,9 +35,9 @@ pub(super) struct Page<'a> {
     pub(super) jars: &'a [releases::Release],
 }
 
-impl Page<'_> {
-    fn options<'a>(&'a self, verdict: &'a viewer::Verdict) -> PageOptions<'a> {
-        PageOptions {
+impl HtmlSettings<'_> {
+    fn options<'a>(&'a self, verdict: &'a viewer::Verdict) -> HtmlOptions<'a> {
+        HtmlOptions {
             verdict: Some(verdict.clone()),
             grids: &[],
             command_line: Some(self.command_line),
@@ -47,7 +46,7 @@ impl Page<'_> {
     }
 }
 
-/// Makes a folder for copies of the nodes' files, which hold all their secrets.
+/// Creates an owner-only folder, because the nodes' files can contain secrets.
 fn create_private_folder(
     dir: &Path,
     option: &str,
@@ -133,17 +132,16 @@ fn write_final_states(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result
     Ok(())
 }
 
-/// Writes `DIR/ending-N.scenario` for each outcome, the directories that they load below `DIR/found`,
-/// and a page that shows these runs.
+/// Writes `DIR/ending-N.scenario` for each outcome, the input directories below `DIR/found`, and an HTML report.
 pub(super) fn write(
     plans: &[Plan],
     runs: &Runs,
     dir: &Path,
-    page: &Page<'_>,
+    html: &HtmlSettings<'_>,
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
     let write_error = |error: WriteError| error.to_diagnosis("--write");
-    let (reports, verdict) = replays(plans, runs, page, console);
+    let (reports, verdict) = replays(plans, runs, html, console);
     create_private_folder(dir, "--write", console, |folder| {
         for (node, name, directory) in directories(&plans[0]) {
             let mut disk = node.disk.clone();
@@ -161,13 +159,13 @@ pub(super) fn write(
                 .file(&report.source.name, text.as_bytes())
                 .map_err(write_error)?;
         }
-        // The scenarios beside the page repeat its runs.
-        let options = PageOptions {
+        // The report needs no command line, because the scenarios next to it reproduce its runs.
+        let options = HtmlOptions {
             command_line: None,
-            ..page.options(&verdict)
+            ..html.options(&verdict)
         };
         folder
-            .file(PAGE_NAME, &options.render(&reports))
+            .file(REPORT_FILE, &options.render(&reports))
             .map_err(write_error)
     })
 }
@@ -177,11 +175,11 @@ pub(super) fn report(
     plans: &[Plan],
     runs: &Runs,
     file: &Path,
-    page: &Page<'_>,
+    html: &HtmlSettings<'_>,
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
-    let (reports, verdict) = replays(plans, runs, page, console);
-    let access = page.options(&verdict).save(file, &reports)?;
+    let (reports, verdict) = replays(plans, runs, html, console);
+    let access = html.options(&verdict).save(file, &reports)?;
     access.warn(file, console);
     Ok(())
 }
@@ -200,11 +198,11 @@ fn directories(plan: &Plan) -> impl Iterator<Item = (&PlannedNode, String, Strin
 
 /// Runs one scenario for each outcome. Nothing is written: the directories are in memory.
 ///
-/// A scenario that does not repeat its run would contradict the verdict. It is left out, and the returned verdict says so.
+/// A scenario that fails to reproduce its run is omitted, with a note in the returned verdict.
 fn replays(
     plans: &[Plan],
     runs: &Runs,
-    page: &Page<'_>,
+    html: &HtmlSettings<'_>,
     console: &mut Console,
 ) -> (Vec<RunReport>, viewer::Verdict) {
     let mut shared = SharedFiles::default();
@@ -218,7 +216,7 @@ fn replays(
         input_files.insert(name, files);
         shared.extend(&node.disk.shared_files());
     }
-    let (mut reports, mut verdict) = (Vec::new(), page.verdict.clone());
+    let (mut reports, mut verdict) = (Vec::new(), html.verdict.clone());
     for (number, plan, group) in outcomes(plans, runs) {
         let name = format!("ending-{number}.scenario");
         let source = ScenarioText {
@@ -228,7 +226,7 @@ fn replays(
         };
         let mut loader = Loader::with_files(&source.path, input_files.clone());
         loader.shared = shared.clone();
-        let reason = match run::report_on(source, page.jars, &viewer::options(), loader) {
+        let reason = match run::report_on(source, html.jars, &viewer::options(), loader) {
             Ok(report) if report.outcome.hash == group.example.hash => {
                 reports.push(report);
                 continue;

@@ -1,4 +1,4 @@
-//! Renders each summary as a test suite with one case per phase.
+//! Prints rehearsal summaries as XML test suites for CI servers, with one test case per phase.
 
 use std::io;
 
@@ -8,7 +8,6 @@ use terminal::Console;
 
 use super::summary::Summary;
 
-/// Prints the report as XML.
 pub(super) fn print(console: &mut Console, summaries: &[Summary]) -> io::Result<()> {
     let mut report = Report::new("kraftsim");
     report.add_test_suites(summaries.iter().map(suite));

@@ -9,7 +9,7 @@ use files::given::subject::InputNode;
 use rehearse::PhaseOutcome;
 use terminal::Console;
 
-/// A node's log at the end of a phase, and what it was before.
+/// A node's log after a phase (`batches`) and before it (`before`).
 struct Log<'a> {
     source: &'a InputNode,
     batches: LogBatches,

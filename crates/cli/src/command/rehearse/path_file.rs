@@ -225,7 +225,7 @@ fn option_error(command: &Command, argv: &[OsString]) -> Option<String> {
     let argv = with_seed_counts(argv.to_vec()).ok()?;
     let error = command
         .clone()
-        // A surplus word of a line must not be taken for an archive.
+        // Make the positional archives an option, so that an extra argument is rejected instead of parsed as an archive.
         .mut_arg("archives", |archives| archives.long("archives"))
         .no_binary_name(true)
         .try_get_matches_from(argv)

@@ -1,4 +1,4 @@
-//! Converts the arguments to the plans that are rehearsed.
+//! Converts the arguments of `rehearse` to plans: the initial nodes, and the upgrade steps to simulate on them.
 
 mod groups;
 
@@ -21,7 +21,7 @@ use super::step_arg::{RollOrderArg, StepArg};
 /// The largest number of nodes for which every roll order is tried.
 const MAX_PERMUTED: usize = 5;
 
-/// Makes the plans that the arguments ask for: one, or one for each order of a roll.
+/// Builds a single plan, or one plan per node order for `--roll RELEASE every-order`.
 pub(super) fn plans(
     args: &CopiesArgs,
     step_args: &[StepArg],
@@ -109,7 +109,6 @@ fn distinct_ids(sources: &[InputNode]) -> Result<Vec<NodeId>, Diagnosis> {
     Ok(nodes)
 }
 
-/// The nodes with their initial releases.
 fn planned_nodes(
     args: &CopiesArgs,
     sources: &[InputNode],
@@ -142,8 +141,7 @@ struct StepBuilder<'a> {
     rules: &'a [Rules],
     /// The release of each node after the steps so far.
     node_releases: BTreeMap<NodeId, Release>,
-    /// The releases before the last step, if it was a `--roll`. A roll order that follows restores them for the nodes that it
-    /// omits.
+    /// The releases before the last step, if that was a `--roll`. Nodes that its order omits are reset to these releases.
     releases_before_roll: Option<BTreeMap<NodeId, Release>>,
     /// Configurations that take effect at the next start.
     pending_configs: BTreeMap<NodeId, NodeConfig>,

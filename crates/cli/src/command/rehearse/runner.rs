@@ -20,7 +20,6 @@ const ELECTIONS_TRIED: u64 = 64;
 /// Without `--seeds`, the seed count is reduced so that a plan's runs write at most about this many records in total.
 const MAX_RECORDS: u64 = 600_000;
 
-/// The results of all runs.
 pub(in crate::command) struct Runs {
     /// The run under the first seed.
     pub(in crate::command) first: Rehearsal,
@@ -31,7 +30,7 @@ pub(in crate::command) struct Runs {
 }
 
 impl Runs {
-    /// The changed rules without which every run is the same.
+    /// Returns the ids of the rule changes that affect no run.
     pub(super) fn unused_rules(
         &self,
         inputs: &rehearse::verdict::Inputs,

@@ -31,7 +31,6 @@ pub(super) const SHARED_VERBS: [&str; 10] = [
 const ONLY_IN_SCENARIOS: &str =
     "only a scenario takes this form of the command; `rehearse --write` saves a run as one";
 
-/// Parses one line.
 pub(super) fn parse(line: &str) -> Result<Vec<StepArg>, String> {
     let command = parse_command(line).map_err(|problem| match problem.suggestion {
         Some(advice) => format!("{}; {advice}", problem.message),

@@ -57,7 +57,6 @@ impl StepArg {
     }
 }
 
-/// In which order nodes are rolled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RollOrderArg {
     Explicit(Vec<NodeId>),
@@ -66,7 +65,6 @@ pub enum RollOrderArg {
 }
 
 impl RollOrderArg {
-    /// Refuses an order that has a node twice.
     pub(super) fn check_distinct(ids: &[NodeId]) -> Result<(), Diagnosis> {
         match (1..ids.len()).find(|at| ids[..*at].contains(&ids[*at])) {
             Some(at) => Err(Diagnosis::new(format!("node {} is rolled twice", ids[at]))
@@ -76,7 +74,6 @@ impl RollOrderArg {
     }
 }
 
-/// The nodes that a step names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Group {
     All,

@@ -134,7 +134,6 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
     ),
 ];
 
-/// Whether the option with this name is a step.
 pub(super) fn is_step(name: &str) -> bool {
     OPTIONS.iter().any(|(known, ..)| *known == name)
 }

@@ -19,7 +19,6 @@ use super::runner::Runs;
 pub(in crate::command) const COUNTS_NOTE: &str =
     "counts are possibilities, not probabilities: real timing differs";
 
-/// At most this many damaged files are listed on the first screen.
 const MAX_DAMAGED_FILES: usize = 8;
 
 /// A line of text with the tone in which it is printed.
@@ -43,9 +42,8 @@ pub(super) struct Summary {
 
 /// The result of one phase, ready to be rendered.
 pub(super) struct PhaseSummary {
-    /// A step that the path omits, and that runs before this phase.
+    /// A broker roll that the user omitted, and that the simulator inserts before this phase.
     pub(super) implied: Option<String>,
-    /// The description of its step.
     pub(super) title: String,
     /// Which controller is active at its end, and in how many runs.
     pub(super) active: String,
@@ -76,7 +74,6 @@ pub(in crate::command) fn drop_repeated(lines: &mut Vec<SummaryLine>, above: &[S
 }
 
 impl Summary {
-    /// Renders the verdict of a plan.
     pub(super) fn new(cluster: &LoadedCluster, verdict: &Verdict, runs: &Runs) -> Self {
         let results = verdict.timings;
         let phases = (0..results.active.len()).map(|index| PhaseSummary::new(verdict, runs, index));
@@ -107,7 +104,7 @@ impl Summary {
     }
 
     /// The summary for the top of an HTML report.
-    pub(super) fn for_page(&self) -> viewer::Verdict {
+    pub(super) fn for_html(&self) -> viewer::Verdict {
         let status = match self.status {
             Status::Passed => viewer::Status::Passed,
             Status::Warning | Status::Incomplete => viewer::Status::Warning,
@@ -146,7 +143,7 @@ pub(in crate::command) fn lines_of(problem: &Problem) -> impl Iterator<Item = Su
         .map(move |text| line(color, visible(&text)))
 }
 
-/// The lines below the headline: the faults, then what follows from them. A violation is shown only if nothing explains it.
+/// Lists the faults, and then their consequences. Violations are omitted if a fault or a data loss explains them.
 fn details(verdict: &Verdict) -> Vec<SummaryLine> {
     let is_fault =
         |kind: &ProblemKind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::Irregularity(_));
@@ -227,7 +224,7 @@ fn unused_bootstrap_files(sources: &[InputNode], results: &RunResults) -> Option
 }
 
 impl PhaseSummary {
-    /// The title with an implied step, for output that has one line for a phase.
+    /// The title, preceded by the implied broker roll if there is one.
     pub(super) fn full_title(&self) -> String {
         self.implied.as_ref().map_or_else(
             || self.title.clone(),
@@ -262,8 +259,7 @@ impl PhaseSummary {
         if index > 0 && problems().any(|problem| problem.kind.is_loss()) {
             lines.push(line(Tone::Bad, "this step loses data: see above"));
         }
-        // Omit the rollbacks if a container without a volume is replaced: the simulation keeps data that the real node would
-        // lose.
+        // Omit the rollbacks if a container without a volume is replaced: the real node would lose data that the model keeps.
         if !verdict
             .has(|kind| matches!(kind, ProblemKind::NoVolume { is_replaced, .. } if *is_replaced))
         {
@@ -416,7 +412,6 @@ fn outcomes(results: &RunResults) -> Vec<String> {
     lines.collect()
 }
 
-/// A short description of a run's outcome.
 fn describe_outcome(run: &Rehearsal) -> &'static str {
     match run.phases.last().map(|phase| phase.verdict) {
         _ if run.has_losses() => "records are lost",
@@ -426,7 +421,6 @@ fn describe_outcome(run: &Rehearsal) -> &'static str {
     }
 }
 
-/// The advice that follows from the runs.
 fn advice(verdict: &Verdict) -> Vec<String> {
     let mut advice = Vec::new();
     let is_data_loss = |problem: &&Problem| {

@@ -10,7 +10,7 @@ use search::explore::Comparison;
 use terminal::Diagnosis;
 
 use super::report::{Change, RunReport};
-use super::schedules::rerun;
+use super::seeds::rerun;
 
 /// A failure of a scenario. Commands are identified by their byte offset in the text.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

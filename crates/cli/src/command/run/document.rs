@@ -261,10 +261,10 @@ struct SeedRunsDocument<'a> {
 }
 
 fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
-    let runs = report.schedules.as_ref()?;
+    let runs = report.seed_runs.as_ref()?;
     let failed = runs.failed.iter().map(|(seed, failure)| FailedSeed {
         seed: *seed,
-        failure: &failure.what,
+        failure: &failure.message,
         known_bugs: &failure.causes,
     });
     Some(SeedRunsDocument {

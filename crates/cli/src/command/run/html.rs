@@ -10,8 +10,7 @@ use viewer::{Embedding, Grid, Recording, Report, Status, Verdict};
 
 use super::report::RunReport;
 
-/// The name of the page in a folder of scenarios.
-pub(crate) const PAGE_NAME: &str = "report.html";
+pub(crate) const REPORT_FILE: &str = "report.html";
 
 /// The banner for a command that did not succeed. The report may show only some runs, all of which may have passed.
 fn verdict(exit: Exit, details: Vec<String>) -> Option<Verdict> {
@@ -23,8 +22,7 @@ fn verdict(exit: Exit, details: Vec<String>) -> Option<Verdict> {
     Some(verdict.details(details))
 }
 
-/// The settings of an HTML report.
-pub(crate) struct PageOptions<'a> {
+pub(crate) struct HtmlOptions<'a> {
     pub(crate) verdict: Option<Verdict>,
     pub(crate) grids: &'a [Grid],
     /// The command line that produced the runs; `None` if the scenario files alone reproduce them.
@@ -32,10 +30,10 @@ pub(crate) struct PageOptions<'a> {
     pub(crate) secrets: Secrets,
 }
 
-impl PageOptions<'_> {
+impl HtmlOptions<'_> {
     /// Creates the default options, with a banner that shows `details` unless `exit` is a success.
     pub(crate) fn new(exit: Exit, details: Vec<String>) -> Self {
-        PageOptions {
+        HtmlOptions {
             verdict: verdict(exit, details),
             grids: &[],
             command_line: None,
@@ -43,7 +41,7 @@ impl PageOptions<'_> {
         }
     }
 
-    /// Makes the file of `--report`, and returns who may read it.
+    /// Writes the report to a new file, and returns the permissions of the file.
     pub(crate) fn save(&self, path: &Path, reports: &[RunReport]) -> Result<Access, Diagnosis> {
         let access = match self.secrets {
             Secrets::Shown => Access::OwnerOnly,
@@ -88,7 +86,7 @@ fn repeat_command(command_line: &[String]) -> String {
     shlex::try_join(argv).expect("an argument has no NUL byte")
 }
 
-fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>) -> io::Result<()> {
+fn write(out: &mut impl Write, reports: &[RunReport], options: &HtmlOptions<'_>) -> io::Result<()> {
     let texts = reports.iter().map(|report| match options.secrets {
         Secrets::Shown => report.source.text.clone(),
         Secrets::Redacted => report.source.masked_text(),

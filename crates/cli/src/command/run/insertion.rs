@@ -3,7 +3,7 @@
 use files::scenarios::ScenarioText;
 use terminal::Diagnosis;
 
-/// Adds `[LINE:]COMMAND; [LINE:]COMMAND…` before those lines. A command without a number follows the previous one, or ends the text.
+/// Inserts each `[LINE:]COMMAND` before its line. Without `LINE`, a command follows the previous one; the first is appended.
 pub(crate) fn insert(source: &mut ScenarioText, argument: &str) -> Result<(), Diagnosis> {
     let count = source.text.lines().count();
     let mut is_quoted = false;

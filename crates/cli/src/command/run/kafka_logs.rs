@@ -7,7 +7,7 @@ use jvm::{LogEntry, Logs};
 use terminal::Diagnosis;
 
 use super::report::RunReport;
-use super::schedules::rerun;
+use super::seeds::rerun;
 
 /// The log output of the real Kafka nodes, with simulated timestamps. Empty for a scenario without jars.
 #[derive(Default)]

@@ -12,13 +12,10 @@ use terminal::Diagnosis;
 
 use super::report::RunReport;
 
-/// Settings whose values are lists of directories.
 const LOG_DIR_KEYS: [&str; 2] = ["log.dirs", "log.dir"];
-/// The setting whose value is a single directory, whatever characters its name contains.
+/// Unlike [`LOG_DIR_KEYS`], this setting is not a comma-separated list.
 const METADATA_DIR_KEY: &str = "metadata.log.dir";
-/// Why `log.dirs` cannot contain this folder.
 const COMMA_PROBLEM: &str = "a comma in its name, which separates directories in log.dirs";
-/// The name of the configuration next to the directories of a node.
 const CONFIG_FILE: &str = "server.properties";
 
 /// Checks before the start that every scenario can have its own new folder below `dir`.
@@ -64,7 +61,7 @@ fn already_exists(path: &Path) -> Diagnosis {
         .advice("--keep writes new directories only; name another one")
 }
 
-/// The path of the folder in a form that configurations can contain.
+/// Makes `dir` absolute, and checks that it is a valid entry of `log.dirs`.
 fn absolute_dir(dir: &Path) -> Result<String, Diagnosis> {
     let invalid = |reason: String| {
         Diagnosis::new(format!("nothing can be kept here: {reason}")).at(dir.display().to_string())
@@ -149,8 +146,7 @@ pub(crate) fn write_node(
     folder.file(&format!("{node}/{CONFIG_FILE}"), &properties.to_bytes())
 }
 
-/// A name for each directory: its path with `-` instead of `/`, and with a number if the name is already used or
-/// empty.
+/// Maps each directory to a folder name: its path with `-` for `/`, or `directory-N` if that name is taken or invalid.
 fn names(directories: &[String]) -> BTreeMap<String, String> {
     let mut names: BTreeMap<String, String> = BTreeMap::new();
     for directory in directories {

@@ -13,7 +13,6 @@ use scenario::{Problem, Scenario, with_version_line};
 
 use crate::command::outcomes::{self, Row, Tally};
 
-/// A scenario that was run.
 pub(crate) struct RunReport {
     pub(crate) source: ScenarioText,
     /// The releases that are bound to jars.
@@ -27,7 +26,7 @@ pub(crate) struct RunReport {
     /// The events that led to the first violation that the scenario does not expect.
     pub(crate) cause: Vec<JournalEntry>,
     /// The result of `--seeds`.
-    pub(crate) schedules: Option<SeedRuns>,
+    pub(crate) seed_runs: Option<SeedRuns>,
     /// The lines whose transcript differs on real nodes, but only in ways that timing explains.
     pub(crate) timing_lines: Vec<usize>,
     /// The value of `--insert`.
@@ -54,7 +53,7 @@ pub(crate) struct SeedRuns {
 
 #[derive(Debug)]
 pub(crate) struct SeedFailure {
-    pub(crate) what: String,
+    pub(crate) message: String,
     pub(crate) causes: Vec<&'static str>,
 }
 
@@ -137,7 +136,7 @@ impl RunReport {
 
     /// The distinct outcomes of `--seeds`.
     pub(crate) fn outcomes(&self) -> Vec<Row> {
-        let rows = self.schedules.iter().flat_map(|seeds| {
+        let rows = self.seed_runs.iter().flat_map(|seeds| {
             seeds
                 .outcomes
                 .rows(|seed| format!("{} --transcript", self.repeat_command(*seed)))
@@ -147,7 +146,7 @@ impl RunReport {
 
     /// The warnings of this run, and of the runs with all other seeds.
     pub(crate) fn warnings(&self) -> usize {
-        self.outcome.warnings.len() + self.schedules.as_ref().map_or(0, |seeds| seeds.warnings)
+        self.outcome.warnings.len() + self.seed_runs.as_ref().map_or(0, |seeds| seeds.warnings)
     }
 
     /// An entry of the journal in the wording of the scenario's version.
@@ -181,7 +180,7 @@ impl RunReport {
     /// The result of each invariant in this run and in those of `--seeds`.
     pub(crate) fn checks(&self) -> Checks {
         let mut checks = self.outcome.judgement.checks();
-        if let Some(seeds) = &self.schedules {
+        if let Some(seeds) = &self.seed_runs {
             checks.merge(seeds.outcomes.checks.clone());
         }
         checks
@@ -203,7 +202,7 @@ impl RunReport {
     }
 
     pub(crate) fn status(&self) -> RunStatus {
-        match &self.schedules {
+        match &self.seed_runs {
             _ if self.fails_by_warnings() => RunStatus::Failed,
             _ if self.change == Some(Change::Introduced) => RunStatus::Failed,
             _ if self.change == Some(Change::Shared) => RunStatus::Shared,
@@ -219,7 +218,7 @@ impl RunReport {
     }
 
     fn passed_with_all_seeds(&self) -> bool {
-        self.schedules
+        self.seed_runs
             .as_ref()
             .is_none_or(|seeds| seeds.failed.is_empty() && !seeds.is_interrupted)
     }
@@ -249,7 +248,6 @@ fn to_current_version(
     convert_scenario(text, &options, refusals, &mut load).ok()
 }
 
-/// The hash of one or several scenarios.
 pub(crate) fn hash(reports: &[RunReport]) -> u64 {
     let mut hash = RunsHash::default();
     for report in reports {
@@ -258,8 +256,8 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
     hash.value()
 }
 
-/// The scenario file that reproduces a run of `sweep` or `exhaust`. If `original` requires its commands to take effect, a
-/// rejected request still fails the file, because that may be its only failure.
+/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. If `original` treats ineffective commands as failures,
+/// so does the new file for rejected requests, because a rejection may be the failure to reproduce.
 pub(crate) fn reproducer(
     original: &Scenario,
     text: &str,
@@ -274,7 +272,6 @@ pub(crate) fn reproducer(
     to_current_version(text, options, loaded, refusals).unwrap_or_else(|| with_version_line(text))
 }
 
-/// A copy of `source` with its text replaced.
 pub(crate) fn with_text(source: &ScenarioText, text: &str) -> ScenarioText {
     ScenarioText {
         path: source.path.clone(),

@@ -20,7 +20,7 @@ const RUNS_PER_JOB: usize = 8;
 pub(super) struct Group<'a> {
     pub(super) count: usize,
     pub(super) first: &'a SweepPoint,
-    /// The first run, without its outcome.
+    /// The first run of the group. Its `outcome` field is cleared to save memory.
     pub(super) trial: SweepTrial,
     pub(super) causes: Vec<&'static str>,
     /// Whether a process exits unexpectedly, which is only a warning before scenario version 3.
@@ -42,14 +42,13 @@ impl Group<'_> {
     }
 }
 
-/// The results of all runs of a sweep.
 pub(super) struct Results<'a> {
     pub(super) source: &'a ScenarioText,
     pub(super) scenario: &'a Scenario,
     /// The releases of `--jars`.
     pub(super) jars: &'a [Release],
     pub(super) sweep: &'a Sweep<'a>,
-    /// The runs that passed, and then the failures with the rarest last.
+    /// The passing groups and then the failing groups, each in descending order of size.
     pub(super) groups: Vec<Group<'a>>,
     pub(super) outcomes: Tally<SweepTrial>,
     /// The first warning of each line in any run, by its position.
@@ -135,7 +134,6 @@ impl<'a> Results<'a> {
         self.groups.iter().map(|group| group.count).sum()
     }
 
-    /// The command that repeats a run.
     pub(super) fn repeat_command(&self, trial: &SweepTrial) -> String {
         let text = &self.source.text;
         let line = |position| LineColumn::from_offset(text, position).line;

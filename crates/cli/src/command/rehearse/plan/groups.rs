@@ -119,8 +119,7 @@ impl StepBuilder<'_> {
         }
     }
 
-    /// Adds a stop for each node. Ids are validated later, because they may belong to brokers that appear only in the metadata
-    /// log.
+    /// Adds a stop for each node. Ids are validated later, because a broker may be known only from the metadata log.
     pub(super) fn stop(&mut self, group: &Group) -> Result<(), Diagnosis> {
         let ids = match group {
             Group::Ids(ids) => ids.clone(),
@@ -188,7 +187,7 @@ impl StepBuilder<'_> {
         self.start(&Group::Ids(vec![id]), release)
     }
 
-    /// Refuses a node that a step has stopped.
+    /// Fails if an earlier step has stopped the node.
     pub(super) fn check_running(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
         if self.is_stopped(id) {
             return Err(Diagnosis::new(format!("node {id} is stopped already"))

@@ -54,7 +54,7 @@ impl Outcome {
             .results
             .outcomes
             .iter()
-            .filter(|(end, _)| !end.failed_lines.is_empty());
+            .filter(|(state, _)| !state.failed_lines.is_empty());
         failed.map(|(_, (count, _))| count).sum()
     }
 }
@@ -64,18 +64,18 @@ pub(super) fn rows(
     text: &str,
     repeat_command: impl Fn(&[Command]) -> String,
 ) -> Vec<Row> {
-    let rows = results.outcomes.iter().map(|(end, (count, commands))| {
-        let failures = end
+    let rows = results.outcomes.iter().map(|(state, (count, commands))| {
+        let failures = state
             .failed_lines
             .iter()
             .map(|(start, end)| format!("fails `{}`", &text[*start..*end]));
         Row {
-            outcome: end.outcome.clone(),
+            outcome: state.outcome.clone(),
             count: *count,
             failures: failures
-                .chain(end.violated.map(|id| format!("violates {id}")))
+                .chain(state.violated.map(|id| format!("violates {id}")))
                 .collect(),
-            again: repeat_command(commands),
+            repeat_command: repeat_command(commands),
         }
     });
     outcomes::most_frequent_first(rows.collect())
@@ -188,13 +188,13 @@ fn document<'a>(
 /// Prints the result. `report` is the run of the counterexample, and `repeat_command` reproduces that run.
 pub(super) fn print(
     console: &mut Console,
-    form: OutputFormat,
+    format: OutputFormat,
     (name, bounds): (&str, Bounds),
     outcome: &Outcome,
     report: Option<&RunReport>,
     repeat_command: Option<&str>,
 ) -> Result<(), CommandError> {
-    if form == OutputFormat::Json {
+    if format == OutputFormat::Json {
         return files::json::print(console, &document((name, bounds), outcome, report));
     }
     let (states, paths) = (outcome.results.states, outcome.results.paths);

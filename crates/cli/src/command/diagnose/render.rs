@@ -88,7 +88,7 @@ fn causes(diagnosis: &Diagnosis, verbose: bool) -> Vec<SummaryLine> {
     lines
 }
 
-/// The problems that are not among the causes.
+/// Formats the problems that [`causes`] does not already report.
 fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
     let is_explained = !diagnosis.findings.is_empty();
     let has_damage = has_cause(diagnosis, Cause::DamagedFile);
@@ -158,7 +158,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
             lines.extend(script(&procedure.commands));
         }
     }
-    if let Some(request) = missing_evidence(diagnosis) {
+    if let Some(request) = missing_logs_message(diagnosis) {
         let warning = format!("another procedure is withheld: {request}");
         lines.push(line(Tone::Warning, warning));
     }
@@ -173,14 +173,14 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
 }
 
 /// A message that requests the replica logs that a recovery procedure needs; `None` if no log is missing.
-fn missing_evidence(diagnosis: &Diagnosis) -> Option<String> {
-    let unread = &diagnosis.unread_replicas;
-    let partitions: BTreeSet<&String> = unread.values().flatten().collect();
+fn missing_logs_message(diagnosis: &Diagnosis) -> Option<String> {
+    let missing_logs = &diagnosis.unread_replicas;
+    let partitions: BTreeSet<&String> = missing_logs.values().flatten().collect();
     let example = visible(partitions.first()?);
     Some(format!(
         "the given files do not show the log ends of {} (such as {example}) on {}; stop these brokers, and run `kraftsim collect` on them",
         counted(partitions.len() as u64, "partition"),
-        describe::nodes(&unread.keys().copied().collect::<Vec<_>>()),
+        describe::nodes(&missing_logs.keys().copied().collect::<Vec<_>>()),
     ))
 }
 
@@ -189,7 +189,7 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
     let has_facts = |id: &records::NodeId| facts.iter().any(|facts| facts.node == *id);
     let hint = if verdict.has(|kind| matches!(kind, ProblemKind::Interrupted)) {
         return "the search for a recovery procedure was interrupted".to_owned();
-    } else if let Some(request) = missing_evidence(diagnosis) {
+    } else if let Some(request) = missing_logs_message(diagnosis) {
         &format!(": {request}")
     } else if has_cause(diagnosis, Cause::Configuration)
         || verdict.has(|kind| matches!(kind, ProblemKind::EntryPoint(..)))

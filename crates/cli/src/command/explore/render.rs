@@ -195,7 +195,7 @@ pub(super) fn print_verdict(
     Ok(())
 }
 
-/// How many seeds have run, and why the other requested ones have not.
+/// Describes how many seeds ran, and why the campaign stopped early if it did.
 pub(super) fn describe_seed_count(
     args: &ExploreArgs,
     summary: &Summary,

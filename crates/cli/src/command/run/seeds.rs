@@ -38,23 +38,23 @@ pub(super) fn check(
 ) -> Result<bool, Diagnosis> {
     let jobs = Jobs::new(jobs)?;
     for report in reports {
-        let mut schedules = SeedRuns::default();
+        let mut seed_runs = SeedRuns::default();
         let run = |seed| (seed, run_seed(report, seed));
-        schedules.ran = jobs.stream(
+        seed_runs.ran = jobs.stream(
             seeds.from..seeds.to,
             || true,
             run,
             |(seed, (failure, outcome))| {
-                schedules
+                seed_runs
                     .failed
                     .extend(failure.map(|failure| (seed, failure)));
                 let Some(outcome) = outcome else {
                     return ControlFlow::Continue(());
                 };
-                schedules.outcomes.add(&outcome, seed);
-                schedules.warnings += outcome.warnings.len();
+                seed_runs.outcomes.add(&outcome, seed);
+                seed_runs.warnings += outcome.warnings.len();
                 for warning in outcome.warnings {
-                    schedules
+                    seed_runs
                         .warnings_by_offset
                         .entry(warning.span.start)
                         .or_insert((seed, warning, 0))
@@ -63,13 +63,13 @@ pub(super) fn check(
                 ControlFlow::Continue(())
             },
         );
-        schedules.is_interrupted = schedules.ran < seeds.count();
-        report.schedules = Some(schedules);
+        seed_runs.is_interrupted = seed_runs.ran < seeds.count();
+        report.seed_runs = Some(seed_runs);
     }
     Ok(jobs.interrupted())
 }
 
-/// The changed rules without which every run is the same.
+/// Returns the ids of the rule changes that affect no run.
 pub(super) fn unused_rules(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<String> {
     let changes =
         |report: &RunReport| outcomes::scenario_rule_changes(&report.source.text, &report.options);
@@ -124,8 +124,8 @@ fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<Scena
     let mut outcome = match rerun(report, &scenario, &report.options) {
         Ok(outcome) => outcome,
         Err(problem) => {
-            let (what, causes) = (describe(&problem), Vec::new());
-            return (Some(SeedFailure { what, causes }), None);
+            let (message, causes) = (describe(&problem), Vec::new());
+            return (Some(SeedFailure { message, causes }), None);
         }
     };
     // Drop the large fields, because results are buffered until earlier seeds finish.
@@ -136,9 +136,12 @@ fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<Scena
     let violation = judgement
         .first_failure()
         .map(|failure| failure.violation.to_string());
-    let what = violation.or_else(|| judgement.failed_lines().next().map(describe));
+    let message = violation.or_else(|| judgement.failed_lines().next().map(describe));
     let causes = Vec::from_iter(judgement.causes());
-    (what.map(|what| SeedFailure { what, causes }), Some(outcome))
+    (
+        message.map(|message| SeedFailure { message, causes }),
+        Some(outcome),
+    )
 }
 
 /// Ignores differences in the transcript that only timing explains, because real nodes are scheduled differently from the model.

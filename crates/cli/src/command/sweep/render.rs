@@ -71,14 +71,15 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
     Ok(())
 }
 
-/// The runs with one result. `ending` is the raw text of `outcome`, `held` is the older name of `passed`, and `again` is the
-/// command that repeats the first run.
+/// A group of runs with the same result.
 #[derive(Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a JSON key")]
 struct GroupDocument<'a> {
-    ending: &'a str,
+    #[serde(rename = "ending")]
+    raw_outcome: &'a str,
     outcome: &'a str,
-    held: bool,
+    #[serde(rename = "held")]
+    legacy_passed: bool,
     passed: bool,
     runs: usize,
     first: String,
@@ -87,7 +88,8 @@ struct GroupDocument<'a> {
     recovery: Vec<String>,
     known_bugs: &'a [&'static str],
     exit_warning: bool,
-    again: String,
+    #[serde(rename = "again")]
+    repeat_command: String,
 }
 
 #[derive(Serialize)]
@@ -95,7 +97,8 @@ struct Document<'a> {
     file: &'a str,
     without_fault: &'a str,
     unreached_without_fault: Option<&'static str>,
-    endings: Vec<GroupDocument<'a>>,
+    #[serde(rename = "endings")]
+    groups: Vec<GroupDocument<'a>>,
     outcomes: Vec<outcomes::Row>,
     checks: checks::Document,
     #[serde(flatten)]
@@ -112,9 +115,9 @@ pub(super) fn document(
     exit: Exit,
 ) -> impl Serialize {
     let rows = results.groups.iter().map(|group| GroupDocument {
-        ending: &group.trial.run.text,
+        raw_outcome: &group.trial.run.text,
         outcome: group.description(),
-        held: !group.has_failed(),
+        legacy_passed: !group.has_failed(),
         passed: !group.has_failed(),
         runs: group.count,
         first: group.first.to_string(),
@@ -123,13 +126,13 @@ pub(super) fn document(
         recovery: strings(&group.trial.recovery),
         known_bugs: &group.causes,
         exit_warning: group.has_exit_warning,
-        again: results.repeat_command(&group.trial),
+        repeat_command: results.repeat_command(&group.trial),
     });
     Document {
         file: &results.source.name,
         without_fault: &results.sweep.without.text,
         unreached_without_fault: results.sweep.unmet_liveness_property(),
-        endings: rows.collect(),
+        groups: rows.collect(),
         outcomes: results.outcome_rows(),
         checks: checks::document(&results.outcomes.checks),
         jars,

@@ -142,7 +142,7 @@ fn print_summary(
     let undecided = undecided.concat();
     let has_jars = reports.iter().any(|report| !report.all_jars().is_empty());
     let events: u64 = reports.iter().map(|report| report.outcome.events).sum();
-    let unread = match unreadable {
+    let unreadable_note = match unreadable {
         0 => String::new(),
         count if has_jars => format!(", {count} cannot run"),
         count => format!(", {count} cannot be read"),
@@ -154,7 +154,7 @@ fn print_summary(
     };
     let seed_runs = reports
         .iter()
-        .flat_map(|report| &report.schedules)
+        .flat_map(|report| &report.seed_runs)
         .map(|seed_runs| seed_runs.ran)
         .min();
     let seed_runs = seed_runs.map_or(String::new(), |count| {
@@ -166,7 +166,7 @@ fn print_summary(
     };
     let hash = super::report::hash(reports);
     let line = format!(
-        "{passed} passed, {failed} failed{only_output}{undecided}{seed_runs}{unread}{warnings}, {events} events, hash {hash:016x}"
+        "{passed} passed, {failed} failed{only_output}{undecided}{seed_runs}{unreadable_note}{warnings}, {events} events, hash {hash:016x}"
     );
     let is_success = passed == reports.len() && unreadable == 0;
     let tone = if is_success { Tone::Good } else { Tone::Bad };
@@ -342,7 +342,7 @@ fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Resul
 /// Prints the first failing seed for each set of known causes.
 fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
     let Some(seeds) = report
-        .schedules
+        .seed_runs
         .as_ref()
         .filter(|seeds| !seeds.failed.is_empty())
     else {
@@ -352,7 +352,7 @@ fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Res
     for (seed, failure) in &seeds.failed {
         by_causes
             .entry(&failure.causes)
-            .or_insert((0, *seed, &failure.what))
+            .or_insert((0, *seed, &failure.message))
             .0 += 1;
     }
     let (name, ran) = (&report.source.name, seeds.ran);
@@ -371,7 +371,7 @@ fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Res
 /// Prints the lines that have warnings only with other seeds.
 fn print_seed_warnings(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let warnings_by_offset = report
-        .schedules
+        .seed_runs
         .iter()
         .flat_map(|seed_runs| &seed_runs.warnings_by_offset);
     let printed = &report.outcome.warnings;

@@ -61,8 +61,7 @@ fn write_page(page: &mut String) -> fmt::Result {
     Ok(())
 }
 
-/// One row for each rule and one column for each line of releases. A cell is blank if the behaviour is the same as in
-/// the previous column.
+/// Writes a table of rules by release line. A cell is blank if the behaviour is unchanged from the previous column.
 fn write_overview(page: &mut String, columns: &[Vec<RuleRow>]) -> fmt::Result {
     let names = RuleSet::ALL.map(RuleSet::name);
     writeln!(
@@ -139,7 +138,6 @@ fn write_rule(page: &mut String, row: &RuleRow, active_behaviours: &[&str]) -> f
     Ok(())
 }
 
-/// The behaviour that a known bug sets.
 fn behaviour_set_by(bug: &str, row: &RuleRow) -> &'static str {
     let rules = rules_without_bugs(RuleSet::V4_4)
         .with(bug)

@@ -14,7 +14,6 @@ use terminal::console::Tone;
 
 use super::{logs, tool_outputs};
 
-/// Prints the files that were found, and then the result of each phase.
 pub(super) fn print(
     console: &mut Console,
     sources: &[InputNode],
@@ -206,7 +205,6 @@ fn describe_bootstrap(activation: &ActivationOutcome) -> String {
     format!("{count} {origin}")
 }
 
-/// Prints the files that the rehearsal created or changed.
 fn print_changed_files(
     console: &mut Console,
     source: &InputNode,
