@@ -43,7 +43,6 @@ impl ApiVersionsRequest {
     }
 }
 
-/// The fields of a request, and their encoding.
 pub(crate) fn request_schema(prefix: RequestPrefix) -> Option<(&'static StructSchema, Layout)> {
     let (schema, first_flexible) = match prefix.api_key {
         envelope::API_KEY => (envelope::EnvelopeRequest::SCHEMA, 0),

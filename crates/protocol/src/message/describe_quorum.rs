@@ -27,7 +27,6 @@ rpc! {
 /// Response to `DESCRIBE_QUORUM`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DescribeQuorumResponse {
-    /// The top-level error.
     pub error_code: Errors,
     /// `None` if there is a top-level error.
     pub partition: Option<DescribeQuorumPartitionResponse>,
@@ -94,7 +93,6 @@ impl DescribeQuorumResponse {
 message! {
     /// Response to `DESCRIBE_QUORUM`.
     pub struct DescribeQuorumResponseData {
-        /// The top-level error.
         error_code: Errors = "errorCode", since 0;
         /// Unused by Raft.
         error_message: Option<String> = ignorable "errorMessage", since 2, default Some(String::new());

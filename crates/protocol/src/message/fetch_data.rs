@@ -70,7 +70,6 @@ message! {
     /// Response to [`super::FetchRequest`].
     pub struct FetchResponseData {
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 1;
-        /// The top-level error.
         error_code: Errors = ignorable "errorCode", since 7;
         session_id: i32 = "sessionId", since 7;
         /// The topic of the metadata log; empty if there is a top-level error.
@@ -99,7 +98,6 @@ message! {
         log_start_offset: i64 = ignorable "logStartOffset", since 5, default -1;
         /// The position at which the follower must truncate its log.
         diverging_epoch: EpochEndOffsetData = "divergingEpoch", since 12, tag 0;
-        /// The leader known to the responder.
         current_leader: LeaderIdAndEpochData = "currentLeader", since 12, tag 1;
         /// The checkpoint that the follower must fetch.
         snapshot_id: FetchSnapshotIdData = "snapshotId", since 12, tag 2;

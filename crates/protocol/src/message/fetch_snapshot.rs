@@ -36,7 +36,6 @@ rpc! {
 /// Response to [`FetchSnapshotRequest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchSnapshotResponse {
-    /// The top-level error.
     pub error_code: Errors,
     /// `None` if there is a top-level error.
     pub partition: Option<FetchSnapshotPartitionResponse>,
@@ -78,7 +77,6 @@ message! {
     pub struct FetchSnapshotResponseData {
         /// Unused by Raft.
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 0;
-        /// The top-level error.
         error_code: Errors = "errorCode", since 0;
         /// The topic of the metadata log; empty if there is a top-level error.
         topics: Vec<FetchSnapshotResponseTopic> = "topics", since 0;
@@ -99,7 +97,6 @@ message! {
         index: i32 = "index", since 0;
         error_code: Errors = "errorCode", since 0;
         snapshot_id: SnapshotIdData = "snapshotId", since 0;
-        /// The leader known to the responder.
         current_leader: CurrentLeaderData = "currentLeader", since 0, tag 0;
         /// Size of the whole checkpoint file in bytes.
         size: i64 = "size", since 0;

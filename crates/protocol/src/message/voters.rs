@@ -95,7 +95,6 @@ message! {
         /// Unused by Raft.
         throttle_time_ms: i32 = "throttleTimeMs", since 0;
         error_code: Errors = "errorCode", since 0;
-        /// The leader known to the responder.
         current_leader: CurrentLeaderData = "currentLeader", since 0, tag 0;
     }
 

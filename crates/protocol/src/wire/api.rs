@@ -95,7 +95,6 @@ impl Api {
         }
     }
 
-    /// The encoding of a version.
     pub(super) fn layout(self, version: i16) -> Layout {
         Layout::for_version(version, self.first_flexible_version())
     }

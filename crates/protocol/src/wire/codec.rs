@@ -155,40 +155,32 @@ fn attach_unknown_fields<F: Described>(
     let mut attached_paths: Vec<String> = Vec::new();
     let mut tag_error = None;
     let mut attach = |path: &Path<'_>, schema, fields: &mut TaggedFields| {
-        let struct_path = path.relative_to_root();
-        let Some((_, unknown_fields)) = unknown
-            .iter()
-            .find(|(location, _)| *location == struct_path)
+        let parent = path.relative_to_root();
+        let Some((_, unknown_fields)) = unknown.iter().find(|(location, _)| *location == parent)
         else {
             return;
         };
         if let Some((tag, problem)) = unknown_fields.problem(schema) {
-            tag_error.get_or_insert((struct_path.clone(), tag, problem.reason()));
+            tag_error.get_or_insert((parent.clone(), tag, problem.reason()));
         }
         *fields = unknown_fields.clone();
-        attached_paths.push(struct_path);
+        attached_paths.push(parent);
     };
     if layout.encoding == Encoding::Flexible {
         data.each_struct(&Path::Root(kind.name()), layout, &mut attach);
     }
-    let unattached_fields = unknown.iter().find(|(location, _)| {
-        !attached_paths
-            .iter()
-            .any(|struct_path| struct_path == location)
-    });
-    if let Some((struct_path, fields)) = unattached_fields {
+    let unattached_fields = unknown
+        .iter()
+        .find(|(location, _)| !attached_paths.iter().any(|parent| parent == location));
+    if let Some((parent, fields)) = unattached_fields {
         let tag = fields.as_slice().first().map_or(0, |field| field.tag);
-        tag_error = Some((
-            struct_path.to_owned(),
-            tag,
-            "no such struct with tagged fields",
-        ));
+        tag_error = Some((parent.to_owned(), tag, "no such struct with tagged fields"));
     }
     match tag_error {
         None => Ok(()),
-        Some((struct_path, tag, reason)) => Err(EncodeError::UnknownTag {
+        Some((parent, tag, reason)) => Err(EncodeError::UnknownTag {
             kind,
-            within: struct_path,
+            within: parent,
             tag,
             reason,
         }),

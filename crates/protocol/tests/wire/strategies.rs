@@ -377,7 +377,6 @@ fn raft_response(api: ApiKey) -> BoxedStrategy<Response> {
     }
 }
 
-/// A random message of a kind.
 pub(crate) fn message(kind: Kind) -> BoxedStrategy<Message> {
     match (kind.api, kind.side) {
         (Api::Raft(api), Side::Request) => raft_request(api).prop_map(Message::Request).boxed(),

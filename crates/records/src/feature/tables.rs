@@ -118,9 +118,8 @@ const fn feature(
     }
 }
 
-/// Lowest level of `metadata.version` in 3.9.
+/// Lowest level of `metadata.version` in 3.9; 4.0 raised it.
 const MINIMUM_3_9: i16 = 1;
-/// Lowest level of `metadata.version` in 4.0 and later.
 const MINIMUM_4: i16 = 7;
 
 static KRAFT_LEVELS: [FeatureLevel; 2] = [

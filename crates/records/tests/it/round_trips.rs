@@ -107,7 +107,6 @@ fn struct_bytes(schema: &'static StructSchema, version: i16) -> BoxedStrategy<Ve
         .boxed()
 }
 
-/// The default of a tagged field, as bytes.
 fn default_bytes(field: &FieldSchema) -> Vec<u8> {
     struct Encoder(FieldKind, Vec<u8>);
     impl Visitor for Encoder {

@@ -46,7 +46,6 @@ pub(crate) fn line(branch: &str) -> Line {
     branch.parse().expect("fact tables name known lines")
 }
 
-/// One field of a flattened schema.
 pub(crate) struct FlatField {
     /// Path such as `EndPoints[].Name`, with every segment in lower camel case.
     pub path: String,
