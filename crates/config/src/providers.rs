@@ -91,7 +91,6 @@ struct Provider {
     allowed_variables: Option<Regex>,
 }
 
-/// The result of looking up a reference in a provider.
 enum Lookup {
     Value(String),
     /// The provider has no value. As in Kafka, the reference stays in the text.

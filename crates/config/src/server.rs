@@ -25,8 +25,7 @@ pub use values::MAX_ITEMS;
 use values::{Entries, Values};
 
 impl ServerConfig {
-    /// Reads and checks a configuration as the Kafka release does at startup or when formatting. `entries` are the keys and
-    /// values in the order of the file.
+    /// Parses and validates key-value `entries`, in file order, as the Kafka release does at startup or when formatting.
     pub fn parse<K: Into<String>, V: Into<String>>(
         rules: &Rules,
         entries: impl IntoIterator<Item = (K, V)>,

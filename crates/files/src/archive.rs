@@ -121,7 +121,7 @@ pub fn strip_subdir<'a>(path: &'a str, subdir: &str) -> Option<&'a str> {
 pub fn open(
     path: &Path,
     budget: &mut Budget,
-    policy_for: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+    select: &mut dyn FnMut(&Candidate) -> ReadPolicy,
 ) -> io::Result<Option<(Compression, TreeContents)>> {
     let RegularFile { file, metadata } = regular::open(path)?;
     let head = read_head(&file)?;
@@ -141,10 +141,10 @@ pub fn open(
         || input_from_start(compression, &file, size),
         unpacked_limit(size),
     );
-    let mut first = run_pass(input()?, limit, FIRST_PASS_BYTES, budget, policy_for);
+    let mut first = run_pass(input()?, limit, FIRST_PASS_BYTES, budget, select);
     let mut reason = "reading stopped before this member".to_owned();
     if !first.deferred.is_empty() && !first.is_over_budget {
-        let mut policy_for = |entry: &Candidate| {
+        let mut select = |entry: &Candidate| {
             if first.deferred.contains_key(entry.path) {
                 ReadPolicy::File
             } else {
@@ -156,7 +156,7 @@ pub fn open(
             limit,
             u64::MAX,
             &mut Budget::default(),
-            &mut policy_for,
+            &mut select,
         );
         let (stored, not_read) = second.tree.into_parts();
         for ReadFile { path, content, .. } in stored {
@@ -218,10 +218,10 @@ pub fn read(
     compressed: impl Read,
     size: u64,
     budget: &mut Budget,
-    policy_for: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+    select: &mut dyn FnMut(&Candidate) -> ReadPolicy,
 ) -> TreeContents {
     let input = stream(compression, compressed);
-    let single_pass = run_pass(input, unpacked_limit(size), u64::MAX, budget, policy_for);
+    let single_pass = run_pass(input, unpacked_limit(size), u64::MAX, budget, select);
     report_deferred_as_skipped(single_pass, "a hard link to a member that was not read")
 }
 

@@ -164,7 +164,6 @@ fn try_to_write(folder: &Path) -> io::Result<()> {
     temp_builder(0o600).tempfile_in(folder)?.close()
 }
 
-/// The hint for a file or a folder that cannot be written.
 fn write_advice(error: &io::Error) -> &'static str {
     match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
@@ -238,8 +237,7 @@ impl WriteError {
 }
 
 impl NewFolder {
-    /// Creates the folder that an option such as `--write` names, with everything that `fill` writes. On failure, the folder
-    /// is removed, so the same command can run again.
+    /// Creates the folder for an option such as `--write`, and calls `fill` to populate it. On failure, the folder is removed.
     pub fn for_option(
         dir: &Path,
         option: &str,

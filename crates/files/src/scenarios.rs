@@ -32,8 +32,7 @@ impl ScenarioText {
     }
 }
 
-/// The given files, and all scenarios below the given directories. Each file appears once. The order is that of the
-/// arguments, and alphabetical within a directory.
+/// Reads the scenarios at or below `paths`, without duplicates: in argument order, and alphabetically within a directory.
 pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
     let mut scenario_paths = Vec::new();
     for path in paths {
@@ -129,7 +128,7 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
         .to_str()
         .ok_or_else(|| cannot_read(dir).found("its name is not UTF-8"))?;
     let mut disk = ReadOnlyDisk::new(StdDisk::new());
-    let tree = read_tree(&mut disk, root, &mut Budget::default(), &mut read_policy)
+    let tree = read_tree(&mut disk, root, &mut Budget::default(), &mut select)
         .map_err(|error| cannot_read(dir).found(error.to_string()))?;
     let files = tree
         .into_complete_files()
@@ -142,7 +141,7 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
 }
 
-fn read_policy(entry: &Candidate) -> ReadPolicy {
+fn select(entry: &Candidate) -> ReadPolicy {
     let is_scenario = Path::new(entry.path)
         .extension()
         .is_some_and(|extension| extension == SUFFIX);

@@ -35,7 +35,6 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<String, String> {
     Ok(text.trim_start_matches(BYTE_ORDER_MARK).to_owned())
 }
 
-/// Like [`decode`], but replaces invalid bytes.
 pub(crate) fn decode_lossy(bytes: &[u8]) -> String {
     decode(bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into_owned())
 }

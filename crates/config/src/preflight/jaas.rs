@@ -12,8 +12,7 @@ pub(super) struct JaasEntry<'a> {
 }
 
 impl<'a> JaasEntry<'a> {
-    /// Reads `MODULE FLAG NAME=VALUE …;`. The result is `None` for any other form, such as one with comments or
-    /// escapes. The preflight checks skip such entries.
+    /// Parses `MODULE FLAG NAME=VALUE …;`. Returns `None` for any other syntax, such as comments or escapes.
     pub(super) fn parse(mut text: &'a str) -> Option<Self> {
         if text.contains('\\') {
             return None;

@@ -12,7 +12,6 @@ pub(super) fn is_unresolved(value: &str) -> bool {
     value.contains("${")
 }
 
-/// The items of a list that are not empty.
 pub(super) fn items(list: &str, separator: char) -> impl Iterator<Item = &str> {
     list.split(separator)
         .map(str::trim)

@@ -59,7 +59,6 @@ pub enum ConfigError {
 /// Maximum number of characters of a value in an error message.
 const MAX_VALUE_CHARS: usize = 200;
 
-/// A value for an error message, possibly shortened.
 pub(super) fn abbreviate(value: &str) -> String {
     match value.char_indices().nth(MAX_VALUE_CHARS) {
         Some((end, _)) => format!("{}… ({} bytes)", &value[..end], value.len()),
@@ -86,7 +85,6 @@ impl ConfigError {
     }
 }
 
-/// Returns a [`ConfigError::Inconsistent`] error.
 pub(super) fn reject<T>(problem: impl Into<String>, remedy: &str) -> Result<T, ConfigError> {
     Err(ConfigError::Inconsistent {
         problem: problem.into(),
@@ -102,7 +100,6 @@ pub(super) fn invalid_value(key: &str, value: &str, expected: &str) -> ConfigErr
     }
 }
 
-/// Refuses an entry of a list of listeners or voters.
 pub(super) fn reject_entry(list: &str, entry: &str, remedy: &str) -> Result<(), ConfigError> {
     reject(format!("{list} contains {entry}"), remedy)
 }

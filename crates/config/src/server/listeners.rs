@@ -207,7 +207,6 @@ fn listener_error(key: &'static str, found: &str, expected: &str) -> ConfigError
     }
 }
 
-/// `controller.listener.names`, in the order of the file.
 pub(super) fn controller_names(values: &Values) -> Vec<String> {
     const KEY: &str = "controller.listener.names";
     match values.rules.controller_listener_names {

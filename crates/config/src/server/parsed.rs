@@ -39,7 +39,6 @@ pub struct ServerConfig {
     /// `controller.quorum.bootstrap.servers`, in the order of the file.
     pub quorum_bootstrap_servers: Vec<HostAndPort>,
     pub quorum: QuorumSettings,
-    /// Segments, snapshots and retention of the metadata log.
     pub metadata_log: MetadataLogSettings,
     pub topics: TopicSettings,
     pub min_insync_replicas: i32,

@@ -68,7 +68,6 @@ impl fmt::Display for HostAndPort {
     }
 }
 
-/// Whether a host name or an address can contain this character.
 pub(super) fn is_host_char(character: char) -> bool {
     character.is_ascii_alphanumeric() || matches!(character, '-' | '.' | '_' | '%' | ':')
 }

@@ -11,10 +11,10 @@ log.dirs=/k/data
 controller.quorum.voters=1@127.0.0.1:19093,2@h2:9093";
 
 fn parse(text: &str) -> Result<ServerConfig, ConfigError> {
-    parse_for_release(Release::V4_4_0, text)
+    parse_for(Release::V4_4_0, text)
 }
 
-fn parse_for_release(release: Release, text: &str) -> Result<ServerConfig, ConfigError> {
+fn parse_for(release: Release, text: &str) -> Result<ServerConfig, ConfigError> {
     let lines = text.lines().filter_map(|line| line.split_once('='));
     ServerConfig::parse(&release.rules(), lines)
 }
@@ -89,7 +89,7 @@ fn broker_id_is_a_synonym_of_node_id() {
 fn a_configuration_for_zookeeper_has_no_roles() {
     let lines = "zookeeper.connect=localhost:2181\nbroker.id=1";
     assert!(
-        parse_for_release(Release::V3_9_2, lines)
+        parse_for(Release::V3_9_2, lines)
             .unwrap()
             .process_roles
             .is_empty()
@@ -97,7 +97,7 @@ fn a_configuration_for_zookeeper_has_no_roles() {
     let missing = ConfigError::Missing {
         key: "process.roles",
     };
-    assert_eq!(parse_for_release(Release::V4_0_0, lines), Err(missing));
+    assert_eq!(parse_for(Release::V4_0_0, lines), Err(missing));
 }
 
 #[test]
@@ -219,7 +219,7 @@ fn validation_differs_between_releases() {
         ),
     ] {
         for release in Release::ALL {
-            let is_rejected = parse_for_release(release, &lines(extra_lines)).is_err();
+            let is_rejected = parse_for(release, &lines(extra_lines)).is_err();
             let published = release.published();
             assert_eq!(
                 is_rejected,
@@ -233,7 +233,7 @@ fn validation_differs_between_releases() {
 #[test]
 fn startup_checks_more_than_formatting() {
     let parse_4_0 = |extra_lines: &str| {
-        parse_for_release(Release::V4_0_2, &format!("{STATIC_CONFIG}\n{extra_lines}")).unwrap()
+        parse_for(Release::V4_0_2, &format!("{STATIC_CONFIG}\n{extra_lines}")).unwrap()
     };
     assert_eq!(parse_4_0("").startup_error(), None);
     for extra_lines in [

@@ -17,7 +17,6 @@ use super::{ConfigError, ProcessRole, ServerConfig, limits, quorum};
 const PROTOCOL_VERSION: &str = "inter.broker.protocol.version";
 const CONTROL_PLANE: &str = "control.plane.listener.name";
 
-/// Early start listeners must be in `listeners`.
 pub(super) fn check_early_start_listeners(
     values: &Values,
     listeners: &[Listener],

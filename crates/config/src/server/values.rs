@@ -139,7 +139,6 @@ impl Values<'_> {
         }
     }
 
-    /// An integer; `None` if there is no value.
     pub(super) fn number(&self, key: &str) -> Option<i64> {
         parse_java_integer(self.text(key)?)
     }

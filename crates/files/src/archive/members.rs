@@ -31,12 +31,12 @@ pub(super) fn run_pass(
     limit: u64,
     eager_bytes: u64,
     budget: &mut Budget,
-    policy_for: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+    select: &mut dyn FnMut(&Candidate) -> ReadPolicy,
 ) -> Pass {
     let byte_limit = &ByteLimit::new(limit);
     let mut members = MemberReader {
         budget,
-        policy_for,
+        select,
         byte_limit,
         eager_bytes,
         seen_entries: BTreeMap::new(),
@@ -66,7 +66,7 @@ pub(super) fn run_pass(
 
 struct MemberReader<'a> {
     budget: &'a mut Budget,
-    policy_for: &'a mut dyn FnMut(&Candidate) -> ReadPolicy,
+    select: &'a mut dyn FnMut(&Candidate) -> ReadPolicy,
     byte_limit: &'a ByteLimit,
     eager_bytes: u64,
     seen_entries: BTreeMap<String, EntryKind>,
@@ -163,7 +163,7 @@ impl MemberReader<'_> {
             .ok()
             .or(is_topic.then_some(EntryKind::File { size: 0 }));
         let policy = candidate_kind.map_or(ReadPolicy::Nothing, |kind| {
-            (self.policy_for)(&Candidate {
+            (self.select)(&Candidate {
                 path: &path,
                 kind,
                 via: Via::Name,

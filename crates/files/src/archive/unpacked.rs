@@ -7,7 +7,6 @@ use std::io::{self, Read, Seek, SeekFrom};
 use super::header::fix_volume_label;
 use crate::limits::MAX_XZ_MEMORY_KIB;
 
-/// How many more bytes may be unpacked.
 pub(super) struct ByteLimit {
     limit: u64,
     remaining: Cell<u64>,

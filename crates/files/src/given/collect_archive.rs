@@ -79,7 +79,6 @@ impl Members {
 }
 
 impl CollectArchive {
-    /// Whether a file begins like an archive of `collect`.
     pub(super) fn is_collect_archive(file: &str) -> bool {
         archive::begins_with(Path::new(file), format::VERSION_MEMBER) == Some(true)
     }
@@ -91,14 +90,14 @@ impl CollectArchive {
                 .advice("copy it again, or repeat kraftsim collect; a terminal, as with `exec -t`, corrupts its output")
         };
         let is_collected = Self::is_collect_archive(file);
-        let mut policy_for = |_: &Candidate| {
+        let mut select = |_: &Candidate| {
             if is_collected {
                 ReadPolicy::Whole
             } else {
                 ReadPolicy::Nothing
             }
         };
-        let result = archive::open(Path::new(file), &mut Budget::default(), &mut policy_for);
+        let result = archive::open(Path::new(file), &mut Budget::default(), &mut select);
         let result = result.map_err(|error| {
             Diagnosis::new(format!("cannot read the archive: {error}")).at(file).advice("give an archive of `kraftsim collect`, or each node's server.properties with -c")
         })?;
@@ -219,14 +218,13 @@ impl CollectArchive {
             .map(|directory| &directory.path)
     }
 
-    /// Reads the entries of `dir` that `policy_for` selects. Files that were listed but not copied appear empty.
-    pub(super) fn read(&self, dir: &str, policy_for: &mut EntryFilter) -> ScannedDirectory {
+    /// Reads the entries of `dir` that `select` selects. Files that were listed but not copied appear empty.
+    pub(super) fn read(&self, dir: &str, select: &mut EntryFilter) -> ScannedDirectory {
         let entry = self
             .existing_dirs()
             .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir));
-        let tree = entry.map(|(directory, content)| {
-            content.read(directory, &mut |entry| policy_for(dir, entry))
-        });
+        let tree = entry
+            .map(|(directory, content)| content.read(directory, &mut |entry| select(dir, entry)));
         ScannedDirectory {
             dir: dir.to_owned(),
             place: dir.to_owned(),
@@ -239,7 +237,7 @@ impl Content {
     fn read(
         &self,
         directory: &Directory,
-        policy_for: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+        select: &mut dyn FnMut(&Candidate) -> ReadPolicy,
     ) -> TreeContents {
         let mut tree = TreeContents::default();
         let via = if directory.has_links {
@@ -247,10 +245,10 @@ impl Content {
         } else {
             Via::Name
         };
-        let mut policy_for = |path: &str, kind| policy_for(&Candidate { path, kind, via });
+        let mut select = |path: &str, kind| select(&Candidate { path, kind, via });
         let folders = self.folders.iter().map(|folder| &folder.name);
         for path in folders.chain(&directory.metadata_logs) {
-            match policy_for(path, EntryKind::Directory) {
+            match select(path, EntryKind::Directory) {
                 ReadPolicy::Whole => tree.add_directory(path),
                 ReadPolicy::File | ReadPolicy::Openable => {
                     tree.add_skipped(path, "a directory, not a regular file");
@@ -275,9 +273,7 @@ impl Content {
             .iter()
             .map(|(path, size)| (path.clone(), *size, Bytes::new()));
         for (path, size, content) in copied.chain(listed) {
-            if let ReadPolicy::Whole | ReadPolicy::File =
-                policy_for(&path, EntryKind::File { size })
-            {
+            if let ReadPolicy::Whole | ReadPolicy::File = select(&path, EntryKind::File { size }) {
                 tree.add(ReadFile {
                     content: Some(content),
                     ..ReadFile::without_content(path, size)

@@ -103,7 +103,6 @@ impl Directories {
         Ok(Self::Local(dir_mounts))
     }
 
-    /// The `collect` archive, if the directories come from one.
     pub(super) fn archive(&self) -> Option<&CollectArchive> {
         match self {
             Self::Archive(archive, _) => Some(archive),
@@ -158,17 +157,14 @@ impl Directories {
     pub(super) fn read(
         &self,
         budget: &mut Budget,
-        policy_for: &mut EntryFilter,
+        select: &mut EntryFilter,
     ) -> Vec<ScannedDirectory> {
         let dir_mounts = match self {
             Self::Archive(archive, paths) => {
-                return paths
-                    .iter()
-                    .map(|dir| archive.read(dir, policy_for))
-                    .collect();
+                return paths.iter().map(|dir| archive.read(dir, select)).collect();
             }
             Self::Copied(copy, dirs_in_copy) => {
-                return copy.read(dirs_in_copy, budget, policy_for);
+                return copy.read(dirs_in_copy, budget, select);
             }
             Self::Local(dir_mounts) => dir_mounts,
         };
@@ -178,7 +174,7 @@ impl Directories {
                 Mount::Bind(host_path) => (
                     host_path,
                     read_tree(&mut disk, host_path, budget, &mut |entry| {
-                        policy_for(dir, entry)
+                        select(dir, entry)
                     }),
                 ),
                 _ => (dir, Err(missing_directory(dir))),

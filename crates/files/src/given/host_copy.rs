@@ -41,7 +41,7 @@ enum CopyKind {
         directories: BTreeMap<String, DirKind>,
         /// The files of all metadata logs with their sizes, by relative path.
         log_files: Vec<(String, u64)>,
-        skipped_entries: Vec<SkippedEntry>,
+        skipped: Vec<SkippedEntry>,
     },
 }
 
@@ -101,7 +101,7 @@ impl HostCopy {
                     .expected("a directory, or a .tar, .tar.gz or .tar.xz"),
             );
         };
-        let (files, skipped_entries) = listing.into_parts();
+        let (files, skipped) = listing.into_parts();
         for file in files {
             if let Some(member) = archive::strip_subdir(&file.path, &subdir) {
                 let owner = file.content.as_ref().and_then(metadata_logs::owner);
@@ -113,7 +113,7 @@ impl HostCopy {
             subdir,
             directories,
             log_files,
-            skipped_entries,
+            skipped,
         };
         Ok(HostCopy { path, kind, logs })
     }
@@ -195,13 +195,11 @@ impl HostCopy {
     }
 
     fn not_found_error(&self, dirs: &[String], links: &[SkippedEntry]) -> Diagnosis {
-        let skipped_entries = match &self.kind {
+        let skipped = match &self.kind {
             CopyKind::Directory => links,
-            CopyKind::Archive {
-                skipped_entries, ..
-            } => skipped_entries.as_slice(),
+            CopyKind::Archive { skipped, .. } => skipped.as_slice(),
         };
-        if let Some(archive_error) = skipped_entries.iter().find(|entry| entry.path.is_empty()) {
+        if let Some(archive_error) = skipped.iter().find(|entry| entry.path.is_empty()) {
             return Diagnosis::new(format!("the archive cannot be read: {}", archive_error.why))
                 .at(self.path.as_str())
                 .advice("pack it again with tar and gzip, or name an unpacked copy");
@@ -217,7 +215,7 @@ impl HostCopy {
                 "a directory that holds {}: the log directory, one above it, or a copy of the host's tree",
                 meta_properties::FILE_NAME
             ))
-            .with_unreadable(skipped_entries)
+            .with_unreadable(skipped)
             .with_unreadable(&logs.collect::<Vec<_>>())
     }
 
@@ -246,12 +244,12 @@ impl HostCopy {
         &self,
         located_dirs: &[LocatedDir],
         budget: &mut Budget,
-        policy_for: &mut EntryFilter,
+        select: &mut EntryFilter,
     ) -> Vec<ScannedDirectory> {
         let trees = match &self.kind {
-            CopyKind::Directory => self.read_directories(located_dirs, budget, policy_for),
+            CopyKind::Directory => self.read_directories(located_dirs, budget, select),
             CopyKind::Archive { file, subdir, .. } => {
-                read_archive(file, subdir, located_dirs, budget, policy_for)
+                read_archive(file, subdir, located_dirs, budget, select)
             }
         };
         let results = std::iter::zip(located_dirs, trees).map(|(directory, tree)| {
@@ -275,7 +273,7 @@ impl HostCopy {
         &self,
         located_dirs: &[LocatedDir],
         budget: &mut Budget,
-        policy_for: &mut EntryFilter,
+        select: &mut EntryFilter,
     ) -> Vec<Result<TreeContents, DiskError>> {
         let mut disk = ReadOnlyDisk::new(StdDisk::new());
         let read = |directory: &LocatedDir| {
@@ -284,7 +282,7 @@ impl HostCopy {
             }
             let location = path::join(&self.path, &directory.subpath);
             read_tree(&mut disk, &location, budget, &mut |entry| match (
-                policy_for(&directory.dir, entry),
+                select(&directory.dir, entry),
                 entry.via,
             ) {
                 (ReadPolicy::Nothing, _) => ReadPolicy::Nothing,
@@ -308,14 +306,14 @@ fn read_archive(
     subdir: &str,
     located_dirs: &[LocatedDir],
     budget: &mut Budget,
-    policy_for: &mut EntryFilter,
+    select: &mut EntryFilter,
 ) -> Vec<Result<TreeContents, DiskError>> {
     let mut policy = |path: &str, kind: EntryKind| {
         containing_directory(path, subdir, located_dirs).map_or(
             ReadPolicy::Nothing,
             |(index, path)| {
                 let via = Via::Name;
-                policy_for(&located_dirs[index].dir, &Candidate { path, kind, via })
+                select(&located_dirs[index].dir, &Candidate { path, kind, via })
             },
         )
     };
@@ -334,14 +332,14 @@ fn read_archive(
             trees[index].add_directory(path);
         }
     }
-    let (files, skipped_entries) = tree.into_parts();
+    let (files, skipped) = tree.into_parts();
     for file in files {
         if let Some((index, path)) = containing_directory(&file.path, subdir, located_dirs) {
             let path = path.to_owned();
             trees[index].add(ReadFile { path, ..file });
         }
     }
-    for entry in skipped_entries {
+    for entry in skipped {
         let Ok(path) = path::sanitize_relative(&entry.path) else {
             // The error concerns the archive itself, or a name that may belong to any directory.
             trees[0].add_skipped(entry.path, entry.why);
@@ -428,7 +426,6 @@ fn components(dir: &str) -> Vec<String> {
     names.map(str::to_owned).collect()
 }
 
-/// Number of leading components that all paths have in common.
 fn common_prefix_len(paths: &[Vec<String>]) -> usize {
     let Some((first, others)) = paths.split_first() else {
         return 0;

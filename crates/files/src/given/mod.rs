@@ -141,8 +141,7 @@ const BASE64_UUID_LEN: usize = 22;
 const DAY_MS: i64 = 86_400_000;
 
 impl NodesArgs {
-    /// The initial time of the clocks in ms since 1970. Without `--now`, it is the last midnight in UTC, so that a
-    /// run gives the same result all day.
+    /// The initial clock time in Unix milliseconds. It defaults to the last midnight in UTC, so that results are stable all day.
     pub fn clock_ms(&self) -> i64 {
         let today = || {
             let now_ms = SystemEntropy.now_ms();

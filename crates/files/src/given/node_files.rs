@@ -66,7 +66,6 @@ pub struct ListedFile {
 }
 
 impl ListedFile {
-    /// Reads the file's content; `None` on a disk error.
     fn read(&self, disk: &mut impl Disk) -> Option<NodeFile> {
         Some(NodeFile {
             name: self.name.clone(),

@@ -68,13 +68,11 @@ impl Container {
 }
 
 impl NodeSource {
-    /// The value of `node.id`; `None` if it is missing or invalid.
     pub(super) fn node_id(&self) -> Option<NodeId> {
         let id = self.properties.get("node.id")?;
         id.trim().parse().ok().map(NodeId)
     }
 
-    /// The cluster id that a variable of the node's container sets.
     pub(super) fn container_cluster_id(&self) -> Option<&str> {
         Some(self.container.as_ref()?.cluster_id()?.1)
     }
@@ -195,7 +193,6 @@ impl NodeSource {
         self.container.as_ref().map(|container| &container.service)
     }
 
-    /// The service, if the node comes from a Compose file.
     pub(super) fn compose_service(&self) -> Option<&Service> {
         self.service().filter(|service| service.name.is_some())
     }

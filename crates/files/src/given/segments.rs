@@ -57,7 +57,6 @@ pub(super) struct PartitionFiles {
     segments: BTreeMap<i64, Result<SegmentEnd, UnreadReason>>,
     /// An index or a producer snapshot shows that the folder was copied completely.
     has_index_or_snapshot: bool,
-    /// The offset of the last producer snapshot.
     producer_snapshot_offset: i64,
     /// The base offset of the last offset index.
     last_index: Option<i64>,
@@ -76,7 +75,6 @@ impl SegmentCollector {
         }
     }
 
-    /// Records the folders in which the walk could not read something.
     pub(super) fn add_unreadable(&mut self, directory: &ScannedDirectory) {
         let Ok(tree) = &directory.reading else {
             return;

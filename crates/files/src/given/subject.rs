@@ -70,7 +70,7 @@ impl InputNode {
         let is_broker = config.has_role(config::ProcessRole::Broker);
         let (mut paths, mut has_lock_file) = (Vec::new(), false);
         let mut metadata_indexes = Vec::new();
-        let mut loaded = load(config, |_, policy_for| {
+        let mut loaded = load(config, |_, select| {
             let contents = directories.read(budget, &mut |dir, entry| {
                 segment_collector.add(dir, entry);
                 if is_broker && crate::topic_data::is_unmodelled(entry) {
@@ -82,7 +82,7 @@ impl InputNode {
                 }
                 has_lock_file |= entry.path == ".lock";
                 has_links |= entry.via == Via::Link;
-                policy_for(dir, entry)
+                select(dir, entry)
             });
             for directory in &contents {
                 segment_collector.add_unreadable(directory);
@@ -165,7 +165,6 @@ impl InputNode {
         self.source.host_path(path)
     }
 
-    /// Why a directory of the configuration is not on this machine.
     pub(super) fn missing_reason(&self, dir: &str) -> String {
         match self.source.storage_of(dir) {
             Mount::Volume { name, .. } => format!("it is in the Docker volume {name}"),

@@ -90,7 +90,7 @@ pub(super) fn validate(
         .map_err(|error| error.at(source.file.clone()))?;
     check_not_zookeeper(source)?;
     let resolved = resolve_available(source.properties.iter(), &mut &*source);
-    let (mut values, mut unresolved_keys) =
+    let (mut values, mut unresolved) =
         resolved.map_err(|error| config_diagnosis(source, &error))?;
     if source.hashes_jaas_passwords {
         super::redaction::redact_jaas_entries(&mut values);
@@ -100,7 +100,7 @@ pub(super) fn validate(
             .service()
             .is_some_and(|service| !service.environment.unset.is_empty());
         let value = source.properties.get(key).unwrap_or_default();
-        unresolved_keys.iter().any(|known| known == key) || has_unset && value.contains("${")
+        unresolved.iter().any(|known| known == key) || has_unset && value.contains("${")
     };
     if is_unknown("advertised.listeners") {
         replace_unknown_broker_hosts(&mut values);
@@ -136,15 +136,15 @@ pub(super) fn validate(
                 .advice("rehearse the nodes of a KRaft cluster");
         return Err(with_notes(source, error));
     }
-    if !unresolved_keys.is_empty() && source.container.is_none() && source.archive.is_none() {
+    if !unresolved.is_empty() && source.container.is_none() && source.archive.is_none() {
         source.local_provider_error = local_provider_error(source);
     }
     // `config::preflight` lists the references that remain in the configuration.
-    unresolved_keys.retain(|key| values.get(key).is_none_or(|value| !value.contains("${")));
-    if !unresolved_keys.is_empty() {
-        source.not_checked.push(UncheckedInput::ProviderValues {
-            keys: unresolved_keys,
-        });
+    unresolved.retain(|key| values.get(key).is_none_or(|value| !value.contains("${")));
+    if !unresolved.is_empty() {
+        source
+            .not_checked
+            .push(UncheckedInput::ProviderValues { keys: unresolved });
     }
     source
         .not_checked

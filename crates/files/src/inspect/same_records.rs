@@ -11,9 +11,8 @@ use super::file_report::Content;
 
 /// Whether both files are complete snapshots with the same id and the same records.
 ///
-/// Three things depend on the process that wrote the snapshot: the order of metadata records, their distribution
-/// over batches, and the time of writing. The reason is that images contain hash maps. The hash of some keys, such as
-/// `ConfigResource`, contains the identity hash of an enum constant (`4.4:metadata/…/image/ConfigurationsImage.java`,
+/// Record order, batch boundaries and timestamps are ignored, because they vary between processes. Images use hash maps, and keys such as
+/// `ConfigResource` hash by enum identity (`4.4:metadata/…/image/ConfigurationsImage.java`,
 /// `4.4:clients/…/common/config/ConfigResource.java`).
 pub(super) fn have_same_records(left: &FileReport, right: &FileReport) -> bool {
     let id = |file: &FileReport| parse_name(file_name(&file.path)).ok().flatten();

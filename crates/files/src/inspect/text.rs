@@ -222,7 +222,6 @@ fn print_batch(
     Ok(())
 }
 
-/// Prints small files with one line for each field.
 fn print_fields(
     file_content: &Content,
     secrets: Secrets,

@@ -138,8 +138,7 @@ impl Collector {
             let total = scanned_count + pending.iter().map(Vec::len).sum::<usize>();
             for (index, names) in pending.iter().enumerate() {
                 for page in names.chunks(FOLDERS_PER_PAGE) {
-                    writer
-                        .write_page(index, scan_in_parallel(&self.dirs[index], page, &activity))?;
+                    writer.write_page(index, scan_all(&self.dirs[index], page, &activity))?;
                     scanned_count += page.len();
                     progress(scanned_count, total);
                 }
@@ -158,7 +157,7 @@ impl Collector {
     }
 }
 
-fn scan_in_parallel(dir: &str, names: &[String], activity: &Activity) -> Vec<Scan> {
+fn scan_all(dir: &str, names: &[String], activity: &Activity) -> Vec<Scan> {
     let scan = |name: &String| folder::scan(dir, name, activity.has_lock_file);
     thread::scope(|scope| {
         let chunks = names.chunks(names.len().div_ceil(THREADS));

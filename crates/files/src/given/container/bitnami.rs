@@ -16,7 +16,6 @@ const ALIASED_PROPERTIES: &str = "advertised.listeners auto.create.topics.enable
     transaction.state.log.min.isr transaction.state.log.replication.factor zookeeper.connect \
     zookeeper.connection.timeout.ms";
 
-/// The property that a variable sets.
 pub(super) fn property_name(variable: &str) -> Option<String> {
     let dotted = variable
         .strip_prefix("KAFKA_")?

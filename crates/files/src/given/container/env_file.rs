@@ -28,13 +28,13 @@ pub(crate) fn read(
     file: &str,
     text: &str,
     outer_env: &Lookup,
-    environment: &mut Environment,
+    env: &mut Environment,
 ) -> Result<(), Diagnosis> {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut parser = Parser {
         file,
         outer_env,
-        environment,
+        env,
         line: 1,
         is_script: false,
         pending: Vec::new(),
@@ -44,13 +44,13 @@ pub(crate) fn read(
     while !rest.is_empty() {
         let after = parser.statement(rest.trim_start_matches(BLANKS))?;
         for (name, value) in std::mem::take(&mut parser.pending) {
-            parser.environment.assign(&name, value, file, parser.line)?;
+            parser.env.assign(&name, value, file, parser.line)?;
         }
         parser.line += rest[..rest.len() - after.len()].matches('\n').count();
         rest = after;
     }
     if let (false, Some(line)) = (parser.is_script, parser.first_docker_mismatch) {
-        parser.environment.notes.push(format!(
+        parser.env.notes.push(format!(
             "{file}:{line} is read as a shell reads it; `docker run --env-file` would keep quotes, comments and $ in the value"
         ));
     }
@@ -60,7 +60,7 @@ pub(crate) fn read(
 struct Parser<'a> {
     file: &'a str,
     outer_env: &'a Lookup<'a>,
-    environment: &'a mut Environment,
+    env: &'a mut Environment,
     line: usize,
     is_script: bool,
     /// The assignments of the current statement. A shell expands all words of an `export` before it assigns any of them.
@@ -100,7 +100,7 @@ impl Parser<'_> {
                 .split_whitespace()
                 .take_while(|word| !word.starts_with('#'))
             {
-                self.environment.variables.remove(name);
+                self.env.variables.remove(name);
             }
             return Ok(next);
         }
@@ -142,7 +142,7 @@ impl Parser<'_> {
             .value(raw, extent, &mut unset)
             .map_err(|reason| self.error(&reason))?;
         let raw_value = &raw[..raw.len() - rest.len()];
-        self.environment
+        self.env
             .unset
             .extend(printable_names(unset, Some(name), raw_value, name));
         let is_literal = raw
@@ -153,9 +153,9 @@ impl Parser<'_> {
             self.first_docker_mismatch.get_or_insert(self.line);
         }
         if extent == Extent::Line {
-            self.environment.assign(name, value, self.file, self.line)?;
+            self.env.assign(name, value, self.file, self.line)?;
         } else {
-            self.environment.charge(value.len(), self.file, self.line)?;
+            self.env.charge(value.len(), self.file, self.line)?;
             self.pending.push((name.to_owned(), value));
         }
         Ok(rest)
@@ -163,13 +163,13 @@ impl Parser<'_> {
 
     /// A name without a value inherits the caller's variable.
     fn inherit(&mut self, name: &str) -> Result<(), Diagnosis> {
-        if self.environment.variables.contains_key(name) {
+        if self.env.variables.contains_key(name) {
             return Ok(());
         }
         if let Some(value) = (self.outer_env)(name) {
-            return self.environment.set(name, value, self.file, self.line);
+            return self.env.set(name, value, self.file, self.line);
         }
-        self.environment.record_unset(name, self.file, self.line);
+        self.env.record_unset(name, self.file, self.line);
         Ok(())
     }
 
@@ -183,11 +183,7 @@ impl Parser<'_> {
         let mut end = line_end(0);
         let mut interpolation = Interpolation {
             dialect: Dialect::Shell,
-            lookup: &|name| {
-                self.environment
-                    .raw_value(name)
-                    .or_else(|| (self.outer_env)(name))
-            },
+            lookup: &|name| self.env.raw_value(name).or_else(|| (self.outer_env)(name)),
             unset,
         };
         let trimmed = raw.trim_start_matches(BLANKS);
@@ -260,9 +256,9 @@ mod tests {
     use super::*;
 
     fn parse(text: &str) -> Result<Environment, Diagnosis> {
-        let mut environment = Environment::default();
+        let mut env = Environment::default();
         let outer_env = |name: &str| (name == "OUTER").then(|| "o".to_owned());
-        read("f", text, &outer_env, &mut environment).map(|()| environment)
+        read("f", text, &outer_env, &mut env).map(|()| env)
     }
 
     #[test]
@@ -283,9 +279,9 @@ mod tests {
                 .args(["-c", &script])
                 .output()
                 .unwrap();
-            let environment = parse(text).unwrap();
+            let env = parse(text).unwrap();
             assert_eq!(
-                environment.get("X"),
+                env.get("X"),
                 std::str::from_utf8(&shell.stdout).ok(),
                 "{text}"
             );

@@ -111,7 +111,6 @@ impl Image {
         }
     }
 
-    /// The properties file that the image's scripts generate.
     pub(crate) fn generated_file(self) -> Option<&'static str> {
         match self {
             Image::Apache => Some("/opt/kafka/config/server.properties"),
@@ -130,7 +129,6 @@ impl Image {
         }
     }
 
-    /// The variables from which the entry point takes the cluster id.
     pub(crate) fn cluster_id_variables(self) -> &'static [&'static str] {
         match self {
             Image::Bitnami => &["KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"],

@@ -144,7 +144,6 @@ impl Service {
         self.names().any(|name| name.eq_ignore_ascii_case(host))
     }
 
-    /// The service's names on all networks.
     pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
         self.host_names
             .iter()

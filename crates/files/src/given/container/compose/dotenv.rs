@@ -25,13 +25,13 @@ enum RawValue {
     Template(String),
 }
 
-/// Adds the variables of a file. References take their values from `outer_env`, or else from `environment`.
+/// Adds the variables of a file. References take their values from `outer_env`, or else from `env`.
 pub(super) fn read(
     file: &str,
     text: &str,
     format: Format,
     outer_env: &Lookup,
-    environment: &mut Environment,
+    env: &mut Environment,
 ) -> Result<(), Diagnosis> {
     let (mut rest, mut line) = (text, 1);
     while !rest.is_empty() {
@@ -55,22 +55,22 @@ pub(super) fn read(
                 let mut unset = BTreeSet::new();
                 let mut interpolation = Interpolation {
                     dialect: Dialect::Compose,
-                    lookup: &|name| outer_env(name).or_else(|| environment.raw_value(name)),
+                    lookup: &|name| outer_env(name).or_else(|| env.raw_value(name)),
                     unset: &mut unset,
                 };
                 let value = interpolation
                     .expand(&template)
                     .map_err(|reason| error(&reason))?;
                 let names = printable_names(unset, Some(name), &template, name);
-                environment.unset.extend(names);
+                env.unset.extend(names);
                 Some(value)
             }
             None => outer_env(name),
         };
         match value {
             _ if name.is_empty() => {}
-            Some(value) => environment.assign(name, value, file, line)?,
-            None => environment.record_unset(name, file, line),
+            Some(value) => env.assign(name, value, file, line)?,
+            None => env.record_unset(name, file, line),
         }
         line += rest[..rest.len() - after.len()].matches('\n').count();
         rest = after;

@@ -67,8 +67,7 @@ impl<'a> Expansion<'a> {
         node.with_value(Value::Map(Rc::new(entries.collect())))
     }
 
-    /// Expands the references in a node. `variable` is the environment variable that the node sets, if known; it decides whether
-    /// the text may be a secret.
+    /// Expands the references in a node. `variable` is the environment variable being set, which is used to detect secrets.
     pub(super) fn node(&mut self, node: &Node, variable: Option<&str>) -> Node {
         self.bytes += (NODE_BYTES + variable.map_or(0, str::len)) as u64;
         if self.bytes > MAX_CONFIG_BYTES {

@@ -75,12 +75,12 @@ pub(super) fn apply_tags(node: &Node) -> Option<Node> {
     apply_tags_below(Tag::None, node)
 }
 
-/// Applies tags recursively. `parent_tag` takes precedence, because Compose ignores all tags below an `!override`.
-fn apply_tags_below(parent_tag: Tag, node: &Node) -> Option<Node> {
-    let tag = if parent_tag == Tag::None {
+/// Applies tags recursively. `parent` takes precedence, because Compose ignores all tags below an `!override`.
+fn apply_tags_below(parent: Tag, node: &Node) -> Option<Node> {
+    let tag = if parent == Tag::None {
         node.tag
     } else {
-        parent_tag
+        parent
     };
     let inner = |node: &Node| apply_tags_below(tag, node);
     let value = match &node.value {

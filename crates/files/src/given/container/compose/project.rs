@@ -47,7 +47,6 @@ pub(super) struct Project<'a> {
     /// The YAML documents. Later documents override earlier ones.
     documents: Vec<Node>,
     resources: BTreeMap<&'static str, Node>,
-    /// The files that `extends` names.
     extended_files: RefCell<BTreeMap<String, Vec<Node>>>,
 }
 

@@ -131,7 +131,6 @@ impl Node {
     }
 }
 
-/// Parses the documents of a file.
 pub(super) fn parse(origin: &Rc<Origin>, text: &str) -> Result<Vec<Node>, Diagnosis> {
     // The parser needs a line break after a block scalar.
     let text = format!("{text}\n");
@@ -285,7 +284,7 @@ impl Loader<'_> {
         Ok(None)
     }
 
-    fn map(&mut self, depth: usize, parent_tag: Tag) -> Result<Value, Diagnosis> {
+    fn map(&mut self, depth: usize, parent: Tag) -> Result<Value, Diagnosis> {
         let (mut map, mut merges) = (BTreeMap::new(), Vec::new());
         while let Some(Node {
             line, value: key, ..
@@ -319,7 +318,7 @@ impl Loader<'_> {
             for (key, node) in entries.iter() {
                 let entry = map.entry(key.clone()).or_insert_with(|| node.clone());
                 // Compose removes a key with `!reset` before it merges.
-                if entry.tag == Tag::Reset && node.tag != Tag::Reset && parent_tag == Tag::None {
+                if entry.tag == Tag::Reset && node.tag != Tag::Reset && parent == Tag::None {
                     entry.clone_from(node);
                     entry.tag = Tag::Override;
                 }
