@@ -58,8 +58,8 @@ impl Run {
     }
 
     #[deprecated = "use `with_world`"]
-    pub fn over(world: World, setting: ClusterSpec) -> Self {
-        Self::with_world(world, setting)
+    pub fn over(world: World, spec: ClusterSpec) -> Self {
+        Self::with_world(world, spec)
     }
 
     #[deprecated = "use `send_unrecorded`"]

@@ -87,7 +87,7 @@ impl From<BatchField> for RecordField {
     }
 }
 
-/// Collects the fields of a value that begins at `start` in its batch.
+/// Collects the fields of a record value that begins at byte `start` of its batch.
 #[derive(Debug, Default)]
 struct Trace {
     start: usize,

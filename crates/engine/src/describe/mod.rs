@@ -21,7 +21,7 @@ pub use determinism::{needs_escape, push_escape, visible};
 pub use fields::{RecordField, record_fields};
 pub use file::file;
 pub use nodes::nodes;
-pub(crate) use record::{config_of, config_value};
+pub(crate) use record::{config_resource_label, config_value};
 pub use record::{control_record, feature_level, record};
 pub use version::version_name;
 pub use without_numbers::without_numbers;

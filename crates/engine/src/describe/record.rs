@@ -44,7 +44,7 @@ fn describe(record: &VersionedRecord) -> String {
             format!("controller {} registers", controller.controller_id)
         }
         MetadataRecord::Config(config) => {
-            let resource = config_of(config.resource_type, &config.resource_name);
+            let resource = config_resource_label(config.resource_type, &config.resource_name);
             let value = match &config.value {
                 None => "removed".to_owned(),
                 Some(value) => format!("= {}", config_value(&config.name, value)),
@@ -71,7 +71,7 @@ fn describe(record: &VersionedRecord) -> String {
 
 /// Names a config resource, such as `config of broker 1`. In Kafka's `ConfigResource.Type`, 2 is a topic and 4 a
 /// broker.
-pub(crate) fn config_of(resource_type: i8, resource_name: &str) -> String {
+pub(crate) fn config_resource_label(resource_type: i8, resource_name: &str) -> String {
     match (resource_type, resource_name) {
         (4, "") => "config of all brokers".to_owned(),
         (4, name) => format!("config of broker {name}"),

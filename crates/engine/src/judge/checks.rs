@@ -14,7 +14,7 @@ pub struct Checks {
     checked: BTreeSet<&'static str>,
     skipped: BTreeSet<Skip>,
     is_strict: bool,
-    /// The worst status of each violated invariant, and the distinct causes of the violations that have it.
+    /// For each violated invariant: the worst status, and the known causes of the violations with that status.
     violated: BTreeMap<&'static str, (Status, BTreeSet<Vec<&'static str>>)>,
 }
 
@@ -143,6 +143,7 @@ impl Checks {
     }
 
     /// Lines of text that name the invariants that were not checked, or only in part.
+    #[deprecated = "RENAME describe_coverage_gaps"]
     pub fn gaps(&self) -> Vec<String> {
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (id, result) in self.results() {

@@ -13,13 +13,13 @@ use scenario::Problem;
 pub(super) enum Origin {
     /// An invariant reported the violation, and the run's hash covers it.
     Invariant,
-    /// EXIT-1 (no process exits) reported a documented exit. The run's hash omits these, as version 1 scenarios do.
+    /// EXIT-1 (no process exits) reported an exit that is documented Kafka behaviour. The run hash omits such exits.
     DocumentedExit,
-    /// EXIT-1 permits this exit, has reported a similar one, or is not checked.
+    /// An exit for which EXIT-1 reported no violation, because the exit is permitted or a duplicate, or EXIT-1 is disabled.
     OtherExit,
 }
 
-/// Everything that can fail a run. An exit that EXIT-1 has reported appears a second time, as [`Origin::OtherExit`].
+/// All violations and exits that can fail a run. An exit that EXIT-1 has reported appears again as [`Origin::OtherExit`].
 pub(super) fn candidates<'a>(
     violations: &'a [Violation],
     documented: impl Iterator<Item = &'a Violation>,
@@ -27,8 +27,9 @@ pub(super) fn candidates<'a>(
 ) -> impl Iterator<Item = (&'a Violation, Origin)> {
     // An exit after a disk fault counts as injected. A justified refusal to start is reported by its `start` line instead.
     let others = exits.iter().filter(|exit| {
-        exit.justification
-            .is_none_or(|excuse| excuse != ExitJustification::DiskFault && !exit.is_refused_start)
+        exit.justification.is_none_or(|justification| {
+            justification != ExitJustification::DiskFault && !exit.is_refused_start
+        })
     });
     violations
         .iter()
@@ -67,12 +68,12 @@ impl ExpectedFailures {
 pub(crate) struct FailedLine {
     pub(crate) problem: Problem,
     /// The requirement that a command missed; `None` if the line is an assertion or a wait.
-    pub(crate) demand: Option<UnmetDemand>,
+    pub(crate) requirement: Option<UnmetRequirement>,
 }
 
 /// A command that was refused or had no effect, or that was not refused although it had to be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct UnmetDemand {
+pub(crate) struct UnmetRequirement {
     pub(crate) expects_refusal: bool,
     pub(crate) is_request: bool,
     /// Whether the command definitely succeeded or was refused. After a timeout, for example, that is unknown.

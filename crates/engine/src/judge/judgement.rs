@@ -10,7 +10,7 @@ use super::checks::Checks;
 use super::evidence::{ExpectedFailures, FailedLine, Origin, candidates, exit_of};
 use super::policy::{AddedFaults, Policy, Status, Transcript};
 
-/// The rule for an exit that EXIT-1 does not report.
+/// The rule text shown for an exit that the invariant EXIT-1 (no process exits) does not report.
 const UNEXPECTED_EXIT: &str = "A process exits only if a line injects that, or expects it with `expect exited NODE` or `refused start NODE`.";
 
 /// A violation, or the exit of a process, with its known causes.
@@ -35,7 +35,7 @@ impl JudgedViolation {
 #[non_exhaustive]
 #[must_use = "a failed run is a judgement too, and is no error"]
 pub struct Judgement {
-    /// Decides what fails the run. Changing it changes the results of all methods.
+    /// The options that decide which results fail the run.
     pub policy: Policy,
     violations: Vec<JudgedViolation>,
     remarks: Remarks,
@@ -51,7 +51,7 @@ pub struct Judgement {
 impl Judgement {
     /// Judges a run that has no scenario, from what its invariants have reported.
     pub fn of(violations: &[Violation], remarks: Remarks, policy: Policy) -> Self {
-        Self::expecting(violations, remarks, policy, ExpectedFailures::default())
+        Self::with_expected_failures(violations, remarks, policy, ExpectedFailures::default())
     }
 
     /// The known bugs and findings that a violation resembles on these releases. With real nodes, no rerun can confirm them.
@@ -63,7 +63,7 @@ impl Judgement {
         invariants::likely_causes(violation, &self.remarks, releases)
     }
 
-    pub(crate) fn expecting(
+    pub(crate) fn with_expected_failures(
         violations: &[Violation],
         remarks: Remarks,
         policy: Policy,
@@ -97,7 +97,7 @@ impl Judgement {
         }
     }
 
-    /// Whether nothing fails the run. [`Self::checks`] says which invariants that covers.
+    /// Whether the run passed. [`Self::checks`] lists the invariants that were evaluated.
     pub fn passed(&self) -> bool {
         self.assertions_hold()
             && self.output_mismatches().next().is_none()
@@ -117,6 +117,7 @@ impl Judgement {
     }
 
     /// Whether the run has a warning that the policy denies.
+    #[deprecated = "RENAME has_denied_warnings"]
     pub fn fails_by_warnings(&self) -> bool {
         self.policy.denies_warnings
             && (!self.warnings.is_empty() || self.with_status(Status::Warning).next().is_some())
@@ -175,7 +176,7 @@ impl Judgement {
         let failed = self
             .lines
             .iter()
-            .filter(|line| line.demand.is_some() && self.policy.fails(line));
+            .filter(|line| line.requirement.is_some() && self.policy.fails(line));
         failed.map(|line| &line.problem)
     }
 
@@ -202,7 +203,7 @@ impl Judgement {
         &self.remarks.process_exits
     }
 
-    /// The known causes of the failures, and of the exits that are warnings. It is empty if any failed violation is new.
+    /// The known causes of the failures and of the exits that are warnings. Empty if any failure has no known cause.
     pub fn causes(&self) -> BTreeSet<&'static str> {
         if self
             .failures()
@@ -247,7 +248,7 @@ impl Judgement {
         }
     }
 
-    /// Attributes the violations with this status that have no causes yet. `find` returns the causes of each violation, and `injected`
+    /// Assigns known causes to the unattributed violations with this status. `find` returns the causes of each violation, and `injected`
     /// names the bugs that were added to the run.
     pub fn attribute(
         &mut self,
@@ -269,6 +270,7 @@ impl Judgement {
     }
 
     /// Adds line numbers to all problems, given the source text of the scenario.
+    #[deprecated = "RENAME add_line_numbers"]
     pub fn locate(&mut self, text: &str) {
         let lines = self.lines.iter_mut().map(|line| &mut line.problem);
         for problem in lines

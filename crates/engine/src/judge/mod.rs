@@ -9,6 +9,6 @@ mod judgement;
 mod policy;
 
 pub use checks::{CheckResult, Checks, NotChecked};
-pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetDemand};
+pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement, describe_causes};
 pub use policy::{Accepted, AddedFaults, Exits, Policy, Status, Transcript};

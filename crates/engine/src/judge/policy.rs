@@ -19,6 +19,7 @@ pub struct Policy {
     pub(crate) permitted_exits: BTreeSet<(NodeId, ExitReason)>,
     pub accepted: Accepted,
     /// Whether a command fails if it is refused or has no effect.
+    #[deprecated = "RENAME requires_effects"]
     pub demands_effects: bool,
     pub added_faults: AddedFaults,
     pub transcript: Transcript,
@@ -26,7 +27,7 @@ pub struct Policy {
     pub denies_warnings: bool,
 }
 
-/// The exits that fail a run. The others are warnings, unless a line injects or expects them.
+/// Selects the process exits that fail a run. Other unexpected exits are warnings. EXIT-1 is the invariant that no process exits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Exits {
@@ -41,9 +42,11 @@ pub enum Exits {
 /// The known bugs that are tolerated. New failures, and failures from injected bugs, always fail the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
+#[deprecated = "RENAME AcceptedBugs"]
 pub enum Accepted {
-    /// The known causes of failed upgrade paths, and of the exits that version 1 scenarios do not report.
+    /// Tolerates known bugs only in upgrade rehearsals, and in the exits that version 1 scenarios do not report.
     #[default]
+    #[deprecated = "RENAME Standard"]
     Usual,
     All,
     /// Only these known bugs (by id) and findings (by name).
@@ -56,7 +59,8 @@ pub enum Accepted {
 pub enum AddedFaults {
     /// The scenario runs as it is written.
     None,
-    /// Only requests must still have their effect, as in `sweep`.
+    /// Admin requests must still succeed, but other commands may have no effect, as in `sweep`.
+    #[deprecated = "RENAME RequestsMustSucceed"]
     SpareRequests,
     /// A request may also be lost or time out, as in `exhaust`. A definite refusal fails.
     MayLoseRequests,
@@ -66,9 +70,10 @@ pub enum AddedFaults {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Transcript {
-    /// Every command, so one without such lines must print nothing.
+    /// Every command is compared. A command without expected output must print nothing.
     Compared,
-    /// Only the commands that have such lines.
+    /// Only the commands that have expected output are compared.
+    #[deprecated = "RENAME ComparedIfPresent"]
     WhereWritten,
     Ignored,
 }
@@ -130,6 +135,7 @@ impl Policy {
     }
 
     /// The policy of `explore`. A generated command need not have an effect, and cannot expect an exit that EXIT-1 permits.
+    #[deprecated = "RENAME for_random_runs"]
     pub fn of_random_runs(accepted: Accepted) -> Self {
         Policy {
             exits: Exits::Violations,
@@ -140,12 +146,17 @@ impl Policy {
         }
     }
 
-    /// Whether a failure has known causes that are all accepted and not injected. `is_usual` says whether
+    /// Whether a failure has known causes that are all accepted and not injected. `is_accepted_by_default` says whether
     /// [`Accepted::Usual`] covers the failure.
-    pub(super) fn accepts(&self, causes: &[&str], injected: &[String], is_usual: bool) -> bool {
+    pub(super) fn accepts(
+        &self,
+        causes: &[&str],
+        injected: &[String],
+        is_accepted_by_default: bool,
+    ) -> bool {
         let is_injected = |cause| injected.iter().any(|id| Rules::known_bug(id) == Ok(cause));
         let is_accepted = |cause: &str| match &self.accepted {
-            Accepted::Usual => is_usual,
+            Accepted::Usual => is_accepted_by_default,
             Accepted::All => true,
             Accepted::Only(names) => names.contains(cause),
         };
@@ -164,7 +175,7 @@ impl Policy {
         }
     }
 
-    /// The status before the causes are known.
+    /// The status of a violation before it is attributed to known bugs.
     pub(super) fn status(
         &self,
         violation: &Violation,
@@ -204,12 +215,14 @@ impl Policy {
     }
 
     pub(super) fn fails(&self, line: &FailedLine) -> bool {
-        line.demand.is_none_or(|demand| {
-            (self.demands_effects || demand.expects_refusal)
+        line.requirement.is_none_or(|requirement| {
+            (self.demands_effects || requirement.expects_refusal)
                 && match self.added_faults {
                     AddedFaults::None => true,
-                    AddedFaults::SpareRequests => demand.is_request,
-                    AddedFaults::MayLoseRequests => demand.is_request && demand.is_decided,
+                    AddedFaults::SpareRequests => requirement.is_request,
+                    AddedFaults::MayLoseRequests => {
+                        requirement.is_request && requirement.is_decided
+                    }
                 }
         })
     }

@@ -17,7 +17,7 @@ use world::Machine;
 
 use super::event_data::ActivationDecision;
 
-/// An activation as a row of a table.
+/// A summary of one controller activation, for the activation table of a report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActivationRow {
     pub node: NodeId,

@@ -86,8 +86,8 @@ fn differences(
     all
 }
 
-/// The users whose written credential comes from another format of the same node. Different nodes have different salts
-/// anyway.
+/// The SCRAM users whose written credential differs from the formatted one. Both lists must be from the same node, because salts differ
+/// between nodes.
 fn replaced_credentials(
     formatted: &[VersionedRecord],
     written: &[VersionedRecord],
@@ -143,7 +143,7 @@ impl Bootstraps {
         self.formatted.remove(&node);
     }
 
-    /// Handles an external change to a disk. The outcome remains valid only if some log still begins with its records,
+    /// Handles an external change to a disk. The outcome remains valid only if some log still begins with the committed bootstrap records,
     /// and no log begins with different ones.
     pub(crate) fn disk_changed(&mut self, logs: impl Iterator<Item = Vec<Batch>>) {
         let Some(written) = &self.committed else {
@@ -166,16 +166,16 @@ impl Bootstraps {
         }
     }
 
-    /// Handles the start of a controller. If the format of its disk is unknown, `files` returns the records of the
-    /// newer bootstrap file, or `None` if the disk has a log.
+    /// Handles the start of a controller. If this run did not format its disk, `read_records` supplies the bootstrap records on the disk,
+    /// or `None` if the node has run before.
     pub(super) fn on_start(
         &mut self,
         node: NodeId,
-        files: impl FnOnce() -> Option<Vec<VersionedRecord>>,
+        read_records: impl FnOnce() -> Option<Vec<VersionedRecord>>,
     ) {
         self.formatted
             .entry(node)
-            .or_insert_with(|| files().unwrap_or_default().into());
+            .or_insert_with(|| read_records().unwrap_or_default().into());
     }
 
     /// Whether all controllers were formatted with the same levels and users, in which case none may be lost.
@@ -262,8 +262,7 @@ impl fmt::Display for BootstrapItem {
 }
 
 impl BootstrapOutcome {
-    /// Describes the differences, with one entry each for the lost, the replaced and the added records, if there are
-    /// any.
+    /// Describes the lost, the replaced and the added records, with one entry per non-empty group.
     pub fn describe_differences(&self) -> Vec<String> {
         let mut parts = [
             ("lost", Vec::new()),

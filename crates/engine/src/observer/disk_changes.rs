@@ -26,7 +26,7 @@ pub(super) struct DiskChanges {
     damage: BTreeMap<NodeId, BTreeSet<Damage>>,
     /// The original content and damage of each disk that changed since its last process ran. A later command can undo the change.
     originals: BTreeMap<NodeId, (SimDisk, BTreeSet<Damage>)>,
-    /// The stopped nodes whose disks a command has left as they were.
+    /// The stopped nodes whose disks a command touched without changing any file.
     pub(super) unchanged_nodes: BTreeSet<NodeId>,
     /// The stopped nodes whose disks have changed.
     pub(super) changed_nodes: BTreeSet<NodeId>,
@@ -107,7 +107,7 @@ impl DiskChanges {
             .is_some_and(|damage| damage.contains(&Damage::Content))
     }
 
-    /// Whether another cluster id is at least as common as that of this node.
+    /// Whether the node belongs to a foreign cluster: another cluster id is at least as common as the node's.
     pub(super) fn is_of_other_cluster(&self, node: NodeId) -> bool {
         let ids = || self.cluster_ids.values();
         let count = |id: &String| ids().filter(|other| *other == id).count();

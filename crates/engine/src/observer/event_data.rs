@@ -12,17 +12,17 @@ use releases::Release;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum EventData {
-    /// The entry has no text, or only a warning of the controller.
+    /// The entry has no structured data.
     #[default]
     None,
     Start(Release),
-    /// A process is down; without a reason, it was stopped or killed.
+    /// A process exited. `None` means that it was stopped or killed.
     Exit(Option<ExitReason>),
     Role(raft::Role),
     Activation(Box<ActivationDecision>),
     Command(CommandKind),
     Response(CommandKind, ResponseCode),
-    /// The id of the invariant, and the way in which it is violated.
+    /// The id of the violated invariant, and the symptom of the violation.
     Violation(&'static str, Symptom),
     /// The disk was changed by the storage tool.
     Format,
@@ -94,6 +94,7 @@ pub struct ActivationDecision {
 
 impl ActivationDecision {
     /// Describes the written records, such as `6 bootstrap records from the zero checkpoint, in a transaction, …`.
+    #[deprecated = "RENAME describe_writes"]
     pub fn writes(&self) -> String {
         let aborts = self.aborted_transaction.iter();
         let mut parts: Vec<String> = aborts

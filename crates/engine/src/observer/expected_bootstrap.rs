@@ -55,7 +55,7 @@ pub(super) fn formatted_records(machine: &Machine) -> Option<Vec<VersionedRecord
     })
 }
 
-/// Converts an activation to the form that the invariants check.
+/// Combines an activation with its expected records, for the invariants.
 pub(super) fn observed_activation(
     activation: &Activation,
     machine: &Machine,
@@ -81,14 +81,13 @@ pub(super) fn observed_activation(
     }
 }
 
-/// The allowed sources with their records, the usual one first.
+/// The bootstrap sources that the activation may use, with their records, in order of precedence.
 fn allowed_bootstraps(machine: &Machine) -> Vec<ExpectedBootstrap> {
     let rules = machine.started_rules();
     let zero_checkpoint_records = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
     let legacy_file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     let has_legacy = machine.disk().peek(&legacy_file).is_some();
-    // If the zero checkpoint has the only formatted records, overriding a single rule does not permit ignoring them. A
-    // whole rule set may ignore them, and the bootstrap outcome then reports the loss.
+    // If only the zero checkpoint has bootstrap records and the unmodified release reads it, a rule override does not justify ignoring it.
     let has_precedence = !has_legacy || rules.bootstrap.both_files != BothFiles::LegacyFile;
     let uses_zero_checkpoint = !zero_checkpoint_records.is_empty()
         && has_precedence
@@ -98,8 +97,7 @@ fn allowed_bootstraps(machine: &Machine) -> Vec<ExpectedBootstrap> {
     if uses_zero_checkpoint {
         sources.push((SourceKind::ZeroCheckpoint, zero_checkpoint_records));
     }
-    // A listener receives only the latest snapshot, and one that supersedes the zero checkpoint may predate this
-    // process.
+    // A listener receives only the latest snapshot, so the controller may never see a superseded zero checkpoint.
     if !uses_zero_checkpoint || latest_snapshot(machine) != Some(BOOTSTRAP_SNAPSHOT_ID) {
         sources.push(if has_legacy {
             (SourceKind::LegacyFile, legacy_records(machine))

@@ -72,7 +72,7 @@ pub enum JournalEvent {
         /// Kafka's name of the error code, with an explanation.
         outcome: String,
     },
-    /// A message or a disk operation, if these are recorded.
+    /// A trace event: a message or a disk operation. Present only if tracing is enabled.
     Saw(TraceEvent),
     /// An invariant was violated.
     Violation(String),
@@ -82,8 +82,9 @@ pub enum JournalEvent {
     LegacyFileDeleted,
 }
 
-/// The importance of an entry.
+/// The verbosity level at which an entry is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[deprecated = "RENAME Verbosity"]
 pub enum Weight {
     /// The entry is printed below the command during which it happened.
     Headline,
@@ -119,6 +120,7 @@ impl JournalEvent {
         }
     }
 
+    #[deprecated = "RENAME verbosity"]
     pub fn weight(&self) -> Weight {
         match self {
             JournalEvent::Refused(_)

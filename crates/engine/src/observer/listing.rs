@@ -149,14 +149,14 @@ mod tests {
             .lines()
             .map(|line| parse_command(line).unwrap())
             .collect();
-        let mut setting = ClusterSpec::default();
+        let mut spec = ClusterSpec::default();
         for command in &commands {
             if let Command::Declaration(declaration) = command {
-                setting.apply(declaration, &(0..0));
+                spec.apply(declaration, &(0..0));
             }
         }
         let (mut run, mut listing, mut since, mut new) =
-            (Run::new(setting).unwrap(), Listing::default(), None, 0);
+            (Run::new(spec).unwrap(), Listing::default(), None, 0);
         for command in &commands {
             let Command::Action(action) = command else {
                 continue;

@@ -224,7 +224,7 @@ impl LogBatches {
         count
     }
 
-    /// The offset up to which two logs are equal, from the later of their starts on; `None` if they have no batch in common there.
+    /// The offset up to which two logs are equal, starting at the higher start offset. `None` if no batch matches at that offset.
     pub fn common_end(&self, other: &LogBatches) -> Option<i64> {
         let start = self
             .first()?
@@ -235,7 +235,7 @@ impl LogBatches {
         Some(self.get(index + count.checked_sub(1)?)?.next_offset())
     }
 
-    /// The first batch of [`Self::without_no_ops`] that `log` lacks. A snapshot covers the batches before its start.
+    /// The first batch of [`Self::without_no_ops`] that `log` lacks. Batches below the start offset of `log` count as present.
     pub fn first_missing_in(&self, log: &ReplicaLog) -> Option<&Batch> {
         let is_present = |batch: &Batch| {
             let stored = log.batch_at(batch.base_offset());

@@ -9,7 +9,7 @@ use world::{FileView, Machine, SimDisk};
 use super::listing::Listing;
 use super::log_batches::{LogBatches, LogPart, read_parts};
 
-/// The state of reading a log.
+/// An incremental reader of a metadata log.
 #[derive(Clone, Debug, Default)]
 pub struct LogReader {
     /// An index of the batches read so far, with their end offsets and their end positions in the segments.
@@ -33,14 +33,14 @@ struct IndexEntry {
     next_offset: i64,
     /// The number of batches since the previous entry, and the sum of their hashes.
     batches: usize,
-    identity: u64,
-    /// The batches, if they are shared. A truncation can then keep some of them.
+    hash_sum: u64,
+    /// The batches, if they come from a shared input file. They are needed to split the entry when the log is truncated.
     shared: Option<Box<SharedBatches>>,
 }
 
-/// The content of a log in a form that can be compared: equal logs have equal values. It is updated with every batch,
-/// so that a comparison is cheap even for a long log.
+/// An incrementally updated checksum of a log. Equal logs have equal checksums.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME LogChecksum"]
 pub struct LogContent {
     batches: usize,
     sum: u64,
@@ -146,7 +146,7 @@ impl LogReader {
             if can_merge {
                 *earlier = IndexEntry {
                     batches: earlier.batches + later.batches,
-                    identity: earlier.identity.wrapping_add(later.identity),
+                    hash_sum: earlier.hash_sum.wrapping_add(later.hash_sum),
                     shared: None,
                     ..*later
                 };
@@ -166,7 +166,7 @@ impl LogReader {
         };
         while let Some(last) = self.entries.pop_if(|last| size(last) < Some(last.position)) {
             was_truncated = true;
-            self.sum = self.sum.wrapping_sub(last.identity);
+            self.sum = self.sum.wrapping_sub(last.hash_sum);
             self.batches -= last.batches;
             if let (Some(shared), Some(size)) = (&last.shared, size(&last)) {
                 let start = last.position - shared.size();
@@ -184,7 +184,7 @@ impl LogReader {
                 .count();
             for entry in self.entries.drain(..deleted) {
                 self.batches -= entry.batches;
-                self.sum = self.sum.wrapping_sub(entry.identity);
+                self.sum = self.sum.wrapping_sub(entry.hash_sum);
             }
             if deleted > 0 {
                 self.start = *first;
@@ -212,7 +212,7 @@ impl LogReader {
 
     /// Adds the batches at byte `start` of a segment, and returns the position after them.
     fn push(&mut self, segment: i64, start: u64, part: &LogPart) -> u64 {
-        let (size, identity, shared) = match part {
+        let (size, hash_sum, shared) = match part {
             LogPart::Single(batch) => (batch.size() as u64, batch_hash(batch), None),
             LogPart::Shared(range) => (
                 range.size(),
@@ -220,14 +220,14 @@ impl LogReader {
                 Some(Box::new(range.clone())),
             ),
         };
-        self.sum = self.sum.wrapping_add(identity);
+        self.sum = self.sum.wrapping_add(hash_sum);
         self.batches += part.count();
         self.entries.push(IndexEntry {
             segment,
             position: start + size,
             next_offset: part.last().next_offset(),
             batches: part.count(),
-            identity,
+            hash_sum,
             shared,
         });
         start + size

@@ -20,7 +20,7 @@ use super::log_reader::LogChange;
 use super::machine_state::MachineState;
 use super::results::Results;
 
-/// A single observation of one machine.
+/// Compares one machine with its last observed state, and reports the changes to the journal and the invariants.
 pub(super) struct MachineObserver<'a> {
     pub(super) results: &'a mut Results,
     pub(super) now: Time,
@@ -122,7 +122,9 @@ impl MachineObserver<'_> {
         let since = std::mem::replace(&mut state.operations, operations);
         // Most changes are durable appends to the log.
         let appended = since
-            .filter(|_| disk_changed && state.deep.is_durable && self.machine.process().is_some())
+            .filter(|_| {
+                disk_changed && state.checked.is_durable && self.machine.process().is_some()
+            })
             .and_then(|since| state.log.read_appended(self.machine.disk(), since));
         if disk_changed && appended.is_none() {
             self.observe_quorum_state(state);
@@ -154,7 +156,7 @@ impl MachineObserver<'_> {
             && node
                 .model()
                 .is_some_and(node::Node::has_deleted_legacy_file)
-            && !std::mem::replace(&mut state.deep.has_deleted_legacy_file, true)
+            && !std::mem::replace(&mut state.checked.has_deleted_legacy_file, true)
         {
             self.record(JournalEvent::LegacyFileDeleted);
         }
@@ -207,7 +209,7 @@ impl MachineObserver<'_> {
             {
                 let (content, has_records) = activation::loaded_content(self.machine, *id);
                 self.check(Observed::SnapshotLoaded(content));
-                state.deep.loaded_snapshot = Some(*id);
+                state.checked.loaded_snapshot = Some(*id);
                 if id.offset == 0 && has_records {
                     self.check(Observed::RecordsFromZeroCheckpoint);
                 }
@@ -217,9 +219,9 @@ impl MachineObserver<'_> {
             .model()
             .and_then(node::Node::contract_violation)
             .or(violation)
-            .filter(|_| !state.broke_contract)
+            .filter(|_| !state.has_contract_violation)
         {
-            state.broke_contract = true;
+            state.has_contract_violation = true;
             self.check(Observed::Contract(violation));
         }
     }
@@ -249,7 +251,7 @@ impl MachineObserver<'_> {
         state.listing.update(self.machine, since);
         let changes = state.log.read(self.machine, &state.listing);
         self.log_changed(state, before, changes);
-        // The log can still be truncated after its own high watermark.
+        // Entries above this replica's high watermark can still be truncated, so they are not merged.
         let pruned_offset = self.results.invariants.logs().pruned_before();
         state
             .log
@@ -260,7 +262,7 @@ impl MachineObserver<'_> {
         for change in changes {
             match &change {
                 LogChange::Start(offset) => {
-                    state.voters.restart();
+                    state.voters.reset();
                     self.check(Observed::LogStart(*offset));
                 }
                 LogChange::Truncated(to) => {
@@ -334,8 +336,7 @@ impl MachineObserver<'_> {
         }
         let activations = node.activations();
         for completed in activations.get(state.activations..).unwrap_or_default() {
-            // If the leadership was lost or a fatal fault occurred before raft accepted the records, they will never
-            // be committed.
+            // After a lost leadership or a fatal fault, `i64::MAX` marks the records as never committed.
             let end_offset = node.next_write_offset();
             let end_offset = end_offset.filter(|_| !self.machine.is_halting());
             let end_offset = end_offset.unwrap_or(i64::MAX);

@@ -19,7 +19,7 @@ pub(super) struct MachineState {
     pub(super) epoch: Option<i32>,
     pub(super) role: Option<raft::Role>,
     /// Whether a violation of the listener contract was already reported.
-    pub(super) broke_contract: bool,
+    pub(super) has_contract_violation: bool,
     pub(super) claim_epoch: Option<i32>,
     pub(super) activations: usize,
     pub(super) warnings: usize,
@@ -32,7 +32,7 @@ pub(super) struct MachineState {
     /// Number of disk operations when the listing was last updated.
     pub(super) listed_at: Option<u64>,
     pub(super) log: LogReader,
-    pub(super) deep: DeepCheckState,
+    pub(super) checked: CheckedState,
     /// The time of the next periodic inspection in strict mode.
     pub(super) next_inspection: Time,
     pub(super) broker_state: Option<node::BrokerState>,
@@ -47,9 +47,9 @@ pub(super) struct MachineState {
     pub(super) fetched_snapshot: Option<OffsetAndEpoch>,
 }
 
-/// The values that the `deep_checks` module last observed.
+/// The values that the `state_checks` module last observed.
 #[derive(Clone, Debug, Default)]
-pub(super) struct DeepCheckState {
+pub(super) struct CheckedState {
     pub(super) has_deleted_legacy_file: bool,
     /// The latest durable snapshot.
     pub(super) durable_snapshot: Option<OffsetAndEpoch>,

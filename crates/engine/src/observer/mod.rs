@@ -4,7 +4,7 @@
 //! differences to the [invariants], and writes them to the journal. Its work is proportional to the changes. It never
 //! changes the world.
 //!
-//! Reading order: [`Observer`], [`JournalEntry`] and [`JournalEvent`] (the journal), `deep_checks` (durability,
+//! Reading order: [`Observer`], [`JournalEntry`] and [`JournalEvent`] (the journal), `state_checks` (durability,
 //! snapshots, metadata), `listing` and `log_reader` (follow the files and the log), [`LogBatches`] (a log at one
 //! moment), [`ActivationRow`] (an activation).
 
@@ -12,7 +12,6 @@ mod activation;
 mod audit;
 mod bootstraps;
 mod callback_orders;
-mod deep_checks;
 mod disk_changes;
 mod event_data;
 mod exits;
@@ -30,6 +29,7 @@ mod machine_state;
 mod observer;
 mod quorum_history;
 mod results;
+mod state_checks;
 mod stored_voters;
 mod strict;
 mod wording;

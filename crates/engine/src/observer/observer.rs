@@ -42,7 +42,7 @@ impl Observer {
     }
 
     /// Records that an unexpected error was injected into the process of a node.
-    pub(crate) fn error_injected(&mut self, node: NodeId) {
+    pub(crate) fn record_injected_error(&mut self, node: NodeId) {
         let faults = self.results.faults.entry(node).or_default();
         faults.was_error_injected = true;
     }
@@ -51,7 +51,7 @@ impl Observer {
         self.results.inspect(now, node, inspection);
     }
 
-    /// Leaves the images before `offset` out of SNAP-3 and BOOT-2.
+    /// Excludes the metadata images before `offset` from the invariants SNAP-3 and BOOT-2.
     #[doc(hidden)]
     pub fn check_images_from(&mut self, offset: i64) {
         self.results.invariants.check_images_from(offset);
@@ -70,7 +70,7 @@ impl Observer {
     }
 
     /// Records a precondition of known failures for this moment only.
-    pub(crate) fn circumstance_holds(
+    pub(crate) fn record_circumstance(
         &mut self,
         now: Time,
         circumstance: invariants::known_failures::Circumstance,
@@ -82,7 +82,7 @@ impl Observer {
     }
 
     /// Records that the quorum is unavailable to a broker.
-    pub(crate) fn outage(&mut self, now: Time, broker: NodeId) {
+    pub(crate) fn record_outage(&mut self, now: Time, broker: NodeId) {
         self.results.history.outages.insert(broker, now);
     }
 
@@ -145,8 +145,7 @@ impl Observer {
             is_strict.then_some(faults),
             bootstraps,
         ));
-        // The state of a stopped node is discarded at its next start. The disk operation counts and the listing are
-        // only caches.
+        // A stopped node's state is discarded at its next start. The operation counts and the listing are only caches.
         for (id, state) in self.machines.iter().filter(|(_, state)| state.up) {
             into.add(&(
                 id,
@@ -200,6 +199,7 @@ impl Observer {
     }
 
     /// Whether all controllers were formatted with the same levels and users.
+    #[deprecated = "RENAME is_uniformly_formatted"]
     pub fn is_formatted_alike(&self) -> bool {
         self.results.bootstraps.is_uniform()
     }
@@ -228,8 +228,7 @@ impl Observer {
         &self.results.leaders
     }
 
-    /// The content of a machine's metadata log. The log of a running process is tracked continuously. After an exit the
-    /// log is reread, because it may have changed since.
+    /// The checksum of a machine's metadata log. The log of a stopped node is reread, because commands may have changed it.
     pub fn log_content(&self, machine: &Machine) -> LogContent {
         let state = self.machines.get(&machine.id());
         match state.filter(|state| state.up && machine.process().is_some()) {
@@ -274,7 +273,7 @@ impl Observer {
             _ => EventData::None,
         };
         results.record_data(now, Some(node), JournalEvent::DiskChanged, data);
-        // A restore of all disks begins a new history, even if it leaves some of them as they were.
+        // Once any stopped node's disk has changed, all touched disks count as replaced: restoring backups starts a new history.
         results.disks.unchanged_nodes.insert(node);
         results
             .disks
@@ -287,7 +286,7 @@ impl Observer {
         }
     }
 
-    pub(crate) fn cluster_id_read(&mut self, node: NodeId, id: &str) {
+    pub(crate) fn record_cluster_id(&mut self, node: NodeId, id: &str) {
         self.results.disks.cluster_ids.insert(node, id.to_owned());
     }
 
@@ -308,19 +307,19 @@ impl Observer {
     }
 
     /// Adds an event that the state of the machine does not show.
-    pub(crate) fn record(&mut self, at: Time, node: NodeId, what: JournalEvent) {
-        self.results.record(at, Some(node), what);
+    pub(crate) fn record(&mut self, at: Time, node: NodeId, event: JournalEvent) {
+        self.results.record(at, Some(node), event);
     }
 
     /// Adds an event that belongs to no machine.
-    pub(crate) fn record_cluster_event(&mut self, at: Time, what: JournalEvent) {
-        self.results.record(at, None, what);
+    pub(crate) fn record_cluster_event(&mut self, at: Time, event: JournalEvent) {
+        self.results.record(at, None, event);
     }
 
     /// Writes a command of the scenario to the journal.
     pub(crate) fn record_action(&mut self, at: Time, command: String, kind: CommandKind) {
-        let (what, data) = (JournalEvent::Acted(command), EventData::Command(kind));
-        self.results.record_data(at, None, what, data);
+        let (event, data) = (JournalEvent::Acted(command), EventData::Command(kind));
+        self.results.record_data(at, None, event, data);
     }
 
     /// Writes the response to a request to the journal.
@@ -331,14 +330,14 @@ impl Observer {
         (command, kind): (String, CommandKind),
         (outcome, code): (String, ResponseCode),
     ) {
-        let what = JournalEvent::Answered { command, outcome };
+        let event = JournalEvent::Answered { command, outcome };
         self.results
-            .record_data(at, Some(node), what, EventData::Response(kind, code));
+            .record_data(at, Some(node), event, EventData::Response(kind, code));
     }
 
     /// Reports an observation that the state of the machine does not show.
-    pub(crate) fn check(&mut self, now: Time, node: NodeId, what: Observed<'_>) {
-        self.results.check(now, node, what);
+    pub(crate) fn check(&mut self, now: Time, node: NodeId, event: Observed<'_>) {
+        self.results.check(now, node, event);
     }
 
     /// Examines a machine after an event.

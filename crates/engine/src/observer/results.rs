@@ -22,7 +22,7 @@ pub(crate) struct InjectedFaults {
     pub(crate) earlier_errors: u64,
 }
 
-/// The results of the observations: the journal, the activations and the violations.
+/// Everything that the observer has collected in a run: the journal, the activations and the violations.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Results {
     pub(super) invariants: Invariants,
@@ -41,7 +41,7 @@ pub(super) struct Results {
     pub(super) faults: BTreeMap<NodeId, InjectedFaults>,
     /// The nodes whose disks were formatted again after they had run.
     pub(super) reformatted: BTreeSet<NodeId>,
-    /// The real nodes that have been in an endless loop, unless the run is strict, where EXIT-1 reports them.
+    /// The nodes on Kafka's jars that entered an endless loop. Empty in strict mode, where the invariant EXIT-1 reports them.
     pub(super) looping_nodes: BTreeSet<NodeId>,
     pub(super) crashes_at_disk: u64,
     /// The digests of the snapshots that an audit has read.
@@ -51,22 +51,22 @@ pub(super) struct Results {
 }
 
 impl Results {
-    pub(super) fn record(&mut self, at: Time, node: Option<NodeId>, what: JournalEvent) {
-        self.record_data(at, node, what, EventData::None);
+    pub(super) fn record(&mut self, at: Time, node: Option<NodeId>, event: JournalEvent) {
+        self.record_data(at, node, event, EventData::None);
     }
 
     pub(super) fn record_data(
         &mut self,
         at: Time,
         node: Option<NodeId>,
-        what: JournalEvent,
+        event: JournalEvent,
         data: EventData,
     ) {
-        if self.keeps_progress || !what.is_progress() {
+        if self.keeps_progress || !event.is_progress() {
             self.journal.push(JournalEntry {
                 at,
                 node,
-                what,
+                what: event,
                 data,
                 exception: None,
             });
@@ -74,8 +74,10 @@ impl Results {
     }
 
     /// Reports a change on a node to the invariants, and records any violation.
-    pub(super) fn check(&mut self, now: Time, node: NodeId, what: Observed<'_>) {
-        let new_count = self.invariants.observe(now, &Observation { node, what });
+    pub(super) fn check(&mut self, now: Time, node: NodeId, event: Observed<'_>) {
+        let new_count = self
+            .invariants
+            .observe(now, &Observation { node, what: event });
         self.record_violations(now, new_count);
     }
 
@@ -91,19 +93,23 @@ impl Results {
 
     #[inline]
     pub(super) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
-        let exits = self.invariants.all_violations().count();
+        let previous_count = self.invariants.all_violations().count();
         let new_count = self.invariants.inspect(now, node, inspection);
         self.record_violations(now, new_count);
         if self.reports_all_exits && new_count == 0 {
-            let exit = self.invariants.all_violations().nth(exits).cloned();
+            let exit = self
+                .invariants
+                .all_violations()
+                .nth(previous_count)
+                .cloned();
             exit.inspect(|exit| self.record_violation(now, exit));
         }
     }
 
     pub(super) fn exited(&mut self, now: Time, node: NodeId, exit: &Exit) {
-        let hashed = self.invariants.violations().len();
+        let previous_count = self.invariants.violations().len();
         if let Some(violation) = self.invariants.on_exit(now, node, exit)
-            && (self.reports_all_exits || self.invariants.violations().len() > hashed)
+            && (self.reports_all_exits || self.invariants.violations().len() > previous_count)
         {
             self.record_violation(now, &violation);
         }
@@ -118,9 +124,9 @@ impl Results {
     }
 
     fn record_violation(&mut self, now: Time, violation: &Violation) {
-        let what = JournalEvent::Violation(format!("of {}: {}", violation.id, violation.breach));
+        let event = JournalEvent::Violation(format!("of {}: {}", violation.id, violation.breach));
         let data = EventData::Violation(violation.id, violation.breach.symptom());
-        self.record_data(now, violation.node, what, data);
+        self.record_data(now, violation.node, event, data);
     }
 
     /// Records the violation of a liveness property.

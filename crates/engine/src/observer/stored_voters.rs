@@ -1,5 +1,4 @@
-//! The voters according to a node's files and configuration. The invariants check the node's in-memory state against
-//! them.
+//! Derives a node's voter set from its files and configuration, for comparison with its in-memory state.
 
 use raft_log::batch::Batch;
 use records::control::{ControlRecord, VotersRecord};
@@ -28,8 +27,7 @@ impl StoredVoters {
         self.before_log = None;
     }
 
-    /// Handles a log that was reset to a snapshot.
-    pub(super) fn restart(&mut self) {
+    pub(super) fn reset(&mut self) {
         *self = StoredVoters::default();
     }
 

@@ -1,4 +1,4 @@
-//! The observations that the strict properties check.
+//! Reports node state to the additional invariants that only strict mode checks.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,6 @@ impl MachineObserver<'_> {
         self.results.inspect(self.now, self.id, inspection);
     }
 
-    /// The faults injected into the current process.
     pub(super) fn injected_faults(&mut self) -> &mut InjectedFaults {
         self.results.faults.entry(self.id).or_default()
     }
@@ -48,7 +47,7 @@ impl MachineObserver<'_> {
                 epoch,
                 was_leader,
                 voted: state
-                    .deep
+                    .checked
                     .election_states
                     .and_then(|(_, files)| Some(files.voted?.id)),
             });
@@ -66,7 +65,7 @@ impl MachineObserver<'_> {
             now: self.now,
             node,
             claimed: state.claim_epoch.filter(|_| has_renounced),
-            snapshot: state.deep.durable_snapshot,
+            snapshot: state.checked.durable_snapshot,
             has_injected_error,
         });
         if self.now >= state.next_inspection && !self.machine.is_paused() {
@@ -117,7 +116,7 @@ impl MachineObserver<'_> {
         self.results
             .invariants
             .record_comparison(Comparison::AdvertisedFeatures);
-        // A wrong image is a violation of SNAP-3.
+        // The image itself is checked by the invariant SNAP-3, so report only levels that differ from the image.
         if !levels
             .iter()
             .map(|(name, level)| (name.as_str(), *level))

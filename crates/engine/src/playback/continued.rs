@@ -19,7 +19,6 @@ pub struct Continuation<'e, 'l, 's> {
 }
 
 impl Continuation<'_, '_, '_> {
-    /// The current state.
     pub fn run(&self) -> &Run {
         &self.executor.run
     }
@@ -88,6 +87,7 @@ impl PendingChecks {
     /// # Errors
     ///
     /// Fails if the scenario has already failed, or if a deferred command is still waiting.
+    #[deprecated = "RENAME run_scenario"]
     pub fn after(
         scenario: &Scenario,
         options: &Options,
@@ -129,6 +129,7 @@ impl PendingChecks {
     }
 
     /// Evaluates the `never` lines. Call it after every event and action.
+    #[deprecated = "RENAME check_never"]
     pub fn watch(&mut self, run: &Run) {
         if !self.0.never.is_empty() {
             self.0.check_never(run);
@@ -140,7 +141,7 @@ impl PendingChecks {
         self.0.violations(run).any(|(_, fails)| fails)
     }
 
-    /// Adds the state that decides which lines fail.
+    /// Adds the state of the pending checks to a fingerprint.
     pub fn fingerprint(&self, run: &Run, into: &mut Fingerprint) {
         for never in &self.0.never {
             into.add(&(never.span.start, never.failure().is_some()));
@@ -155,14 +156,14 @@ impl PendingChecks {
             self.0.check_assertion(run, &assertion, &expectation.span);
         }
         let mut ineffective = self.0.finish_lines(run);
-        // The actions of the caller's agent have no position, and need not have an effect.
+        // Actions that the caller added have an empty span, and need not have an effect.
         ineffective.retain(|command| !command.problem.span.is_empty());
-        self.0.demands.unmet = ineffective;
+        self.0.requirements.unmet = ineffective;
     }
 
     /// Judges the run, after [`Self::close`].
     pub fn judge(&self, run: &Run, added_faults: AddedFaults) -> Judgement {
-        let mut judgement = self.0.judge(run, &self.0.demands.unmet);
+        let mut judgement = self.0.judge(run, &self.0.requirements.unmet);
         judgement.policy.added_faults = added_faults;
         judgement
     }

@@ -21,14 +21,14 @@ pub enum Refusals {
     /// Adds `refused` if the command is refused every time, and `try` otherwise.
     Expected,
     /// Adds `try`, except to admin requests, whose refusal then fails the scenario.
+    #[deprecated = "RENAME AllowedExceptRequests"]
     OfRequestsFail,
 }
 
 /// Converts a scenario to the current version, updates its transcript, and puts `try` before each command that has no
 /// effect. With the same options, the result runs identically and fails only on an expectation or an invariant.
 ///
-/// An exit that was only a warning becomes expected. The text gets version 2 if the checks of version 3 would change the hash or the
-/// failures of the run.
+/// Exits that were warnings become expected violations. Falls back to version 2 if version 3 would change the hash or the failures.
 ///
 /// # Errors
 ///
@@ -43,7 +43,7 @@ pub fn convert_scenario(
         return Ok(convert_to(text, VERSION, options, refusals, load)?.0);
     }
     let (old_text, old) = convert_to(text, 2, options, refusals, load)?;
-    let text = with_rolls_until_ready(&old_text)?;
+    let text = append_until_ready_to_rolls(&old_text)?;
     let (text, new) = convert_to(&text, VERSION, options, refusals, load)?;
     let failed: Vec<_> = old.unexpected_violations().collect();
     let added = new
@@ -96,7 +96,7 @@ pub fn with_expected_violations(text: &str, invariants: &BTreeSet<&str>) -> Stri
 }
 
 /// Keeps each `roll` of a cluster with brokers from waiting for the ISRs.
-fn with_rolls_until_ready(text: &str) -> Result<String, Problem> {
+fn append_until_ready_to_rolls(text: &str) -> Result<String, Problem> {
     let (scenario, mut text) = (parse(text)?, text.to_owned());
     let commands = scenario
         .all_statements()
@@ -133,11 +133,11 @@ fn convert_to(
         );
     }
     text = parse(&text)?.with_declaration(&text, &Declaration::Version(version));
-    with_demands(&text, options, refusals, load)
+    add_outcome_prefixes(&text, options, refusals, load)
 }
 
 /// Runs the scenario, updates its transcript, and prefixes each ineffective command with `try` or `refused`.
-fn with_demands(
+fn add_outcome_prefixes(
     text: &str,
     options: &Options,
     refusals: Refusals,
@@ -145,7 +145,7 @@ fn with_demands(
 ) -> Result<(String, ScenarioOutcome), Problem> {
     let scenario = parse(text)?;
     let outcome = run(&scenario, options, load)?;
-    let mut demands = BTreeMap::new();
+    let mut requirements = BTreeMap::new();
     let statements = scenario.all_statements();
     for unmet in &outcome.ineffective {
         let mut commands = statements.iter().map(|statement| &statement.command);
@@ -155,14 +155,14 @@ fn with_demands(
         {
             continue;
         }
-        let demand = match refusals {
+        let requirement = match refusals {
             Refusals::Expected if unmet.is_refusal() => ExpectedOutcome::Refusal,
             _ => ExpectedOutcome::Any,
         };
-        demands.insert(unmet.problem.span.start, demand);
+        requirements.insert(unmet.problem.span.start, requirement);
     }
     let with_prefixes =
-        |text: &str, demands: &BTreeMap<usize, ExpectedOutcome>| -> Result<String, Problem> {
+        |text: &str, requirements: &BTreeMap<usize, ExpectedOutcome>| -> Result<String, Problem> {
             let mut text = text.to_owned();
             for (statement, old) in parse(&text)?
                 .all_statements()
@@ -170,19 +170,19 @@ fn with_demands(
                 .zip(&statements)
                 .rev()
             {
-                if let Some(demand) = demands.get(&old.command.span.start) {
-                    text.replace_range(statement.demand.span.clone(), demand.prefix());
+                if let Some(requirement) = requirements.get(&old.command.span.start) {
+                    text.replace_range(statement.demand.span.clone(), requirement.prefix());
                 }
             }
             Ok(text)
         };
     // A command for several nodes, or in a `repeat`, can be refused only in part.
     let mut candidate = scenario.clone();
-    if demands
+    if requirements
         .values()
-        .any(|demand| *demand == ExpectedOutcome::Refusal)
+        .any(|requirement| *requirement == ExpectedOutcome::Refusal)
     {
-        candidate = parse(&with_prefixes(text, &demands)?)?;
+        candidate = parse(&with_prefixes(text, &requirements)?)?;
     }
     let failures = if candidate == scenario {
         outcome.failures.clone()
@@ -190,15 +190,15 @@ fn with_demands(
         run(&candidate, options, load)?.failures
     };
     for (statement, old) in candidate.all_statements().into_iter().zip(&statements) {
-        // A `refused` that the author wrote keeps failing.
-        if demands.get(&old.command.span.start) == Some(&ExpectedOutcome::Refusal)
+        // Downgrade a failing `refused` to `try`, unless the prefix was in the original scenario.
+        if requirements.get(&old.command.span.start) == Some(&ExpectedOutcome::Refusal)
             && failures
                 .iter()
                 .any(|failure| failure.span == statement.command.span)
         {
-            demands.insert(old.command.span.start, ExpectedOutcome::Any);
+            requirements.insert(old.command.span.start, ExpectedOutcome::Any);
         }
     }
-    let text = with_prefixes(&scenario.bless(text, &outcome.printed), &demands)?;
+    let text = with_prefixes(&scenario.bless(text, &outcome.printed), &requirements)?;
     Ok((text, outcome))
 }

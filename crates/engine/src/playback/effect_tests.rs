@@ -292,14 +292,14 @@ fn a_converted_scenario_has_the_same_run_and_passes() {
     ] {
         let new = convert_scenario(old, &Options::default(), refusals, &mut no_files).unwrap();
         let scenario = parse(&new).unwrap();
-        let demands: Vec<_> = scenario
+        let requirements: Vec<_> = scenario
             .statements()
             .skip(2)
             .map(|statement| statement.demand.value)
             .collect();
         // `start all` is refused only in part.
         assert_eq!(
-            demands,
+            requirements,
             [
                 start,
                 ExpectedOutcome::Effect,

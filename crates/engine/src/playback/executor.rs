@@ -51,8 +51,8 @@ pub enum States {
 }
 
 impl Options {
-    /// Whether there are no changes to the scenario.
-    pub(super) fn is_plain(&self) -> bool {
+    /// Whether no option overrides the scenario's releases, bugs or rules.
+    pub(super) fn has_no_overrides(&self) -> bool {
         self.release.is_none() && self.quirks.is_empty() && self.variation.varied.is_empty()
     }
 }
@@ -133,7 +133,7 @@ impl<'l, 's> Executor<'l, 's> {
         options: &Options,
         load: &'l mut LoadFiles<'s>,
     ) -> Result<Self, Problem> {
-        let mut run = Run::new(setting(scenario, options))?;
+        let mut run = Run::new(cluster_spec(scenario, options))?;
         let needs_progress = |statement: &&Statement| {
             let command = &statement.command.value;
             matches!(
@@ -164,7 +164,7 @@ impl<'l, 's> Executor<'l, 's> {
 
     pub(super) fn execute(&mut self, statement: &Statement) -> Result<(), Problem> {
         let span = &statement.command.span;
-        self.agent.demands.begin(statement);
+        self.agent.requirements.begin(statement);
         let result = self.dispatch(&statement.command.value, span);
         self.agent.take_effects(&mut self.run);
         let point = match &statement.command.value {
@@ -190,13 +190,13 @@ impl<'l, 's> Executor<'l, 's> {
             })
     }
 
-    pub(super) fn body(&mut self, lines: &[ScenarioLine]) -> Result<(), Problem> {
+    pub(super) fn execute_lines(&mut self, lines: &[ScenarioLine]) -> Result<(), Problem> {
         statements(lines).try_for_each(|statement| self.execute(statement))
     }
 
     fn dispatch(&mut self, command: &Command, span: &Span) -> Result<(), Problem> {
         if let Command::Declaration(declaration) = command {
-            return self.declaration(declaration, span);
+            return self.execute_declaration(declaration, span);
         }
         self.in_preamble = false;
         if let Command::Judging(Assertion::Expect(condition, _)) = command {
@@ -212,7 +212,7 @@ impl<'l, 's> Executor<'l, 's> {
         }
         match command {
             Command::Timing(timing) => {
-                self.timing(timing, span)?;
+                self.execute_timing(timing, span)?;
                 self.agent.print_journal(&self.run);
                 Ok(())
             }
@@ -223,13 +223,17 @@ impl<'l, 's> Executor<'l, 's> {
             }
             other => {
                 self.load_named_files(other)?;
-                self.agent.command(&mut self.run, other, span)?;
+                self.agent.execute(&mut self.run, other, span)?;
                 self.agent.end_step(&mut self.run)
             }
         }
     }
 
-    fn declaration(&mut self, declaration: &Declaration, span: &Span) -> Result<(), Problem> {
+    fn execute_declaration(
+        &mut self,
+        declaration: &Declaration,
+        span: &Span,
+    ) -> Result<(), Problem> {
         if let Declaration::Title(title) = declaration {
             self.agent.title = Some(title.clone());
         }
@@ -237,7 +241,7 @@ impl<'l, 's> Executor<'l, 's> {
         if self.in_preamble {
             // The default release may be used by a later `start` or `format`, or not at all.
             if !matches!(declaration, Declaration::Release(_)) {
-                self.run.expect_reader(declaration, span, true);
+                self.run.track_declaration(declaration, span, true);
             }
             return Ok(());
         }
@@ -250,7 +254,7 @@ impl<'l, 's> Executor<'l, 's> {
         let before = properties(&self.run);
         self.run.declare(declaration, span)?;
         self.run
-            .expect_reader(declaration, span, before != properties(&self.run));
+            .track_declaration(declaration, span, before != properties(&self.run));
         Ok(())
     }
 
@@ -265,31 +269,31 @@ impl<'l, 's> Executor<'l, 's> {
     }
 }
 
-/// The description of the world from the declarations at the top of a scenario.
-fn setting(scenario: &Scenario, options: &Options) -> ClusterSpec {
-    let mut setting = ClusterSpec::default();
-    setting.quorum = implied_quorum(scenario);
+/// Builds the cluster specification from the declarations at the top of a scenario.
+fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
+    let mut spec = ClusterSpec::default();
+    spec.quorum = implied_quorum(scenario);
     if let Some(release) = options.release.filter(|_| scenario.requires_effects()) {
-        setting.default_to(release);
+        spec.set_default_release(release);
     }
     for statement in scenario.statements() {
         let Command::Declaration(declaration) = &statement.command.value else {
             break;
         };
-        setting.apply(declaration, &statement.command.span);
+        spec.apply(declaration, &statement.command.span);
     }
-    setting.may_start_brokers = may_start_brokers(scenario);
-    setting.version = scenario.version().unwrap_or(1);
+    spec.may_start_brokers = may_start_brokers(scenario);
+    spec.version = scenario.version().unwrap_or(1);
     if scenario.has_default(VersionDefault::Strict) {
-        setting.apply(&Declaration::Strict, &(0..0));
+        spec.apply(&Declaration::Strict, &(0..0));
     }
-    setting.wire = options.wire.unwrap_or(setting.wire);
+    spec.wire = options.wire.unwrap_or(spec.wire);
     if let Some(release) = options.release {
-        setting.force_release(release);
+        spec.force_release(release);
     }
-    setting.override_bugs(&options.quirks);
-    setting.variation = options.variation.clone();
-    setting
+    spec.override_bugs(&options.quirks);
+    spec.variation = options.variation.clone();
+    spec
 }
 
 /// Whether the scenario has `start-broker`, or is only the header of a session, whose commands come later.

@@ -1,4 +1,4 @@
-//! The lines of a scenario that expect a violation or an exit.
+//! Handles the scenario lines that expect an invariant violation or a process exit.
 
 use invariants::{Invariants, Violation};
 use records::NodeId;

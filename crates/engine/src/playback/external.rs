@@ -88,12 +88,12 @@ impl ExternalRun {
     /// The outcome, in which each peer is a node without events and properties. `hash` and `events` describe the caller's steps.
     pub fn finish(
         mut self,
-        ended: Option<&Termination>,
+        termination: Option<&Termination>,
         hash: u64,
         events: u64,
     ) -> ScenarioOutcome {
-        if let Some(ended) = ended {
-            self.record(JournalEvent::Ended(ended.to_string()));
+        if let Some(termination) = termination {
+            self.record(JournalEvent::Ended(termination.to_string()));
         }
         self.peers.insert(self.id);
         self.peers.remove(&world::ADMINISTRATOR);

@@ -8,10 +8,10 @@ use scenario::secrets::output_without_secrets;
 use scenario::{Problem, Span};
 use world::Machine;
 
-use super::demands::IneffectiveCommand;
 use super::executor::{Executor, Options, coverage_warnings, format_release_warning};
 use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
 use super::real_output::{self, matches_line_by_line};
+use super::requirements::IneffectiveCommand;
 use super::scenario_agent::ScenarioAgent;
 use crate::judge::{Judgement, Status};
 use crate::run::{Echo, Effect, Run};
@@ -29,11 +29,11 @@ impl ScenarioAgent {
         for waiting in std::mem::take(&mut self.waiting) {
             self.warn_if_unevaluated(&waiting.command, &waiting.span);
             self.failures.extend(
-                self.demands
+                self.requirements
                     .record_effect(Effect::None, waiting.never_reached(run)),
             );
         }
-        let unmet = self.demands.take_unmet();
+        let unmet = self.requirements.take_unmet();
         if !self.policy.demands_effects {
             let warned: BTreeSet<usize> = self
                 .warnings
@@ -53,13 +53,13 @@ impl ScenarioAgent {
     /// Judges the run so far, in which these commands were ineffective.
     pub(super) fn judge(&self, run: &Run, ineffective: &[IneffectiveCommand]) -> Judgement {
         let violations = run.observer().invariants().violations();
-        let mut judgement = Judgement::expecting(
+        let mut judgement = Judgement::with_expected_failures(
             violations,
             run.remarks(),
             self.policy.clone(),
             self.expected.clone(),
         );
-        judgement.lines = self.demands.failed_lines(&self.failures, ineffective);
+        judgement.lines = self.requirements.failed_lines(&self.failures, ineffective);
         judgement.warnings.clone_from(&self.warnings);
         judgement
     }
@@ -84,18 +84,18 @@ impl Executor<'_, '_> {
         mut self,
         scenario: &Scenario,
         options: &Options,
-        began: Vec<usize>,
+        journal_starts: Vec<usize>,
         printed: Vec<Vec<String>>,
     ) -> ScenarioOutcome {
         let ineffective = self.agent.finish_lines(&mut self.run);
-        let is_compared =
-            options.is_plain() && (scenario.has_transcript() || !self.agent.is_version_2_or_later);
+        let is_compared = options.has_no_overrides()
+            && (scenario.has_transcript() || !self.agent.is_version_2_or_later);
         // An endless loop in Kafka's code fails the run, unless a compared transcript records it.
-        let endless = self.run.observer().unchecked_endless_loops();
-        if !(endless.is_empty() || is_compared && scenario.has_transcript()) {
+        let looping_nodes = self.run.observer().unchecked_endless_loops();
+        if !(looping_nodes.is_empty() || is_compared && scenario.has_transcript()) {
             let why = format!(
                 "Kafka's code is in an endless loop on {}",
-                crate::describe::nodes(&endless)
+                crate::describe::nodes(&looping_nodes)
             );
             self.agent.fail(&self.run, &(0..0), &why);
         }
@@ -129,7 +129,7 @@ impl Executor<'_, '_> {
             title: agent.title,
             mismatches,
             printed,
-            began,
+            began: journal_starts,
             failures: judgement.failed_lines().cloned().collect(),
             warnings,
             ineffective,

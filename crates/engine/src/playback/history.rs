@@ -11,7 +11,7 @@ use super::saver::{SavedState, StateSaver, Stop};
 use super::scenario_agent::ScenarioAgent;
 use crate::run::{Echo, Run};
 
-/// A finished run of a scenario, and the state of its world after each [`Stop`].
+/// A finished run whose state can be restored at each [`Stop`]: a command or event at which the debugger can pause.
 ///
 /// ```
 /// use scenario::parse;
@@ -94,7 +94,7 @@ impl History {
         state.run
     }
 
-    /// The run after a stop, with its journal. `callbacks` and `timeline` need it.
+    /// Like [`Self::state`], with the complete journal that the `callbacks` and `timeline` commands need.
     ///
     /// # Panics
     ///

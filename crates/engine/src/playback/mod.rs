@@ -3,14 +3,13 @@
 //! This module does no file I/O. The caller provides a function that reads the files for `load`.
 //!
 //! Reading order: [`run`](fn@run) and `executor` (the statements), `scenario_agent` (the output, the waiting commands,
-//! and the conditions of `never`), `timing` and `write` (commands that take time), `looking`, `show` and `table`
+//! and the conditions of `never`), `timing` and `write` (commands that take time), `inspection`, `show` and `table`
 //! (printed output), [`ScenarioOutcome`]; `saver` and [`History`] (stepping back through a run); `recorder` (files and
 //! metadata for HTML reports); [`Session`] (a scenario that is built as it runs).
 
 mod broker_sessions;
 pub(crate) mod continued;
 pub(crate) mod convert;
-mod demands;
 #[cfg(test)]
 mod effect_tests;
 mod executor;
@@ -18,9 +17,9 @@ mod expected;
 mod external;
 mod finish;
 mod history;
+mod inspection;
 #[cfg(test)]
 mod limit_tests;
-mod looking;
 mod never;
 #[cfg(test)]
 mod oracle;
@@ -30,6 +29,7 @@ mod pitfalls;
 mod real_output;
 mod real_timing;
 mod recorder;
+mod requirements;
 mod roll;
 mod saver;
 mod scenario_agent;
@@ -46,13 +46,13 @@ mod version_tests;
 mod write;
 
 pub use convert::{Refusals, convert_scenario};
-pub use demands::IneffectiveCommand;
 pub use executor::{LoadFiles, Options, States, run, run_with_secrets, run_with_shared_files};
 pub use external::ExternalRun;
 pub use history::History;
-pub use looking::inspect;
+pub use inspection::inspect;
 pub use outcome::{FinalNodeState, Mismatch, ScenarioOutcome, Verdict};
 pub use recorder::{MAX_RECORDED_BYTES, StateChange, StateDelta};
+pub use requirements::IneffectiveCommand;
 pub use saver::Stop;
 pub use session::Session;
 pub use trial::{Trial, attempt, run_to_end, run_to_end_with_warnings, trial};

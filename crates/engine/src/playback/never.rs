@@ -84,8 +84,7 @@ impl NeverAssertion {
     }
 }
 
-/// A hint for a `fenced` condition that holds for a starting broker, where the transcript shows no fencing; otherwise
-/// empty.
+/// A hint if a `fenced` condition holds for a broker that is still starting; otherwise empty.
 fn fencing_hint(run: &Run, condition: &Condition) -> &'static str {
     let is_starting = |id| {
         run.brokers()

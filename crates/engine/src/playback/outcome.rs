@@ -33,8 +33,7 @@ pub struct ScenarioOutcome {
     pub violations: Vec<Violation>,
     /// Ids of the expected violations.
     pub expected_violations: Vec<String>,
-    /// The verdict, and the result of each check. Violations are not yet attributed to known bugs, because that takes
-    /// reruns.
+    /// The verdict and the result of each check. Violations are not yet attributed to known bugs.
     pub judgement: Judgement,
     /// All activations in order.
     pub activations: Vec<ActivationRow>,
@@ -52,12 +51,11 @@ pub struct ScenarioOutcome {
     pub left: Vec<FinalNodeState>,
     /// The changes of files and metadata in order, if they were recorded.
     pub changes: Vec<StateChange>,
-    /// For each entry of the journal: the number of its step, as `after step` counts. Entries after the last step
-    /// have none. Empty unless states were recorded.
+    /// The step number (events plus actions) of each journal entry up to the last step. Empty unless states were recorded.
     pub steps: Vec<u64>,
 }
 
-/// The remaining data of a node at the end. A running process is treated as if it were killed.
+/// The configuration and disk of a node at the end of a run. A running process is treated as if it were killed.
 #[derive(Clone, Debug)]
 pub struct FinalNodeState {
     pub node: NodeId,
@@ -80,8 +78,7 @@ pub struct Mismatch {
 /// Whether the result is as the scenario expects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// The scenario passed: all expectations and invariants held, and the output is as expected. Expected violations
-    /// are allowed.
+    /// The scenario passed: it had no failed expectation, unexpected violation or output mismatch.
     Held,
     /// An expectation or an invariant did not hold, or the output differs.
     Failed,

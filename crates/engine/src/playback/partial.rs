@@ -1,4 +1,4 @@
-//! Runs that stop before the end of their scenario.
+//! Executes a scenario only up to a violation or an invalid command.
 
 use determinism::Time;
 use scenario::check::check;
@@ -32,9 +32,9 @@ pub fn trial_until(
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     executor.agent.trial = Some((end, max_events));
-    let mut began = Vec::new();
+    let mut start_times = Vec::new();
     for statement in scenario.statements() {
-        began.push(executor.run.now());
+        start_times.push(executor.run.now());
         let result = executor.execute(statement);
         if executor.agent.has_reached(end, &executor.run) {
             break;
@@ -46,7 +46,7 @@ pub fn trial_until(
         judgement: executor.agent.judge(&executor.run, &[]),
         run: executor.run,
         failures: executor.agent.failures,
-        began,
+        began: start_times,
     })
 }
 
@@ -59,7 +59,7 @@ pub fn judge_attempt(
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     // A violation can be the reason why a later command is impossible.
-    let _ = executor.body(&scenario.lines);
+    let _ = executor.execute_lines(&scenario.lines);
     Ok((
         executor.agent.judge(&executor.run, &[]),
         executor.run.world().events(),

@@ -151,8 +151,8 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
     }
 }
 
-/// Returns a warning if a passing condition checks less than it appears to. The assertion requires the facts in clauses
-/// with the sense `excluded` to be false, and all other facts to be true.
+/// Warns if a passing assertion checks less than it appears to. The assertion requires a fact to be false if its clause has the polarity
+/// `excluded`, and true otherwise.
 pub(super) fn weak_assertion(
     run: &Run,
     condition: &Condition,
@@ -218,8 +218,7 @@ fn trimmed_log(run: &Run, fact: &Fact) -> Option<String> {
     ))
 }
 
-/// Warns if the committed records differ from the formatted ones. A rule set can lose them by design, which violates no
-/// invariant.
+/// Warns if a release with modified rules committed different bootstrap records than were formatted, which no invariant forbids.
 pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
     let mut activations = run.observer().activations().iter();
     let uses_rule_set = activations.any(|activation| !activation.release.changes().is_empty())

@@ -1,4 +1,4 @@
-//! Compares the output of real nodes with a transcript of the model, apart from Kafka's wording and from races between threads.
+//! Compares the output of real nodes (Kafka's jars) with the model's transcript, ignoring error wording and thread races.
 //!
 //! A transcript is stored text, so this works on its lines.
 
@@ -24,8 +24,8 @@ pub(super) fn matches_normalized(expected: &[String], printed: &[String]) -> boo
     matches_line_by_line(&normalize(expected), &normalize_like(expected, printed))
 }
 
-/// The lines without descriptions of exceptions and of error codes, Kafka's log messages and the widths of columns. Neighbouring
-/// violations, and callbacks of different listeners, are sorted, because their threads race.
+/// Strips error messages, Kafka's log lines and column padding. Sorts adjacent violations, and callbacks of different listeners, because
+/// their threads race.
 pub(super) fn normalize(lines: &[String]) -> Vec<String> {
     let mut lines: Vec<&String> = lines
         .iter()
@@ -65,7 +65,7 @@ pub(super) fn normalize_like(expected: &[String], printed: &[String]) -> Vec<Str
     normalize(&lines.cloned().collect::<Vec<_>>())
 }
 
-/// The row of `files` for a file that a real node does not keep on the simulated disk.
+/// Whether the line lists a producer snapshot, which a real node does not keep on the simulated disk.
 fn is_producer_snapshot(line: &str) -> bool {
     line.split(' ')
         .next()

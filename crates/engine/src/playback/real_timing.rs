@@ -54,7 +54,7 @@ impl ScenarioOutcome {
                     difference.other_outputs.push(normalize(printed));
                 }
             }
-            unexplained.retain(|difference| !difference.is_timing());
+            unexplained.retain(|difference| !difference.is_schedule_dependent());
         }
         let is_unexplained = |position| unexplained.iter().any(|diff| diff.position == position);
         self.judgement
@@ -99,9 +99,9 @@ impl Difference {
         self.other_outputs.iter().chain([&self.expected])
     }
 
-    /// Whether some run of the model printed the same kinds of lines, and the real nodes match every number that is constant across those
-    /// runs.
-    fn is_timing(&self) -> bool {
+    /// Whether scheduling explains the difference: some model run printed the same [`shapes`], and every number that is constant across the
+    /// model runs matches.
+    fn is_schedule_dependent(&self) -> bool {
         let count =
             |lines: &[String], line: &String| lines.iter().filter(|other| *other == line).count();
         let may_lack = |line: &String| {
@@ -120,7 +120,7 @@ impl Difference {
                 .all(|line| self.has_constant_numbers(line))
     }
 
-    /// Whether a line has each number that is the same in all of the model's lines of its shape.
+    /// Whether `line` matches every number that is constant across the model's lines with the same [`shape`].
     fn has_constant_numbers(&self, line: &str) -> bool {
         let line_shape = shape(line);
         let similar: Vec<&String> = self

@@ -108,10 +108,10 @@ impl Recorder {
                 );
                 is_write && entry.node == Some(node)
             };
-            let written = self.journal_len + new.iter().position(writes).unwrap_or(0) + 1;
-            let written = written.min(journal.len());
+            let entries_at_write = self.journal_len + new.iter().position(writes).unwrap_or(0) + 1;
+            let entries_at_write = entries_at_write.min(journal.len());
             let files = state.update_files(machine, point).into_iter();
-            let files = files.map(|what| (written, what));
+            let files = files.map(|what| (entries_at_write, what));
             let others = state.update_image(machine, run).into_iter();
             let others = others.chain(state.update_paused(machine));
             let others = others.chain(state.update_queue(machine));
@@ -145,18 +145,15 @@ impl Recorder {
 
 impl RecordedNode {
     fn update_files(&mut self, machine: &Machine, point: SavePoint) -> Vec<StateDelta> {
-        let (disk, folder) = (machine.disk(), machine.metadata_dir());
-        let by_process = point == SavePoint::Turn;
-        if by_process && disk.operations() == self.operations {
+        let (disk, dir) = (machine.disk(), machine.metadata_dir());
+        let is_process_event = point == SavePoint::Turn;
+        if is_process_event && disk.operations() == self.operations {
             return Vec::new();
         }
         self.operations = disk.operations();
         let mut changed = Vec::new();
         let mut before = std::mem::take(&mut self.files);
-        for file in disk
-            .files_in(folder)
-            .filter(|file| !is_topic_data(file.name))
-        {
+        for file in disk.files_in(dir).filter(|file| !is_topic_data(file.name)) {
             let (name, size) = (file.name.to_owned(), file.size());
             let kind = FileKind::from_name(path::file_name(&name));
             if matches!(kind, FileKind::Index | FileKind::Lock) {
@@ -170,7 +167,7 @@ impl RecordedNode {
             } = previous.unwrap_or_default();
             let old_size = skipped + total_size(&parts);
             // A process only appends to a segment, or truncates it.
-            let is_appended = by_process && kind == FileKind::Segment && size >= old_size;
+            let is_appended = is_process_event && kind == FileKind::Segment && size >= old_size;
             let recorded = if kind == FileKind::Segment {
                 old_size
             } else {
@@ -181,7 +178,7 @@ impl RecordedNode {
                 parts.clear();
             }
             let read_from = |at| {
-                disk.peek_from(&path::join(folder, &name), at)
+                disk.peek_from(&path::join(dir, &name), at)
                     .unwrap_or_default()
             };
             let (kept, rest) = if is_appended && skipped <= old_size {

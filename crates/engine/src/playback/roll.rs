@@ -15,8 +15,7 @@ use crate::run::RollingRestart;
 const ROLL_LIMIT: Time = Time::from_secs(60);
 
 impl Executor<'_, '_> {
-    /// Restarts the followers, then the leader, then the broker-only nodes. Stops at the first node that does not
-    /// recover.
+    /// Restarts the followers, the leader, and then the broker-only nodes. Stops at the first node that does not recover.
     pub(super) fn roll(
         &mut self,
         nodes: &Nodes,
@@ -24,14 +23,14 @@ impl Executor<'_, '_> {
         until: Option<&Condition>,
         span: &Span,
     ) -> Result<(), Problem> {
-        // A skipped node would keep its release, so each node is treated as explicitly named.
+        // Expand groups to ids, so that each node that is down gets reported. Otherwise it would silently keep its old release.
         let selected = self.run.select_all(nodes);
         let named = if selected.is_empty() {
             nodes.clone()
         } else {
             Nodes::from_ids(selected)
         };
-        let ids = self.run.running(&named, span);
+        let ids = self.run.select_running(&named, span);
         self.agent.print_output(&mut self.run);
         let restart = |executor: &mut Self, id| {
             if until.is_none() && !executor.may_stop(id, span)? {

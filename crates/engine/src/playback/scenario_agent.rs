@@ -1,4 +1,4 @@
-//! [`ScenarioAgent`]: the output of a scenario, its waiting commands, and the conditions of `never`.
+//! [`ScenarioAgent`] runs a scenario's deferred commands, checks its `never` assertions, and collects its output.
 
 use determinism::Time;
 use records::NodeId;
@@ -9,10 +9,10 @@ use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAIT
 use scenario::verbs::judging::Assertion;
 use scenario::{Condition, Problem, Span};
 
-use super::demands::Demands;
 use super::never::NeverAssertion;
 use super::pitfalls::weak_assertion;
 use super::recorder::Recorder;
+use super::requirements::Requirements;
 use super::saver::{SavePoint, StateSaver};
 use super::trial_end::TrialEnd;
 use crate::describe::visible;
@@ -22,7 +22,7 @@ use crate::run::{ActionOutput, Agent, Effect, Refusal, Run, Truth};
 
 /// A command that waits for its time or its condition.
 #[derive(Clone, Debug)]
-pub(super) struct WaitingCommand {
+pub(super) struct DeferredCommand {
     trigger: Trigger,
     pub(super) command: Command,
     pub(super) span: Span,
@@ -35,7 +35,7 @@ pub(super) enum Trigger {
     When(Condition),
 }
 
-impl WaitingCommand {
+impl DeferredCommand {
     /// The error for a command whose time or condition never came.
     pub(super) fn never_reached(&self, run: &Run) -> Problem {
         let command = run.setting().echo(&self.command);
@@ -51,8 +51,8 @@ impl WaitingCommand {
 pub(super) struct ScenarioAgent {
     pub(super) title: Option<String>,
     pub(super) is_version_2_or_later: bool,
-    pub(super) demands: Demands,
-    pub(super) waiting: Vec<WaitingCommand>,
+    pub(super) requirements: Requirements,
+    pub(super) waiting: Vec<DeferredCommand>,
     pub(super) failures: Vec<Problem>,
     pub(super) warnings: Vec<Problem>,
     pub(super) policy: Policy,
@@ -89,11 +89,11 @@ impl Agent for ScenarioAgent {
 
     fn woken(&mut self, run: &mut Run) -> Result<(), Problem> {
         let next = self.next_at();
-        let is_due = |waiting: &WaitingCommand| matches!(waiting.trigger, Trigger::At(at) if Some(at) == next);
+        let is_due = |waiting: &DeferredCommand| matches!(waiting.trigger, Trigger::At(at) if Some(at) == next);
         if let Some(at) = self.waiting.iter().position(is_due) {
-            let WaitingCommand { command, span, .. } = self.waiting.remove(at);
+            let DeferredCommand { command, span, .. } = self.waiting.remove(at);
             self.print_journal(run);
-            self.command(run, &command, &span)?;
+            self.execute(run, &command, &span)?;
             self.end_step(run)?;
         }
         self.save_state(run, SavePoint::Turn);
@@ -172,9 +172,9 @@ impl ScenarioAgent {
         }
     }
 
-    /// Warns that an assertion was never evaluated. `try` allows that, but the run must still report it.
+    /// Warns about a deferred assertion that was never evaluated, if its `try` prefix suppresses the failure.
     pub(super) fn warn_if_unevaluated(&mut self, command: &Command, span: &Span) {
-        if matches!(command, Command::Judging(_)) && self.demands.allows_anything(span) {
+        if matches!(command, Command::Judging(_)) && self.requirements.allows_anything(span) {
             self.warnings.push(Problem::new(
                 span.clone(),
                 "this assertion was never evaluated",
@@ -183,7 +183,7 @@ impl ScenarioAgent {
     }
 
     pub(super) fn defer(&mut self, trigger: Trigger, command: &Command, span: &Span) {
-        self.waiting.push(WaitingCommand {
+        self.waiting.push(DeferredCommand {
             trigger,
             command: command.clone(),
             span: span.clone(),
@@ -191,7 +191,7 @@ impl ScenarioAgent {
     }
 
     /// Executes a command that takes no time.
-    pub(super) fn command(
+    pub(super) fn execute(
         &mut self,
         run: &mut Run,
         command: &Command,
@@ -202,8 +202,8 @@ impl ScenarioAgent {
                 self.perform(run, action, span)?;
                 self.print_output(run);
             }
-            Command::Looking(looking) => {
-                for line in super::looking::lines(run, looking, self.is_version_2_or_later) {
+            Command::Looking(inspection) => {
+                for line in super::inspection::lines(run, inspection, self.is_version_2_or_later) {
                     self.print(run, &line);
                 }
             }
@@ -263,13 +263,13 @@ impl ScenarioAgent {
             if let Some(recorder) = &mut self.recorder {
                 recorder.observe_step(run, steps);
             }
-            let is_due = |waiting: &WaitingCommand| matches!(waiting.trigger, Trigger::After(step) if step <= steps);
+            let is_due = |waiting: &DeferredCommand| matches!(waiting.trigger, Trigger::After(step) if step <= steps);
             let Some(at) = self.waiting.iter().position(is_due) else {
                 return Ok(());
             };
-            let WaitingCommand { command, span, .. } = self.waiting.remove(at);
+            let DeferredCommand { command, span, .. } = self.waiting.remove(at);
             self.print_journal(run);
-            self.command(run, &command, &span)?;
+            self.execute(run, &command, &span)?;
         }
     }
 
@@ -277,7 +277,7 @@ impl ScenarioAgent {
         while let Some(at) = self.waiting.iter().position(
             |waiting| matches!(&waiting.trigger, Trigger::When(condition) if run.holds(condition)),
         ) {
-            let WaitingCommand {
+            let DeferredCommand {
                 command,
                 span,
                 trigger,
@@ -287,7 +287,7 @@ impl ScenarioAgent {
             }
             self.print_journal(run);
             self.print(run, &format!("when: {}", run.setting().echo(&command)));
-            self.command(run, &command, &span)?;
+            self.execute(run, &command, &span)?;
             self.end_step(run)?;
         }
         self.check_never(run);
@@ -330,22 +330,23 @@ impl ScenarioAgent {
         self.warnings
             .extend(pitfall.filter(|warning| !self.warnings.contains(warning)));
         self.take_effects(run);
-        self.demands.accept_refusals(run, condition);
+        self.requirements.accept_refusals(run, condition);
         self.expect_exits(run, condition);
     }
 
     pub(super) fn take_effects(&mut self, run: &mut Run) {
         let exits = run.observer().invariants().process_exits().len();
-        self.exit_lines.resize(exits, self.demands.current.clone());
+        self.exit_lines
+            .resize(exits, self.requirements.current.clone());
         for (effect, mut problem) in run.effects.take() {
             if let Effect::Refused(Refusal::Start(id)) = effect
-                && self.demands.expects_refusal(&problem.span)
+                && self.requirements.expects_refusal(&problem.span)
             {
                 self.expect_last_exit(run, id);
             }
             problem.message = run.placeholders().replace(&problem.message);
             self.failures
-                .extend(self.demands.record_effect(effect, problem));
+                .extend(self.requirements.record_effect(effect, problem));
         }
     }
 

@@ -16,8 +16,7 @@ use crate::judge::Judgement;
 use crate::observer::JournalEntry;
 use crate::run::Run;
 
-/// A scenario that is built as it runs: the caller executes a command, inspects the world, and chooses the next
-/// command.
+/// An interactive scenario: the caller executes a command, inspects the world, and chooses the next command.
 ///
 /// [`Self::text`] is the scenario so far, with its output. If it is run as a file, the run is the same.
 pub struct Session<'l, 's> {
@@ -78,7 +77,7 @@ impl<'l, 's> Session<'l, 's> {
     }
 
     fn execute_statement(&mut self, statement: &Statement) -> Result<(), Problem> {
-        // The world was made from the header, so it would have neither these nodes nor these settings.
+        // These declarations cannot be applied, because the cluster was already created from the header.
         if let Command::Declaration(
             Declaration::Observers(_)
             | Declaration::Brokers(_)
@@ -105,7 +104,7 @@ impl<'l, 's> Session<'l, 's> {
         self.executor.in_preamble = false;
         self.executor.agent.take_effects(&mut self.executor.run);
         self.last = (
-            self.executor.agent.demands.unmet.len(),
+            self.executor.agent.requirements.unmet.len(),
             statement.command.span.clone(),
         );
         self.executor.execute(statement)
@@ -149,7 +148,7 @@ impl<'l, 's> Session<'l, 's> {
     /// Why the last command was refused or had no effect, if that is known already.
     pub fn ineffective(&self) -> Option<&Problem> {
         let (before, span) = &self.last;
-        let new = self.executor.agent.demands.unmet.iter().skip(*before);
+        let new = self.executor.agent.requirements.unmet.iter().skip(*before);
         new.map(|unmet| &unmet.problem)
             .find(|problem| problem.span == *span)
     }

@@ -15,7 +15,7 @@ use super::saver::SavePoint;
 use super::scenario_agent::Trigger;
 
 impl Executor<'_, '_> {
-    pub(super) fn timing(&mut self, timing: &Timing, span: &Span) -> Result<(), Problem> {
+    pub(super) fn execute_timing(&mut self, timing: &Timing, span: &Span) -> Result<(), Problem> {
         self.check_time(timing, span)?;
         match timing {
             Timing::RunFor(length) => self.advance(*length, None).map(|_| ()),
@@ -57,7 +57,7 @@ impl Executor<'_, '_> {
                 self.agent.defer(trigger, command, span);
                 self.agent.fire_triggers(&mut self.run)
             }
-            Timing::Repeat(times, body) => (0..*times).try_for_each(|_| self.body(body)),
+            Timing::Repeat(times, body) => (0..*times).try_for_each(|_| self.execute_lines(body)),
             Timing::Restart(nodes, release) => {
                 for id in self.stop(nodes, None, span)? {
                     let machine = self.run.machine(id);
@@ -68,10 +68,10 @@ impl Executor<'_, '_> {
             }
             Timing::Upgrade(nodes, release) => {
                 let selected = self.run.select_all(nodes);
-                let before = self.agent.demands.unmet.len();
+                let before = self.agent.requirements.unmet.len();
                 self.stop(nodes, None, span)?;
                 // A node that is down is upgraded by its start alone.
-                let unmet = &mut self.agent.demands.unmet;
+                let unmet = &mut self.agent.requirements.unmet;
                 let added = unmet.split_off(before).into_iter();
                 unmet.extend(
                     added.filter(|unmet| unmet.problem.span != *span || selected.is_empty()),

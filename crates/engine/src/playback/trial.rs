@@ -39,7 +39,7 @@ pub fn attempt(
 ) -> Option<(Run, bool)> {
     check(scenario).ok()?;
     let mut executor = Executor::new(scenario, options, load).ok()?;
-    let is_complete = executor.body(&scenario.lines).is_ok();
+    let is_complete = executor.execute_lines(&scenario.lines).is_ok();
     Some((executor.run, is_complete))
 }
 

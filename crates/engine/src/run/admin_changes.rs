@@ -10,7 +10,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::{NodeId, ReplicaKey};
 use world::{AdminRequest, AdminResponse};
 
-/// The single change for which a request asks; `None` if there are several, or if no invariant knows such a change.
+/// The change that a request makes; `None` if it makes several, or if LIN-1 does not model the change.
 pub(super) fn single_change(admin_request: &AdminRequest) -> Option<(AdminChange, Execution)> {
     match admin_request {
         AdminRequest::Raft(Request::AddRaftVoter(add)) if add.ack_when_committed => {

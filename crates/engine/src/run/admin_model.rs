@@ -18,11 +18,11 @@ impl Run {
         node: NodeId,
         admin_request: &AdminRequest,
     ) -> Option<(model::Request, Server)> {
-        if !self.setting.is_strict {
+        if !self.spec.is_strict {
             return None;
         }
         if *admin_request == AdminRequest::Controller(ControllerRequest::MeetBug) {
-            self.observer.error_injected(node);
+            self.observer.record_injected_error(node);
         }
         let process = self.process(node)?;
         let config = process.config().server();
@@ -42,7 +42,7 @@ impl Run {
         }
         // A real controller always lets the sessions of brokers expire.
         server.has_live_brokers = self.has_real_node()
-            || !self.setting.brokers.is_empty()
+            || !self.spec.brokers.is_empty()
             || !self.registered.all.is_empty();
         // A deposed leader describes the quorum as it last knew it.
         let is_stale = self

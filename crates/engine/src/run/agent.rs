@@ -43,13 +43,12 @@ impl Run {
     /// At each moment, all events of the world come first. Then the agent performs its actions one by one, and the
     /// effects of an action at this moment come before the next action.
     ///
-    /// After a stop by [`determinism::unless_stopped`], this function does not return.
+    /// If [`determinism::unless_stopped`] cancels the run, this function unwinds.
     ///
     /// # Errors
     ///
-    /// Returns the error of the agent, or says that the jars of a real node cannot be driven, or that the run was interrupted: see
-    /// [`until_stopped`](super::until_stopped).
-    /// [`Self::now`] is `deadline` then, so that a loop that ignores the error still ends.
+    /// Fails if the agent fails, if Kafka's jars cannot be run, or if [`until_stopped`](super::until_stopped) interrupts the run. After an
+    /// interruption, [`Self::now`] returns `deadline`, so that a loop that ignores the error still terminates.
     pub fn advance(
         &mut self,
         deadline: Time,
@@ -63,7 +62,7 @@ impl Run {
             if until(self) {
                 return self.check_drivers().and(Ok(true));
             }
-            if self.stops_at_endless_loop && self.has_endless_real_node() {
+            if self.stops_at_endless_loop && self.has_looping_real_node() {
                 self.horizon = self.now();
                 self.check_stopped(deadline)?;
             } else if self.turns.is_multiple_of(STOP_CHECK_INTERVAL) {
@@ -110,8 +109,7 @@ impl Run {
         self.horizon = horizon;
     }
 
-    /// Interrupts the run at the first endless loop of a real node, because detecting a loop takes seconds after every
-    /// restart.
+    /// Interrupts the run at the first endless loop in Kafka's jars, because detecting each further loop takes seconds.
     #[doc(hidden)]
     pub fn stop_at_endless_loop(&mut self) {
         self.stops_at_endless_loop = true;

@@ -1,4 +1,4 @@
-//! Starts, stops and runs the [brokers without a machine](super::registered_brokers).
+//! Starts, stops and polls the [lightweight brokers](super::registered_brokers), which have no simulated machine, disk or log.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -47,7 +47,7 @@ impl Run {
         let now = self.now();
         let mut ids = self.world.fork_rng(&format!("broker {id} at {now}"));
         let ids = [(); 2].map(|()| Uuid::from_bytes(ids.bytes16()));
-        let rules = release.map(|release| Arc::new(self.setting.rules(release)));
+        let rules = release.map(|release| Arc::new(self.spec.rules(release)));
         let settings = (Arc::new(active.config().clone()), active.rules().features);
         let mut broker = Broker::from_registration(record, rules.clone(), settings, ids, now);
         let offset = active.loader().map_or(-1, |loader| loader.offset);

@@ -4,7 +4,7 @@ use invariants::inspection::{self, Inspection};
 use records::NodeId;
 
 use super::Run;
-use super::pace::Pace;
+use super::event_stats::EventStats;
 
 const EVENTS_PER_CHECK: u64 = 16_384;
 
@@ -12,11 +12,11 @@ impl Run {
     /// Counts an event on this node, and periodically checks for a busy loop.
     #[inline]
     pub(super) fn detect_busy_loop(&mut self, node: Option<NodeId>) {
-        if !self.setting.is_strict {
+        if !self.spec.is_strict {
             return;
         }
         if let Some(node) = node {
-            self.pace.count(node);
+            self.event_stats.count(node);
         }
         if self.world.events().is_multiple_of(EVENTS_PER_CHECK) {
             self.check_event_rate();
@@ -25,26 +25,26 @@ impl Run {
 
     fn check_event_rate(&mut self) {
         let (now, messages) = (self.now(), self.world.messages_sent());
-        let next = Pace {
+        let next = EventStats {
             since: now,
             messages_before: messages,
             busiest: (None, 0),
         };
-        let pace = std::mem::replace(&mut self.pace, next);
+        let event_stats = std::mem::replace(&mut self.event_stats, next);
         // Before an election, Kafka fetches as fast as the network allows, but it waits for each response.
         let connections =
             2 * self.world.machines().count().pow(2) + self.world.pending_admin_requests() as usize;
-        let waits = messages - pace.messages_before > EVENTS_PER_CHECK / 4
+        let is_request_response = messages - event_stats.messages_before > EVENTS_PER_CHECK / 4
             && self.world.messages_in_transit() <= connections;
-        let (events, elapsed) = (EVENTS_PER_CHECK, now.since(pace.since));
-        let measured = inspection::EventRate {
+        let (events, elapsed) = (EVENTS_PER_CHECK, now.since(event_stats.since));
+        let rate = inspection::EventRate {
             events,
             elapsed,
-            is_request_response: waits,
+            is_request_response,
         };
-        if let Some(node) = pace.busiest.0.filter(|_| measured.is_busy_loop()) {
+        if let Some(node) = event_stats.busiest.0.filter(|_| rate.is_busy_loop()) {
             self.observer
-                .inspect(now, node, &Inspection::EventRate(measured));
+                .inspect(now, node, &Inspection::EventRate(rate));
             self.world.pause(node);
         }
     }

@@ -76,9 +76,9 @@ impl DeclaredSettings {
     }
 
     /// Marks the settings that affect the nodes that the last action started or formatted.
-    pub(super) fn resolve(&mut self, setting: &ClusterSpec, world: &World) {
+    pub(super) fn resolve(&mut self, spec: &ClusterSpec, world: &World) {
         for (id, release) in std::mem::take(&mut self.readers) {
-            self.read_properties(setting, id, release);
+            self.read_properties(spec, id, release);
             let down = world.machine(id).and_then(world::Machine::down_reason);
             match down {
                 None | Some(DownReason::Refused(_)) => self.read_bugs(release, differs_for_process),
@@ -87,8 +87,8 @@ impl DeclaredSettings {
         }
     }
 
-    fn read_properties(&mut self, setting: &ClusterSpec, id: NodeId, release: Release) {
-        let mut values = properties(id, &setting.controllers, setting.quorum);
+    fn read_properties(&mut self, spec: &ClusterSpec, id: NodeId, release: Release) {
+        let mut values = properties(id, &spec.controllers, spec.quorum);
         for line in &mut self.lines {
             let Some((key, value)) = line.property(id) else {
                 continue;
@@ -98,7 +98,7 @@ impl DeclaredSettings {
                 None => values.remove(key),
             };
             line.had_effect =
-                line.had_effect || is_modelled(setting, (id, release), key, earlier.as_deref());
+                line.had_effect || is_modelled(spec, (id, release), key, earlier.as_deref());
             line.reader = Some(release);
         }
     }

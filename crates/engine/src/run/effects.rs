@@ -26,7 +26,7 @@ pub(crate) enum Effect {
     /// A format, a start or a request has succeeded.
     Succeeded,
     Refused(Refusal),
-    /// The error code of a request leaves open whether its change is made.
+    /// The request failed with an error after which its change may still be committed.
     Undecided(Refusal),
     /// A request was sent and got no response, so its change may be committed.
     Unanswered,
@@ -41,7 +41,7 @@ pub(crate) enum Refusal {
     Request(Option<u32>),
 }
 
-/// An effect that can only be observed later.
+/// The delayed effect that a command is expected to have.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Expectation {
     Fault(NodeId, DiskFault),
@@ -70,7 +70,7 @@ pub(super) enum Impairment {
     Cut,
     Delay(Time),
     Limit(u64),
-    Name(DnsResult),
+    Dns(DnsResult),
 }
 
 impl Impairment {
@@ -79,7 +79,7 @@ impl Impairment {
             Impairment::Cut => network.state(direction) == LinkState::Cut,
             Impairment::Delay(delay) => network.delay(direction) == delay,
             Impairment::Limit(rate) => network.bandwidth(direction) == Some(rate),
-            Impairment::Name(to) => network.dns_result(direction) == to,
+            Impairment::Dns(to) => network.dns_result(direction) == to,
         }
     }
 
@@ -89,14 +89,14 @@ impl Impairment {
         match self {
             Impairment::Cut => traffic.cut,
             Impairment::Delay(_) | Impairment::Limit(_) => traffic.passed,
-            Impairment::Name(_) => traffic.misdirected,
+            Impairment::Dns(_) => traffic.misdirected,
         }
     }
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct PendingEffect {
-    /// Effects with the same number form a group, such as the links of `isolate`. One of them is enough.
+    /// The group id. A command such as `isolate` is effective if any effect in its group occurs.
     pub(super) group: u32,
     pub(super) span: Span,
     pub(super) expected: Expectation,
@@ -171,8 +171,8 @@ impl Effects {
         });
         self.results
             .extend(failed.iter().map(|pending| match pending.expected {
-                Expectation::Response(_) => (Effect::Unanswered, pending.without_effect()),
-                _ => (Effect::None, pending.without_effect()),
+                Expectation::Response(_) => (Effect::Unanswered, pending.no_effect_problem()),
+                _ => (Effect::None, pending.no_effect_problem()),
             }));
         self.effective.retain(|group| open.contains(group));
     }
@@ -203,7 +203,7 @@ impl Effects {
         }
     }
 
-    /// Awaits a new declaration. An earlier one for the same setting can no longer take effect.
+    /// Registers the pending effect of a declaration. An earlier one for the same setting can no longer take effect.
     pub(super) fn replace(&mut self, new: Expectation) {
         self.resolve(|expected| (*expected == new).then_some(false));
         self.expect(new);
@@ -253,7 +253,7 @@ pub(super) fn is_flip(fault: &DiskFault) -> bool {
 }
 
 impl PendingEffect {
-    pub(super) fn without_effect(&self) -> Problem {
+    pub(super) fn no_effect_problem(&self) -> Problem {
         let why = match &self.expected {
             Expectation::Fault(id, fault) if is_flip(fault) => format!(
                 "node {id} never read the content of such a file; it reads its log at a start"

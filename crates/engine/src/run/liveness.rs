@@ -90,7 +90,7 @@ impl Run {
                     unmet: unmet.clone(),
                 };
                 for circumstance in self.circumstances_of_processes() {
-                    self.observer.circumstance_holds(now, circumstance);
+                    self.observer.record_circumstance(now, circumstance);
                 }
                 self.observer.report_breach(now, id, breach);
                 Ok(Err(unmet))
@@ -121,7 +121,7 @@ impl Run {
 
     /// The wording for a failed wait. It must stay frozen in violations, which are hashed, and in transcripts before version 3.
     fn wording_of_wait(&self, invariant: Option<&str>) -> Wording {
-        match (invariant, self.setting.version) {
+        match (invariant, self.spec.version) {
             (None, 3..) => Wording::Standard,
             _ => Wording::Frozen,
         }
@@ -168,11 +168,11 @@ impl Run {
             for clause in &condition.clauses {
                 if self.is_blocked_by_retired_controller(&clause.fact) {
                     self.observer
-                        .circumstance_holds(now, Circumstance::RetiredController);
+                        .record_circumstance(now, Circumstance::RetiredController);
                 }
                 if matches!(clause.fact, Fact::Partitions(..)) && self.has_cleared_elr() {
                     self.observer
-                        .circumstance_holds(now, Circumstance::ClearedElr);
+                        .record_circumstance(now, Circumstance::ClearedElr);
                 }
             }
             self.observer.report_breach(now, id, breach);
@@ -244,8 +244,7 @@ impl Run {
                 .iter()
                 .any(|clause| predicate(clause.fact.unquantified()))
         };
-        // If `shrink` removes a start or a write, the wait fails for a trivial reason. Classify these cases apart from
-        // a real stall.
+        // Shrinking a scenario can remove a start or a write. The resulting timeouts must not be classified as real stalls.
         let needs_stopped_node = |clause: &Clause| match clause.fact.unquantified() {
             Fact::CaughtUp(nodes) | Fact::Unfenced(nodes) => {
                 !self.holds(&Fact::Running(nodes.clone()).into())

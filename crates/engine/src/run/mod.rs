@@ -3,33 +3,33 @@
 //! Scenarios, random runs and upgrade rehearsals all consist of the [actions](scenario::Action) and [conditions](scenario::Condition) that
 //! this module implements.
 //!
-//! Reading order: [`ClusterSpec`] (the description of the world), [`Run`] and [`Agent`] (the loop), `perform` (the effect of each
+//! Reading order: [`ClusterSpec`] (the cluster configuration), [`Run`] and [`Agent`] (the loop), `perform` (the effect of each
 //! action), `facts` and `select` (the meaning of conditions and roles), [`IdPlaceholders`] (placeholders for ids).
 
 mod action_output;
 mod admin_changes;
 mod admin_model;
 mod agent;
-mod awaiting;
 mod broker_processes;
 mod bug_overrides;
 mod busy_loop;
 mod crash_overlaps;
 mod declared_settings;
 mod effects;
+mod event_stats;
 mod facts;
 mod liveness;
 mod modelled_keys;
 mod outage;
-mod pace;
 mod partitions;
+mod pending_effects;
 mod perform;
 mod phrase;
+mod placeholders;
 mod real_nodes;
 mod registered_brokers;
 mod requests;
 mod responses;
-mod roles;
 mod rolling_restart;
 #[expect(
     clippy::module_inception,
@@ -49,9 +49,9 @@ pub(crate) use effects::{Effect, Refusal};
 pub use facts::Truth;
 pub use partitions::PartitionStates;
 pub(crate) use phrase::{Phrase, Wording};
+pub use placeholders::IdPlaceholders;
 pub(crate) use real_nodes::needs_model_error;
 pub use registered_brokers::RegisteredBroker;
-pub use roles::IdPlaceholders;
 pub use rolling_restart::RollingRestart;
 pub use run::{Files, Run};
 pub(crate) use select::is_active;

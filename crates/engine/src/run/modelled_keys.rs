@@ -1,7 +1,6 @@
 //! Determines which keys of `server.properties` can affect a run.
 //!
-//! The model reads its configuration from the typed fields of [`ServerConfig`], so a key counts if another value changes one of them.
-//! The lists name the exceptions. Any other key is ignored, even if its value is validated.
+//! A key is modelled if changing its value changes a typed field of [`ServerConfig`]. The constants below list the exceptions.
 
 use config::preflight::{exit_causes, may_reject};
 use config::{ProcessRole, ServerConfig};
@@ -67,19 +66,19 @@ const REAL_NODE_PREFIXES: &[&str] = &[
 
 /// Whether this key can change what a node does. `earlier` is the value that it had before, if any.
 pub(super) fn is_modelled(
-    setting: &ClusterSpec,
+    spec: &ClusterSpec,
     (node, release): (NodeId, Release),
     key: &str,
     earlier: Option<&str>,
 ) -> bool {
-    let lines = setting.properties_of(node);
+    let lines = spec.properties_of(node);
     let parse_with = |value: Option<&str>| {
         let mut lines = lines.clone();
         match value {
             Some(value) => lines.insert(key.to_owned(), value.to_owned()),
             None => lines.remove(key),
         };
-        setting.parse_config(release, lines)
+        spec.parse_config(release, lines)
     };
     let value = lines.get(key).map(String::as_str);
     let (Ok(config), Ok(before)) = (parse_with(value), parse_with(earlier)) else {
@@ -91,9 +90,9 @@ pub(super) fn is_modelled(
         return true;
     }
     let is_controller = config.has_role(ProcessRole::Controller);
-    // A broker without a node borrows the configuration of a controller.
-    let is_broker = config.has_role(ProcessRole::Broker)
-        || setting.may_start_brokers && setting.brokers.is_empty();
+    // A broker from `start-broker` has no machine, and uses the configuration of a controller.
+    let is_broker =
+        config.has_role(ProcessRole::Broker) || spec.may_start_brokers && spec.brokers.is_empty();
     if CONTROLLER_KEYS.contains(&key) && !is_controller || BROKER_KEYS.contains(&key) && !is_broker
     {
         return false;

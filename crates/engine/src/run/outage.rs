@@ -19,7 +19,7 @@ impl Run {
             .chain(self.registered.all.keys().copied());
         let affected: Vec<NodeId> = brokers.filter(|id| !self.is_available_to(*id)).collect();
         for broker in affected {
-            self.observer.outage(self.world.now(), broker);
+            self.observer.record_outage(self.world.now(), broker);
         }
     }
 
@@ -31,23 +31,23 @@ impl Run {
         let (network, leader) = (self.world.network(), active.id());
         // Message rules and DNS faults are not visible in the state of a link.
         let ids = || self.world.machines().map(Machine::id);
-        let has_rule = !network.is_healthy()
+        let has_message_fault = !network.is_healthy()
             && (network.rules_used().contains(&true)
                 || !ids().any(|from| ids().any(|to| network.is_impaired(Direction { from, to }))));
-        let is_disturbed = |direction| has_rule || network.is_impaired(direction);
+        let is_faulty = |direction| has_message_fault || network.is_impaired(direction);
         let is_reachable = |id: NodeId| {
             let is_stalled =
                 |machine: &Machine| machine.is_paused() || machine.is_busy(self.world.now());
             let directions = [(id, leader), (leader, id)].map(|(from, to)| Direction { from, to });
             !self.world.machine(id).is_some_and(is_stalled)
-                && !directions.into_iter().any(is_disturbed)
+                && !directions.into_iter().any(is_faulty)
         };
         let voters = active.voters();
-        let working = voters
+        let reachable_voters = voters
             .voter_keys()
             .filter(|key| self.is_up(key.id) && is_reachable(key.id));
         is_reachable(broker)
             && is_reachable(leader)
-            && working.count() > voters.voter_keys().count() / 2
+            && reachable_voters.count() > voters.voter_keys().count() / 2
     }
 }

@@ -16,7 +16,7 @@ fn is_real(machine: &Machine) -> bool {
     ExternalNode::is_needed(machine.config(), machine.rules())
 }
 
-fn reads(point: &DiskPoint) -> bool {
+fn is_read(point: &DiskPoint) -> bool {
     matches!(point.what, Some((Operation::Read | Operation::List, _)))
 }
 
@@ -28,7 +28,7 @@ impl Run {
             .has_skipped(invariants::Skip::RealNode)
     }
 
-    /// Whether jars were named for a tool or a process.
+    /// Whether Kafka's jars have run the storage tool or a node.
     pub(crate) fn has_used_jars(&self) -> bool {
         !self.used_jars.is_empty()
     }
@@ -71,16 +71,16 @@ impl Run {
     }
 
     /// Whether a real node is in an endless loop, and the run has failed. EXIT-1 excuses such a loop after a disk fault.
-    pub(super) fn has_endless_real_node(&self) -> bool {
-        let mut endless = self
+    pub(super) fn has_looping_real_node(&self) -> bool {
+        let mut looping_machines = self
             .machines()
             .filter(|machine| machine.exit_reason() == Some(node::ExitReason::EndlessLoop));
-        endless.any(is_real) && self.observer.reported_violations().next().is_some()
+        looping_machines.any(is_real) && self.observer.reported_violations().next().is_some()
     }
 
     fn release_at_start(&self, id: NodeId, named: Option<Release>) -> Release {
         let before = self.machine(id).filter(|machine| machine.starts() > 0);
-        self.setting
+        self.spec
             .process_release(named.or(before.map(|machine| machine.rules().release)))
     }
 
@@ -99,7 +99,7 @@ impl Run {
                 ProcessAction::FailAt(nodes, point)
                 | ProcessAction::CrashAt(nodes, point)
                 | ProcessAction::Ignore(nodes, point),
-            ) if reads(point) && any_real(self.select_all(nodes)) => Some("a fault at a read"),
+            ) if is_read(point) && any_real(self.select_all(nodes)) => Some("a fault at a read"),
             Action::Client(ClientAction::MeetBug)
                 if any_real(self.leader().into_iter().collect()) =>
             {
@@ -114,26 +114,26 @@ impl Run {
     }
 
     fn start_needs_model(&self, id: NodeId, release: Release) -> Option<&'static str> {
-        let (setting, machine) = (self.setting(), self.machine(id)?);
-        let reads = |fault: &world::DiskFault| {
+        let (spec, machine) = (self.setting(), self.machine(id)?);
+        let is_read = |fault: &world::DiskFault| {
             fault
                 .operation
                 .is_some_and(|operation| !operation.changes_disk())
         };
         if !release.is_jars() || !machine.has_role(ProcessRole::Controller) {
             None
-        } else if setting.changes_rules() {
+        } else if spec.changes_rules() {
             Some("a known bug or a rule that is switched on or off")
-        } else if setting.small_appends.is_some() {
+        } else if spec.small_appends.is_some() {
             Some("`small-appends`")
-        } else if setting.brokers.contains(&id) {
+        } else if spec.brokers.contains(&id) {
             Some("a combined node")
         } else {
             machine
                 .disk()
                 .armed_faults()
                 .iter()
-                .any(reads)
+                .any(is_read)
                 .then_some("a fault at a read")
         }
     }
@@ -142,9 +142,9 @@ impl Run {
     #[doc(hidden)]
     pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
         let named = Release::parse_jars_name(release.name()).unwrap_or(release.base());
-        let bound_release = self.setting.tool_release(Some(named));
+        let bound_release = self.spec.tool_release(Some(named));
         if bound_release.runner().is_none() {
-            self.setting.bind(release);
+            self.spec.bind(release);
         } else if release.is_jars() && bound_release != release {
             let problem = Problem::new(0..0, format!("{release} stands for other jars already"));
             return Err(problem.with_suggestion("give each build a name of its own"));
@@ -159,7 +159,7 @@ impl Run {
         used.find_map(|release| Runner::for_release(*release)?.failure())
     }
 
-    /// Marks the drivers as failed unless this run reproduced `original`, because its results would not apply to that run.
+    /// Fails the drivers of Kafka's jars if this rerun has a different hash than `original`, which indicates nondeterminism.
     #[doc(hidden)]
     pub fn require_same_as(&self, original: &Run) {
         if self.hash() != original.hash() && !self.is_stopped() {
@@ -187,11 +187,11 @@ impl Run {
         })
     }
 
-    /// Refuses an action that needs jars which were not given, or that needs the model. Remembers the jars that it uses.
+    /// Rejects an action that needs missing jars or a model-only feature. Adds the action's jars to `used_jars`.
     pub(super) fn check_real_nodes(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
         let releases = match action {
             Action::Disk(DiskAction::Format(format)) => {
-                vec![self.setting.tool_release(format.release)]
+                vec![self.spec.tool_release(format.release)]
             }
             Action::Process(ProcessAction::Start(nodes, named)) => {
                 let ids = self.select_all(nodes).into_iter();

@@ -1,7 +1,7 @@
 //! Brokers that are simulated from their registrations: `start-broker` and `stop-broker`.
 //!
-//! Such a broker has no machine. It reads the images of the active controller's loader, and sends its requests as the administrator
-//! does. A cluster with hundreds of them therefore replays each record no more often than its controllers do.
+//! Such a broker has no simulated machine. It shares the active controller's metadata image instead of replaying the log, and sends its
+//! requests through the admin client, so hundreds of brokers are cheap to simulate.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Sends admin requests, and reports them and their responses to the invariants.
+//! Sends admin requests, and reports them and their responses to the invariants, such as the linearizability checks LIN-1 to LIN-3.
 
 use invariants::Observed;
 use invariants::controller_model::ControllerState;
@@ -91,7 +91,7 @@ impl Run {
 
     /// Sends a request and returns its number.
     pub(super) fn send(&mut self, id: NodeId, admin_request: AdminRequest) -> u32 {
-        if !self.setting.is_strict {
+        if !self.spec.is_strict {
             return self.world.send_admin_request(id, admin_request);
         }
         let normalized = match normalize(&admin_request) {
@@ -107,7 +107,7 @@ impl Run {
         });
         let (now, number) = (self.now(), self.world.next_request_number());
         let is_only_client = self.world.pending_admin_requests() == 0
-            && self.setting.brokers.is_empty()
+            && self.spec.brokers.is_empty()
             && self.registered.all.is_empty();
         let active = request
             .filter(|_| is_only_client)
@@ -137,7 +137,7 @@ impl Run {
         receiver: Option<(NodeId, &str)>,
         response: &AdminResponse,
     ) {
-        if !self.setting.is_strict {
+        if !self.spec.is_strict {
             return;
         }
         let (id, command) = receiver.unwrap_or((world::ADMINISTRATOR, ""));
@@ -169,7 +169,7 @@ impl Run {
         admin_response: &AdminResponse,
     ) {
         let now = self.now();
-        if self.setting.is_strict {
+        if self.spec.is_strict {
             let response = &super::admin_model::response(admin_response);
             self.observer
                 .check(now, node, Observed::Responded { number, response });
@@ -181,8 +181,8 @@ impl Run {
             return;
         }
         let mut answer = classify_response(admin_response);
-        if answer == AdminOutcome::Refused && self.setting.has_auto_join() {
-            // A controller may have asked for the same change.
+        if answer == AdminOutcome::Refused && self.spec.has_auto_join() {
+            // An auto-joining controller may have requested the same change, so a refusal is inconclusive.
             answer = AdminOutcome::SaysNothing;
         }
         self.observer

@@ -1,4 +1,4 @@
-//! Describes the responses to an administrator.
+//! Extracts error codes from admin responses, and formats the responses as text.
 
 use invariants::one_line::joined;
 use node::{FinalizedFeatures, error_code};
@@ -99,7 +99,6 @@ fn quorum_description(response: &DescribeQuorumResponse) -> String {
     )
 }
 
-/// The finalized features as one line of text.
 fn finalized_features(features: &FinalizedFeatures) -> String {
     let levels = features.levels.iter();
     let levels = joined(levels.map(|(name, level)| format!("{name} {level}")));

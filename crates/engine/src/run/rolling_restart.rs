@@ -49,6 +49,7 @@ impl RollingRestart {
 
     /// The condition to await before stopping `next`: the other running brokers are in their ISRs. `None` if the condition already holds,
     /// or if no broker runs on `next`.
+    #[deprecated = "RENAME pending_isr_condition"]
     pub fn lagging_brokers(run: &Run, next: NodeId) -> Option<Condition> {
         let brokers = run.setting().brokers.iter().copied();
         let running: Vec<NodeId> = brokers.filter(|id| run.is_up(*id)).collect();
@@ -57,8 +58,8 @@ impl RollingRestart {
         (running.contains(&next) && running.len() > 1 && !run.holds(&in_sync)).then_some(in_sync)
     }
 
-    /// Runs the roll. `restart` returns whether it could stop the node, and `wait` whether the condition to go on came true. The result
-    /// is the node at which the roll stopped; `None` if it is complete.
+    /// Runs the rolling restart. `restart` returns whether the node was restarted, and `wait` whether it recovered. Returns the first node
+    /// for which either returned false, or `None` on success.
     ///
     /// # Errors
     ///

@@ -12,11 +12,11 @@ use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
 
 use super::action_output::ActionOutput;
 use super::effects::{Effect, Effects};
-use super::pace::Pace;
+use super::event_stats::EventStats;
 use super::phrase::{Phrase, Wording};
+use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{LastRequest, code, describe};
-use super::roles::IdPlaceholders;
 use super::setting::{ClusterSpec, Delays};
 use crate::observer::{CommandKind, JournalEntry, JournalEvent, Observer, ResponseCode};
 
@@ -26,8 +26,8 @@ pub type Files = Vec<(String, Bytes)>;
 /// Maximum additional delay of a message with `random delays`.
 const MAX_JITTER: Time = Time::from_millis(5);
 
-fn spread_delays(world: &mut World, setting: &ClusterSpec) {
-    if setting.delays == Delays::Random {
+fn configure_jitter(world: &mut World, spec: &ClusterSpec) {
+    if spec.delays == Delays::Random {
         let rng = world.fork_rng("delays");
         world.network_mut().set_jitter(rng, MAX_JITTER);
     }
@@ -43,13 +43,13 @@ fn spread_delays(world: &mut World, setting: &ClusterSpec) {
 pub struct Run {
     pub(super) world: World,
     pub(super) observer: Observer,
-    pub(super) setting: ClusterSpec,
+    pub(super) spec: ClusterSpec,
     pub(super) placeholders: IdPlaceholders,
     /// The file contents that `copy` kept.
     pub(super) copies: BTreeMap<String, Bytes>,
     /// The disks that `back-up` kept.
     pub(super) backups: BTreeMap<String, SimDisk>,
-    /// The files for the paths in actions.
+    /// The input files of `load` actions, by path.
     pub(super) input_files: BTreeMap<String, Files>,
     /// One pool of shared files for all disks, because files can move between nodes.
     pub(crate) shared: disk::SharedFiles,
@@ -61,7 +61,7 @@ pub struct Run {
     /// `None` if the last request command did not send a request.
     pub(super) last_request: Option<LastRequest>,
     responses: Vec<(String, AdminResponse)>,
-    quiet_responses: Vec<AdminResponse>,
+    unrecorded_responses: Vec<AdminResponse>,
     output: Vec<ActionOutput>,
     trace_events: u64,
     pub(super) turns: u64,
@@ -71,48 +71,48 @@ pub struct Run {
     /// See [`Self::stop_at`].
     pub(super) horizon: Time,
     pub(super) stops_at_endless_loop: bool,
-    /// The position of the first metadata request, and how many requests before it were (checked by LIN-3, sent).
+    /// The span of the first metadata request, and the numbers of checked and of sent requests before it.
     pub(super) first_metadata_request: Option<(Span, (u64, u64))>,
-    pub(super) pace: Pace,
+    pub(super) event_stats: EventStats,
     /// The releases whose real Kafka jars have run a tool or a node.
     pub(super) used_jars: Vec<Release>,
 }
 
 impl Run {
-    /// Makes a run from a setting. All machines are configured, and no process is started.
+    /// Creates a run from a cluster specification. All machines are configured, and no process is started.
     ///
     /// # Errors
     ///
     /// Fails if the configuration of a node is not valid.
-    pub fn new(setting: ClusterSpec) -> Result<Self, Problem> {
-        let mut run = Run::with_world(World::new(setting.seed), setting);
+    pub fn new(spec: ClusterSpec) -> Result<Self, Problem> {
+        let mut run = Run::with_world(World::new(spec.seed), spec);
         run.configure_all()?;
         Ok(run)
     }
 
     /// Makes a run from a world with existing machines.
-    pub fn with_world(mut world: World, setting: ClusterSpec) -> Self {
-        world.set_wire(setting.wire);
-        if setting.connection_errors {
+    pub fn with_world(mut world: World, spec: ClusterSpec) -> Self {
+        world.set_wire(spec.wire);
+        if spec.connection_errors {
             world.fail_all_lost_requests();
         }
-        if !setting.brokers.is_empty() {
+        if !spec.brokers.is_empty() {
             world.enable_brokers();
         }
-        spread_delays(&mut world, &setting);
+        configure_jitter(&mut world, &spec);
         let mut placeholders = IdPlaceholders::default();
         placeholders.cluster(super::setting::CLUSTER_ID);
         Run {
             shared: super::sharing::pool(&mut world),
             world,
-            observer: if setting.is_pedantic {
+            observer: if spec.is_pedantic {
                 Observer::strict(invariants::Invariants::pedantic())
-            } else if setting.is_strict {
+            } else if spec.is_strict {
                 Observer::strict(invariants::Invariants::strict())
             } else {
                 Observer::new()
             },
-            setting,
+            spec,
             placeholders,
             copies: BTreeMap::new(),
             backups: BTreeMap::new(),
@@ -122,7 +122,7 @@ impl Run {
             open_requests: BTreeMap::new(),
             last_request: None,
             responses: Vec::new(),
-            quiet_responses: Vec::new(),
+            unrecorded_responses: Vec::new(),
             output: Vec::new(),
             trace_events: 0,
             turns: 0,
@@ -131,7 +131,7 @@ impl Run {
             horizon: Time::MAX,
             stops_at_endless_loop: false,
             first_metadata_request: None,
-            pace: Pace::default(),
+            event_stats: EventStats::default(),
             used_jars: Vec::new(),
         }
     }
@@ -145,9 +145,9 @@ impl Run {
     #[must_use]
     pub fn fork(&self, seed: u64) -> Run {
         let mut fork = self.clone();
-        fork.setting.seed = seed;
+        fork.spec.seed = seed;
         fork.world.reseed(seed);
-        spread_delays(&mut fork.world, &fork.setting);
+        configure_jitter(&mut fork.world, &fork.spec);
         fork
     }
 
@@ -168,8 +168,7 @@ impl Run {
             Action::Process(process) => {
                 self.perform_process(process, span);
                 let mut started = self.world.machines().filter(|machine| machine.starts() > 0);
-                started
-                    .try_for_each(|machine| self.setting.check_rules(machine.rules().release, span))
+                started.try_for_each(|machine| self.spec.check_rules(machine.rules().release, span))
             }
             Action::Network(network) => {
                 self.perform_network(network, span);
@@ -185,13 +184,13 @@ impl Run {
         result
     }
 
-    /// Changes the description of the world. Running processes keep the configuration of their start.
+    /// Applies a declaration to the cluster specification. Running processes keep their configuration until they restart.
     ///
     /// # Errors
     ///
     /// Fails if the configuration of a node is not valid.
     pub fn declare(&mut self, declaration: &Declaration, span: &Span) -> Result<(), Problem> {
-        self.setting.apply(declaration, span);
+        self.spec.apply(declaration, span);
         match declaration {
             Declaration::Set { .. } | Declaration::Unset { .. } => self.configure_all(),
             _ => Ok(()),
@@ -201,7 +200,7 @@ impl Run {
     /// Changes the rules of every release for processes that start from now on. No scenario can express this, so the
     /// resulting run cannot be saved as one.
     pub fn change_rules(&mut self, change: fn(&mut Rules)) {
-        self.setting.change_rules(change);
+        self.spec.change_rules(change);
     }
 
     /// Adds a custom invariant, which is checked from now on.
@@ -217,7 +216,7 @@ impl Run {
 
     /// The new responses to requests from [`Self::send_unrecorded`].
     pub fn take_unrecorded_responses(&mut self) -> Vec<AdminResponse> {
-        std::mem::take(&mut self.quiet_responses)
+        std::mem::take(&mut self.unrecorded_responses)
     }
 
     /// Compares the metadata and the snapshots of every process with the reference model (SNAP-3). Each release that supports
@@ -225,7 +224,7 @@ impl Run {
     pub fn audit(&mut self) {
         let mut readers: Vec<Rules> = Release::ALL
             .iter()
-            .map(|release| self.setting.rules(*release))
+            .map(|release| self.spec.rules(*release))
             .collect();
         readers.dedup_by_key(|rules| (rules.features.line, image::Dialect::of(rules)));
         self.observer.audit(&self.world, &readers);
@@ -238,14 +237,14 @@ impl Run {
 
     /// Configures all machines. Running processes keep the configuration of their start.
     fn configure_all(&mut self) -> Result<(), Problem> {
-        for id in self.setting.nodes() {
+        for id in self.spec.nodes() {
             let release = match self.world.machine(id) {
                 Some(machine) => machine.rules().release,
-                None => self.setting.process_release(None),
+                None => self.spec.process_release(None),
             };
-            let config = self.setting.config(id, release)?;
-            self.world.add(config, self.setting.rules(release));
-            self.world.set_wall_clock(id, self.setting.clock_ms);
+            let config = self.spec.config(id, release)?;
+            self.world.add(config, self.spec.rules(release));
+            self.world.set_wall_clock(id, self.spec.clock_ms);
         }
         Ok(())
     }
@@ -320,7 +319,7 @@ impl Run {
                 .deliver_response(self.world.now(), number, &response)
             {
                 self.report_completion(number, None, &response);
-                self.quiet_responses.push(response);
+                self.unrecorded_responses.push(response);
             }
         }
     }
@@ -357,9 +356,10 @@ impl Run {
         self.observer.into_journal()
     }
 
-    /// The description of the world.
+    /// The specification of the cluster.
+    #[deprecated = "RENAME spec"]
     pub fn setting(&self) -> &ClusterSpec {
-        &self.setting
+        &self.spec
     }
 
     /// Simulated time since the run began.
@@ -382,13 +382,13 @@ impl Run {
         self.trace_events
     }
 
-    /// Number of events and of actions of the agent while time advanced.
+    /// The number of event loop iterations so far.
     pub(crate) fn turns(&self) -> u64 {
         self.turns
     }
 
     pub(crate) fn set_echo(&mut self, echo: super::Echo) {
-        self.setting.echo = echo;
+        self.spec.echo = echo;
     }
 
     /// A clone with an empty journal. Its cost does not depend on the length of the run.
@@ -447,9 +447,9 @@ impl Run {
 
     // ── Helpers for the actions in other modules ────────────────────────────────────────────────────────────────────
 
-    /// Records a declaration. The caller makes the corresponding change.
+    /// Adds a declaration to the specification without reconfiguring any machine.
     pub fn record_declaration(&mut self, declaration: &Declaration) {
-        self.setting.apply(declaration, &(0..0));
+        self.spec.apply(declaration, &(0..0));
     }
 
     pub fn observer_mut(&mut self) -> &mut Observer {

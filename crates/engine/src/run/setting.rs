@@ -53,7 +53,7 @@ pub struct ClusterSpec {
     pub(crate) echo: Echo,
     /// The version of the scenario; 1 if the run has none.
     pub(crate) version: u32,
-    /// Whether the run may start a broker that has no node.
+    /// Whether the run may use `start-broker`, which simulates a broker without a machine.
     pub(crate) may_start_brokers: bool,
     pub(super) connection_errors: bool,
     pub(super) is_strict: bool,
@@ -153,8 +153,7 @@ impl ClusterSpec {
         self.jars.extend(release.runner().map(|_| release));
     }
 
-    /// The release of tools and processes until a declaration names one.
-    pub(crate) fn default_to(&mut self, release: Release) {
+    pub(crate) fn set_default_release(&mut self, release: Release) {
         self.release = release;
     }
 
@@ -172,12 +171,11 @@ impl ClusterSpec {
     }
 
     /// Adds and removes known bugs in every release, after the declarations.
-    pub fn override_bugs(&mut self, quirks: &BugOverrides) {
-        self.forced_bugs = quirks.clone();
+    pub fn override_bugs(&mut self, overrides: &BugOverrides) {
+        self.forced_bugs = overrides.clone();
     }
 
-    /// Changes the rules of every release, after known bugs are injected and fixed. This models a proposed change to
-    /// Kafka.
+    /// Models a proposed change to Kafka. `change` is applied to every release after the bug overrides.
     pub fn change_rules(&mut self, change: fn(&mut Rules)) {
         self.changes.push(change);
     }
@@ -264,7 +262,7 @@ impl ClusterSpec {
         self.resolve_jars(named.unwrap_or(self.release))
     }
 
-    /// The release of a process: the one for all processes, or else the one in the command, or else the default.
+    /// The release of a process: the forced release, or else the release in the command, or else the default.
     pub fn process_release(&self, named: Option<Release>) -> Release {
         self.resolve_jars(self.forced.or(named).unwrap_or(self.release))
     }
@@ -396,7 +394,7 @@ impl ClusterSpec {
             entries.insert("process.roles".to_owned(), roles.to_owned());
             entries.insert("listeners".to_owned(), listeners);
         }
-        for property in self.properties_set(node) {
+        for property in self.declared_properties(node) {
             match &property.value {
                 Some(value) => entries.insert(property.key.clone(), value.clone()),
                 None => entries.remove(&property.key),
@@ -405,12 +403,12 @@ impl ClusterSpec {
         entries
     }
 
-    fn properties_set(&self, node: NodeId) -> impl Iterator<Item = &SetProperty> {
+    fn declared_properties(&self, node: NodeId) -> impl Iterator<Item = &SetProperty> {
         let all = self.properties.iter();
         all.filter(move |property| property.node.is_none_or(|target| target == node))
     }
 
-    /// Whether a controller can ask for changes of the voters.
+    /// Whether any declaration enables auto-join, with which controllers request voter changes themselves.
     pub(super) fn has_auto_join(&self) -> bool {
         let joins = |property: &SetProperty| {
             property.key == "controller.quorum.auto.join.enable"
@@ -419,10 +417,9 @@ impl ClusterSpec {
         self.properties.iter().any(joins)
     }
 
-    /// The declaration that caused an error in a configuration. It is the one with the longest key in the error
-    /// message, or else the last one.
+    /// The span of the declaration with the longest key that the error mentions, or else of the last declaration.
     fn error_span(&self, node: NodeId, error: &str) -> Span {
-        let named = self.properties_set(node);
+        let named = self.declared_properties(node);
         let named = named.filter(|property| error.contains(&property.key));
         // If several keys have the same length, the last one is used.
         let culprit = named.max_by_key(|property| property.key.len());

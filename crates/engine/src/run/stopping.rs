@@ -9,13 +9,13 @@ thread_local! {
 /// The number of events between two checks for a stop.
 pub(super) const STOP_CHECK_INTERVAL: u64 = 256;
 
-/// Calls `runs` on this thread. Every simulation that the closure starts is interrupted soon after `stops` returns true.
+/// Calls `work` on this thread. Every simulation that the closure starts is interrupted soon after `should_stop` returns true.
 ///
 /// An interrupted scenario returns an error. The outcome of an interrupted random run is meaningless and must be
 /// discarded.
-pub fn until_stopped<R>(stops: fn() -> bool, runs: impl FnOnce() -> R) -> R {
-    let _restore = Restore(SHOULD_STOP.replace(stops));
-    runs()
+pub fn until_stopped<R>(should_stop: fn() -> bool, work: impl FnOnce() -> R) -> R {
+    let _restore = Restore(SHOULD_STOP.replace(should_stop));
+    work()
 }
 
 /// Restores the previous function, even if the stack unwinds.

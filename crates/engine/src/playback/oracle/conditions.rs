@@ -280,7 +280,7 @@ impl Watcher<'_> {
     fn watch(&mut self, run: &mut Run, condition: Condition) {
         let span = self.never.len()..usize::MAX;
         let command = Command::Judging(Assertion::Never(condition.clone()));
-        self.agent.command(run, &command, &span).unwrap();
+        self.agent.execute(run, &command, &span).unwrap();
         self.never.push((condition, None));
     }
 
@@ -307,11 +307,11 @@ impl Watcher<'_> {
                     run.observer().journal().len(),
                 );
                 self.last_request = Some((request.to_string(), entries));
-                self.agent.command(run, command, span)?;
+                self.agent.execute(run, command, span)?;
                 self.last_request
                     .take_if(|_| run.world().pending_admin_requests() == open);
             }
-            Command::Action(_) => self.agent.command(run, command, span)?,
+            Command::Action(_) => self.agent.execute(run, command, span)?,
             // Other commands are skipped, because they could advance time without a comparison.
             _ => {}
         }

@@ -9,7 +9,7 @@ use records::metadata::MetadataRecord;
 use scenario::condition::{Count, Entity, PartitionState};
 use world::Machine;
 
-pub(super) fn admits(count: Count, actual: i64) -> bool {
+pub(super) fn count_matches(count: Count, actual: i64) -> bool {
     match count {
         Count::Exactly(expected) => (expected..=expected).contains(&actual),
         Count::AtLeast(min) => (min..).contains(&actual),
@@ -114,8 +114,9 @@ pub(super) fn has_entity(image: &MetadataImage, entity: &Entity) -> Option<bool>
         named.map(|topic| topic.partitions().collect::<Vec<_>>())
     };
     Some(match entity {
-        Entity::Topic { name, partitions } => partitions_of(name)
-            .is_some_and(|all| admits(partitions.unwrap_or(Count::AtLeast(0)), all.len() as i64)),
+        Entity::Topic { name, partitions } => partitions_of(name).is_some_and(|all| {
+            count_matches(partitions.unwrap_or(Count::AtLeast(0)), all.len() as i64)
+        }),
         Entity::Partition {
             topic,
             index,

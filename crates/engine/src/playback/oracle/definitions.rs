@@ -13,7 +13,7 @@ use scenario::condition::{Condition, Count, Fact, OnNode, Polarity, Quantifier};
 use world::{DownReason, Machine};
 
 use super::contents::{
-    admits, batches, feature_level, has_entity, is_in_isrs, is_in_transaction, loaded_image,
+    batches, count_matches, feature_level, has_entity, is_in_isrs, is_in_transaction, loaded_image,
     log_end, partitions, records,
 };
 use crate::observer::{ActivationRow, EventData, JournalEvent};
@@ -136,12 +136,13 @@ impl<'a> Reference<'a> {
             Fact::Registered(nodes) => self.each(nodes, |machine| self.registered(machine)),
             Fact::Unfenced(nodes) => self.each(nodes, |machine| self.unfenced(machine)),
             Fact::Fenced(nodes) => self.each(nodes, |machine| self.fenced(machine)),
-            Fact::Partitions(state, count) => {
-                Some(admits(*count, partitions(self.loaded_image()?, *state)))
-            }
+            Fact::Partitions(state, count) => Some(count_matches(
+                *count,
+                partitions(self.loaded_image()?, *state),
+            )),
             Fact::Answered => Some(self.run.world().pending_admin_requests() == 0),
             Fact::Response(code) => Some(self.response()? == code),
-            Fact::Epoch(count) => Some(admits(
+            Fact::Epoch(count) => Some(count_matches(
                 *count,
                 self.running().map(Node::epoch).max()?.into(),
             )),
@@ -170,12 +171,12 @@ impl<'a> Reference<'a> {
                 self.on_running(on, |node| has_entity(loaded_image(node)?, entity))
             }
             Fact::LogEnd(count, on) => {
-                self.on(on, |machine| Some(admits(*count, log_end(machine))))
+                self.on(on, |machine| Some(count_matches(*count, log_end(machine))))
             }
             Fact::Committed(count, on) => self.on(on, |machine| {
                 match (machine.node()?.replica().high_watermark(), count) {
                     (None, Count::AtLeast(min)) if on.is_some() && *min > 0 => Some(false),
-                    (known, _) => Some(admits(*count, known?)),
+                    (known, _) => Some(count_matches(*count, known?)),
                 }
             }),
             Fact::MetadataVersion(expected, on) => self.metadata_version(expected.as_ref(), on),
@@ -183,9 +184,9 @@ impl<'a> Reference<'a> {
                 self.on_running(on, |node| Some(feature_level(node, name)? == *level))
             }
             Fact::Source(source, on) => self.activation(on, |row| row.source == *source),
-            Fact::BootstrapRecords(count, on) => {
-                self.activation(on, |row| admits(*count, row.bootstrap_records as i64))
-            }
+            Fact::BootstrapRecords(count, on) => self.activation(on, |row| {
+                count_matches(*count, row.bootstrap_records as i64)
+            }),
             Fact::Records(name, count, on) => self.records(name, *count, on),
             Fact::OpenTransaction(on) => self.on(on, |machine| Some(is_in_transaction(machine))),
             Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref()),
@@ -384,7 +385,7 @@ impl<'a> Reference<'a> {
                 .count() as i64;
             // Any prefix of a dead node's log can be the committed one.
             let least = if machine.node().is_some() { named } else { 0 };
-            let values = (least..=named).map(|number| admits(count, number));
+            let values = (least..=named).map(|number| count_matches(count, number));
             values
                 .clone()
                 .min()

@@ -77,7 +77,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
         if statement.command.span.start < header.len() {
             continue;
         }
-        let (run, setting) = (&executor.run, executor.run.setting());
+        let (run, spec) = (&executor.run, executor.run.setting());
         let is_format = matches!(
             statement.command.value,
             Command::Action(Action::Disk(DiskAction::Format(_)))
@@ -90,13 +90,13 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
             if let Some(id) = entry.node.filter(|_| is_traced && (is_start || is_format)) {
                 let process_release = run.world().machine(id).unwrap().rules().release;
                 let release = if is_format {
-                    setting.tool_release(None)
+                    spec.tool_release(None)
                 } else {
                     process_release
                 };
                 observed.settings_read.push(format!(
                     "{:?}",
-                    (setting.properties_of(id), setting.rules(release))
+                    (spec.properties_of(id), spec.rules(release))
                 ));
             }
         }

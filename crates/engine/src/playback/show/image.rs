@@ -42,7 +42,7 @@ pub(crate) fn abridged_image(node: NodeView<'_>, max: usize) -> Vec<String> {
     for (kind, resource, key, value) in configs.by_ref().take(max) {
         let value = describe::config_value(key, value);
         table.row([
-            describe::config_of(kind, resource),
+            describe::config_resource_label(kind, resource),
             format!("{key} = {value}"),
         ]);
     }

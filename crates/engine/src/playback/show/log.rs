@@ -8,8 +8,7 @@ use crate::playback::table::Table;
 
 /// The batches of a metadata log from an offset on, record by record, and the high watermark.
 ///
-/// Several batches of no-op records in a row are one line without a count, because their number depends on the
-/// duration of the run.
+/// Consecutive no-op batches are collapsed into one line, because their number depends on the duration of the run.
 pub(crate) fn log(machine: &Machine, from: i64) -> Vec<String> {
     let all = batches(machine);
     let batches: Vec<&Batch> = all
@@ -50,7 +49,7 @@ pub(crate) fn log(machine: &Machine, from: i64) -> Vec<String> {
     lines
 }
 
-/// The high watermark that a running node knows.
+/// Describes how much of the log is committed; `None` if the node is down.
 fn commit_status(machine: &Machine, batches: &[Batch]) -> Option<String> {
     let high_watermark = machine.process()?.high_watermark();
     let Some(committed) = high_watermark else {

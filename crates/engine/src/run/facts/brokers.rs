@@ -30,23 +30,23 @@ impl Run {
         })
     }
 
-    pub(super) fn is_unfenced(&self, machine: &Machine, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_unfenced(&self, machine: &Machine, reason: &mut Explanation<'_>) -> Truth {
         let Some(broker) = machine.process().and_then(NodeView::broker) else {
-            report.set("no broker runs there");
+            reason.set("no broker runs there");
             return Truth::False;
         };
         let Some(why) = self.why_fenced(broker) else {
             return Truth::True;
         };
-        report.describe(|| why);
+        reason.describe(|| why);
         self.active().map_or(NO_ACTIVE, |_| Truth::False)
     }
 
-    pub(super) fn is_fenced(&self, machine: &Machine, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_fenced(&self, machine: &Machine, reason: &mut Explanation<'_>) -> Truth {
         let record = self
             .active_process()
             .and_then(|node| node.image().cluster().broker(machine.id()));
-        report.set(match record {
+        reason.set(match record {
             Some(_) => "it is unfenced",
             None => "no active controller has its registration",
         });
@@ -59,7 +59,7 @@ impl Run {
         &self,
         state: PartitionState,
         count: Count,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
         let loaded = self.active_process().ok_or(NO_ACTIVE).and_then(|node| {
             has_loaded(node).then_some(node).ok_or(Truth::Unknown(
@@ -67,6 +67,6 @@ impl Run {
             ))
         });
         let actual = loaded.map(|node| PartitionStates::of_process(self, node).count(state));
-        check_count(state.name(), count, actual, report)
+        check_count(state.name(), count, actual, reason)
     }
 }

@@ -11,17 +11,17 @@ use super::{Explanation, is_running};
 use crate::run::{Phrase, Run};
 
 impl Run {
-    pub(super) fn is_caught_up(&self, machine: &Machine, report: &mut Explanation<'_>) -> bool {
-        let is_up = is_running(machine, report);
+    pub(super) fn is_caught_up(&self, machine: &Machine, reason: &mut Explanation<'_>) -> bool {
+        let is_up = is_running(machine, reason);
         let Some(node) = machine.process().filter(|_| is_up) else {
             return false;
         };
         let Some(leader) = self.leading_process() else {
-            report.phrase(Phrase::NoLeader);
+            reason.phrase(Phrase::NoLeader);
             return false;
         };
         let lag = self.lag_of(node, leader);
-        lag.inspect(|lag| report.describe(|| (*lag).to_owned()))
+        lag.inspect(|lag| reason.describe(|| (*lag).to_owned()))
             .is_none()
     }
 

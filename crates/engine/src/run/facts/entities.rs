@@ -17,14 +17,14 @@ use crate::run::Run;
 /// Checks the image of a node. The result is unknown while the image is incomplete.
 fn in_image(
     node: Option<NodeView<'_>>,
-    report: &mut Explanation<'_>,
+    reason: &mut Explanation<'_>,
     check: impl FnOnce(&MetadataImage, &mut Explanation<'_>) -> Truth,
 ) -> Truth {
-    report.set("there are no metadata to look at");
+    reason.set("there are no metadata to look at");
     match node.map(NodeView::loader) {
         None => NO_ACTIVE,
         Some(Some(loader)) if !loader.is_catching_up && loader.is_complete => {
-            check(loader.image, report)
+            check(loader.image, reason)
         }
         Some(_) => Truth::Unknown("the node has not loaded all of the metadata"),
     }
@@ -35,30 +35,30 @@ impl Run {
         &self,
         entity: &Entity,
         on: &OnNode,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
         let check =
-            |image: &MetadataImage, report: &mut Explanation<'_>| contains(image, entity, report);
+            |image: &MetadataImage, reason: &mut Explanation<'_>| contains(image, entity, reason);
         match on {
-            Some(_) => self.on_each(on, report, |node, report| {
-                in_image(Some(node), report, check)
+            Some(_) => self.on_each(on, reason, |node, reason| {
+                in_image(Some(node), reason, check)
             }),
-            None => in_image(self.active_process(), report, check),
+            None => in_image(self.active_process(), reason, check),
         }
     }
 
     /// Whether a broker is in the ISR of all its partitions. Leaderless partitions are ignored, because their ISR cannot grow.
-    pub(super) fn is_in_isr(&self, id: NodeId, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_in_isr(&self, id: NodeId, reason: &mut Explanation<'_>) -> Truth {
         let lacks_broker = |partition: &&PartitionRecord| {
             partition.leader >= 0
                 && partition.replicas.contains(&id.0)
                 && !partition.isr.contains(&id.0)
         };
-        in_image(self.active_process(), report, |image, report| {
+        in_image(self.active_process(), reason, |image, reason| {
             let mut topics = image.topics().iter();
             let lacking = topics
                 .find_map(|topic| Some((topic.name(), topic.partitions().find(lacks_broker)?)));
-            report.describe(|| match lacking {
+            reason.describe(|| match lacking {
                 Some((topic, partition)) => {
                     format!("it is not in the ISR of {topic}-{}", partition.partition_id)
                 }
@@ -69,12 +69,12 @@ impl Run {
     }
 }
 
-fn contains(image: &MetadataImage, entity: &Entity, report: &mut Explanation<'_>) -> Truth {
-    report.set("it does not exist");
+fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Explanation<'_>) -> Truth {
+    reason.set("it does not exist");
     Truth::from(match entity {
         Entity::Topic { name, partitions } => image.topics().by_name(name).is_some_and(|topic| {
             let actual = || topic.partitions().count() as i64;
-            report.describe(|| format!("it exists; partitions: {}", actual()));
+            reason.describe(|| format!("it exists; partitions: {}", actual()));
             partitions.is_none_or(|count| count.matches(actual()))
         }),
         Entity::Partition {
@@ -88,7 +88,7 @@ fn contains(image: &MetadataImage, entity: &Entity, report: &mut Explanation<'_>
                 .by_name(topic)
                 .and_then(|topic| topic.partition(*index))
             {
-                Some(partition) => has_state(partition, *leader, isr.as_deref(), report),
+                Some(partition) => has_state(partition, *leader, isr.as_deref(), reason),
                 None if leader.is_none() && isr.is_none() => false,
                 // Otherwise a `never` with a misspelt topic would pass.
                 None => return Truth::Unknown("there is no such partition"),
@@ -103,7 +103,7 @@ fn contains(image: &MetadataImage, entity: &Entity, report: &mut Explanation<'_>
                 .configs()
                 .get(resource.kind as i8, &resource.name, key);
             actual.is_some_and(|actual| {
-                report.describe(|| describe_config(key, actual));
+                reason.describe(|| describe_config(key, actual));
                 value.as_ref().is_none_or(|expected| expected == actual)
             })
         }
@@ -117,7 +117,7 @@ fn contains(image: &MetadataImage, entity: &Entity, report: &mut Explanation<'_>
                     && acl.operation == expected.operation
                     && acl.permission_type == expected.permission_type
             });
-            equal.inspect(|_| report.set("it exists")).is_some()
+            equal.inspect(|_| reason.set("it exists")).is_some()
         }
         Entity::ScramUser {
             name,
@@ -129,7 +129,7 @@ fn contains(image: &MetadataImage, entity: &Entity, report: &mut Explanation<'_>
                     && mechanism.is_none_or(|code| code == credential.mechanism)
             });
             credentials.any(|credential| {
-                report.describe(|| format!("it exists, with {} iterations", credential.iterations));
+                reason.describe(|| format!("it exists, with {} iterations", credential.iterations));
                 iterations.is_none_or(|count| count == credential.iterations)
             })
         }
@@ -141,9 +141,9 @@ fn has_state(
     partition: &PartitionRecord,
     leader: Option<NodeId>,
     isr: Option<&[NodeId]>,
-    report: &mut Explanation<'_>,
+    reason: &mut Explanation<'_>,
 ) -> bool {
-    report.describe(|| match partition.leader {
+    reason.describe(|| match partition.leader {
         ..0 => format!("it has no leader, and the ISR [{}]", joined(&partition.isr)),
         id => format!(
             "it has the leader {id}, and the ISR [{}]",

@@ -47,7 +47,7 @@ fn count_records(machine: &Machine, name: &str, end: i64) -> i64 {
         .filter(|batch| batch.last_offset() < end && !batch.is_control());
     data.flat_map(|batch| records(&batch))
         .filter(|record| match record.as_opaque() {
-            Some(carried) => carried.type_name == name,
+            Some(opaque) => opaque.type_name == name,
             None => [record.record.name(), record.record.type_name()].contains(&name),
         })
         .count() as i64
@@ -59,21 +59,21 @@ impl Run {
         &self,
         (label, count): (&str, Count),
         on: &OnNode,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
         value_of: impl Fn(&Machine) -> Result<i64, Truth>,
     ) -> Truth {
         match self.machines_of(selector_or_leader(on)) {
-            Some(machines) => all(machines, report, |machine, report| {
-                check_count(label, count, value_of(machine), report)
+            Some(machines) => all(machines, reason, |machine, reason| {
+                check_count(label, count, value_of(machine), reason)
             }),
-            None if on.is_none() => check_count(label, count, Err(NO_LEADER), report),
-            None => check_count(label, count, Err(NO_SUCH_NODE), report),
+            None if on.is_none() => check_count(label, count, Err(NO_LEADER), reason),
+            None => check_count(label, count, Err(NO_SUCH_NODE), reason),
         }
     }
 
     /// Checks the log end offset, which is read from disk if the node is down.
-    pub(super) fn log_end(&self, count: Count, on: &OnNode, report: &mut Explanation<'_>) -> Truth {
-        self.check_count_on(("log end", count), on, report, |machine| {
+    pub(super) fn log_end(&self, count: Count, on: &OnNode, reason: &mut Explanation<'_>) -> Truth {
+        self.check_count_on(("log end", count), on, reason, |machine| {
             Ok(machine.process().map_or_else(
                 || log_reader::end_offset(machine),
                 node::NodeView::log_end_offset,
@@ -85,16 +85,16 @@ impl Run {
         &self,
         count: Count,
         on: &OnNode,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
         // For an explicitly named node that knows no high watermark, `at-least N` is false rather than unknown.
-        let is_below = on.is_some() && matches!(count, Count::AtLeast(1..));
+        let is_false_if_unknown = on.is_some() && matches!(count, Count::AtLeast(1..));
         self.check_count_on(
             ("high watermark", count),
             on,
-            report,
+            reason,
             |machine| match high_watermark(machine) {
-                Err(NO_HIGH_WATERMARK) if is_below => Err(Truth::False),
+                Err(NO_HIGH_WATERMARK) if is_false_if_unknown => Err(Truth::False),
                 other => other,
             },
         )
@@ -105,9 +105,9 @@ impl Run {
         name: &str,
         count: Count,
         on: &OnNode,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
-        self.check_count_on((name, count), on, report, |machine| {
+        self.check_count_on((name, count), on, reason, |machine| {
             if machine.down_reason().is_none() {
                 return Ok(count_records(machine, name, high_watermark(machine)?));
             }
@@ -134,12 +134,12 @@ impl Run {
     }
 
     /// Whether the log ends inside a transaction. Snapshots need no check, because none ends inside a transaction.
-    pub(super) fn open_transaction(&self, on: &OnNode, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn open_transaction(&self, on: &OnNode, reason: &mut Explanation<'_>) -> Truth {
         let Some(machines) = self.machines_of(selector_or_leader(on)) else {
-            report.set("there is no such node");
+            reason.set("there is no such node");
             return NO_SUCH_NODE;
         };
-        all_nodes(machines, report, |machine, report| {
+        all_nodes(machines, reason, |machine, reason| {
             let last = log_reader::log(machine)
                 .without_no_ops()
                 .rev()
@@ -149,7 +149,7 @@ impl Run {
             } else {
                 "outside"
             };
-            report.describe(|| format!("the log ends {position} a transaction"));
+            reason.describe(|| format!("the log ends {position} a transaction"));
             (last == Some(true)).into()
         })
     }
@@ -157,12 +157,12 @@ impl Run {
     pub(super) fn fetched_snapshot(
         &self,
         nodes: Option<&Nodes>,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
         let has_fetched = |node: node::NodeView<'_>| node.fetched_snapshot().is_some();
         if let Some(nodes) = nodes {
-            return self.check_each(nodes, report, |machine, report| {
-                report.set("no process has fetched a snapshot there");
+            return self.check_each(nodes, reason, |machine, reason| {
+                reason.set("no process has fetched a snapshot there");
                 machine
                     .process()
                     .map_or(IS_DOWN, |node| has_fetched(node).into())
@@ -170,19 +170,19 @@ impl Run {
         }
         let any = self.processes().map(has_fetched).max();
         let article = if any == Some(true) { "a" } else { "no" };
-        report.describe(|| format!("{article} process has fetched a snapshot"));
+        reason.describe(|| format!("{article} process has fetched a snapshot"));
         any.map_or(NONE_RUNNING, Truth::from)
     }
 
-    pub(super) fn file(&self, file: &Spanned<FileRef>, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn file(&self, file: &Spanned<FileRef>, reason: &mut Explanation<'_>) -> Truth {
         let Some(machines) = self.machines_of(file.value.node) else {
-            report.set("there is no such node");
+            reason.set("there is no such node");
             return NO_SUCH_NODE;
         };
-        all(machines, report, |machine, report| {
+        all(machines, reason, |machine, reason| {
             let path = disk::path::join(machine.metadata_dir(), &file.value.path);
             let exists = machine.disk().has_entry(&path);
-            report.set(if exists {
+            reason.set(if exists {
                 "it is there"
             } else {
                 "it is not there"

@@ -16,7 +16,7 @@ impl Run {
     pub(super) fn on_each(
         &self,
         on: &OnNode,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
         check: impl Fn(NodeView<'_>, &mut Explanation<'_>) -> Truth,
     ) -> Truth {
         let machines = self.machines().filter(|machine| match on {
@@ -25,18 +25,18 @@ impl Run {
         });
         let mut machines = machines.peekable();
         if machines.peek().is_none() {
-            report.set("no such node runs");
+            reason.set("no such node runs");
             return if on.is_some() {
                 NO_SUCH_NODE
             } else {
                 NONE_RUNNING
             };
         }
-        all_nodes(machines, report, |machine, report| {
-            report.set("it is down");
+        all_nodes(machines, reason, |machine, reason| {
+            reason.set("it is down");
             machine
                 .process()
-                .map_or(IS_DOWN, |node| check(node, report))
+                .map_or(IS_DOWN, |node| check(node, reason))
         })
     }
 
@@ -44,14 +44,14 @@ impl Run {
         &self,
         expected: Option<&str>,
         on: &OnNode,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
-        self.on_each(on, report, |node, report| {
+        self.on_each(on, reason, |node, reason| {
             let name = node.image().features().metadata_version().map(version_name);
             let holds = name
                 .as_deref()
                 .is_some_and(|name| expected.is_none_or(|expected| expected == name));
-            report.describe(|| name.unwrap_or_else(|| "no metadata.version".to_owned()));
+            reason.describe(|| name.unwrap_or_else(|| "no metadata.version".to_owned()));
             holds.into()
         })
     }
@@ -61,9 +61,9 @@ impl Run {
         name: &str,
         level: i16,
         on: &OnNode,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
-        self.on_each(on, report, |node, report| {
+        self.on_each(on, reason, |node, reason| {
             let features = node.image().features();
             // The image does not store kraft.version and metadata.version as ordinary features.
             let actual = match name {
@@ -71,7 +71,7 @@ impl Run {
                 METADATA_VERSION => features.metadata_version().map_or(0, |version| version.0),
                 _ => features.level(name),
             };
-            report.describe(|| format!("{name} {actual}"));
+            reason.describe(|| format!("{name} {actual}"));
             match features.metadata_version() {
                 Some(_) => (actual == level).into(),
                 None => {
@@ -95,10 +95,10 @@ impl Run {
         &self,
         expected: SourceKind,
         on: &OnNode,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
         let last = self.last_activation(on);
-        report.describe(|| match last {
+        reason.describe(|| match last {
             Ok(row) => format!("the source is {}", row.source),
             Err(_) => "there was no activation".to_owned(),
         });
@@ -109,11 +109,11 @@ impl Run {
         &self,
         count: Count,
         on: &OnNode,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
         let last = self
             .last_activation(on)
             .map(|row| row.bootstrap_records as i64);
-        check_count("bootstrap records", count, last, report)
+        check_count("bootstrap records", count, last, reason)
     }
 }

@@ -21,8 +21,7 @@ use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
 use super::select::is_active;
 use super::{Phrase, Run, Wording};
 
-/// Collects a description of the actual state if the caller requested one. After most events it does not, so no text is
-/// formatted.
+/// An optional sink for a description of the actual state. `Discard` avoids formatting text after every event.
 enum Explanation<'t> {
     Discard,
     Collect(&'t mut String, Wording),
@@ -66,9 +65,9 @@ impl Run {
         clauses.all(|clause| self.clause(clause, &mut Explanation::Discard) == Truth::True)
     }
 
-    /// The value of a condition now. `no` keeps an unknown value, and `and` is false if any clause is.
+    /// Evaluates a condition in three-valued logic: negating an unknown value gives unknown, and any false clause makes the result false.
     pub fn evaluate(&self, condition: &Condition) -> Truth {
-        let check = |clause, report: &mut Explanation<'_>| self.clause(clause, report);
+        let check = |clause, reason: &mut Explanation<'_>| self.clause(clause, reason);
         all(&condition.clauses, &mut Explanation::Discard, check)
     }
 
@@ -79,7 +78,7 @@ impl Run {
 
     pub(super) fn explain_with(&self, condition: &Condition, wording: Wording) -> String {
         let mut text = String::new();
-        let check = |clause, report: &mut Explanation<'_>| self.clause(clause, report);
+        let check = |clause, reason: &mut Explanation<'_>| self.clause(clause, reason);
         all(
             &condition.clauses,
             &mut Explanation::Collect(&mut text, wording),
@@ -88,143 +87,143 @@ impl Run {
         text
     }
 
-    fn clause(&self, clause: &Clause, report: &mut Explanation<'_>) -> Truth {
+    fn clause(&self, clause: &Clause, reason: &mut Explanation<'_>) -> Truth {
         match clause.sense {
-            Polarity::Holds => self.fact(&clause.fact, report),
-            Polarity::HoldsNot => !self.fact(&clause.fact, report),
+            Polarity::Holds => self.fact(&clause.fact, reason),
+            Polarity::HoldsNot => !self.fact(&clause.fact, reason),
         }
     }
 
-    fn fact(&self, fact: &Fact, report: &mut Explanation<'_>) -> Truth {
+    fn fact(&self, fact: &Fact, reason: &mut Explanation<'_>) -> Truth {
         match fact {
-            Fact::Active(node) => self.check_role(node.as_ref(), is_active, "active", report),
+            Fact::Active(node) => self.check_role(node.as_ref(), is_active, "active", reason),
             Fact::Claimed(node) => {
                 let claimed = |node: NodeView<'_>| node.is_active() && !is_active(node);
-                self.check_role(node.as_ref(), claimed, "claiming", report)
+                self.check_role(node.as_ref(), claimed, "claiming", reason)
             }
             Fact::Leader(node) => {
                 let leads = |node: NodeView<'_>| node.leader_and_epoch().leader == Some(node.id());
-                self.check_role(node.as_ref(), leads, "leading", report)
+                self.check_role(node.as_ref(), leads, "leading", reason)
             }
-            Fact::Quantified(Quantifier::Any, fact) => self.any(fact, report),
-            Fact::Quantified(_, fact) => self.fact(fact, report),
-            Fact::Writable => self.is_writable(report).into(),
-            Fact::LeaderUnchanged => self.is_leader_unchanged(report),
-            Fact::Exists(entity, on) => self.exists(entity, on, report),
-            Fact::InIsr(nodes) => self.check_each(nodes, report, |machine, report| {
-                match self.is_unfenced(machine, report) {
-                    Truth::True => self.is_in_isr(machine.id(), report),
+            Fact::Quantified(Quantifier::Any, fact) => self.any(fact, reason),
+            Fact::Quantified(_, fact) => self.fact(fact, reason),
+            Fact::Writable => self.is_writable(reason).into(),
+            Fact::LeaderUnchanged => self.is_leader_unchanged(reason),
+            Fact::Exists(entity, on) => self.exists(entity, on, reason),
+            Fact::InIsr(nodes) => self.check_each(nodes, reason, |machine, reason| {
+                match self.is_unfenced(machine, reason) {
+                    Truth::True => self.is_in_isr(machine.id(), reason),
                     other => other,
                 }
             }),
-            Fact::Leads(id, epoch) => self.leads(id.value, *epoch, report).into(),
-            Fact::Working => self.is_ready(report).into(),
-            Fact::MovedOn(nodes, offset) => self.has_advanced(nodes, *offset, report),
-            Fact::CaughtUp(nodes) => self.check_each(nodes, report, |machine, report| {
-                self.is_caught_up(machine, report).into()
+            Fact::Leads(id, epoch) => self.leads(id.value, *epoch, reason).into(),
+            Fact::Working => self.is_ready(reason).into(),
+            Fact::MovedOn(nodes, offset) => self.has_advanced(nodes, *offset, reason),
+            Fact::CaughtUp(nodes) => self.check_each(nodes, reason, |machine, reason| {
+                self.is_caught_up(machine, reason).into()
             }),
-            Fact::InStep => self.is_converged(report).into(),
-            Fact::Quiet => self.is_quiescent(report).into(),
-            Fact::Voter(id) => self.voter(id.value, report),
-            Fact::VoterAt(id, port) => self.voter_at(id.value, *port, report),
-            Fact::NonVoter(id) => !self.voter(id.value, report),
-            Fact::Running(nodes) => self.check_each(nodes, report, |machine, report| {
-                is_running(machine, report).into()
+            Fact::InStep => self.is_converged(reason).into(),
+            Fact::Quiet => self.is_quiescent(reason).into(),
+            Fact::Voter(id) => self.voter(id.value, reason),
+            Fact::VoterAt(id, port) => self.voter_at(id.value, *port, reason),
+            Fact::NonVoter(id) => !self.voter(id.value, reason),
+            Fact::Running(nodes) => self.check_each(nodes, reason, |machine, reason| {
+                is_running(machine, reason).into()
             }),
-            Fact::Down(nodes) => self.check_each(nodes, report, |machine, report| {
-                report.phrase(Phrase::Running);
+            Fact::Down(nodes) => self.check_each(nodes, reason, |machine, reason| {
+                reason.phrase(Phrase::Running);
                 machine.down_reason().is_some().into()
             }),
-            Fact::Exited(nodes, text) => self.check_each(nodes, report, |machine, report| {
-                exited(machine, text.as_deref(), report).into()
+            Fact::Exited(nodes, text) => self.check_each(nodes, reason, |machine, reason| {
+                exited(machine, text.as_deref(), reason).into()
             }),
-            Fact::Registered(nodes) => self.check_each(nodes, report, |machine, report| {
-                registered(machine, self.active_process(), report)
+            Fact::Registered(nodes) => self.check_each(nodes, reason, |machine, reason| {
+                registered(machine, self.active_process(), reason)
             }),
-            Fact::Unfenced(nodes) => self.check_each(nodes, report, |machine, report| {
-                self.is_unfenced(machine, report)
+            Fact::Unfenced(nodes) => self.check_each(nodes, reason, |machine, reason| {
+                self.is_unfenced(machine, reason)
             }),
-            Fact::Fenced(nodes) => self.check_each(nodes, report, |machine, report| {
-                self.is_fenced(machine, report)
+            Fact::Fenced(nodes) => self.check_each(nodes, reason, |machine, reason| {
+                self.is_fenced(machine, reason)
             }),
-            Fact::Partitions(state, count) => self.partitions(*state, *count, report),
-            Fact::Answered => self.answered(report).into(),
-            Fact::Epoch(count) => self.epoch(*count, report),
-            Fact::LogEnd(count, on) => self.log_end(*count, on, report),
-            Fact::Committed(count, on) => self.committed(*count, on, report),
+            Fact::Partitions(state, count) => self.partitions(*state, *count, reason),
+            Fact::Answered => self.all_requests_completed(reason).into(),
+            Fact::Epoch(count) => self.epoch(*count, reason),
+            Fact::LogEnd(count, on) => self.log_end(*count, on, reason),
+            Fact::Committed(count, on) => self.committed(*count, on, reason),
             Fact::MetadataVersion(version, on) => {
-                self.metadata_version(version.as_deref(), on, report)
+                self.metadata_version(version.as_deref(), on, reason)
             }
-            Fact::Feature(name, level, on) => self.feature(name, *level, on, report),
-            Fact::Source(source, on) => self.source(*source, on, report),
-            Fact::BootstrapRecords(count, on) => self.bootstrap_records(*count, on, report),
-            Fact::Records(name, count, on) => self.records(name, *count, on, report),
-            Fact::Response(code) => self.response(code, report),
-            Fact::OpenTransaction(on) => self.open_transaction(on, report),
-            Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref(), report),
-            Fact::File(file) => self.file(file, report),
+            Fact::Feature(name, level, on) => self.feature(name, *level, on, reason),
+            Fact::Source(source, on) => self.source(*source, on, reason),
+            Fact::BootstrapRecords(count, on) => self.bootstrap_records(*count, on, reason),
+            Fact::Records(name, count, on) => self.records(name, *count, on, reason),
+            Fact::Response(code) => self.response(code, reason),
+            Fact::OpenTransaction(on) => self.open_transaction(on, reason),
+            Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref(), reason),
+            Fact::File(file) => self.file(file, reason),
             Fact::SameLog(nodes) => {
                 let content = |machine: &Machine| Some(self.observer.log_content(machine));
                 let detail = |_: &Machine, _: &Machine| Some("`diff` shows where".to_owned());
-                self.all_equal(nodes, "log", report, content, detail)
+                self.all_equal(nodes, "log", reason, content, detail)
             }
             Fact::SameImage(nodes) => {
                 let hash = |machine: &Machine| Some(machine.process()?.image().hash());
-                self.all_equal(nodes, "image", report, hash, Self::image_difference)
+                self.all_equal(nodes, "image", reason, hash, Self::image_difference)
             }
         }
     }
 
     /// Whether a fact holds for any of its nodes.
-    fn any(&self, fact: &Fact, report: &mut Explanation<'_>) -> Truth {
+    fn any(&self, fact: &Fact, reason: &mut Explanation<'_>) -> Truth {
         let Some(nodes) = group::nodes_of(fact) else {
-            return self.fact(fact, report);
+            return self.fact(fact, reason);
         };
-        let mut none = self.all_selectors_match(&nodes);
+        let mut none_holds = self.all_selectors_match(&nodes);
         for id in self.select_all(&nodes) {
             let truth = self.fact(
                 &group::with_nodes(fact, Nodes::single(id)),
                 &mut Explanation::Discard,
             );
             if truth == Truth::True {
-                report.describe(|| format!("it is true for node {id}"));
+                reason.describe(|| format!("it is true for node {id}"));
                 return truth;
             }
-            none = none.and(!truth);
+            none_holds = none_holds.and(!truth);
         }
-        report.set("it is true for none of them");
-        !none
+        reason.set("it is true for none of them");
+        !none_holds
     }
 
     /// Formats a condition for a failure or a warning. Scenario versions 1 and 2 use the older keywords.
     pub(crate) fn format_condition(&self, condition: &Condition) -> String {
         let shown = condition.without_secrets();
-        if self.setting.version >= 3 {
+        if self.spec.version >= 3 {
             format!("{shown:#}")
         } else {
             shown.to_string()
         }
     }
 
-    fn epoch(&self, count: Count, report: &mut Explanation<'_>) -> Truth {
+    fn epoch(&self, count: Count, reason: &mut Explanation<'_>) -> Truth {
         let nodes = self.processes();
         let epoch = nodes.map(|node| i64::from(node.epoch())).max();
-        check_count("epoch", count, epoch.ok_or(NONE_RUNNING), report)
+        check_count("epoch", count, epoch.ok_or(NONE_RUNNING), reason)
     }
 
-    fn response(&self, expected: &str, report: &mut Explanation<'_>) -> Truth {
+    fn response(&self, expected: &str, reason: &mut Explanation<'_>) -> Truth {
         let code = self.last_request.and_then(|request| request.code);
         let name = code.map_or("unknown", |code| code.name);
-        report.describe(|| format!("the response is {name}"));
+        reason.describe(|| format!("the response is {name}"));
         code.map_or(
             Truth::Unknown("the last request has no response, or none was sent"),
             |code| (code.name == expected).into(),
         )
     }
 
-    fn answered(&self, report: &mut Explanation<'_>) -> bool {
+    fn all_requests_completed(&self, reason: &mut Explanation<'_>) -> bool {
         let unanswered = self.world.pending_admin_requests();
-        report.phrase(Phrase::OpenRequests(unanswered));
+        reason.phrase(Phrase::OpenRequests(unanswered));
         unanswered == 0
     }
 
@@ -234,14 +233,14 @@ impl Run {
         on: Option<&Spanned<NodeSelector>>,
         has_role: impl Fn(NodeView<'_>) -> bool,
         label: &str,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
         let holders = || {
             let nodes = self.processes();
             nodes.filter(|node| has_role(*node)).map(NodeView::id)
         };
-        let wording = report.wording();
-        report.describe(|| {
+        let wording = reason.wording();
+        reason.describe(|| {
             let names: Vec<String> = holders().map(|id| format!("node {id}")).collect();
             match names.as_slice() {
                 [] => Phrase::NoneInRole(label).text(wording),
@@ -275,7 +274,7 @@ impl Run {
     fn check_each(
         &self,
         nodes: &Nodes,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
         check: impl Fn(&Machine, &mut Explanation<'_>) -> Truth,
     ) -> Truth {
         let is_selected = |machine: &&Machine| {
@@ -284,13 +283,13 @@ impl Run {
                 .iter()
                 .any(|selector| self.selector_matches(selector.value, machine.id()))
         };
-        let truth = all_nodes(self.machines().filter(is_selected), report, check);
+        let truth = all_nodes(self.machines().filter(is_selected), reason, check);
         if truth != Truth::True {
             return truth;
         }
         let truth = self.all_selectors_match(nodes);
-        let wording = report.wording();
-        report.describe(|| match truth {
+        let wording = reason.wording();
+        reason.describe(|| match truth {
             Truth::True => Phrase::TrueFor(&self.select_all(nodes)).text(wording),
             _ => "there is no such node".to_owned(),
         });
@@ -312,7 +311,7 @@ impl Run {
         &self,
         nodes: &Nodes,
         label: &str,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
         value_of: impl Fn(&Machine) -> Option<T>,
         detail_of: impl Fn(&Machine, &Machine) -> Option<String>,
     ) -> Truth {
@@ -324,9 +323,9 @@ impl Run {
         if let Some(((first, expected), rest)) = values.split_first()
             && let Some((id, _)) = rest.iter().find(|(_, other)| other != expected)
         {
-            let wording = report.wording();
+            let wording = reason.wording();
             let detail = || detail_of(self.machine(*first)?, self.machine(*id)?);
-            report.describe(|| match (wording, detail()) {
+            reason.describe(|| match (wording, detail()) {
                 (Wording::Standard, Some(detail)) => {
                     format!("nodes {first} and {id} differ in their {label}: {detail}")
                 }
@@ -341,7 +340,7 @@ impl Run {
             } else {
                 Truth::True
             });
-        report.describe(|| match truth {
+        reason.describe(|| match truth {
             Truth::True => format!("the same {label}"),
             _ => format!("not every {label} is there"),
         });
@@ -349,16 +348,16 @@ impl Run {
     }
 }
 
-/// The conjunction over all items. `report` describes the first one that is not true, or else the last one.
+/// The conjunction over all items. `reason` describes the first one that is not true, or else the last one.
 fn all<T>(
     items: impl IntoIterator<Item = T>,
-    report: &mut Explanation<'_>,
+    reason: &mut Explanation<'_>,
     check: impl Fn(T, &mut Explanation<'_>) -> Truth,
 ) -> Truth {
     let mut truth = Truth::True;
     for item in items {
         truth = match truth {
-            Truth::True => check(item, report),
+            Truth::True => check(item, reason),
             Truth::False => break,
             unknown => unknown.and(check(item, &mut Explanation::Discard)),
         };
@@ -366,16 +365,16 @@ fn all<T>(
     truth
 }
 
-/// Like `all`, but `report` also names the node.
+/// Like `all`, but `reason` also names the node.
 fn all_nodes<'a>(
     machines: impl Iterator<Item = &'a Machine>,
-    report: &mut Explanation<'_>,
+    reason: &mut Explanation<'_>,
     check: impl Fn(&Machine, &mut Explanation<'_>) -> Truth,
 ) -> Truth {
-    all(machines, report, |machine, report| {
-        let truth = check(machine, report);
+    all(machines, reason, |machine, reason| {
+        let truth = check(machine, reason);
         if truth != Truth::True {
-            report.prefix_node(machine.id());
+            reason.prefix_node(machine.id());
         }
         truth
     })
@@ -386,9 +385,9 @@ fn check_count(
     label: &str,
     expected: Count,
     value: Result<i64, Truth>,
-    report: &mut Explanation<'_>,
+    reason: &mut Explanation<'_>,
 ) -> Truth {
-    report.describe(|| match value {
+    reason.describe(|| match value {
         Ok(value) => format!("{label}: {value}"),
         Err(_) => format!("{label}: unknown"),
     });
@@ -399,36 +398,35 @@ fn has_loaded(node: NodeView<'_>) -> bool {
     node.loader().is_some_and(|loader| !loader.is_catching_up)
 }
 
-fn is_running(machine: &Machine, report: &mut Explanation<'_>) -> bool {
+fn is_running(machine: &Machine, reason: &mut Explanation<'_>) -> bool {
     let down = machine.down_reason();
-    report.describe(|| down.map_or_else(String::new, ToString::to_string));
+    reason.describe(|| down.map_or_else(String::new, ToString::to_string));
     down.is_none()
 }
 
-fn exited(machine: &Machine, text: Option<&str>, report: &mut Explanation<'_>) -> bool {
+fn exited(machine: &Machine, text: Option<&str>, reason: &mut Explanation<'_>) -> bool {
     let Some(down) = machine.down_reason() else {
-        report.phrase(Phrase::Running);
+        reason.phrase(Phrase::Running);
         return false;
     };
     if !down.is_error_exit() {
-        report.phrase(Phrase::StoppedExternally(down));
+        reason.phrase(Phrase::StoppedExternally(down));
         return false;
     }
-    report.describe(|| down.to_string());
+    reason.describe(|| down.to_string());
     text.is_none_or(|text| {
         down.to_string().contains(text) || machine.exit_exception() == Some(text)
     })
 }
 
-/// Whether a node is registered. For a node that is down, the active controller's image shows whether its registration
-/// is gone.
+/// Whether a node is registered. For a stopped node: false if the active controller has no registration, otherwise unknown.
 fn registered(
     machine: &Machine,
     active: Option<NodeView<'_>>,
-    report: &mut Explanation<'_>,
+    reason: &mut Explanation<'_>,
 ) -> Truth {
     let Some(node) = machine.process() else {
-        report.set("it is down");
+        reason.set("it is down");
         let cluster = active
             .filter(|node| has_loaded(*node))
             .map(|node| node.image().cluster());
@@ -441,9 +439,9 @@ fn registered(
         .broker()
         .is_some_and(|broker| broker.registration().is_none());
     if lacks_broker || node.registration_state() == RegistrationState::Pending {
-        report.set("its registration is not in the log");
+        reason.set("its registration is not in the log");
         return Truth::False;
     }
-    report.set("metadata.version has no registrations");
+    reason.set("metadata.version has no registrations");
     (!node.has_controller() || node.image().cluster().controller(node.id()).is_some()).into()
 }

@@ -10,10 +10,10 @@ use super::{Explanation, Truth};
 use crate::run::{Phrase, Run, Wording, is_active};
 
 impl Run {
-    pub(super) fn leads(&self, id: NodeId, epoch: i32, report: &mut Explanation<'_>) -> bool {
+    pub(super) fn leads(&self, id: NodeId, epoch: i32, reason: &mut Explanation<'_>) -> bool {
         let node = self.leading_process();
-        let wording = report.wording();
-        report.describe(|| match node {
+        let wording = reason.wording();
+        reason.describe(|| match node {
             Some(node) => format!("node {} leads epoch {}", node.id(), node.epoch()),
             None => Phrase::NoLeader.text(wording),
         });
@@ -27,19 +27,19 @@ impl Run {
         current.is_some()
     }
 
-    pub(super) fn is_leader_unchanged(&self, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_leader_unchanged(&self, reason: &mut Explanation<'_>) -> Truth {
         let first = self.observer.activations().first();
         let first = first.map(|row| (row.node, row.epoch));
         let Some((id, epoch)) = self.effects.marked_leader.or(first) else {
-            report.set("there is no leader to compare with");
+            reason.set("there is no leader to compare with");
             return Truth::Unknown("no controller has been active yet");
         };
         let leader = self
             .leading_process()
             .filter(|node| node.role() == raft::Role::Leader);
         let current = leader.map(|node| (node.id(), node.epoch()));
-        let wording = report.wording();
-        report.describe(|| match current {
+        let wording = reason.wording();
+        reason.describe(|| match current {
             Some((new, now)) => {
                 format!("node {id} led epoch {epoch}, and now node {new} leads epoch {now}")
             }
@@ -52,7 +52,7 @@ impl Run {
     }
 
     /// Whether a controller is active and has committed a metadata.version.
-    pub(super) fn is_ready(&self, report: &mut Explanation<'_>) -> bool {
+    pub(super) fn is_ready(&self, reason: &mut Explanation<'_>) -> bool {
         let is_ready = self.processes().any(|node| {
             let committed = || {
                 let Some(controller) = node.model().and_then(node::Node::controller) else {
@@ -65,8 +65,8 @@ impl Run {
             is_active(node)
                 && committed().is_some_and(|image| image.features().metadata_version().is_some())
         });
-        let wording = report.wording();
-        report.describe(|| {
+        let wording = reason.wording();
+        reason.describe(|| {
             if is_ready {
                 "a controller is active, and a metadata.version is committed".to_owned()
             } else {
@@ -76,7 +76,6 @@ impl Run {
         is_ready
     }
 
-    /// Describes why no controller is working.
     fn why_not_ready(&self, wording: Wording) -> String {
         let machines = || self.machines();
         if let Some(machine) = machines().find(|machine| machine.process().is_some_and(is_active)) {
@@ -99,14 +98,14 @@ impl Run {
         &self,
         nodes: &Nodes,
         offset: i64,
-        report: &mut Explanation<'_>,
+        reason: &mut Explanation<'_>,
     ) -> Truth {
         let ids = nodes
             .0
             .iter()
             .flat_map(|selector| self.select(selector.value));
         let mut running = ids.filter_map(|id| self.process(id));
-        report.describe(|| {
+        reason.describe(|| {
             format!("none of them is active and commits anything beyond offset {offset}")
         });
         let has_moved = running.any(|node| is_active(node) && node.high_watermark() > Some(offset));
@@ -116,7 +115,7 @@ impl Run {
         }
     }
 
-    pub(super) fn is_converged(&self, report: &mut Explanation<'_>) -> bool {
+    pub(super) fn is_converged(&self, reason: &mut Explanation<'_>) -> bool {
         let mut first = None;
         for machine in self.machines() {
             let id = machine.id();
@@ -126,33 +125,32 @@ impl Run {
                 Some((node.leader()?, node.epoch(), end))
             });
             let Some(state) = state else {
-                report.phrase(Phrase::LeaderUnknown(id));
+                reason.phrase(Phrase::LeaderUnknown(id));
                 return false;
             };
             if *first.get_or_insert(state) != state {
-                report.phrase(Phrase::NotConverged(id));
+                reason.phrase(Phrase::NotConverged(id));
                 return false;
             }
         }
-        // A follower learns the high watermark late. In older releases, it learns it only when there are more
-        // records.
+        // Use the highest known high watermark, because followers of older releases learn it only with new records.
         let committed = self.high_watermark();
-        report.phrase(Phrase::SameLogEnd(committed));
+        reason.phrase(Phrase::SameLogEnd(committed));
         first.is_some_and(|(.., end)| end.offset == committed)
     }
 
     /// Whether the committed voter set of the leader contains a node.
-    pub(super) fn voter(&self, id: NodeId, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn voter(&self, id: NodeId, reason: &mut Explanation<'_>) -> Truth {
         let Some(node) = self.leading_process() else {
-            report.phrase(Phrase::NoLeader);
+            reason.phrase(Phrase::NoLeader);
             return Truth::Unknown("there is no leader");
         };
         if node.voters_offset() >= node.high_watermark() {
-            report.set("the voter set of the leader is not committed");
+            reason.set("the voter set of the leader is not committed");
             return Truth::Unknown("the voter set of the leader is not committed");
         }
         let is_voter = node.voters().voter(id).is_some();
-        report.phrase(if is_voter {
+        reason.phrase(if is_voter {
             Phrase::Voter(id)
         } else {
             Phrase::NonVoter(id)
@@ -160,8 +158,8 @@ impl Run {
         is_voter.into()
     }
 
-    pub(super) fn voter_at(&self, id: NodeId, port: u16, report: &mut Explanation<'_>) -> Truth {
-        let is_voter = self.voter(id, report);
+    pub(super) fn voter_at(&self, id: NodeId, port: u16, reason: &mut Explanation<'_>) -> Truth {
+        let is_voter = self.voter(id, reason);
         let voter = self
             .leading_process()
             .and_then(|node| node.voters().voter(id));
@@ -169,24 +167,24 @@ impl Run {
             return is_voter;
         };
         let ports = || voter.listeners.iter().map(|(_, at)| at.port);
-        report.describe(|| format!("its ports are [{}]", joined(ports())));
+        reason.describe(|| format!("its ports are [{}]", joined(ports())));
         ports().any(|other| other == port).into()
     }
 
-    pub(super) fn is_quiescent(&self, report: &mut Explanation<'_>) -> bool {
+    pub(super) fn is_quiescent(&self, reason: &mut Explanation<'_>) -> bool {
         let Some(active) = self.active() else {
-            report.phrase(Phrase::NoneInRole("active"));
+            reason.phrase(Phrase::NoneInRole("active"));
             return false;
         };
         let waits = |node: &NodeView<'_>| {
             node.registration_state() == RegistrationState::Pending || node.waits_to_join()
         };
         if let Some(node) = self.processes().find(waits) {
-            report.describe(|| format!("node {} is not registered yet", node.id()));
+            reason.describe(|| format!("node {} is not registered yet", node.id()));
             return false;
         }
         if let Some(broker) = self.brokers().find(|broker| !broker.is_settled()) {
-            report.describe(|| {
+            reason.describe(|| {
                 format!(
                     "broker {} is fenced, or has partitions to update",
                     broker.id()
@@ -209,8 +207,8 @@ impl Run {
                 || node.model().is_none() && node.is_active() && node.leader() != Some(node.id())
         };
         let behind = self.processes().find(is_behind);
-        let wording = report.wording();
-        report.describe(|| match behind {
+        let wording = reason.wording();
+        reason.describe(|| match behind {
             Some(node) => format!("node {} is behind", node.id()),
             None => Phrase::Quiescent.text(wording),
         });

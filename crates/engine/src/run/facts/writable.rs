@@ -38,8 +38,8 @@ fn cannot_append(machine: &Machine, now: Time) -> Option<&'static str> {
 }
 
 impl Run {
-    pub(super) fn is_writable(&self, report: &mut Explanation<'_>) -> bool {
-        let is_ready = self.is_ready(report);
+    pub(super) fn is_writable(&self, reason: &mut Explanation<'_>) -> bool {
+        let is_ready = self.is_ready(reason);
         let Some(leader) = self.active_process().filter(|_| is_ready) else {
             return false;
         };
@@ -55,14 +55,14 @@ impl Run {
             (!self.has_majority(leader, fetches))
                 .then_some("no majority of the voters is fetching its log yet")
         });
-        report.describe(|| match obstacle {
+        reason.describe(|| match obstacle {
             Some(why) => format!("node {} is active, but {why}", leader.id()),
             None => format!("node {} replicates to a majority", leader.id()),
         });
         obstacle.is_none()
     }
 
-    /// Why an active controller cannot commit, apart from a fetch that has to be repeated; `None` if nothing else prevents it.
+    /// Why an active controller cannot commit; `None` if it can. Followers need only be able to fetch, not be fetching now.
     pub(crate) fn commit_obstacle(&self, leader: NodeView<'_>) -> Option<&'static str> {
         if leader.role() != Role::Leader || leader.claim_epoch() != Some(leader.epoch()) {
             return Some("it no longer leads");

@@ -30,8 +30,7 @@ use crate::run::responses::LastRequest;
 /// The timeout of requests, which is `request.timeout.ms` in Kafka's tools.
 const TIMEOUT_MS: i32 = 30_000;
 
-/// Whether masking can be skipped. Masking parses the command again, which would cost random runs a tenth of their
-/// time.
+/// Whether a command certainly contains no secret. Skipping the masking of such commands saves random runs 10% of their time.
 fn has_no_secret(action: &ClientAction) -> bool {
     match action {
         ClientAction::SetTopicConfig { key, value, .. } => {
@@ -105,8 +104,8 @@ impl Run {
                 .select_one(node, span)
                 .map(|id| AdminRequest::Controller(ControllerRequest::UnregisterController(id))),
             ClientAction::RegisterBrokers(release) | ClientAction::AmendBrokers(release) => {
-                let amends = matches!(action, ClientAction::AmendBrokers(_));
-                self.register_brokers(leader, *release, amends, span);
+                let keeps_incarnation = matches!(action, ClientAction::AmendBrokers(_));
+                self.register_brokers(leader, *release, keeps_incarnation, span);
                 None
             }
             ClientAction::StartBroker(id, release) => {
@@ -143,7 +142,7 @@ impl Run {
             let text = if has_no_secret(action) {
                 action.to_string()
             } else {
-                self.setting.echo(action)
+                self.spec.echo(action)
             };
             self.send_request(leader, admin_request, text);
         }
@@ -193,7 +192,7 @@ impl Run {
         let Some(id) = self.select_one(node, span) else {
             return Ok(None);
         };
-        let named = directory.map(|text| self.directory_named(text));
+        let named = directory.map(|text| self.parse_directory_id(text));
         let Some(directory) = named.transpose()?.or_else(|| self.directory_of(leader, id)) else {
             self.warn(span, format!("node {id} has no directory id"));
             return Ok(None);
@@ -206,8 +205,8 @@ impl Run {
         Ok(Some(AdminRequest::Raft(Request::RemoveRaftVoter(request))))
     }
 
-    /// The given id, or the id for a placeholder.
-    fn directory_named(&self, text: &Spanned<String>) -> Result<Uuid, Problem> {
+    /// Parses a directory id, or resolves a placeholder such as `<dir 3>`.
+    fn parse_directory_id(&self, text: &Spanned<String>) -> Result<Uuid, Problem> {
         let id = self.placeholders.id_of(&text.value).unwrap_or(&text.value);
         id.parse().map_err(|_| {
             let problem = format!("`{}` is not the id of a directory", text.value);
@@ -224,13 +223,16 @@ impl Run {
         directory.or_else(|| self.directory_on_disk(id))
     }
 
-    /// Sends one registration for each broker. Only the process id and the supported features differ from the
-    /// existing registration.
-    fn register_brokers(&mut self, leader: NodeId, release: Release, amends: bool, span: &Span) {
-        let features = broker_features(
-            &self.setting.rules(release),
-            UnstableFeatureVersions::Disabled,
-        );
+    /// Re-registers every broker with the features of `release`. Each gets a new incarnation id unless `keeps_incarnation` is set.
+    fn register_brokers(
+        &mut self,
+        leader: NodeId,
+        release: Release,
+        keeps_incarnation: bool,
+        span: &Span,
+    ) {
+        let features =
+            broker_features(&self.spec.rules(release), UnstableFeatureVersions::Disabled);
         let node = self.process(leader);
         let brokers = node.map(|node| node.image().cluster().brokers().cloned().collect());
         let brokers: Vec<RegisterBrokerRecord> = brokers.unwrap_or_default();
@@ -241,7 +243,7 @@ impl Run {
         for broker in brokers {
             let id = NodeId(broker.broker_id);
             let purpose = format!("broker {id} after epoch {}", broker.broker_epoch);
-            let incarnation = if amends {
+            let incarnation = if keeps_incarnation {
                 broker.incarnation_id
             } else {
                 self.seeded_id(&purpose)
@@ -266,8 +268,7 @@ impl Run {
         }
     }
 
-    /// The registration of a broker, or, if the leader knows the broker, a heartbeat. The broker has read all committed
-    /// metadata.
+    /// A heartbeat from a caught-up broker, or a registration request if the leader does not know the broker.
     fn heartbeat(&self, leader: NodeId, broker: NodeId) -> Option<AdminRequest> {
         let node = self.process(leader)?;
         let image = node.newest_image();
@@ -377,7 +378,7 @@ fn requested_levels(
     level: &Spanned<String>,
     change: action::UpgradeType,
 ) -> Result<Vec<(String, i16)>, Problem> {
-    // A build can give a name another level than the published releases do.
+    // A custom Kafka build can map a version name to a different level than the published releases.
     let named = table
         .metadata_version_named(&level.value)
         .map(|info| info.version.0);

@@ -190,7 +190,7 @@ impl Run {
         };
         if let Some(cluster) = &meta.cluster_id {
             self.placeholders.cluster(cluster);
-            self.observer.cluster_id_read(id, cluster);
+            self.observer.record_cluster_id(id, cluster);
         }
         if let Some(directory) = meta.directory_id {
             self.placeholders.directory(id, directory);
@@ -205,8 +205,8 @@ impl Run {
 
     fn path_of(&self, id: NodeId, file: &Spanned<FileRef>) -> String {
         let machine = self.machine(id);
-        let folder = machine.map_or(DIRECTORY, Machine::metadata_dir);
-        path::join(folder, &file.value.path)
+        let dir = machine.map_or(DIRECTORY, Machine::metadata_dir);
+        path::join(dir, &file.value.path)
     }
 
     fn content(&self, file: &Spanned<FileRef>) -> Result<Bytes, Problem> {
@@ -284,18 +284,18 @@ impl Run {
             .cloned()
             .unwrap_or_default();
         let machine = self.machine(id);
-        let (mut disk, folder, prefix) = if let Some(directory) = into {
+        let (mut disk, dir, prefix) = if let Some(directory) = into {
             (self.disk_of(id), directory.to_owned(), String::new())
         } else {
-            let folder = machine.map_or(DIRECTORY, Machine::metadata_dir);
+            let dir = machine.map_or(DIRECTORY, Machine::metadata_dir);
             let prefix = find_metadata_directory(&files, path)?;
-            (SimDisk::new(), folder.to_owned(), prefix)
+            (SimDisk::new(), dir.to_owned(), prefix)
         };
         disk.add_shared_files(&self.shared);
         let mut count = 0;
         for (name, content) in &files {
             if let Some(inside) = name.strip_prefix(prefix.as_str()) {
-                disk.put(&path::join(&folder, inside), content.clone());
+                disk.put(&path::join(&dir, inside), content.clone());
                 count += 1;
             }
         }

@@ -24,13 +24,13 @@ impl Run {
         let current = self.machine(id).map(Machine::config);
         match current.filter(|config| config.server().release == release) {
             Some(config) => Ok(config.clone()),
-            None => self.setting.config(id, release),
+            None => self.spec.config(id, release),
         }
     }
 
     pub(super) fn format(&mut self, format: &Format, span: &Span) -> Result<(), Problem> {
-        let release = self.setting.tool_release(format.release);
-        self.setting.check_rules(release, span)?;
+        let release = self.spec.tool_release(format.release);
+        self.spec.check_rules(release, span)?;
         let mut has_tried = false;
         for id in self.select_or_warn(&format.nodes, span) {
             self.ensure_down(id, span)?;
@@ -45,10 +45,10 @@ impl Run {
             }
             self.formats += 1;
             let config = self.config_read_by(id, release)?;
-            let rng = self.format_stream(&format!("format {}", self.formats));
+            let rng = self.format_rng(&format!("format {}", self.formats));
             let directory =
                 (format.voters == Some(FormatVoters::Standalone)).then(|| self.directory_id(id));
-            let rules = self.setting.rules(release);
+            let rules = self.spec.rules(release);
             let was_empty = self.machine(id).and_then(meta_properties_of).is_none();
             let Some(disk) = self.world.disk_mut(id) else {
                 continue;
@@ -97,8 +97,8 @@ impl Run {
         Ok(())
     }
 
-    fn format_stream(&self, purpose: &str) -> Rng {
-        match self.setting.format_seed {
+    fn format_rng(&self, purpose: &str) -> Rng {
+        match self.spec.format_seed {
             Some(seed) => Rng::from_seed(seed).fork(purpose),
             None => self.world.fork_rng(purpose),
         }
@@ -147,7 +147,7 @@ impl Run {
 
     /// The value of `--initial-controllers`, as `ID@HOST:PORT:DIRECTORY,…`. All nodes get the same value.
     fn initial_controllers(&self) -> String {
-        let voters = self.setting.controllers.iter().map(|id| {
+        let voters = self.spec.controllers.iter().map(|id| {
             let configured = self.machine(*id).and_then(|machine| {
                 let mut endpoints = machine.config().endpoints().iter();
                 endpoints.next().map(|(_, at)| at.to_string())
@@ -159,7 +159,7 @@ impl Run {
     }
 
     fn directory_id(&self, id: NodeId) -> Uuid {
-        let mut rng = self.format_stream(&format!("directory {id}"));
+        let mut rng = self.format_rng(&format!("directory {id}"));
         loop {
             if let Some(uuid) = Uuid::generate_from(rng.bytes16()) {
                 return uuid;

@@ -14,7 +14,7 @@ use crate::observer::{checkpoint_content, legacy_records};
 use crate::run::Run;
 
 impl Run {
-    /// In a strict run, compares the tool's decision about an empty disk with the model.
+    /// In strict mode, checks the result of formatting an empty disk against the reference model of `kafka-storage format`.
     pub(super) fn check_format(
         &mut self,
         id: NodeId,
@@ -22,7 +22,7 @@ impl Run {
         rules: &Rules,
         outcome: Option<Result<(), String>>,
     ) {
-        let Some(outcome) = outcome.filter(|_| self.setting.is_strict) else {
+        let Some(outcome) = outcome.filter(|_| self.spec.is_strict) else {
             return;
         };
         let has_all_options =
@@ -70,12 +70,11 @@ impl Run {
         rules: &Rules,
     ) {
         let given_voters = match format.voters {
-            Some(FormatVoters::InitialControllers) => self.setting.controllers.clone(),
+            Some(FormatVoters::InitialControllers) => self.spec.controllers.clone(),
             Some(FormatVoters::Standalone) => vec![id],
             Some(FormatVoters::NoInitialControllers) | None => Vec::new(),
         };
-        // `version` is what the tool claims to have written, so it is used only if the options do not determine the
-        // version.
+        // Prefer the version that the options imply, so that the check does not trust the tool's own report.
         let mut features = format.features.iter();
         let requested = features
             .find(|(name, _)| name == METADATA_VERSION)

@@ -19,7 +19,7 @@ impl Run {
                     self.warn(span, message.to_owned());
                 }
                 let selected = self.select_or_warn(nodes, span);
-                let gain = match change {
+                let drift = match change {
                     ClockChange::Forward(by) | ClockChange::Back(by) => {
                         let sign = if matches!(change, ClockChange::Back(_)) {
                             -1
@@ -35,7 +35,7 @@ impl Run {
                     ClockChange::Loses(by) => -(by.as_micros() as i32),
                     ClockChange::Steady => 0,
                 };
-                self.set_drift(nodes, &selected, gain);
+                self.set_drift(nodes, &selected, drift);
             }
             MachineAction::Disk(nodes, state) => {
                 let has_state = |run: &Run, id| {
@@ -57,23 +57,23 @@ impl Run {
         }
     }
 
-    fn set_drift(&mut self, nodes: &Nodes, selected: &[NodeId], gain: i32) {
+    fn set_drift(&mut self, nodes: &Nodes, selected: &[NodeId], drift: i32) {
         let now = self.now();
-        let has_gain = |run: &Run, id| {
+        let has_drift = |run: &Run, id| {
             let clock = run.machine(id).map(world::Machine::wall_clock);
-            clock.is_some_and(|clock| clock.with_drift(gain, now) == clock)
+            clock.is_some_and(|clock| clock.with_drift(drift, now) == clock)
         };
-        self.report_unaffected(nodes, selected, has_gain, "already has this clock drift");
+        self.report_unaffected(nodes, selected, has_drift, "already has this clock drift");
         for &id in selected {
-            if !has_gain(self, id) {
+            if !has_drift(self, id) {
                 self.effects.resolve(|expected| {
                     matches!(expected, Expectation::Drift(node, _) if *node == id).then_some(false)
                 });
-                if gain != 0 {
+                if drift != 0 {
                     self.expect_on(nodes, id, Expectation::Drift(id, now));
                 }
             }
-            self.world.set_clock_drift(id, gain);
+            self.world.set_clock_drift(id, drift);
         }
     }
 }

@@ -47,7 +47,7 @@ impl Run {
         }
     }
 
-    /// Awaits a message that the impairment affects. Call it before the change.
+    /// Registers the impairment as pending until it affects a message. Must be called before the network is changed.
     fn expect_impairment(&mut self, directions: &[Direction], impairment: Impairment) {
         let network = self.world.network();
         let is_new = |direction: &&Direction| !impairment.is_in_force(network, **direction);
@@ -195,7 +195,7 @@ impl Run {
             _ if directions
                 .iter()
                 .any(|direction| self.world.has_requests_between(direction.from, name)) => {}
-            Some(target) => self.expect_impairment(&directions, Impairment::Name(target)),
+            Some(target) => self.expect_impairment(&directions, Impairment::Dns(target)),
             None => {}
         }
         for direction in directions {

@@ -27,7 +27,7 @@ impl Run {
                 }
             }
             ProcessAction::Stop(nodes, limit) => {
-                for id in self.running(nodes, span) {
+                for id in self.select_running(nodes, span) {
                     if let Some(machine) = self.world.machine(id) {
                         self.effects.overlaps.on_stop(machine);
                     }
@@ -41,23 +41,23 @@ impl Run {
                 }
             }
             ProcessAction::Crash(nodes) => {
-                for id in self.running(nodes, span) {
+                for id in self.select_running(nodes, span) {
                     self.world.crash(id);
                     self.observe(id);
                 }
             }
             ProcessAction::CrashAt(nodes, point) => {
-                self.fail_all_at(nodes, point, &FaultEffect::Crash, span);
+                self.arm_disk_fault(nodes, point, &FaultEffect::Crash, span);
             }
             ProcessAction::FailAt(nodes, point) => {
                 let effect = FaultEffect::Fail("input/output error".to_owned());
-                self.fail_all_at(nodes, point, &effect, span);
+                self.arm_disk_fault(nodes, point, &effect, span);
             }
             ProcessAction::Ignore(nodes, point) => {
-                self.fail_all_at(nodes, point, &FaultEffect::IgnoreSync, span);
+                self.arm_disk_fault(nodes, point, &FaultEffect::IgnoreSync, span);
             }
             ProcessAction::Flip { nodes, at, bit } => {
-                self.fail_all_at(nodes, at, &FaultEffect::FlipBit(*bit), span);
+                self.arm_disk_fault(nodes, at, &FaultEffect::FlipBit(*bit), span);
             }
             ProcessAction::Disarm(nodes) => self.disarm(nodes, span),
             ProcessAction::LoseUnsynced(
@@ -67,7 +67,7 @@ impl Run {
                     torn,
                 },
             ) => {
-                self.fail_all_at(nodes, point, &FaultEffect::PowerLoss(*torn), span);
+                self.arm_disk_fault(nodes, point, &FaultEffect::PowerLoss(*torn), span);
             }
             ProcessAction::LoseUnsynced(nodes, PowerLoss { at: None, torn }) => {
                 let ids = self.select_or_warn(nodes, span);
@@ -113,7 +113,7 @@ impl Run {
         if length == Some(Time::ZERO) {
             self.warn(span, "a pause of 0s ends at once".to_owned());
         }
-        let running = self.running(nodes, span);
+        let running = self.select_running(nodes, span);
         self.report_unaffected(nodes, &running, Run::is_paused, "is already paused");
         for id in running {
             if self.is_paused(id) {
@@ -143,7 +143,7 @@ impl Run {
     }
 
     /// The selected nodes that are running.
-    pub(crate) fn running(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
+    pub(crate) fn select_running(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
         for machine in self
             .select_all(nodes)
             .into_iter()
@@ -155,7 +155,7 @@ impl Run {
         self.select_except(nodes, span, |run, id| !run.is_up(id), reason)
     }
 
-    /// The selected nodes that the command affects. `why` explains the excluded nodes, after `node N `.
+    /// The selected nodes that the command affects. Excluded nodes are reported as `node {id} {why}`.
     pub(super) fn select_except(
         &mut self,
         nodes: &Nodes,
@@ -177,8 +177,7 @@ impl Run {
         others
     }
 
-    /// Reports the selected nodes on which the command has no effect, if it names them explicitly or has no effect on
-    /// any node.
+    /// Reports each unaffected node that the command names explicitly, or all selected nodes if none is affected.
     pub(super) fn report_unaffected(
         &mut self,
         nodes: &Nodes,
@@ -201,8 +200,8 @@ impl Run {
         let before = machine.filter(|machine| machine.starts() > 0);
         let before = before.map(|machine| machine.rules().release);
         self.effects.choose_release(release.or(before));
-        let release = self.setting.process_release(release.or(before));
-        let rules = self.setting.rules(release);
+        let release = self.spec.process_release(release.or(before));
+        let rules = self.spec.rules(release);
         self.world.set_rules(id, rules);
         // The disk may be a new one.
         let shared = self.shared.clone();
@@ -226,7 +225,13 @@ impl Run {
         }
     }
 
-    fn fail_all_at(&mut self, nodes: &Nodes, point: &DiskPoint, effect: &FaultEffect, span: &Span) {
+    fn arm_disk_fault(
+        &mut self,
+        nodes: &Nodes,
+        point: &DiskPoint,
+        effect: &FaultEffect,
+        span: &Span,
+    ) {
         let fault = DiskFault {
             operation: point.what.as_ref().map(|(operation, _)| *operation),
             name: match &point.what {

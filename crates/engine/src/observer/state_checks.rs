@@ -19,7 +19,7 @@ use super::machine_observer::MachineObserver;
 use super::machine_state::{LeaderState, MachineState};
 
 impl MachineObserver<'_> {
-    /// Compares the in-memory state of a running process with its files, if either changed.
+    /// Compares the election state in memory with the one on disk, if either changed.
     pub(super) fn check_election_state(
         &mut self,
         state: &mut MachineState,
@@ -43,7 +43,7 @@ impl MachineObserver<'_> {
             voted: node.voted_key().filter(|_| remembers_vote),
             log_end: node.log_end_offset(),
         };
-        let before = state.deep.election_states.as_ref();
+        let before = state.checked.election_states.as_ref();
         if !disk_changed && before.is_some_and(|(previous, _)| *previous == memory) {
             return;
         }
@@ -53,7 +53,7 @@ impl MachineObserver<'_> {
             voted: stored.voted_key(),
             log_end: state.log.end_offset(),
         };
-        if state.deep.election_states.replace((memory, files)) != Some((memory, files)) {
+        if state.checked.election_states.replace((memory, files)) != Some((memory, files)) {
             self.check(Observed::Beliefs { memory, files });
         }
     }
@@ -67,14 +67,14 @@ impl MachineObserver<'_> {
             return;
         }
         let (now, epoch, voters) = (self.now, node.epoch(), state.voters.offset());
-        let before = state.deep.leading;
+        let before = state.checked.leading;
         let unchanged = before.filter(|leading| leading.epoch == epoch && leading.voters == voters);
         if unchanged.is_some_and(|leading| now < leading.next_check) {
             return;
         }
         // Kafka's leader counts fetches from before and after a pause together, so measure from the resume.
         let since = unchanged.map_or(now, |leading| leading.since.max(machine.resumed_at()));
-        state.deep.leading = Some(LeaderState {
+        state.checked.leading = Some(LeaderState {
             epoch,
             voters,
             since,
@@ -109,24 +109,27 @@ impl MachineObserver<'_> {
     /// Checks after a disk change whether the written data is durable, and detects new snapshots.
     pub(super) fn check_files(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         // A process that halts after a disk error acknowledges nothing any more.
-        let alive = self.is_healthy();
+        let is_healthy = self.is_healthy();
         let log_is_durable = state.listing.is_log_durable();
         let election_is_durable = state.listing.is_election_durable();
-        let initial_end = *state.deep.initial_end.get_or_insert(state.log.end_offset());
-        if alive {
+        let initial_end = *state
+            .checked
+            .initial_end
+            .get_or_insert(state.log.end_offset());
+        if is_healthy {
             self.results
                 .invariants
                 .record_comparison(Comparison::Durability);
         }
-        if alive && !election_is_durable {
+        if is_healthy && !election_is_durable {
             self.check(Observed::NotDurable("quorum-state"));
         }
-        if alive && !log_is_durable && state.log.end_offset() > initial_end {
+        if is_healthy && !log_is_durable && state.log.end_offset() > initial_end {
             self.check(Observed::NotDurable("a batch"));
         }
-        state.deep.is_durable = log_is_durable && election_is_durable;
-        state.deep.durable_snapshot = state.listing.latest_durable_snapshot();
-        state.deep.first_segment = state.listing.first_segment();
+        state.checked.is_durable = log_is_durable && election_is_durable;
+        state.checked.durable_snapshot = state.listing.latest_durable_snapshot();
+        state.checked.first_segment = state.listing.first_segment();
         let alignment = self.machine.started_rules().raft.snapshot_alignment;
         for id in state.listing.take_new_snapshots() {
             self.check(Observed::Checkpoint { id, alignment });
@@ -138,17 +141,16 @@ impl MachineObserver<'_> {
     /// Reports the log start offset and the latest durable snapshot, if either changed.
     pub(super) fn check_log_start(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         let log_start = LogStartState {
-            start: node.log_start_offset().max(state.deep.first_segment),
-            latest: state.deep.durable_snapshot,
+            start: node.log_start_offset().max(state.checked.first_segment),
+            latest: state.checked.durable_snapshot,
         };
-        if self.machine.process().is_some() && state.deep.log_start != Some(log_start) {
+        if self.machine.process().is_some() && state.checked.log_start != Some(log_start) {
             self.check(Observed::LogBegins(log_start));
-            state.deep.log_start = Some(log_start);
+            state.checked.log_start = Some(log_start);
         }
     }
 
-    /// Tracks the position of a listener. When it is notified of its own leadership, it must have reached the start of
-    /// the epoch.
+    /// Tracks the position of a listener. Returns a violation if it is notified of leadership before it has reached that epoch.
     pub(super) fn check_listener(
         &mut self,
         state: &mut MachineState,
@@ -157,7 +159,7 @@ impl MachineObserver<'_> {
     ) -> Option<ContractViolation> {
         // Under `UnlessResigned`, a resigned leader may notify a listener early. Only the listener's contract check can detect that case.
         let promise = self.machine.started_rules().listener.leader_promise;
-        let (position, snapshot_epoch) = &mut state.deep.listeners[listener as usize];
+        let (position, snapshot_epoch) = &mut state.checked.listeners[listener as usize];
         match callback {
             Callback::Commit(_, last) => *position = last.saturating_add(1),
             Callback::LoadSnapshot(id) => (*position, *snapshot_epoch) = (id.offset, id.epoch),
@@ -185,8 +187,10 @@ impl MachineObserver<'_> {
 
     /// Reports each request version the first time that it is received.
     pub(super) fn check_request_versions(&mut self, state: &mut MachineState, node: NodeView<'_>) {
-        while let Some(&(api, version)) = node.request_versions().get(state.deep.request_versions) {
-            state.deep.request_versions += 1;
+        while let Some(&(api, version)) =
+            node.request_versions().get(state.checked.request_versions)
+        {
+            state.checked.request_versions += 1;
             let receiver = self.machine.started_rules();
             self.check(Observed::Request {
                 api,
@@ -226,10 +230,10 @@ impl MachineObserver<'_> {
         // formed the majority.
         let has_lost_tail =
             self.machine.process().is_none() && state.log.end_offset() < node.log_end_offset();
-        if state.deep.committed_offset == Some(offset) || has_lost_tail {
+        if state.checked.committed_offset == Some(offset) || has_lost_tail {
             return;
         }
-        state.deep.committed_offset = Some(offset);
+        state.checked.committed_offset = Some(offset);
         let voters = state.voters.current(self.machine);
         // The voters whose disks still have the directory id that the voter set records.
         let intact_voters: Vec<NodeId> = voters
@@ -261,13 +265,13 @@ impl MachineObserver<'_> {
         // A broker's loader skips a record that its release cannot apply, and the broker logs a warning.
         if let Some(loader) = node.loader().filter(|loader| loader.is_complete) {
             let offset = loader.offset;
-            if offset != state.deep.image_offset {
-                state.deep.image_offset = offset;
+            if offset != state.checked.image_offset {
+                state.checked.image_offset = offset;
                 self.report_image(Observed::Image, offset, loader.image, node);
             }
         }
         if let Some((stable, image)) = node.reported_stable_state()
-            && std::mem::replace(&mut state.deep.stable_offset, stable) != stable
+            && std::mem::replace(&mut state.checked.stable_offset, stable) != stable
         {
             self.report_image(Observed::Stable, stable, image, node);
         }
@@ -276,15 +280,14 @@ impl MachineObserver<'_> {
         };
         let offsets = controller.offsets();
         let stable = offsets.last_stable_offset();
-        // In Kafka, the exclusive end offset of a snapshot counts as its last offset, so the known metadata ends one
-        // record earlier.
+        // Kafka treats a snapshot's exclusive end offset as its last offset, so the image lacks the record at `stable`.
         let off_by_one = node.rules().controller.checkpoint_state == CheckpointState::AtNextRecord
             && state
-                .deep
+                .checked
                 .loaded_snapshot
                 .is_some_and(|id| id.offset == stable);
-        if stable != state.deep.stable_offset && !off_by_one {
-            state.deep.stable_offset = stable;
+        if stable != state.checked.stable_offset && !off_by_one {
+            state.checked.stable_offset = stable;
             if let Some(snapshot) = offsets.timeline().state_at(stable) {
                 self.report_image(Observed::Stable, stable, snapshot.image(), node);
             }

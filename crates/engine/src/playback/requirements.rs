@@ -1,11 +1,11 @@
-//! Compares the result of each command with its demand: an effect by default, a refusal after `refused`, or anything after `try`.
+//! Checks the required result of each command: an effect by default, a refusal after `refused`, or anything after `try`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use scenario::condition::{Fact, Polarity};
 use scenario::{Condition, ExpectedOutcome, Problem, Span, Statement};
 
-use crate::judge::{FailedLine, UnmetDemand};
+use crate::judge::{FailedLine, UnmetRequirement};
 use crate::run::{Effect, Refusal, Run};
 
 /// A command that was refused or had no effect, although its statement does not allow that.
@@ -49,7 +49,7 @@ impl IneffectiveCommand {
 
 /// Tracks what each statement requires of its command: an effect, a refusal (`refused`), or nothing (`try`).
 #[derive(Clone, Debug, Default)]
-pub(super) struct Demands {
+pub(super) struct Requirements {
     /// The non-default requirements, keyed by the position of the command.
     by_position: BTreeMap<usize, ExpectedOutcome>,
     pub(super) unmet: Vec<IneffectiveCommand>,
@@ -61,7 +61,7 @@ pub(super) struct Demands {
     pub(super) current: Span,
 }
 
-impl Demands {
+impl Requirements {
     pub(super) fn allows_anything(&self, span: &Span) -> bool {
         self.by_position.get(&span.start) == Some(&ExpectedOutcome::Any)
     }
@@ -70,13 +70,13 @@ impl Demands {
         self.by_position.get(&span.start) == Some(&ExpectedOutcome::Refusal)
     }
 
-    /// The failures of a scenario and its ineffective commands, each with the kind of demand that it has not met.
+    /// The failures of a scenario and its ineffective commands, each with its unmet requirement.
     pub(super) fn failed_lines(
         &self,
         failures: &[Problem],
         ineffective: &[IneffectiveCommand],
     ) -> Vec<FailedLine> {
-        let demand = |command: &IneffectiveCommand, expects_refusal| UnmetDemand {
+        let requirement = |command: &IneffectiveCommand, expects_refusal| UnmetRequirement {
             expects_refusal,
             is_request: self.requests.contains(&command.problem.span.start),
             is_decided: matches!(command.effect, Effect::Succeeded | Effect::Refused(_)),
@@ -88,12 +88,12 @@ impl Demands {
                 .find(|command| command.problem == *problem);
             FailedLine {
                 problem: problem.clone(),
-                demand: command.map(|command| demand(command, true)),
+                requirement: command.map(|command| requirement(command, true)),
             }
         });
         let ineffective = ineffective.iter().map(|command| FailedLine {
             problem: command.failure(),
-            demand: Some(demand(command, false)),
+            requirement: Some(requirement(command, false)),
         });
         failed.chain(ineffective).collect()
     }
@@ -165,8 +165,7 @@ impl Demands {
         }
     }
 
-    /// The unmet requirements, one per statement, in source order. A missing effect takes precedence over a refusal,
-    /// because `try` allows both.
+    /// The unmet requirements, one per statement, in source order. A missing effect takes precedence over a refusal.
     pub(super) fn take_unmet(&mut self) -> Vec<IneffectiveCommand> {
         self.unmet
             .sort_by_key(|unmet| (unmet.problem.span.start, unmet.is_refusal()));

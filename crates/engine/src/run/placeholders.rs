@@ -71,17 +71,17 @@ mod tests {
     #[test]
     fn ids_are_replaced_by_placeholders() {
         let id = |n| Uuid::from_bytes([n; 16]);
-        let mut roles = IdPlaceholders::default();
-        roles.directory(NodeId(1), id(7));
-        roles.directory(NodeId(1), id(7));
-        roles.directory(NodeId(11), id(6));
-        roles.directory(NodeId(1), id(8));
-        roles.cluster("some-cluster");
-        roles.directory(NodeId(2), Uuid::ZERO);
+        let mut placeholders = IdPlaceholders::default();
+        placeholders.directory(NodeId(1), id(7));
+        placeholders.directory(NodeId(1), id(7));
+        placeholders.directory(NodeId(11), id(6));
+        placeholders.directory(NodeId(1), id(8));
+        placeholders.cluster("some-cluster");
+        placeholders.directory(NodeId(2), Uuid::ZERO);
         let text = format!("{} {} {} {} some-cluster", id(7), id(8), id(6), Uuid::ZERO);
         let zero = Uuid::ZERO;
         assert_eq!(
-            roles.replace(&text),
+            placeholders.replace(&text),
             format!("<dir 1> <dir 1, 2> <dir 11> {zero} <cluster>")
         );
     }

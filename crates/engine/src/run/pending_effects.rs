@@ -20,7 +20,7 @@ impl Run {
         single.any(|selector| self.selector_matches(selector.value, id))
     }
 
-    /// Waits for an effect on one of the nodes of a command.
+    /// Registers a pending effect on node `id`. A node that is named individually needs an effect of its own.
     pub(super) fn expect_on(&mut self, nodes: &Nodes, id: NodeId, expected: Expectation) {
         if self.is_named(nodes, id) {
             self.effects.group += 1;
@@ -82,28 +82,27 @@ impl Run {
 
     /// Resolves the pending effect of a disk state. Call it before the state changes.
     pub(super) fn resolve_disk_state(&mut self, id: NodeId) {
-        let hindered = self.hindered_operations(id);
+        let degraded_count = self.degraded_operations(id);
         self.effects.resolve(|expected| match expected {
-            Expectation::DiskState(node, before) if *node == id => Some(hindered > *before),
+            Expectation::DiskState(node, before) if *node == id => Some(degraded_count > *before),
             _ => None,
         });
     }
 
-    fn hindered_operations(&self, id: NodeId) -> u64 {
+    fn degraded_operations(&self, id: NodeId) -> u64 {
         let machine = self.world.machine(id);
         machine.map_or(0, |machine| machine.disk().degraded_operations())
     }
 
     pub(super) fn expect_disk_state(&mut self, nodes: &Nodes, id: NodeId, state: DiskState) {
-        let before = self.hindered_operations(id);
+        let before = self.degraded_operations(id);
         if state != DiskState::Works {
             self.expect_on(nodes, id, Expectation::DiskState(id, before));
         }
     }
 
-    /// Resolves the pending network effects after a network command. `is_over` means that no fault is in force any
-    /// more.
-    pub(super) fn resolve_network(&mut self, is_over: bool) {
+    /// Resolves the pending network effects. `all_faults_ended` is true after `heal` and at the end of the run.
+    pub(super) fn resolve_network(&mut self, all_faults_ended: bool) {
         let network = self.world.network();
         self.effects.resolve(|expected| {
             let (has_happened, is_in_force) = match expected {
@@ -114,23 +113,28 @@ impl Run {
                 Expectation::Rule(index) => (network.rules_used()[*index], true),
                 _ => return None,
             };
-            (has_happened || is_over || !is_in_force).then_some(has_happened)
+            (has_happened || all_faults_ended || !is_in_force).then_some(has_happened)
         });
     }
 
-    /// Registers a declaration as pending until a process reads it. `changes` says whether it changed any property.
-    pub(crate) fn expect_reader(&mut self, declaration: &Declaration, span: &Span, changes: bool) {
+    /// Registers a declaration as pending until a process reads it. `changes_config` says whether it changed any property.
+    pub(crate) fn track_declaration(
+        &mut self,
+        declaration: &Declaration,
+        span: &Span,
+        changes_config: bool,
+    ) {
         self.effects.begin(span);
         self.effects.settings.declare(declaration, span);
         match declaration {
-            Declaration::Set { .. } | Declaration::Unset { .. } if !changes => {
+            Declaration::Set { .. } | Declaration::Unset { .. } if !changes_config => {
                 self.effects
                     .no_effect("it does not change the configuration");
             }
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
                 for id in node
                     .as_ref()
-                    .map_or_else(|| self.setting.nodes(), |node| vec![node.value])
+                    .map_or_else(|| self.spec.nodes(), |node| vec![node.value])
                 {
                     self.effects
                         .replace(Expectation::Property(id, key.value.clone()));
@@ -180,9 +184,8 @@ impl Run {
     /// Whether an ignored declaration fails the scenario. `with` and `without` are exempt if `--kafka` overrides the release.
     fn must_have_effect(&self, declaration: &Declaration) -> bool {
         let is_about_bug = matches!(declaration, Declaration::With(_) | Declaration::Without(_));
-        self.setting
-            .has_default(VersionDefault::IgnoredSettingsFail)
-            && !(is_about_bug && self.setting.forced.is_some())
+        self.spec.has_default(VersionDefault::IgnoredSettingsFail)
+            && !(is_about_bug && self.spec.forced.is_some())
     }
 
     /// The settings that made no difference, and that do not fail the scenario.
@@ -202,7 +205,7 @@ impl Run {
             faults
                 .zip(self.still_armed(id))
                 .filter(|(_, is_armed)| *is_armed)
-                .map(|(pending, _)| pending.without_effect())
+                .map(|(pending, _)| pending.no_effect_problem())
         };
         self.machines()
             .map(Machine::id)

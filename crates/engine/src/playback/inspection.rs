@@ -15,17 +15,16 @@ use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::{Run, is_active};
 
 /// Returns the output of an inspection command, with random ids replaced by placeholders.
-pub fn inspect(run: &Run, looking: &Inspection) -> Vec<String> {
-    let lines = lines(run, looking, false).into_iter();
+pub fn inspect(run: &Run, inspection: &Inspection) -> Vec<String> {
+    let lines = lines(run, inspection, false).into_iter();
     lines
         .map(|line| run.placeholders().replace(&visible(&line)))
         .collect()
 }
 
-/// The output of an inspection command. `uses_v2_wording` selects the transcript wording of scenario version 2 and
-/// later.
-pub(super) fn lines(run: &Run, looking: &Inspection, uses_v2_wording: bool) -> Vec<String> {
-    match looking {
+/// The output of an inspection command. `uses_v2_wording` selects the wording of scenario version 2 and later.
+pub(super) fn lines(run: &Run, inspection: &Inspection, uses_v2_wording: bool) -> Vec<String> {
+    match inspection {
         Inspection::Files(nodes) => per_machine(run, nodes, show::files),
         Inspection::Log(nodes, from) => {
             per_machine(run, nodes, |machine| show::log(machine, from.unwrap_or(0)))
