@@ -314,7 +314,6 @@ fn events(shrunk: &RunReport) -> String {
 }
 
 /// The content of `failure.json`. Only upgrade paths set `steps`; only fault runs on real jars set the last two fields.
-/// fault runs on real jars. `repeat_command` has the commands that rerun the seeds.
 #[derive(Serialize)]
 pub(super) struct FailureFile {
     pub(super) version: u64,
