@@ -7,8 +7,7 @@ const ZEROS: [u16; 36] = [
     0x1b50, 0x1bb0, 0x1c40, 0x1c50, 0xa620, 0xa8d0, 0xa900, 0xa9d0, 0xa9f0, 0xaa50, 0xabf0, 0xff10,
 ];
 
-/// Parses an integer like `Integer.parseInt`, `Long.parseLong` and `Short.parseShort`: with an optional sign, and
-/// with the digits of any script. `None` if the text is not a number or the number is out of range.
+/// Parses a signed integer like Java's `Integer.parseInt`, with digits of any script. `None` if invalid or out of range.
 pub fn parse_java_integer<T: FromStr>(text: &str) -> Option<T> {
     if text.is_ascii() {
         return text.parse().ok();

@@ -42,8 +42,7 @@ impl fmt::Display for Problem {
     }
 }
 
-/// Returns the problems that occur when all `nodes` start, each on its own Kafka release. Configurations that fail to
-/// parse are skipped, because [`ServerConfig::reparse_with`] reports those errors.
+/// Returns the problems that occur when all `nodes` start. Configurations that their release cannot parse are skipped.
 pub fn problems(nodes: &[(&ServerConfig, &Rules)]) -> Vec<Problem> {
     problems_with(nodes, None)
 }

@@ -44,7 +44,6 @@ pub(super) enum Ports {
     Any,
 }
 
-/// The protocol with this name, in upper or lower case.
 pub(super) fn security_protocol(
     key: &'static str,
     name: &str,

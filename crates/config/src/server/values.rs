@@ -213,7 +213,6 @@ impl Values<'_> {
     }
 }
 
-/// The value for an error message. Secrets are hidden.
 fn display_value(definition: &Definition, value: &str) -> String {
     match definition.kind {
         ValueKind::Password => "(hidden)".to_owned(),

@@ -264,7 +264,6 @@ fn is_vendor_key(key: &str) -> bool {
         || matches!(last, Some("filename" | "credentials"))
 }
 
-/// The error for a configuration that cannot be used, with the offending line, if it is known.
 fn config_diagnosis(source: &NodeSource, error: &ConfigError) -> Diagnosis {
     let message = error.to_string();
     let first_set = |keys: &[&'static str]| {

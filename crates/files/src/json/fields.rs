@@ -84,7 +84,6 @@ impl Fields {
         }
     }
 
-    /// Adds a single value to the innermost open struct or array.
     fn scalar(&mut self, value: Value) {
         let hidden = self.secrets == Secrets::Redacted && self.secrecy() == Secrecy::Secret;
         self.put(if hidden {

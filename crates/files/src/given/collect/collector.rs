@@ -183,8 +183,7 @@ struct Writer<'a> {
     unknown: Vec<SkippedEntry>,
 }
 
-/// A hash that identifies a directory on one host. The boot id tells cloned hosts apart, and the creation time tells reused
-/// inodes apart.
+/// A hash that identifies a directory. The boot id distinguishes cloned hosts, and the creation time reused inodes.
 fn identity(dir: &str) -> Option<u64> {
     let (metadata, mut digest) = (fs::metadata(dir).ok()?, determinism::Digest::new());
     let boot = fs::read("/proc/sys/kernel/random/boot_id").ok()?;
