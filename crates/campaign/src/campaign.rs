@@ -34,7 +34,7 @@ enum Kind {
 
 #[derive(Clone, Debug)]
 struct Slot {
-    /// The profile name, as a prefix for the description of each seed.
+    /// The prefix of each seed's description, which names the profile.
     label: String,
     exploration: Arc<Exploration>,
 }
@@ -50,6 +50,7 @@ impl Campaign {
     }
 
     /// A campaign that injects faults into clusters. With `new_only`, violations that a known bug causes are omitted.
+    #[deprecated = "RENAME from_exploration"]
     pub fn of_faults(exploration: Exploration, new_only: bool) -> Self {
         let slot = Slot {
             label: String::new(),
@@ -133,30 +134,32 @@ impl Campaign {
     }
 
     /// A campaign that runs one random upgrade path through `releases` per seed.
-    pub fn of_paths(releases: Vec<Release>, scope: Scope, quirks: BugOverrides) -> Self {
+    #[deprecated = "RENAME from_upgrade_profile"]
+    pub fn of_paths(releases: Vec<Release>, scope: Scope, bug_overrides: BugOverrides) -> Self {
         let paths = ProfilePaths {
             releases,
             scope,
-            quirks,
+            bug_overrides,
             with_brokers: false,
         };
         Campaign::new(Kind::Paths(paths), Accepted::Usual)
     }
 
     /// A campaign that runs the upgrade paths of `generator`. Fails if its releases or the bug overrides are invalid.
+    #[deprecated = "RENAME from_upgrade_generator"]
     pub fn of_upgrades(
         generator: Generator,
-        quirks: BugOverrides,
+        bug_overrides: BugOverrides,
     ) -> Result<Self, search::upgrade::Error> {
         let releases: BTreeSet<Release> = generator
             .pairs()?
             .into_iter()
             .flat_map(<[Release; 2]>::from)
             .collect();
-        Checker::of(Accepted::Usual, quirks.clone()).validate(releases.clone())?;
+        Checker::of(Accepted::Usual, bug_overrides.clone()).validate(releases.clone())?;
         let upgrades = Upgrades {
             generator,
-            quirks,
+            bug_overrides,
             releases,
         };
         Ok(Campaign::new(Kind::Upgrades(upgrades), Accepted::Usual))
@@ -205,7 +208,7 @@ impl Campaign {
             outcome.remarks.clone(),
             self.policy.clone(),
         );
-        // A random run has no expected violations, so the failed violations match `outcome`'s in number and order.
+        // A random run expects no violations, so `causes` returns one entry for each failed violation, in the same order.
         judgement.attribute(Status::Failed, &exploration.bug_overrides().with, |_| {
             exploration.causes(outcome)
         });

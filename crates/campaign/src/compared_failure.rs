@@ -1,4 +1,4 @@
-//! The result of the comparison with a baseline.
+//! Classifies the failures of a patched Kafka build relative to a baseline build.
 
 use serde::Serialize;
 
@@ -50,6 +50,7 @@ pub struct ComparedFailure {
     pub violation: ViolationRecord,
     /// The signature of the first failure of `example_seed`; `None` if this failure can occur independently.
     pub follows: Option<String>,
+    /// The attempts to reproduce the failure.
     pub search: Attempts,
     #[serde(skip)]
     pub(crate) common_seeds: u64,
@@ -62,8 +63,8 @@ impl ComparedFailure {
     /// Whether the patched build may have a new bug, so that the comparison has no verdict.
     pub fn is_possible_regression(&self) -> bool {
         let is_on_baseline = self.baseline_seeds + self.search.failed_on_other_build > 0;
-        // A likely known cause is doubtful if the failure reproduces repeatedly, or if the cause was only inherited from an earlier
-        // violation that the failure does not always follow.
+        // Doubt the likely known cause in two cases: the failure is easy to reproduce, or it inherited the cause from an earlier violation
+        // but also occurs on its own.
         let is_cause_doubtful =
             self.search.failed > 1 || self.inherits_causes && self.follows.is_none();
         self.result == Change::Undecided

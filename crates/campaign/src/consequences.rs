@@ -59,7 +59,7 @@ mod tests {
     use super::*;
     use crate::result::{SeedResult, ViolationRecord};
 
-    /// The first and the worst invariant of each group, for seeds that violate these invariants in order.
+    /// Returns the first and the worst invariant of each group. Each element of `seeds` lists the violations of one seed.
     fn groups(seeds: &[&[&str]]) -> Vec<[String; 2]> {
         let mut summary = Summary::default();
         for (seed, ids) in (1..).zip(seeds) {

@@ -15,7 +15,6 @@ use crate::result::{CoveragePoint, SeedResult};
 use crate::resume::{ResumeFile, add_seed};
 use crate::seeds::Seeds;
 
-/// The time between two writes.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The files that a [`Ledger`] keeps.
@@ -35,7 +34,7 @@ pub struct Ledger {
     coverage: Option<(PathBuf, CoverageFile)>,
     coverage_targets: BTreeSet<CoveragePoint>,
     pending: Updates,
-    /// The seeds that failed. A later run must run them again if their failures are not written.
+    /// The failed seeds. They are withheld until their failures are saved, so that an interrupted campaign reruns them.
     failed: Updates,
     withholds_failed: bool,
     last_write: Instant,

@@ -10,10 +10,10 @@
 //! use releases::Release;
 //! use search::explore::{Exploration, Profile, BugOverrides};
 //!
-//! let campaign = Campaign::of_faults(Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?, false);
-//! let mut summary = Summary::of(&campaign.seed(2, &[]));
-//! summary.merge(Summary::of(&campaign.seed(1, &[])))?;
-//! assert_eq!((summary.ran(), summary.failed), (2, 0));
+//! let campaign = Campaign::from_exploration(Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?, false);
+//! let mut summary = Summary::of(&campaign.run_seed(2, &[]));
+//! summary.merge(Summary::of(&campaign.run_seed(1, &[])))?;
+//! assert_eq!((summary.seed_count(), summary.failed), (2, 0));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 

@@ -126,6 +126,7 @@ impl SeedKind {
     }
 
     /// Parses the text of a profile file.
+    #[deprecated = "RENAME from_toml"]
     pub fn of_file(name: &str, text: &str) -> Result<Self, String> {
         Ok(SeedKind::Recipe {
             name: name.to_owned(),
@@ -176,7 +177,7 @@ mod tests {
     fn every_shipped_profile_runs_and_passes() {
         for (name, _) in FILES {
             let releases = [Release::V4_4_0];
-            let quirks = BugOverrides {
+            let bug_overrides = BugOverrides {
                 with: Vec::new(),
                 without: vec![
                     "VOTERS-AFTER-TRUNCATION".to_owned(),
@@ -184,7 +185,7 @@ mod tests {
                 ],
             };
             let exploration =
-                Exploration::from_recipe(bundled_recipe(name), &releases, quirks).unwrap();
+                Exploration::from_recipe(bundled_recipe(name), &releases, bug_overrides).unwrap();
             for seed in 1..=3 {
                 let outcome = exploration.seed(seed);
                 assert_eq!(outcome.violations, [], "{name} {seed}");

@@ -12,7 +12,6 @@ use toml::{Spanned, Value};
 
 type Entries = BTreeMap<String, Spanned<Value>>;
 
-/// All top-level keys.
 const KEYS: [&str; 13] = [
     "version",
     "voters",

@@ -25,7 +25,7 @@ const SEEDS_PER_CANDIDATE: u64 = 4;
 pub(crate) struct ProfilePaths {
     pub(crate) releases: Vec<Release>,
     pub(crate) scope: Scope,
-    pub(crate) quirks: BugOverrides,
+    pub(crate) bug_overrides: BugOverrides,
     pub(crate) with_brokers: bool,
 }
 
@@ -36,16 +36,16 @@ impl ProfilePaths {
 
     fn run(&self, path: &Path, seed: u64) -> Outcome {
         if self.with_brokers {
-            BrokerPath::new(path.clone(), Topology::generate(seed)).run(seed, &self.quirks)
+            BrokerPath::new(path.clone(), Topology::generate(seed)).run(seed, &self.bug_overrides)
         } else {
-            run_with(path, seed, &self.quirks)
+            run_with(path, seed, &self.bug_overrides)
         }
     }
 
     fn judge(&self, path: &Path, seed: u64, accepted: &Accepted) -> JudgedOutcome {
         JudgedOutcome::of(
             self.run(path, seed),
-            &Checker::of(accepted.clone(), self.quirks.clone()),
+            &Checker::of(accepted.clone(), self.bug_overrides.clone()),
         )
     }
 

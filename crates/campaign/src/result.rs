@@ -20,7 +20,7 @@ pub struct SeedResult {
     /// A description of what the seed generated.
     #[serde(rename = "drawn")]
     pub description: String,
-    /// The violations, for a fault profile or with jars.
+    /// The violations. An upgrade path has them only if it runs real Kafka jars.
     pub violations: Vec<ViolationRecord>,
     /// Whether violations with a known cause were left out.
     pub has_hidden: bool,
@@ -220,6 +220,7 @@ impl fmt::Display for ViolationRecord {
 pub struct CoveragePoint {
     /// The category, such as `role` or `lost message`.
     pub kind: String,
+    /// The name of the point within its category.
     pub what: String,
 }
 
@@ -255,8 +256,8 @@ pub struct PathResult {
     /// The key that groups [`PathOutcome::Unknown`] paths with the same failure.
     #[serde(default)]
     pub new_failure: Option<PathFailure>,
-    /// The name of the step that Kafka does not support, if the path has one, and the name of the outcome. `None` if the path has
-    /// such a step but ended with a violation.
+    /// The name of the path's unsupported step, if any, and the name of its outcome. `None` if a path with an unsupported step had a
+    /// violation.
     pub ending: Option<(Option<String>, String)>,
     pub transitions: Vec<Transition>,
     /// A description of the whole outcome.

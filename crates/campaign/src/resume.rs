@@ -88,12 +88,10 @@ impl ResumeFile {
     }
 }
 
-/// The key under which the failed seeds are stored.
 fn failed_key(key: &str) -> String {
     format!("failed: {key}")
 }
 
-/// The ranges in a file that earlier explorations wrote.
 fn read_ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
     let unreadable = |found: String| {
         Diagnosis::new("the seeds of earlier runs cannot be read")

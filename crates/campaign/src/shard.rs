@@ -18,13 +18,13 @@ use crate::seeds::Seeds;
 use crate::summary::Summary;
 
 const MAX_SHARDS: u64 = 100_000;
-/// A shard with more seeds would not fit into its file.
+/// The maximum number of seeds whose results fit into one shard file.
 pub const MAX_SEEDS_PER_SHARD: u64 = 10_000_000;
 /// The versions of the program that give a seed the same run and the same verdict, so that their shards can be mixed. Release
 /// 0.1.1 marked its shards 0.1.0. A version is added only if the frozen shards in `tests/compat` agree with it.
 const COMPATIBLE_VERSIONS: [&str; 3] = ["0.1.0", "0.1.2", "0.1.3"];
 
-/// Part `index` of `count`, counted from 1.
+/// One of `count` shards of a campaign. `index` starts at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Shard {

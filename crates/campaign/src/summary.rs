@@ -77,12 +77,12 @@ pub struct Summary {
     pub fixed: Counts<String>,
 }
 
-/// The seeds that violate an invariant in the same way, for the same cause.
+/// A failure, with the seeds that have the same invariant, symptom and cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DistinctFailure {
     pub count: u64,
-    /// The lowest of these seeds.
+    /// The lowest seeds with this failure.
     pub seeds: Vec<u64>,
     /// The seed that fails earliest, so its run is the shortest.
     pub earliest: u64,

@@ -14,18 +14,22 @@ fn merge_all(parts: impl IntoIterator<Item = Summary>) -> Summary {
 
 #[test]
 fn merging_is_associative_and_commutative() {
-    let quirks = BugOverrides {
+    let bug_overrides = BugOverrides {
         with: vec!["MUTANT-BOOTSTRAP-LACKS-A-RECORD".to_owned()],
         without: Vec::new(),
     };
-    let exploration =
-        Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], quirks.clone()).unwrap();
+    let exploration = Exploration::new(
+        Profile::Bootstrap,
+        &[Release::V4_4_0],
+        bug_overrides.clone(),
+    )
+    .unwrap();
     for campaign in [
         Campaign::of_faults(exploration, false),
         Campaign::of_paths(
             Release::DEFAULT_UPGRADE_POOL.to_vec(),
             Scope::Supported,
-            quirks,
+            bug_overrides,
         ),
     ] {
         let seeds: Vec<Summary> = (1..=6)

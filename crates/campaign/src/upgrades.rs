@@ -15,13 +15,13 @@ use crate::stored_checks::StoredChecks;
 #[derive(Clone, Debug)]
 pub(crate) struct Upgrades {
     pub(crate) generator: Generator,
-    pub(crate) quirks: BugOverrides,
+    pub(crate) bug_overrides: BugOverrides,
     pub(crate) releases: BTreeSet<Release>,
 }
 
 impl Upgrades {
     pub(crate) fn checker(&self, accepted: &Accepted) -> Checker {
-        Checker::of(accepted.clone(), self.quirks.clone())
+        Checker::of(accepted.clone(), self.bug_overrides.clone())
     }
 
     pub(crate) fn verdict(&self, seed: u64, accepted: &Accepted) -> Verdict {
@@ -118,7 +118,7 @@ impl Upgrades {
             .into_iter()
             .map(|hazard| hazard.name.to_owned());
         let mut per_path_events: BTreeSet<_> = hazards
-            .filter(|name| !self.quirks.with.contains(name))
+            .filter(|name| !self.bug_overrides.with.contains(name))
             .map(PathEvent::Hazard)
             .collect();
         let (mut events, mut all_passed) = (Vec::new(), true);

@@ -102,11 +102,11 @@ pub trait Rerunnable {
 }
 
 /// For each failure of a run, the known bugs that cause it. [`causes`] also names findings.
-pub fn attribute(subject: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static KnownBug>> {
-    if subject.has_jars() {
+pub fn attribute(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static KnownBug>> {
+    if simulation.has_jars() {
         return vec![Vec::new(); run.failures.len()];
     }
-    let mut search = Attribution::new(subject, run);
+    let mut search = Attribution::new(simulation, run);
     let causes = run.failures.iter().map(|(failure, at)| {
         let bugs = search.causes_of_listed_symptom(failure, *at);
         if bugs.is_empty() && search.finding(failure, *at).is_none() {
@@ -117,18 +117,21 @@ pub fn attribute(subject: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static K
     causes.collect()
 }
 
-/// For each failure of a run, the ids of the known bugs that cause it, or the name of a finding, followed by the bugs that cause
-/// the same exit before it. A failure without any is new.
-pub fn causes(subject: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static str>> {
-    if subject.has_jars() {
+/// Returns the causes of each failure: known bugs, or a finding plus the [`bugs_that_exit_first`]. A failure without causes is new.
+pub fn causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static str>> {
+    if simulation.has_jars() {
         return vec![Vec::new(); run.failures.len()];
     }
-    let mut search = Attribution::new(subject, run);
+    let mut search = Attribution::new(simulation, run);
     let causes = run.failures.iter().map(|(failure, at)| {
         let mut bugs = search.causes_of_listed_symptom(failure, *at);
         if bugs.is_empty() {
             if let Some(finding) = search.finding(failure, *at) {
-                return [vec![finding], bugs_that_exit_first(subject, run, failure)].concat();
+                return [
+                    vec![finding],
+                    bugs_that_exit_first(simulation, run, failure),
+                ]
+                .concat();
             }
             bugs = search.causes_of_unlisted_symptom(failure, *at);
         }
@@ -141,7 +144,7 @@ pub fn causes(subject: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static str>
 /// finding causes the same exit, because the exit remains after the fix.
 #[doc(hidden)]
 pub fn bugs_that_exit_first(
-    subject: &dyn Rerunnable,
+    simulation: &dyn Rerunnable,
     run: &Evidence,
     failure: &Failure,
 ) -> Vec<&'static str> {
@@ -151,7 +154,7 @@ pub fn bugs_that_exit_first(
     let mut ids: Vec<_> = rows.flat_map(|row| row.bugs).copied().collect();
     ids.retain(|id| {
         KnownBug::named(id)
-            .is_ok_and(|bug| subject.may_reach(bug) && subject.is_changed_by(bug, run))
+            .is_ok_and(|bug| simulation.may_reach(bug) && simulation.is_changed_by(bug, run))
     });
     ids
 }
@@ -168,7 +171,7 @@ pub(crate) fn changes_most_runs(bug: &KnownBug) -> bool {
 type Bugs = Vec<&'static KnownBug>;
 
 struct Attribution<'a> {
-    subject: &'a dyn Rerunnable,
+    simulation: &'a dyn Rerunnable,
     run: &'a Evidence,
     present_bugs: Bugs,
     reruns: BTreeMap<Vec<&'static str>, Option<Evidence>>,
@@ -177,13 +180,13 @@ struct Attribution<'a> {
 }
 
 impl<'a> Attribution<'a> {
-    fn new(subject: &'a dyn Rerunnable, run: &'a Evidence) -> Self {
+    fn new(simulation: &'a dyn Rerunnable, run: &'a Evidence) -> Self {
         Attribution {
-            subject,
+            simulation,
             run,
             present_bugs: KNOWN_BUGS
                 .iter()
-                .filter(|bug| subject.may_reach(bug))
+                .filter(|bug| simulation.may_reach(bug))
                 .collect(),
             reruns: BTreeMap::new(),
             controls: None,
@@ -191,7 +194,11 @@ impl<'a> Attribution<'a> {
     }
 
     fn matches_row(&self, row: &KnownFailure, failure: &Failure, at: Time) -> bool {
-        let holds = |needed| self.subject.circumstances_of(failure, at).contains(needed);
+        let holds = |needed| {
+            self.simulation
+                .circumstances_of(failure, at)
+                .contains(needed)
+        };
         failure.matches_known(row) && row.needs.iter().all(holds)
     }
 
@@ -199,7 +206,7 @@ impl<'a> Attribution<'a> {
         KnownFailure::named(bug.id).map_or(&[], |row| row.needs)
     }
 
-    /// The bugs that cause a failure although their rows do not list it.
+    /// Finds the bugs that cause `failure` although the table of known failures does not list its symptom for them.
     ///
     /// Any fix can make an unrelated failure vanish by changing the schedule. So the bug must have caused an earlier failure in the run, or
     /// the coincidence must be ruled out in another way.
@@ -208,10 +215,10 @@ impl<'a> Attribution<'a> {
         let Some(original) = self.rerun(&[]).filter(|run| run.has(failure)).cloned() else {
             return Vec::new();
         };
-        if !is_independent_of_mutants(self.subject, failure) {
+        if !is_independent_of_mutants(self.simulation, failure) {
             return Vec::new();
         }
-        let circumstances = self.subject.circumstances_of(failure, at);
+        let circumstances = self.simulation.circumstances_of(failure, at);
         let mut suspects = self.present_bugs.clone();
         suspects.retain(|bug| match Self::preconditions(bug) {
             [] => !changes_most_runs(bug) && !bug.is_pedantic(),
@@ -228,7 +235,7 @@ impl<'a> Attribution<'a> {
         let (mut active, latent): (Bugs, Bugs) = suspects
             .iter()
             .partition(|bug| earlier_causes.contains(&bug.id));
-        // If several fixes help, the others have most likely only changed the schedule.
+        // Try the bugs with the most earlier failures first. Fixing another bug probably helps only by changing the schedule.
         active
             .sort_by_key(|bug| Reverse(earlier_causes.iter().filter(|id| **id == bug.id).count()));
         let mut culprits = active
@@ -250,7 +257,7 @@ impl<'a> Attribution<'a> {
             return culprits;
         }
         // The failure must also occur without the other injected changes.
-        let mut others = self.subject.additions();
+        let mut others = self.simulation.additions();
         others.retain(|id| culprits.iter().all(|bug| bug.id != *id));
         if !others.is_empty()
             && !self
@@ -265,7 +272,7 @@ impl<'a> Attribution<'a> {
             .collect()
     }
 
-    /// Whether the fix leaves the schedule as it is, or the failure recurs in other schedules, and only with the bugs.
+    /// Whether fixing `bugs` leaves the schedule unchanged, or other schedules reproduce `failure` only while `bugs` are present.
     fn rules_out_coincidence(
         &mut self,
         bugs: &[&'static KnownBug],
@@ -277,7 +284,7 @@ impl<'a> Attribution<'a> {
         }
         let ids: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
         let fails = |without: &[&str], schedule| {
-            self.subject
+            self.simulation
                 .rerun(without, Some(schedule))
                 .is_some_and(|run| run.has(failure))
         };
@@ -300,7 +307,7 @@ impl<'a> Attribution<'a> {
         let (name, _) = rows
             .find(|row| self.matches_row(row, failure, at))?
             .finding?;
-        let released = self.subject.as_released();
+        let released = self.simulation.as_released();
         released.is_none_or(|run| run.has(failure)).then_some(name)
     }
 
@@ -338,7 +345,7 @@ impl<'a> Attribution<'a> {
         fixes.flatten().collect()
     }
 
-    /// A minimal set of bugs to remove, for a failure that each of them can cause alone.
+    /// Finds a minimal subset of `bugs` whose removal prevents `failure`; empty if there is none.
     fn minimal_set(&mut self, bugs: Bugs, failure: &Failure, at: Time) -> Bugs {
         let Some(mut minimal_set) = self.sufficient_fixes(bugs, failure, at) else {
             return Vec::new();
@@ -357,7 +364,7 @@ impl<'a> Attribution<'a> {
         minimal_set
     }
 
-    /// These bugs and those that they mask, if removing them all makes the invariant hold; otherwise `None`.
+    /// Extends `bugs` with the bugs that they mask, until fixing all of them makes the invariant hold; `None` if that is impossible.
     fn sufficient_fixes(&mut self, mut bugs: Bugs, failure: &Failure, at: Time) -> Option<Bugs> {
         // An invariant reports only its first violation, which can hide an unknown one.
         while let Some(masked_failure) = self.remaining_failures(&bugs, failure, at)?.pop() {
@@ -416,38 +423,42 @@ impl<'a> Attribution<'a> {
         ids.sort_unstable();
         let entry = self.reruns.entry(ids);
         entry
-            .or_insert_with_key(|ids| self.subject.rerun(ids, None))
+            .or_insert_with_key(|ids| self.simulation.rerun(ids, None))
             .as_ref()
     }
 
     fn is_coincidence(&mut self, bugs: &[&'static KnownBug], failure: &Failure) -> bool {
         let may_be_coincidence = bugs.iter().any(|bug| changes_most_runs(bug));
-        if !may_be_coincidence && self.subject.mutants().is_empty() {
+        if !may_be_coincidence && self.simulation.mutants().is_empty() {
             return false;
         }
         let events = self.run.events;
         if events.is_some() && self.rerun(bugs).is_some_and(|fixed| fixed.events == events) {
             return false;
         }
-        let controls = || control_failures(self.subject, &self.present_bugs);
-        !is_independent_of_mutants(self.subject, failure)
+        let controls = || control_failures(self.simulation, &self.present_bugs);
+        !is_independent_of_mutants(self.simulation, failure)
             || (may_be_coincidence && self.controls.get_or_insert_with(controls).contains(failure))
     }
 }
 
 /// Whether the failure also happens without the injected mutants.
-pub fn is_independent_of_mutants(subject: &dyn Rerunnable, failure: &Failure) -> bool {
-    let mutants = subject.mutants();
+pub fn is_independent_of_mutants(simulation: &dyn Rerunnable, failure: &Failure) -> bool {
+    let mutants = simulation.mutants();
     mutants.is_empty()
-        || subject
+        || simulation
             .rerun(&mutants, None)
             .is_some_and(|run| run.has(failure))
 }
 
 /// The failures of other schedules without any known bug.
-fn control_failures(subject: &dyn Rerunnable, present_bugs: &[&'static KnownBug]) -> Vec<Failure> {
+fn control_failures(
+    simulation: &dyn Rerunnable,
+    present_bugs: &[&'static KnownBug],
+) -> Vec<Failure> {
     let ids: Vec<&str> = present_bugs.iter().map(|bug| bug.id).collect();
-    let runs = (1..=CONTROL_SCHEDULES).filter_map(|schedule| subject.rerun(&ids, Some(schedule)));
+    let runs =
+        (1..=CONTROL_SCHEDULES).filter_map(|schedule| simulation.rerun(&ids, Some(schedule)));
     runs.flat_map(|run| run.failures)
         .map(|(failure, _)| failure)
         .collect()

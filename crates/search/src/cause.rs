@@ -22,14 +22,12 @@ struct Message {
 
 /// The positions of the journal entries that led to the first violation, in order; the violation is the last one.
 ///
-/// These are process starts and exits, new leaders, activations, truncations, and the messages that informed a node of another
-/// node's change, if a chain of messages leads from them to the violation. The triggering event is always included: what the node
-/// did at that moment, the last message that it received, and the last change of its role and of that message's sender. The journal
-/// must contain messages ([`TraceOptions`](world::TraceOptions)); otherwise only events of the node that violated the invariant are found.
+/// A state change, such as a start, an election or a truncation, is included if a chain of messages leads from it to the violation. So are
+/// those messages and the immediate trigger. Unless the journal traces messages ([`TraceOptions`](world::TraceOptions)), only the state
+/// changes of the violating node are found.
 ///
-/// A fault acts through the messages that it prevents, so it needs no such chain: the result includes every earlier process exit,
-/// every command that causes or ends a fault, if the journal has commands, and the first loss on each link of a node that had an
-/// influence.
+/// Faults need no such chain, because they suppress messages. The result includes all earlier exits and fault commands, and the first lost
+/// message on each link of a node that influenced the violation.
 pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
     let is_violation = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Violation(_));
     let Some(violation) = journal.iter().position(is_violation) else {

@@ -41,7 +41,7 @@ fn remarks(commands: &str) -> Remarks {
     run_of(&parse_commands(commands)).remarks()
 }
 
-fn excuses(remarks: &Remarks) -> Vec<Option<ExitJustification>> {
+fn justifications(remarks: &Remarks) -> Vec<Option<ExitJustification>> {
     remarks
         .process_exits
         .iter()
@@ -185,7 +185,7 @@ fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter
 
 #[test]
 fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
-    for (commands, excuse, skip) in [
+    for (commands, justification, skip) in [
         (
             "kill 1",
             Some(ExitJustification::Outage),
@@ -205,10 +205,10 @@ fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
         ("start 11; run 2s; kill 11", None, None),
     ] {
         let remarks = remarks(&format!("{WITH_BROKER}; {commands}; start 11; run 5s"));
-        assert_eq!(excuses(&remarks), [excuse], "{commands}");
+        assert_eq!(justifications(&remarks), [justification], "{commands}");
         let last_skip = remarks.skipped.iter().rfind(|skip| **skip != Skip::Spin);
         assert_eq!(last_skip.copied(), skip, "{commands}");
-        assert_eq!(remarks.exits.len(), usize::from(excuse.is_none()));
+        assert_eq!(remarks.exits.len(), usize::from(justification.is_none()));
     }
 }
 
@@ -232,7 +232,7 @@ fn a_harmless_command_switches_no_check_off() {
             "strict; controllers 1; observers 2; format 1 standalone{option}; format 2 no-initial-controllers{option}; start 1; \
              run 1s; crash 2 at append 1 of *.log; start 2; run 3s; {command}; start 2; run 3s"
         ));
-        assert_eq!(excuses(&remarks), [None], "{option}{command}");
+        assert_eq!(justifications(&remarks), [None], "{option}{command}");
         assert_eq!(remarks.exits[0].node, Some(NodeId(2)));
         assert_eq!(remarks.skipped, [].into(), "{option}{command}");
     }
@@ -241,7 +241,10 @@ fn a_harmless_command_switches_no_check_off() {
 #[test]
 fn a_refused_start_on_a_wiped_disk_is_recorded_and_excused() {
     let remarks = remarks(&format!("{DYNAMIC}; kill 3; wipe 3; refused start 3"));
-    assert_eq!(excuses(&remarks), [Some(ExitJustification::DiskFault)]);
+    assert_eq!(
+        justifications(&remarks),
+        [Some(ExitJustification::DiskFault)]
+    );
     assert!(remarks.process_exits[0].is_refused_start);
 }
 

@@ -1,7 +1,7 @@
 //! Shrinks a scenario in which an expectation fails.
 //!
 //! Nearly every expectation fails in a cluster that never started, or that had no time. A shorter scenario therefore has
-//! to fail in the same [`Circumstances`], and keeps the commands that the expectation may rely on.
+//! to fail in the same [`FailureContext`], and keeps the commands that the expectation may rely on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{Discriminant, discriminant};
@@ -28,7 +28,7 @@ use super::shrink::{FindFirst, file_loader};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ShrunkExpectation {
-    /// The shorter scenario, or else the given one.
+    /// The shorter scenario, or the input if none was found.
     pub scenario: Scenario,
     /// What was expected, and what was found.
     pub failure: String,
@@ -65,7 +65,7 @@ pub fn shrink_expectation(
         best: Vec::new(),
         span: failure.span.clone(),
         message: without_time(&failure.message).to_owned(),
-        circumstances: None,
+        context: None,
         events: original.run.world().events(),
         files,
         find_first,
@@ -75,15 +75,19 @@ pub fn shrink_expectation(
     search.unroll(&scenario.lines);
     let is_reproduced = search.minimize().is_some();
     let (shorter, commands_before) = (scenario_of(&search.best), command_count(scenario));
-    let is_given = !is_reproduced || command_count(&shorter) >= commands_before;
-    let scenario = if is_given { scenario.clone() } else { shorter };
+    let is_original = !is_reproduced || command_count(&shorter) >= commands_before;
+    let scenario = if is_original {
+        scenario.clone()
+    } else {
+        shorter
+    };
     Ok(Some(ShrunkExpectation {
         commands: command_count(&scenario),
         scenario,
         failure: search.message,
         commands_before,
         runs: search.runs,
-        is_given,
+        is_given: is_original,
     }))
 }
 
@@ -121,14 +125,14 @@ fn scenario_of(statements: &[Statement]) -> Scenario {
 }
 
 /// The state of the cluster that can explain a failure, beyond what its message says.
-struct Circumstances {
+struct FailureContext {
     had_active_controller: bool,
     down: BTreeMap<NodeId, Discriminant<DownReason>>,
     /// Each request, as a command, with the code of its response.
     responses: BTreeSet<(String, ResponseCode)>,
 }
 
-impl Circumstances {
+impl FailureContext {
     fn of(trial: &Trial) -> Self {
         let (machines, observer) = (trial.run.world().machines(), trial.run.observer());
         let down = machines
@@ -143,7 +147,7 @@ impl Circumstances {
                     }
                     _ => None,
                 });
-        Circumstances {
+        FailureContext {
             had_active_controller: !observer.activations().is_empty(),
             down: down.collect(),
             responses: codes.collect(),
@@ -173,8 +177,8 @@ struct Search<'a> {
     span: Span,
     message: String,
     /// The cluster state at the original failure; `None` until the commands after the failure are removed.
-    circumstances: Option<Circumstances>,
-    /// The number of events of the given scenario.
+    context: Option<FailureContext>,
+    /// The number of events of the input scenario.
     events: u64,
     files: &'a InputFiles,
     find_first: &'a FindFirst<'a>,
@@ -217,7 +221,7 @@ impl Search<'_> {
         });
         self.best.truncate(length);
         let failed = self.reproduce(&self.best)?;
-        self.circumstances = Some(Circumstances::of(&failed));
+        self.context = Some(FailureContext::of(&failed));
         // Waits are removed last: which of them give the cluster time to recover depends on the actions that remain.
         self.remove_ranges(false);
         loop {
@@ -235,15 +239,15 @@ impl Search<'_> {
         Some(())
     }
 
-    /// The run of these statements, if it fails as the given scenario does.
+    /// The run of these statements, if it fails as the input scenario does.
     fn reproduce(&self, statements: &[Statement]) -> Option<Trial> {
         let max_events = self.events * 4 + 10_000;
         let trial = run(&scenario_of(statements), max_events, self.files).ok()?;
         let failure = trial.failures.first()?;
         let is_same = failure.span == self.span && without_time(&failure.message) == self.message;
         let is_comparable =
-            |original| Circumstances::of(&trial).adds_no_cause_to(original, statements);
-        (is_same && !is_violated(&trial) && self.circumstances.as_ref().is_none_or(is_comparable))
+            |original| FailureContext::of(&trial).adds_no_cause_to(original, statements);
+        (is_same && !is_violated(&trial) && self.context.as_ref().is_none_or(is_comparable))
             .then_some(trial)
     }
 

@@ -13,7 +13,7 @@ pub struct Failure {
     pub symptom: Symptom,
     /// The reason, for [`Symptom::ProcessExits`].
     pub exit: Option<ExitReason>,
-    /// A label: the message from one of the runs, without its numbers.
+    /// The violation's message with its numbers removed.
     pub place: String,
 }
 

@@ -19,7 +19,7 @@ pub struct ScenarioInputs<'a> {
 }
 
 impl<'a> ScenarioInputs<'a> {
-    /// `files` has the files that the scenario loads.
+    /// Bundles a scenario with its options and the files that it loads.
     pub fn new(scenario: &'a Scenario, options: &'a Options, files: &'a InputFiles) -> Self {
         ScenarioInputs {
             scenario,
@@ -28,8 +28,7 @@ impl<'a> ScenarioInputs<'a> {
         }
     }
 
-    /// Judges the run up to the first impossible command, with the known causes of all its violations. It fails if the scenario
-    /// is invalid.
+    /// Runs the scenario until a command cannot be executed, and attributes its violations. Fails if the scenario is invalid.
     pub fn judge_up_to_error(self) -> Result<Judgement, Problem> {
         let (mut judgement, events) = self.attempt()?;
         self.attribute(&mut judgement, events);

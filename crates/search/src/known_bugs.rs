@@ -19,11 +19,11 @@ use super::shrink::file_loader;
 use crate::InputFiles;
 
 /// A scenario with everything that its run depends on.
-struct Rerun<'a> {
+struct RerunnableScenario<'a> {
     scenario: &'a Scenario,
     options: &'a Options,
     files: &'a InputFiles,
-    /// The remarks of the unchanged run, which is repeated only if they are needed.
+    /// The process exits and other observations of the original run, computed lazily by repeating it.
     remarks: OnceCell<Remarks>,
     /// The excused exits, such as those after a disk fault, whose causes the caller wants. Reruns ignore all other excused exits.
     excused: Vec<Failure>,
@@ -42,7 +42,7 @@ pub fn known_causes(
     if violations.is_empty() {
         return Vec::new();
     }
-    let rerun = Rerun::new(scenario, options, files);
+    let rerun = RerunnableScenario::new(scenario, options, files);
     attribute(&rerun, &evidence(violations, events))
 }
 
@@ -54,7 +54,7 @@ pub fn named_causes(
     files: &InputFiles,
     (violations, events): (&[Violation], u64),
 ) -> Vec<Vec<&'static str>> {
-    let mut rerun = Rerun::new(scenario, options, files);
+    let mut rerun = RerunnableScenario::new(scenario, options, files);
     if rerun.has_jars() {
         return vec![Vec::new(); violations.len()];
     }
@@ -77,7 +77,7 @@ pub fn named_causes(
 /// Runs a scenario, and returns each failure with the known bugs that cause it.
 pub fn triage(scenario: &Scenario, files: &InputFiles) -> Vec<(Failure, Vec<&'static KnownBug>)> {
     let options = &Options::default();
-    let rerun = Rerun::new(scenario, options, files);
+    let rerun = RerunnableScenario::new(scenario, options, files);
     let Some((run, _)) = rerun.attempt(&[], None) else {
         return Vec::new();
     };
@@ -97,7 +97,7 @@ pub fn causes_of_violation(
     files: &InputFiles,
 ) -> Option<Vec<&'static str>> {
     let options = &Options::default();
-    let rerun = Rerun::new(scenario, options, files);
+    let rerun = RerunnableScenario::new(scenario, options, files);
     let (run, _) = rerun.attempt(&[], None)?;
     let violation = run
         .observer()
@@ -132,7 +132,7 @@ pub(crate) fn evidence<'a>(
     }
 }
 
-impl Rerunnable for Rerun<'_> {
+impl Rerunnable for RerunnableScenario<'_> {
     fn has_jars(&self) -> bool {
         self.options.release.is_some_and(Release::is_jars) || self.scenario.has_jars()
     }
@@ -194,9 +194,9 @@ impl Rerunnable for Rerun<'_> {
     }
 }
 
-impl<'a> Rerun<'a> {
+impl<'a> RerunnableScenario<'a> {
     fn new(scenario: &'a Scenario, options: &'a Options, files: &'a InputFiles) -> Self {
-        Rerun {
+        RerunnableScenario {
             scenario,
             options,
             files,

@@ -1,4 +1,4 @@
-//! Decides which commands can be removed from a scenario so that its failure is still a bug in the software.
+//! Decides which commands shrinking may remove without making the failure legitimate, for example by leaving a partition unhealed.
 
 use std::collections::BTreeSet;
 

@@ -54,7 +54,7 @@ impl Script {
         }
     }
 
-    /// Like [`Self::scenario`], in this version of the scenario language. A command without effect does not fail it.
+    /// Like [`Self::scenario`], but in the specified language version. Commands that have no effect are tolerated.
     pub(super) fn scenario_in(&self, version: u32) -> Scenario {
         let mut scenario = self.scenario();
         if version > 1 {

@@ -15,7 +15,7 @@ use super::script::{Script, command_count};
 pub const DEFAULT_EVENT_BUDGET: u64 = 15_000_000;
 /// The number of seeds with which a simpler scenario is tried. Its schedule differs from the original, and failures are rare.
 const SEEDS: usize = 100;
-/// The number of seeds for optional changes to the whole scenario, where it does no harm if none reproduces the failure.
+/// The number of seeds that are tried when reducing randomness, which is optional.
 const FEW_SEEDS: usize = 15;
 /// Times are rounded to the first of these steps that preserves the failure.
 const ROUNDING_STEPS: [Time; 5] = [
@@ -37,7 +37,7 @@ pub fn find_sequentially(count: usize, fails: &(dyn Fn(usize) -> bool + Sync)) -
     (0..count).find(|at| fails(*at))
 }
 
-/// The shortest scenario that was found and fails in the same way. It is never longer than the given one.
+/// The shortest scenario that was found and fails in the same way. It is never longer than the input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShrunkScenario {
     pub scenario: Scenario,
@@ -97,8 +97,7 @@ pub fn shrink_until(
         let trial = run(&script, (end, u64::MAX, version), files)?;
         Ok::<_, Problem>((FailingRun::of(&trial, end), version))
     };
-    // Prefer version 1 of the scenario language, which needs no `try`. It runs like version 2, but reports fewer
-    // exits.
+    // Prefer version 1 of the scenario language, whose commands need no `try` prefix. Some exits are only reported by later versions.
     let declared = scenario.version().unwrap_or(1);
     let lowest = if scenario.has_default(VersionDefault::Strict) {
         declared
@@ -112,14 +111,14 @@ pub fn shrink_until(
     let Some(failing_run) = failing_run else {
         return Ok(None);
     };
-    // The script has each `repeat` unrolled, and the search may add a `seed`.
+    // Measure the input scenario instead of the script, which is longer because its `repeat` blocks are unrolled.
     let commands_before = command_count(scenario);
     let size_before = (commands_before, script.last_command_time());
     let violation_before = failing_run.violation.clone();
     let failure = Failure::of(&failing_run.violation);
     let mut search = Search {
         removable: Removable::of(&failure),
-        keeps_disks: majority_keeps_its_disks(&script),
+        requires_intact_majority: majority_keeps_its_disks(&script),
         failure,
         end,
         version,
@@ -132,8 +131,8 @@ pub fn shrink_until(
     };
     search.minimize();
     let (script, runs) = (search.script, search.runs);
-    let is_given = (script.len(), script.last_command_time()) >= size_before;
-    let (scenario, violation, commands) = if is_given {
+    let is_original = (script.len(), script.last_command_time()) >= size_before;
+    let (scenario, violation, commands) = if is_original {
         (scenario.clone(), violation_before, commands_before)
     } else {
         (
@@ -148,7 +147,7 @@ pub fn shrink_until(
         commands_before,
         commands,
         runs,
-        is_given,
+        is_given: is_original,
     }))
 }
 
@@ -159,10 +158,10 @@ struct FailingRun {
     hash: u64,
     /// Whether every command before the violation succeeded.
     is_clean: bool,
-    /// Shrinking must preserve this: without the line that names its jars, a scenario would run on the model.
+    /// Whether real Kafka jars ran. Shrinking must not remove the line that selects them.
     has_real_node: bool,
     /// The time at which each command began.
-    began: Vec<Time>,
+    start_times: Vec<Time>,
 }
 
 impl FailingRun {
@@ -174,7 +173,7 @@ impl FailingRun {
             hash: trial.run.world().hash(),
             is_clean: trial.failures.is_empty(),
             has_real_node: trial.run.has_real_node(),
-            began: trial.began.clone(),
+            start_times: trial.began.clone(),
         })
     }
 }
@@ -207,7 +206,7 @@ struct Search<'a> {
     /// The version of the language in which the candidates run.
     version: u32,
     removable: Removable,
-    keeps_disks: bool,
+    requires_intact_majority: bool,
     /// The smallest script so far. `failing_run` describes its failure.
     script: Script,
     failing_run: FailingRun,
@@ -267,7 +266,7 @@ impl Search<'_> {
 
     /// Runs a script. Returns `None` unless it reproduces the original failure.
     fn reproduce(&self, script: &Script, max_events: u64) -> Option<FailingRun> {
-        if self.keeps_disks && !majority_keeps_its_disks(script) {
+        if self.requires_intact_majority && !majority_keeps_its_disks(script) {
             return None;
         }
         let trial = run(script, (self.end, max_events, self.version), self.files).ok()?;
@@ -321,7 +320,7 @@ impl Search<'_> {
     /// Ends the scenario in the second in which it fails.
     fn end_at_failure(&mut self) {
         let end = next_whole_second(self.failing_run.violation.at);
-        let timed = self.script.with_fixed_times(&self.failing_run.began);
+        let timed = self.script.with_fixed_times(&self.failing_run.start_times);
         self.try_candidates(1, &|_, _| timed.with_one_run(end));
     }
 

@@ -56,7 +56,7 @@ pub struct SweepRun {
 #[non_exhaustive]
 pub struct SweepTrial {
     pub run: SweepRun,
-    /// `None` if a command is impossible.
+    /// The full outcome; `None` if a command could not be executed.
     pub outcome: Option<ScenarioOutcome>,
     /// The scenario with the fault and with [`Self::recovery`].
     pub scenario: Scenario,
@@ -227,13 +227,13 @@ impl<'a> Sweep<'a> {
             .missed
             .range((node, at)..=(node, at + DOWNTIME));
         if trial.overlaps.in_shutdown.contains(&(node, at)) {
-            // The scenario wants this process down, and starts the next one itself.
+            // The crash happened during a planned shutdown, so leave the restart to the scenario.
             self.run_with_recovery(point, None, 0, options)
         } else if has_no_safety_violation && missed.next().is_some() {
-            // A `stop` or a `roll` would skip the node, and the run would test another scenario.
+            // Restart immediately, because a `stop` or `roll` command would otherwise skip the crashed node.
             self.run_with_recovery(point, Some(at), 0, options)
         } else if has_no_safety_violation && trial.outcome.as_ref().is_some_and(fails_while_down) {
-            // The last expectations are about a cluster that has had time to recover.
+            // Let the cluster recover before the final expectations are checked.
             let lines = self.scenario.lines.iter().rev();
             let checks = lines.take_while(|line| match line {
                 ScenarioLine::Statement(statement) => matches!(

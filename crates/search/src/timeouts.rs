@@ -4,13 +4,13 @@ use config::ProcessRole;
 use determinism::Time;
 use engine::run::Run;
 
-/// Longer than the default timeouts of raft and of a broker's session.
+/// An upper bound on the default raft timeouts and the default broker session timeout.
 pub(crate) const ALL_TIMEOUTS: Time = Time::from_secs(20);
 
-/// Longer than an election, and than the interval of the controller's check for expired sessions.
+/// Extra time for an election, or for the controller's periodic check for expired sessions.
 const MARGIN: Time = Time::from_secs(5);
 
-/// The time after which a node that a fault has stalled is behind, or fenced if it is a broker.
+/// The time after which a stalled controller has fallen behind, or a stalled broker has been fenced.
 pub(crate) fn detection_time(run: &Run) -> Time {
     let machines = run.world().machines();
     let sessions = machines

@@ -1,4 +1,4 @@
-//! Decides whether a failure belongs to one build. Each test gives the probability of the evidence if both builds fail equally often.
+//! Decides whether a failure is specific to one build. The null hypothesis of each test is that both builds fail equally often.
 #![expect(
     clippy::float_arithmetic,
     reason = "no run depends on these probabilities"
@@ -10,7 +10,7 @@ use crate::compared_failure::{Attempts, Change};
 const ALPHA_NEW: f64 = 0.02;
 /// The significance level for other failures. It is stricter because each campaign tests about a dozen of them repeatedly.
 const ALPHA_KNOWN: f64 = 0.0005;
-/// Above this probability, a difference between the seeds of the builds is not worth a search.
+/// If the p-value of the seed counts exceeds this limit, a known failure of both builds is not worth reproducing.
 const MAX_P_TO_SEARCH: f64 = 0.13;
 /// The number of rounds before a search can conclude that the other build lacks a failure.
 const MIN_ROUNDS: u64 = 4;

@@ -23,7 +23,7 @@ pub(super) enum Probe<'a> {
     Path(Checker, Box<[Option<UpgradePath>; 2]>),
 }
 
-/// How the releases of the suspected build translate to the other.
+/// Maps the releases of the suspected build to those of the other build.
 pub(super) struct Translation {
     pub(super) releases: Vec<(Release, Release)>,
     /// The scenario's release names, mapped to the jars of the other build.

@@ -15,7 +15,7 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                 let is_common = builds[1 - build]
                     .iter()
                     .any(|other| other.signature == violation.signature);
-                // The best example differs between the builds, comes first in its run, and is quick to repeat.
+                // Prefer an example that fails on only one build, is the first violation of its run, and occurs early.
                 let rank = (
                     build,
                     is_common,

@@ -81,7 +81,7 @@ fn a_suspicious_rate_without_a_search_is_undecided() {
     );
 }
 
-/// A run with a violation of one invariant for each letter.
+/// Builds a run with one violation for each character of `signatures`.
 fn run(signatures: &str) -> BuildRun {
     let records = signatures
         .chars()

@@ -128,7 +128,7 @@ fn several_bugs_are_named_whether_they_act_together_or_alone() {
 
 #[test]
 fn a_failure_is_new_unless_each_condition_holds() {
-    let is_new = |subject: MockRun| subject.causes().is_empty();
+    let is_new = |simulation: MockRun| simulation.causes().is_empty();
     let known = || MockRun::new(&[A], |has| has(A).then_some(ImageDiffers));
     assert!(!is_new(known()));
     assert!(
@@ -171,12 +171,12 @@ fn a_failure_is_new_unless_each_condition_holds() {
 
 #[test]
 fn a_finding_needs_its_circumstances_and_no_injected_bug() {
-    let mut subject = MockRun::new(&[], |_| Some(ProcessExits));
-    assert!(subject.causes().is_empty());
-    subject.circumstances.insert(Circumstance::SmallSegments);
-    assert_eq!(subject.causes(), ["batch-larger-than-a-segment"].into());
-    subject.released = Some(run(&[], 9));
-    assert!(subject.causes().is_empty());
+    let mut simulation = MockRun::new(&[], |_| Some(ProcessExits));
+    assert!(simulation.causes().is_empty());
+    simulation.circumstances.insert(Circumstance::SmallSegments);
+    assert_eq!(simulation.causes(), ["batch-larger-than-a-segment"].into());
+    simulation.released = Some(run(&[], 9));
+    assert!(simulation.causes().is_empty());
 }
 
 /// A run whose process exits at the wrapped time with KAFKA-19192, and after 5 seconds for another cause without it.
@@ -212,8 +212,8 @@ impl Rerunnable for ExitingRun {
 #[test]
 fn a_finding_does_not_hide_a_bug_with_the_same_exit() {
     let causes = |seconds| {
-        let subject = ExitingRun(Time::from_secs(seconds));
-        causes(&subject, &subject.rerun(&[], None).unwrap()).remove(0)
+        let simulation = ExitingRun(Time::from_secs(seconds));
+        causes(&simulation, &simulation.rerun(&[], None).unwrap()).remove(0)
     };
     assert_eq!(causes(1), ["first-level-too-old", "KAFKA-19192"]);
     assert_eq!(causes(5), ["first-level-too-old"]);

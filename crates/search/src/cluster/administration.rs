@@ -11,18 +11,17 @@ use scenario::action::{ClientAction, UpgradeType};
 
 use super::{Cluster, Faults, selector, update_feature};
 
-/// Draws the administrator's next action and its time.
+/// A simulated administrator that takes random actions at random intervals.
 #[derive(Clone, Debug)]
 pub(crate) struct Administration {
     rng: Rng,
-    pause_ms: u64,
+    max_interval_ms: u64,
     /// The minimum number of voters, so that the nodes that can lose data remain a minority.
     min_voters: usize,
     /// The releases that nodes can run.
     releases: Vec<Release>,
 }
 
-/// An action of the administrator.
 #[derive(Clone, Debug)]
 pub(crate) enum AdminAction {
     /// A request to the leader.
@@ -34,10 +33,10 @@ pub(crate) enum AdminAction {
 impl Administration {
     pub(crate) fn draw(cluster: &Cluster, faults: &Faults, rules: &[Rules]) -> Self {
         let mut rng = cluster.rng("administration");
-        let pause_ms = *rng.pick(&[800, 3_000]).expect("the list is not empty");
+        let max_interval_ms = *rng.pick(&[800, 3_000]).expect("the list is not empty");
         Administration {
             rng,
-            pause_ms,
+            max_interval_ms,
             min_voters: if faults.can_lose_data() { 3 } else { 2 },
             releases: rules.iter().map(|rules| rules.release).collect(),
         }
@@ -46,7 +45,7 @@ impl Administration {
     /// The action to take now, if there is a possible one, and the time until the next action.
     pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<AdminAction>, Time) {
         let actions = self.possible_actions(run, ids);
-        let pause = self.rng.range(20, self.pause_ms);
+        let pause = self.rng.range(20, self.max_interval_ms);
         let action = if self.rng.chance(1, 4) {
             self.draw_feature_update(run)
         } else {
@@ -150,7 +149,6 @@ pub(crate) fn add_voter(id: NodeId) -> ClientAction {
     ClientAction::AddVoter(selector(id))
 }
 
-/// The removal of a voter, which can be the leader.
 pub(crate) fn remove_voter(id: NodeId) -> ClientAction {
     ClientAction::RemoveVoter {
         node: selector(id),

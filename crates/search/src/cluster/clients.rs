@@ -14,12 +14,11 @@ const BROKERS: [NodeId; 2] = [NodeId(101), NodeId(102)];
 /// Topic configs that accept small numbers.
 const SETTINGS: [&str; 3] = ["min.insync.replicas", "max.message.bytes", "retention.ms"];
 
-/// Chooses the next request, and its time: topics are created, configured and deleted, and nodes are asked for the finalized
-/// features.
+/// Simulated clients that create, configure and delete topics, and query the finalized features.
 #[derive(Clone, Debug)]
 pub(crate) struct Clients {
     rng: Rng,
-    pause_ms: u64,
+    max_interval_ms: u64,
     /// Number of topics whose creation was requested. Each has a unique name.
     topics: u64,
     injects_errors: bool,
@@ -29,9 +28,9 @@ pub(crate) struct Clients {
 
 impl Clients {
     pub(crate) fn draw(mut rng: Rng) -> Self {
-        let pause_ms = *rng.pick(&[300, 2_000]).expect("the list is not empty");
+        let max_interval_ms = *rng.pick(&[300, 2_000]).expect("the list is not empty");
         Clients {
-            pause_ms,
+            max_interval_ms,
             topics: 0,
             injects_errors: rng.chance(1, 4),
             is_unrestricted: false,
@@ -41,9 +40,9 @@ impl Clients {
 
     /// Clients that also change voters and features, and send requests that must be refused.
     pub(crate) fn unrestricted(mut rng: Rng) -> Self {
-        let pause_ms = *rng.pick(&[60, 400, 2_000]).expect("the list is not empty");
+        let max_interval_ms = *rng.pick(&[60, 400, 2_000]).expect("the list is not empty");
         Clients {
-            pause_ms,
+            max_interval_ms,
             is_unrestricted: true,
             ..Clients::draw(rng)
         }
@@ -61,7 +60,7 @@ impl Clients {
 
     /// The request to send now, and the time until the next one.
     pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<ClientAction>, Time) {
-        let pause = Time::from_millis(self.rng.range(20, self.pause_ms));
+        let pause = Time::from_millis(self.rng.range(20, self.max_interval_ms));
         if self.is_unrestricted {
             return (super::requests::any_request(&mut self.rng, run), pause);
         }

@@ -24,7 +24,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Takes over a prepared run. `preamble` contains the commands that prepared it.
+    /// Wraps a run in which the commands of `preamble` have already been executed.
     pub fn from_run(
         run: Run,
         preamble: Vec<Command>,
@@ -75,7 +75,7 @@ impl Cluster {
 
     // ── Advancing time ──────────────────────────────────────────────────────────────────────────────────────────────
 
-    /// Advances time up to `deadline`, or until `until` holds, without recording that in the script.
+    /// Advances time to `deadline` or until `until` holds, and returns whether it holds. The wait is not recorded in the script.
     pub(crate) fn advance(&mut self, deadline: Time, until: impl FnMut(&Run) -> bool) -> bool {
         let is_met = self.run.advance(deadline, &mut self.director, until);
         // Only a signal causes an error, and the outcome of an interrupted run is discarded.

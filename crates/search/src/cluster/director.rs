@@ -13,7 +13,6 @@ use super::administration::{AdminAction, Administration};
 use super::clients::Clients;
 use super::faults::Faults;
 
-/// A planned task of the director.
 #[derive(Clone, Debug)]
 enum Task {
     Act(Action),
@@ -27,9 +26,9 @@ enum Task {
     ClientRequest,
 }
 
-/// The progress of a process: the epoch in which it leads, and the epoch in which its controller is active.
+/// The epoch in which a process leads, and the epoch in which its controller is active.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Stage {
+struct Leadership {
     leader_epoch: Option<i32>,
     active_epoch: Option<i32>,
 }
@@ -43,30 +42,28 @@ pub enum Supervision {
     OfTheKilled,
 }
 
-/// Decides what happens in the run of a seed. It contains a supervisor that restarts processes, the faults, and an
-/// administrator.
+/// Schedules the actions of a random run: process restarts (the supervisor), faults, and admin and client requests.
 ///
-/// The director changes the world only through actions, and records each action with its time. The run is therefore a
-/// scenario.
+/// Every action is recorded with its time, so that the run can be replayed as a scenario.
 #[derive(Clone, Debug)]
 pub struct Director {
     /// All nodes, with the release of their next processes.
     nodes: BTreeMap<NodeId, Release>,
     supervision: Supervision,
     /// Nodes that the supervisor does not start.
-    held_down: BTreeSet<NodeId>,
+    restart_disabled: BTreeSet<NodeId>,
     faults: Option<Faults>,
     administration: Option<Administration>,
     clients: Option<Clients>,
     tasks: BTreeMap<(Time, u64), Task>,
     task_sequence: u64,
     starting: BTreeSet<NodeId>,
-    stages: BTreeMap<NodeId, Stage>,
+    leaderships: BTreeMap<NodeId, Leadership>,
     supervisor: Rng,
     /// How long a process stays down while fault injection is off.
-    restart_pause: Time,
+    restart_delay: Time,
     script: Vec<Command>,
-    faults_done: u64,
+    fault_count: u64,
     pauses: u64,
     /// Number of journal entries that were already read.
     journal_position: usize,
@@ -81,18 +78,18 @@ impl Director {
         Director {
             nodes,
             supervision,
-            held_down: BTreeSet::new(),
+            restart_disabled: BTreeSet::new(),
             faults: None,
             administration: None,
             clients: None,
             tasks: BTreeMap::new(),
             task_sequence: 0,
             starting: BTreeSet::new(),
-            stages: BTreeMap::new(),
+            leaderships: BTreeMap::new(),
             supervisor,
-            restart_pause: Time::from_secs(1),
+            restart_delay: Time::from_secs(1),
             script: Vec::new(),
-            faults_done: 0,
+            fault_count: 0,
             pauses: 0,
             journal_position: 0,
         }
@@ -112,14 +109,14 @@ impl Director {
 
     /// Plans the start of a process, unless its start is already planned.
     pub(crate) fn start_at(&mut self, at: Time, id: NodeId) {
-        if !self.held_down.contains(&id) && self.starting.insert(id) {
+        if !self.restart_disabled.contains(&id) && self.starting.insert(id) {
             self.schedule(at, Task::Start(id));
         }
     }
 
-    /// From now on, the supervisor does not start this node.
+    /// Prevents the supervisor from starting this node.
     pub fn disable_restart(&mut self, id: NodeId) {
-        self.held_down.insert(id);
+        self.restart_disabled.insert(id);
     }
 
     /// Sets the release for the next process of a node.
@@ -130,7 +127,7 @@ impl Director {
     /// Lets the supervisor restart a node on this release, without planning a start.
     pub(super) fn supervise(&mut self, id: NodeId, release: Release) {
         self.set_next_release(id, release);
-        self.held_down.remove(&id);
+        self.restart_disabled.remove(&id);
     }
 
     pub(crate) fn release_of(&self, id: NodeId) -> Option<Release> {
@@ -144,11 +141,11 @@ impl Director {
 
     /// Allows the supervisor to start a node again.
     pub fn allow_restart(&mut self, at: Time, id: NodeId) {
-        self.held_down.remove(&id);
+        self.restart_disabled.remove(&id);
         self.start_at(at, id);
     }
 
-    /// From now on, faults happen at random times.
+    /// Starts injecting faults at random times.
     pub(crate) fn begin_faults(&mut self, now: Time, faults: Faults) {
         self.faults = Some(faults);
         self.schedule(now, Task::Fault);
@@ -161,11 +158,11 @@ impl Director {
 
     /// Counts a fault that the caller has planned.
     pub(crate) fn count_fault(&mut self) {
-        self.faults_done += 1;
+        self.fault_count += 1;
     }
 
     pub fn fault_count(&self) -> u64 {
-        self.faults_done
+        self.fault_count
     }
 
     pub(crate) fn begin_administration(&mut self, now: Time, administration: Administration) {
@@ -180,12 +177,12 @@ impl Director {
 
     /// Sets the restart delay that applies while fault injection is off.
     pub(crate) fn restart_after(&mut self, pause: Time) {
-        self.restart_pause = pause;
+        self.restart_delay = pause;
     }
 
     /// Adds the state that determines the director's later actions. Valid only without faults, administrator and clients.
     pub(crate) fn fingerprint(&self, fingerprint: &mut Fingerprint) {
-        fingerprint.add(&(&self.nodes, &self.held_down, &self.starting));
+        fingerprint.add(&(&self.nodes, &self.restart_disabled, &self.starting));
         self.tasks
             .iter()
             .for_each(|((at, _), task)| fingerprint.add(&(at, task)));
@@ -197,7 +194,7 @@ impl Director {
         self.faults = None;
         self.administration = None;
         self.clients = None;
-        self.held_down.clear();
+        self.restart_disabled.clear();
         self.tasks.retain(|_, task| matches!(task, Task::Start(_)));
         self.act_at(now, NetworkAction::Heal);
         self.act_at(now, ProcessAction::Disarm(Nodes::all()));
@@ -243,7 +240,7 @@ impl Director {
 
     /// The run as commands, and the number of injected faults.
     pub(crate) fn into_script(self) -> (Vec<Command>, u64) {
-        (self.script, self.faults_done)
+        (self.script, self.fault_count)
     }
 
     // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -276,12 +273,12 @@ impl Director {
         let Some(fault) = faults.and_then(|faults| faults.draw_fault(run, &ids, id)) else {
             return;
         };
-        self.faults_done += 1;
+        self.fault_count += 1;
         let now = run.now();
-        for action in fault.now {
+        for action in fault.start_actions {
             self.act_at(now, action);
         }
-        for action in fault.later {
+        for action in fault.end_actions {
             self.act_at(now + fault.length, action);
         }
     }
@@ -320,32 +317,37 @@ impl Director {
         self.schedule(now + pause, Task::ClientRequest);
     }
 
-    /// Checks a node after an event: injects a fault if the node has reached a new stage, and restarts a process that has exited.
+    /// Checks a node after an event: injects a fault if the node has just become leader or active, and restarts a process that has exited.
     fn check_node(&mut self, run: &Run, id: NodeId) {
         let Some(machine) = run.world().machine(id) else {
             return;
         };
-        let stage = machine.process().map_or_else(Stage::default, |node| Stage {
-            leader_epoch: (node.role() == raft::Role::Leader).then(|| node.epoch()),
-            active_epoch: node.claim_epoch(),
-        });
-        let before = self.stages.get(&id).copied().unwrap_or_default();
+        let leadership = machine
+            .process()
+            .map_or_else(Leadership::default, |node| Leadership {
+                leader_epoch: (node.role() == raft::Role::Leader).then(|| node.epoch()),
+                active_epoch: node.claim_epoch(),
+            });
+        let before = self.leaderships.get(&id).copied().unwrap_or_default();
         let has_exited = self.needs_restart(machine);
-        if stage == before && !has_exited {
+        if leadership == before && !has_exited {
             return;
         }
-        self.stages.insert(id, stage);
+        self.leaderships.insert(id, leadership);
         let now = run.now();
-        if (stage.leader_epoch.is_some() && stage.leader_epoch != before.leader_epoch)
-            || (stage.active_epoch.is_some() && stage.active_epoch != before.active_epoch)
+        if (leadership.leader_epoch.is_some() && leadership.leader_epoch != before.leader_epoch)
+            || (leadership.active_epoch.is_some() && leadership.active_epoch != before.active_epoch)
         {
-            let delay = self.faults.as_mut().and_then(Faults::stage_reached);
+            let delay = self
+                .faults
+                .as_mut()
+                .and_then(Faults::fault_delay_after_election);
             if let Some(after) = delay {
                 self.schedule(now + after, Task::FaultOn(id));
             }
         }
-        if has_exited && !self.held_down.contains(&id) && !self.starting.contains(&id) {
-            let pause = self.supervisor_pause();
+        if has_exited && !self.restart_disabled.contains(&id) && !self.starting.contains(&id) {
+            let pause = self.next_restart_delay();
             self.start_at(now + pause, id);
         }
     }
@@ -359,11 +361,11 @@ impl Director {
         }
     }
 
-    fn supervisor_pause(&mut self) -> Time {
+    fn next_restart_delay(&mut self) -> Time {
         if self.faults.is_some() {
             Time::from_millis(self.supervisor.range(50, 3_000))
         } else {
-            self.restart_pause
+            self.restart_delay
         }
     }
 }
@@ -381,7 +383,7 @@ impl Agent for Director {
             Task::Act(action) => self.perform(run, action),
             Task::Start(id) => {
                 self.starting.remove(&id);
-                if !self.held_down.contains(&id) && !run.is_up(id) {
+                if !self.restart_disabled.contains(&id) && !run.is_up(id) {
                     let release = self.nodes.get(&id).copied();
                     let start = ProcessAction::Start(Nodes::single(id), release);
                     self.perform(run, Action::Process(start));
@@ -406,7 +408,7 @@ impl Agent for Director {
     }
 
     fn touched(&mut self, run: &mut Run, node: Option<NodeId>) -> Result<(), Problem> {
-        // The relevant events are in the journal, and most events add no entry to it.
+        // Elections, activations and exits all add journal entries, so skip the check if the journal has not grown.
         let length = run.observer().journal().len();
         let read = std::mem::replace(&mut self.journal_position, length);
         if let Some(id) = node.filter(|_| length > read) {

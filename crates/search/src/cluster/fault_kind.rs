@@ -11,15 +11,14 @@ pub(crate) enum FaultKind {
     /// A clean shutdown.
     Stop,
     /// A network partition between two nodes, in one or both directions.
-    Cut,
+    Partition,
     /// A node is isolated from all others.
     Isolate,
     /// The process is paused for a while.
     Pause,
     /// Some messages on a link are lost.
     Drop,
-    /// A link is slow.
-    Slow,
+    SlowLink,
     /// The file system returns an error for one of the next disk operations.
     DiskError,
     /// All connections to another node are closed.
@@ -31,11 +30,11 @@ pub(crate) enum FaultKind {
     /// The wall clock jumps, or drifts for a while.
     ClockSkew,
     /// A link has low bandwidth.
-    NarrowLink,
+    LowBandwidth,
     /// Some of the next messages of one kind are lost or delayed.
     TargetedMessages,
     /// The connections of some messages break, and their requests arrive after newer ones.
-    Stranded,
+    OvertakenRequests,
     /// For a while, the host name of a node does not resolve, or resolves to another node.
     DnsError,
     /// A clean shutdown with a short time limit.
@@ -52,19 +51,19 @@ pub(super) const KINDS: [(FaultKind, &str); 21] = [
     (FaultKind::CrashAtDisk, "crash at a disk operation"),
     (FaultKind::PowerLoss, "power loss"),
     (FaultKind::Stop, "stop"),
-    (FaultKind::Cut, "cut"),
+    (FaultKind::Partition, "cut"),
     (FaultKind::Isolate, "isolation"),
     (FaultKind::Pause, "pause"),
     (FaultKind::Drop, "lost messages"),
-    (FaultKind::Slow, "slow links"),
+    (FaultKind::SlowLink, "slow links"),
     (FaultKind::DiskError, "disk errors"),
     (FaultKind::BrokenConnections, "broken connections"),
     (FaultKind::LongPause, "long pauses"),
     (FaultKind::ReadError, "read errors"),
     (FaultKind::ClockSkew, "wrong clocks"),
-    (FaultKind::NarrowLink, "narrow links"),
+    (FaultKind::LowBandwidth, "narrow links"),
     (FaultKind::TargetedMessages, "messages of one kind"),
-    (FaultKind::Stranded, "overtaken requests"),
+    (FaultKind::OvertakenRequests, "overtaken requests"),
     (FaultKind::DnsError, "wrong names"),
     (FaultKind::EarlyStop, "hasty stops"),
     (FaultKind::FullDisk, "full disks"),

@@ -24,15 +24,15 @@ pub enum FaultContract {
     Left,
 }
 
-/// The kinds of faults in a run, and their frequency.
+/// The random fault generator of one run.
 #[derive(Clone, Debug)]
 pub struct Faults {
     pub(super) kinds: Vec<(FaultKind, &'static str)>,
     /// Maximum time between two faults.
-    pause_ms: u64,
+    max_interval_ms: u64,
     timing: FaultTiming,
-    /// Nodes that can lose unsynced data; they are a minority. On these nodes, no process crashes between an append to the log and
-    /// its sync. The next process would treat the unsynced batch as durable, as Kafka does, and a power loss would then remove it.
+    /// The nodes that can lose unsynced data. Within the fault contract, they never crash between an append and its sync: Kafka would treat
+    /// the unsynced batch as durable after the restart, and a later power loss would remove it.
     pub(super) lossy_nodes: BTreeSet<NodeId>,
     pub(super) contract: FaultContract,
     pub(super) rng: Rng,
@@ -43,16 +43,16 @@ pub struct Faults {
 pub struct FaultPlan {
     /// A kind that is listed twice is drawn twice as often.
     kinds: Vec<(FaultKind, &'static str)>,
-    pause_ms: u64,
+    max_interval_ms: u64,
     timing: FaultTiming,
     contract: FaultContract,
 }
 
 impl FaultPlan {
-    /// Faults with these names, each with its frequency relative to the others.
+    /// Creates a plan from fault names and their relative weights.
     pub(crate) fn new(
         weights: &BTreeMap<String, u32>,
-        pause_ms: u64,
+        max_interval_ms: u64,
         timing: FaultTiming,
         contract: FaultContract,
     ) -> Result<Self, UnknownFault> {
@@ -64,7 +64,7 @@ impl FaultPlan {
         kinds.sort_by_cached_key(|(_, description)| name_of(description));
         Ok(FaultPlan {
             kinds,
-            pause_ms,
+            max_interval_ms,
             timing,
             contract,
         })
@@ -80,14 +80,14 @@ impl Faults {
         let can_lose_data = kinds.iter().any(|(kind, _)| *kind == FaultKind::PowerLoss);
         let minority = ids.len().saturating_sub(1) / 2;
         ids.truncate(if can_lose_data { minority } else { 0 });
-        let pause_ms = *rng.pick(&[300, 1_500, 4_000]).expect("not empty");
+        let max_interval_ms = *rng.pick(&[300, 1_500, 4_000]).expect("not empty");
         let timing = match timing {
             FaultTiming::AtStages if rng.chance(3, 4) => FaultTiming::AtStages,
             _ => FaultTiming::AtAnyTime,
         };
         Faults {
             kinds,
-            pause_ms,
+            max_interval_ms,
             timing,
             lossy_nodes: ids.into_iter().collect(),
             contract: FaultContract::Kept,
@@ -109,7 +109,7 @@ impl Faults {
         }
         Faults {
             kinds,
-            pause_ms: rng.range(100, plan.pause_ms.max(100)),
+            max_interval_ms: rng.range(100, plan.max_interval_ms.max(100)),
             timing: plan.timing,
             lossy_nodes: ids.into_iter().collect(),
             contract: plan.contract,
@@ -122,7 +122,7 @@ impl Faults {
         rng: Rng,
         ids: Vec<NodeId>,
         weights: &[(&str, u32)],
-        pause_ms: u64,
+        max_interval_ms: u64,
     ) -> Self {
         let weights = weights
             .iter()
@@ -130,7 +130,7 @@ impl Faults {
             .collect();
         let plan = FaultPlan::new(
             &weights,
-            pause_ms,
+            max_interval_ms,
             FaultTiming::AtStages,
             FaultContract::Kept,
         );
@@ -138,11 +138,11 @@ impl Faults {
         Faults::planned(rng, ids, &plan)
     }
 
-    /// Only one kind of fault: a node that has just become leader or active is isolated from all others.
+    /// Creates a generator whose only fault is to isolate a node that has just become leader or active.
     pub fn isolating_leaders(rng: Rng) -> Self {
         Faults {
             kinds: vec![(FaultKind::Isolate, "isolation")],
-            pause_ms: u64::MAX,
+            max_interval_ms: u64::MAX,
             timing: FaultTiming::AtStages,
             lossy_nodes: BTreeSet::new(),
             contract: FaultContract::Kept,
@@ -154,7 +154,7 @@ impl Faults {
         !self.lossy_nodes.is_empty()
     }
 
-    /// Brokers are not voters, so all of them may lose unsynced data.
+    /// Allows `brokers` to lose unsynced data, which is safe because they are not voters.
     pub(crate) fn allow_data_loss_on(mut self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
         self.lossy_nodes.extend(brokers);
         self
@@ -175,14 +175,14 @@ impl Faults {
         self
     }
 
-    /// The time until the next fault, and the node for the current one.
+    /// Returns the delay until the following fault, and the target node of the current fault.
     pub(crate) fn next(&mut self, ids: &[NodeId]) -> (Time, Option<NodeId>) {
-        let pause = self.rng.range(20, self.pause_ms);
+        let pause = self.rng.range(20, self.max_interval_ms);
         (Time::from_millis(pause), self.rng.pick(ids).copied())
     }
 
-    /// A node has just become leader or active. Returns the delay of a fault for it, if there is one.
-    pub(crate) fn stage_reached(&mut self) -> Option<Time> {
+    /// Picks the delay of a fault on a node that has just become leader or active; `None` if no fault is to be injected.
+    pub(crate) fn fault_delay_after_election(&mut self) -> Option<Time> {
         let has_fault = self.timing == FaultTiming::AtStages && self.rng.chance(1, 2);
         has_fault.then(|| Time::from_micros(self.rng.below(40_000)))
     }

@@ -20,14 +20,13 @@ use super::selector;
 const OPERATIONS_AHEAD: u64 = 60;
 /// The limit for a backward clock jump, in ms. No raft timeout expires before the clock has caught up.
 const MAX_BACK_MS: u64 = 5_000;
-/// The limit for a forward clock jump, in ms.
 const MAX_FORWARD_MS: u64 = 60_000;
 
 /// One fault: the actions that cause it, and the actions that end it later.
 #[derive(Clone, Debug)]
 pub(crate) struct InjectedFault {
-    pub(crate) now: Vec<Action>,
-    pub(crate) later: Vec<Action>,
+    pub(crate) start_actions: Vec<Action>,
+    pub(crate) end_actions: Vec<Action>,
     pub(crate) length: Time,
 }
 
@@ -43,7 +42,7 @@ struct FaultParams {
     magnitude: u64,
     coin_flip: bool,
     is_up: bool,
-    /// Before 3.9, a vote request does not name its receiver, so a wrong host name lets one vote count twice.
+    /// Whether a host name may resolve to the wrong node. Before 3.9, a misrouted vote request could make one vote count twice.
     may_misroute: bool,
     risk: UnsyncedRisk,
 }
@@ -51,7 +50,7 @@ struct FaultParams {
 /// What can happen to the data that a node has not synced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum UnsyncedRisk {
-    /// A power loss, but no process crashes between an append and its sync.
+    /// The node can lose power, but never crashes between an append and its sync.
     PowerLoss,
     /// The process can crash between an append and its sync, but power never fails.
     Crash,
@@ -95,7 +94,7 @@ impl Faults {
                 FaultContract::Kept => UnsyncedRisk::Crash,
             },
         };
-        let (now, later) = match kind {
+        let (start_actions, end_actions) = match kind {
             FaultKind::Crash
             | FaultKind::CrashAtDisk
             | FaultKind::PowerLoss
@@ -107,17 +106,21 @@ impl Faults {
             | FaultKind::LongPause => one_shot(params.process_fault(kind, rng)?),
             FaultKind::ClockSkew => params.clock_fault(run.world().machine(id)?, run.now(), rng)?,
             FaultKind::FullDisk | FaultKind::SlowDisk => params.disk_fault(kind)?,
-            FaultKind::Cut
+            FaultKind::Partition
             | FaultKind::Isolate
-            | FaultKind::Slow
+            | FaultKind::SlowLink
             | FaultKind::BrokenConnections
-            | FaultKind::NarrowLink
+            | FaultKind::LowBandwidth
             | FaultKind::DnsError => params.network_fault(kind, rng)?,
-            FaultKind::Drop | FaultKind::TargetedMessages | FaultKind::Stranded => {
+            FaultKind::Drop | FaultKind::TargetedMessages | FaultKind::OvertakenRequests => {
                 one_shot(params.message_fault(kind, rng)?)
             }
         };
-        Some(InjectedFault { now, later, length })
+        Some(InjectedFault {
+            start_actions,
+            end_actions,
+            length,
+        })
     }
 }
 
@@ -201,11 +204,11 @@ impl FaultParams {
         };
         let actions = match kind {
             FaultKind::BrokenConnections => one_shot(NetworkAction::Break(target(), peer())),
-            FaultKind::Cut if self.coin_flip => (
+            FaultKind::Partition if self.coin_flip => (
                 vec![NetworkAction::CutOneWay(link(id, other)).into()],
                 vec![NetworkAction::MendOneWay(link(id, other)).into()],
             ),
-            FaultKind::Cut => (
+            FaultKind::Partition => (
                 vec![NetworkAction::Cut(target(), peer()).into()],
                 vec![NetworkAction::Mend(target(), peer()).into()],
             ),
@@ -229,11 +232,11 @@ impl FaultParams {
                 });
                 (vec![resolve(wrong_node)], vec![resolve(Some(peer()))])
             }
-            FaultKind::Slow => {
+            FaultKind::SlowLink => {
                 let delay = Time::from_millis(50 * (1 + self.magnitude));
                 both_directions(&|direction| NetworkAction::Delay(direction, delay))
             }
-            FaultKind::NarrowLink => {
+            FaultKind::LowBandwidth => {
                 let bytes_per_second = 500 << (self.magnitude % 8);
                 both_directions(&|direction| NetworkAction::Limit(direction, bytes_per_second))
             }
@@ -242,14 +245,14 @@ impl FaultParams {
         Some(actions)
     }
 
-    /// Drops, delays or strands a few of the next messages on a link.
+    /// Drops or delays the next few messages on a link. A stranded message arrives late, after its connection has closed.
     fn message_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<NetworkAction> {
         let (id, other) = (self.id, self.other?);
         let (dropped, late) = (MessageFate::Dropped, MessageFate::Delayed(self.length));
         let count = 1 + self.magnitude as u32 % 3;
         let (fate, kind, count) = match kind {
             FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.magnitude as u32 % 8),
-            FaultKind::Stranded => {
+            FaultKind::OvertakenRequests => {
                 let kind = rng.pick(&TARGETED_KINDS).copied()?;
                 (MessageFate::Stranded(self.length), kind, count)
             }

@@ -17,7 +17,7 @@ fn has_unexpected_exit(run: &Run) -> bool {
     let mut exits = run.observer().invariants().process_exits().iter();
     exits.any(|exit| {
         exit.justification
-            .is_none_or(|excuse| excuse != ExitJustification::DiskFault && !exit.is_refused_start)
+            .is_none_or(|reason| reason != ExitJustification::DiskFault && !exit.is_refused_start)
     })
 }
 

@@ -56,14 +56,14 @@ const SMALL_SNAPSHOTS: [(&str, &str); 3] = [
     ("metadata.max.idle.interval.ms", "200"),
 ];
 
-/// Settings for small segments: one for releases with a special key for tests, and one for releases without it.
+/// The setting for small segments. Releases without this internal key use [`LEGACY_SMALL_SEGMENTS`].
 const SMALL_SEGMENTS: (&str, &str) = ("internal.metadata.log.segment.bytes", "3000");
 const LEGACY_SMALL_SEGMENTS: [(&str, &str); 2] = [
     ("metadata.log.segment.min.bytes", "3000"),
     ("metadata.log.segment.bytes", "3000"),
 ];
 
-/// How much a follower fetches at once (4.3 and later).
+/// The config keys that limit the size of a fetch (4.3 and later).
 const FETCH_SIZE_KEYS: [&str; 2] = [
     "controller.quorum.fetch.max.bytes",
     "controller.quorum.fetch.snapshot.max.bytes",
@@ -76,14 +76,12 @@ const TRANSACTION_BUGS: [&str; 3] = [
     "FORGOTTEN-TRANSACTION",
 ];
 
-/// Layouts of `log.dirs`. The metadata log stays in `/data`, which comes first, comes later, or is absent. The other names sort before
-/// and after it.
+/// The values of `log.dirs`. They vary the position of `/data`, which holds the metadata log, in list order and in sort order.
 const LOG_DIRS: [&str; 4] = ["/data,/logs", "/bulk,/data", "/logs", "/bulk,/logs"];
 
 /// The id of the first node that is only a broker.
 pub const FIRST_BROKER: i32 = 11;
 
-/// An idle leader writes a record after this time.
 const LONG_IDLE_INTERVAL: (&str, &str) = ("metadata.max.idle.interval.ms", "8000");
 
 /// Whether a release has the key of [`SMALL_SEGMENTS`].
@@ -99,8 +97,7 @@ fn has_only_static_voters(rules: &[Rules]) -> bool {
 }
 
 impl ClusterShape {
-    /// Draws a cluster in which each node runs one of `rules`, but not all nodes the same. Unless the caller fixes them, it
-    /// also draws the kind of quorum and its size.
+    /// Generates a random cluster that mixes the releases of `rules`. If `quorum` or `voters` is `None`, it is chosen at random.
     pub(crate) fn draw(
         seed: u64,
         sizes: &[u64],
@@ -147,7 +144,6 @@ impl ClusterShape {
             .filter_map(move |(id, _)| Some((id, *rng.pick(&LOG_DIRS)?)))
     }
 
-    /// With several releases, every run mixes at least two of them.
     fn ensure_mixed_releases(&mut self, rules: &[Rules], rng: &mut Rng) {
         let Some((_, first)) = self.nodes.first() else {
             return;
@@ -311,6 +307,7 @@ impl ClusterShape {
 
     /// Enables snapshots every few seconds.
     #[must_use]
+    #[deprecated = "RENAME with_small_snapshots"]
     pub fn with_small_checkpoints(mut self) -> Self {
         self.settings.extend(SMALL_SNAPSHOTS);
         self
@@ -365,8 +362,7 @@ impl ClusterShape {
         self
     }
 
-    /// For some seeds, makes an idle leader write only every few seconds. The log of a node that was isolated is then as long as
-    /// the others.
+    /// For some seeds, makes no-op records rare, so that an isolated node does not fall behind.
     pub(crate) fn with_random_idle_interval(mut self) -> Self {
         let is_long = Rng::from_seed(self.seed).fork("silence").chance(1, 4);
         if is_long && self.settings.is_empty() {

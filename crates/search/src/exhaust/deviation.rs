@@ -31,7 +31,6 @@ pub(super) struct Deviation {
     pub(super) action: Action,
 }
 
-/// A message of the next instant.
 #[derive(Clone, Copy)]
 struct SentMessage {
     from: NodeId,
@@ -178,7 +177,7 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
         if kind != MessageKind::Any {
             *counts.entry((from, *to, MessageKind::Any)).or_default() += 1;
         }
-        // The administrator has no link that a command could name.
+        // Skip the admin client's messages, because scenario commands cannot address its links.
         if let JournalEvent::Saw(TraceEvent::Sent { arrives, .. }) = entry.what
             && [from, *to]
                 .iter()
@@ -196,8 +195,8 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
     messages
 }
 
-/// The delays with which a message arrives just after the next input of its receiver, after the next two, and so on. Its order
-/// among the events of other nodes is not varied: they share no state, so both orders lead to the same result.
+/// Returns up to `count` delays, of which the nth delivers `message` just after the receiver's nth next input. Events of other nodes are
+/// ignored, because they commute with the delivery.
 fn delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
     let mut delays = Vec::new();
     if count == 0 {

@@ -97,7 +97,7 @@ impl ExhaustiveSearch {
         files: &InputFiles,
         bounds: Bounds,
     ) -> Result<Self, StartError> {
-        let (run, mut lines, warnings) =
+        let (run, mut pending_checks, warnings) =
             PendingChecks::after(scenario, options, &mut file_loader(files))
                 .map_err(StartError::Scenario)?;
         let start_time = run.now();
@@ -115,13 +115,13 @@ impl ExhaustiveSearch {
             .collect();
         let mut cluster = Cluster::from_run(run, Vec::new(), releases, Supervision::OfTheKilled);
         cluster.advance(start_time, |run| {
-            lines.watch(run);
+            pending_checks.watch(run);
             false
         });
         cluster.director.restart_after(bounds.restart_after);
         for id in cluster.ids() {
             if !cluster.run.is_up(id) {
-                // A later instant, so that a crash within the start can be planned before it.
+                // Delay the start, so that the search can schedule a crash during startup.
                 cluster
                     .director
                     .start_at(start_time + Time::from_millis(1), id);
@@ -135,7 +135,7 @@ impl ExhaustiveSearch {
         let last_active_nodes = cluster.ids();
         let mut state = State {
             cluster,
-            lines,
+            pending_checks,
             budget,
             last_active_nodes,
             deviations: Vec::new(),
@@ -170,18 +170,20 @@ impl ExhaustiveSearch {
         Err(StartError::TooLong)
     }
 
-    /// Requires that the commands have their effects on the path without deviations, which ends in this state.
+    /// Checks that every scenario command took effect on the fault-free path, which ends in `state`.
     fn check_effects(&mut self, mut state: State) -> Result<(), StartError> {
         state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
         let unfired = state.cluster.run.unfired_faults();
         state
-            .lines
+            .pending_checks
             .close(&mut state.cluster.run, &self.expectations);
-        let judgement = state.lines.judge(&state.cluster.run, AddedFaults::None);
+        let judgement = state
+            .pending_checks
+            .judge(&state.cluster.run, AddedFaults::None);
         if !judgement.policy.demands_effects {
             self.warnings.extend(unfired);
         }
-        // A violation is the likely reason, and the search reports it.
+        // After a violation, ignore failed commands: the violation probably caused them, and is reported instead.
         let ineffective = judgement
             .failed_commands()
             .next()
@@ -192,7 +194,7 @@ impl ExhaustiveSearch {
     fn walk<'a>(
         &self,
         expectations: &'a [Spanned<Condition>],
-        must_stop: &'a dyn Fn() -> bool,
+        should_stop: &'a dyn Fn() -> bool,
     ) -> Walk<'a> {
         Walk {
             reductions: self.reductions,
@@ -200,7 +202,7 @@ impl ExhaustiveSearch {
             window_end: self.window_end,
             settled: super::walk::settled(),
             expectations,
-            must_stop,
+            should_stop,
             visited: BTreeSet::new(),
             result: SearchResult::default(),
         }
@@ -212,8 +214,8 @@ impl ExhaustiveSearch {
 
     /// Searches the paths with exactly `depth` deviations whose first one is in the state of this task. Searching the depths in
     /// ascending order finds a counterexample with the fewest deviations.
-    pub fn search(&self, depth: u32, task: usize, must_stop: &dyn Fn() -> bool) -> SearchResult {
-        let mut walk = self.walk(&self.expectations, must_stop);
+    pub fn search(&self, depth: u32, task: usize, should_stop: &dyn Fn() -> bool) -> SearchResult {
+        let mut walk = self.walk(&self.expectations, should_stop);
         if depth == 0 && task + 1 < self.tasks {
             return SearchResult {
                 states: 1,

@@ -36,7 +36,7 @@ pub enum Reductions {
 #[non_exhaustive]
 pub struct Counterexample {
     pub violation: Violation,
-    /// The commands that follow those of the given scenario.
+    /// The commands that follow those of the input scenario.
     pub commands: Vec<Command>,
     /// The commands that inject the deviations, each with its time.
     pub deviations: Vec<Command>,
@@ -112,14 +112,14 @@ impl SearchResult {
 #[derive(Clone, Debug)]
 pub(super) struct State {
     pub(super) cluster: Cluster,
-    pub(super) lines: PendingChecks,
+    pub(super) pending_checks: PendingChecks,
     pub(super) budget: Budget,
     /// The nodes that wrote or sent in the last instant.
     pub(super) last_active_nodes: Vec<NodeId>,
     pub(super) deviations: Vec<Command>,
     /// The time of the last deviation.
     pub(super) last_deviation: Time,
-    /// The time that the recorded commands have reached; at first the end of the given scenario.
+    /// The time that the recorded commands have reached; at first the end of the input scenario.
     pub(super) recorded_until: Time,
 }
 
@@ -127,7 +127,7 @@ impl State {
     /// Advances time up to `deadline`, or until `until` holds, and watches the `never` lines meanwhile.
     pub(super) fn advance(&mut self, deadline: Time, until: impl Fn(&Run) -> bool) {
         self.cluster.advance(deadline, |run| {
-            self.lines.watch(run);
+            self.pending_checks.watch(run);
             until(run)
         });
     }
@@ -139,7 +139,7 @@ impl State {
     }
 
     fn is_violated(&self) -> bool {
-        self.lines.is_violated(&self.cluster.run)
+        self.pending_checks.is_violated(&self.cluster.run)
     }
 }
 
@@ -149,7 +149,7 @@ pub(super) struct Walk<'a> {
     pub(super) window_end: Time,
     pub(super) settled: Condition,
     pub(super) expectations: &'a [Spanned<Condition>],
-    pub(super) must_stop: &'a dyn Fn() -> bool,
+    pub(super) should_stop: &'a dyn Fn() -> bool,
     pub(super) visited: BTreeSet<u128>,
     pub(super) result: SearchResult,
 }
@@ -197,13 +197,13 @@ impl Walk<'_> {
         state.last_active_nodes = active_nodes;
     }
 
-    /// Searches the paths from this state that use up the budget. The others belong to a smaller depth.
+    /// Searches the paths from `state` that spend the whole budget. Paths with fewer deviations are searched at a smaller depth.
     pub(super) fn follow(&mut self, mut state: State, mut sleep_set: Vec<Deviation>) {
         // Paths that differ in a crash often converge after disk recovery, so the states around a restart are compared.
         let mut may_converge = false;
         while !self.is_end(&state) {
             self.result.states += 1;
-            if self.result.states.is_multiple_of(64) && (self.must_stop)()
+            if self.result.states.is_multiple_of(64) && (self.should_stop)()
                 || self.result.is_incomplete
             {
                 self.result.is_incomplete = true;
@@ -226,7 +226,7 @@ impl Walk<'_> {
         self.finish(state);
     }
 
-    /// Follows each deviation that is possible here, and returns the nodes that write or send without one.
+    /// Explores each deviation that is possible in `state`. Returns the nodes that write or send next if no deviation is injected.
     ///
     /// Deviations at different nodes commute, so of two orders only one is followed: `sleep_set` holds the deviations that
     /// were already explored.
@@ -265,7 +265,7 @@ impl Walk<'_> {
         }
         let mut fingerprint = fingerprint(&state.cluster);
         state
-            .lines
+            .pending_checks
             .fingerprint(&state.cluster.run, &mut fingerprint);
         fingerprint.add(&(state.budget, &state.last_active_nodes, state.last_deviation));
         !self.visited.insert(fingerprint.value())
@@ -280,7 +280,7 @@ impl Walk<'_> {
         deadline
     }
 
-    /// Adds a finished path to the results. `settled_after` is the number of commands before the search wrote its own record.
+    /// Adds a finished path to the results. `settled_after` is the number of commands before the probe record was written.
     fn record_path(&mut self, cluster: &Cluster, judgement: &Judgement, settled_after: usize) {
         let violated = judgement.first_failure().map(|entry| entry.violation.id);
         // A violation ends the path before its expectations are due.
@@ -345,7 +345,7 @@ impl Walk<'_> {
 
     /// Checks the final state of a path.
     pub(super) fn finish(&mut self, mut state: State) {
-        if (self.must_stop)() {
+        if (self.should_stop)() {
             self.result.is_incomplete = true;
             return;
         }
@@ -372,7 +372,9 @@ impl Walk<'_> {
         if let Some(unfenced) = unfenced {
             state.require(unfenced, "LIVE-2");
         }
-        state.lines.close(&mut state.cluster.run, self.expectations);
+        state
+            .pending_checks
+            .close(&mut state.cluster.run, self.expectations);
         let settled_after = state.cluster.commands();
         // A path that has not used up its budget was checked at a smaller depth.
         if state.budget.total == 0 && !state.is_violated() {
@@ -383,7 +385,7 @@ impl Walk<'_> {
             self.result.ends.insert(fingerprint(&cluster).value());
         }
         let judgement = state
-            .lines
+            .pending_checks
             .judge(&cluster.run, AddedFaults::MayLoseRequests);
         if state.budget.total == 0 {
             self.record_path(&cluster, &judgement, settled_after);

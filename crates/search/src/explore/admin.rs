@@ -12,7 +12,7 @@ use crate::cluster::{
     Clients, Cluster, ClusterShape, Faults, Supervision, any_request, set_config,
 };
 
-/// None of these faults loses data, so any voter may be removed.
+/// The faults and their weights. None of them loses data, so any voter may be removed.
 const FAULTS: [(&str, u32); 7] = [
     ("crash", 3),
     ("stop", 1),
@@ -87,7 +87,7 @@ pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
     }
 }
 
-/// Sends one request at a time, so that the model allows only one response, and then a change that must take effect.
+/// Sends random requests sequentially, so that each has one valid response. Then checks leader handover, and that a write commits.
 fn check_without_faults(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     liveness::await_catch_up(cluster)?;
     for _ in 0..rng.below(12) {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 /// The number of extra schedules in which a build is searched for a failure that only the other build had.
 pub const OTHER_SCHEDULES: u64 = 4;
 
-/// The failures of one seed or scenario, by the side that has them.
+/// The failures of one seed or scenario, grouped by the build on which they occur.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Comparison<F> {
@@ -17,8 +17,7 @@ pub struct Comparison<F> {
 }
 
 impl<F: Ord + Clone> Comparison<F> {
-    /// Each argument is a build's failures, with a function that returns its failures under another schedule. That
-    /// function is called only while it can change the result.
+    /// Compares two builds. Each argument has a build's failures, and a function that reruns the build under another schedule.
     pub fn of(
         (candidate_failures, mut candidate): (BTreeSet<F>, impl FnMut(u64) -> BTreeSet<F>),
         (baseline_failures, mut baseline): (BTreeSet<F>, impl FnMut(u64) -> BTreeSet<F>),

@@ -16,9 +16,9 @@ use crate::cluster::{
     Cluster, ClusterShape, FaultTiming, Faults, Supervision, has_segment_key, upgrade_request,
 };
 
-const BROKERS_SERVE: &str = "LIVE-2";
+const BROKER_LIVENESS: &str = "LIVE-2";
 
-/// Shorter than Kafka's defaults, so that faults outlast sessions, and leaders return to their preferred replicas.
+/// Shortened timeouts, so that sessions expire during faults and preferred leader elections occur.
 const SETTINGS: [(&str, &str); 3] = [
     ("broker.session.timeout.ms", "3000"),
     ("broker.heartbeat.interval.ms", "1000"),
@@ -27,7 +27,7 @@ const SETTINGS: [(&str, &str); 3] = [
 
 const TOPICS: u64 = 4;
 const MAX_PARTITIONS: u64 = 4;
-/// As in [`SETTINGS`].
+/// The session timeout that [`SETTINGS`] configures.
 const SESSION_TIMEOUT: Time = Time::from_secs(3);
 const HEARTBEAT: Time = Time::from_secs(1);
 
@@ -107,11 +107,11 @@ fn await_brokers(cluster: &mut Cluster) -> Option<Time> {
     let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
     cluster.eventually(
         Condition::all([Fact::Unfenced(brokers), in_sync]),
-        BROKERS_SERVE,
+        BROKER_LIVENESS,
     )
 }
 
-/// Without faults, a broker is fenced only when its session has expired, and a controlled shutdown does not wait for that.
+/// Checks that a crashed broker is fenced when its session expires, and that a controlled shutdown finishes sooner.
 fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     // Requests that were lost before the faults ended still have to time out.
     cluster.run_for(SESSION_TIMEOUT + SESSION_TIMEOUT);
@@ -144,7 +144,7 @@ fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
 fn check_expiry_after_failover(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
     let leader = cluster.run.leader()?;
     cluster.act(ProcessAction::Crash(Nodes::from_ids([id, leader])));
-    cluster.eventually(Fact::Fenced(Nodes::single(id)), BROKERS_SERVE)
+    cluster.eventually(Fact::Fenced(Nodes::single(id)), BROKER_LIVENESS)
 }
 
 fn check_no_fencing(cluster: &mut Cluster) {
@@ -152,14 +152,14 @@ fn check_no_fencing(cluster: &mut Cluster) {
     cluster.run_while(
         Fact::Unfenced(brokers),
         SESSION_TIMEOUT + HEARTBEAT,
-        BROKERS_SERVE,
+        BROKER_LIVENESS,
     );
 }
 
 fn check_session_expiry(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
     cluster.act(ProcessAction::Crash(Nodes::single(id)));
     let fenced = Fact::Fenced(Nodes::single(id));
-    cluster.wait(fenced, SESSION_TIMEOUT + HEARTBEAT, Some(BROKERS_SERVE))
+    cluster.wait(fenced, SESSION_TIMEOUT + HEARTBEAT, Some(BROKER_LIVENESS))
 }
 
 fn check_prompt_shutdown(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
@@ -202,7 +202,7 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
         clauses: vec![clause],
     });
     match conditions.find(|condition| !cluster.run.holds(condition)) {
-        Some(unmet) => cluster.wait(unmet, HEARTBEAT, Some(BROKERS_SERVE)),
+        Some(unmet) => cluster.wait(unmet, HEARTBEAT, Some(BROKER_LIVENESS)),
         None => Some(Time::ZERO),
     }
 }
@@ -273,16 +273,16 @@ mod tests {
     #[test]
     fn each_broker_check_detects_its_fault() {
         let checks: [(fn(&mut Cluster), _, _); 5] = [
-            (check_no_fencing, "isolate B", BROKERS_SERVE),
+            (check_no_fencing, "isolate B", BROKER_LIVENESS),
             (
                 |cluster| _ = check_session_expiry(cluster, BROKER),
                 "pause 1",
-                BROKERS_SERVE,
+                BROKER_LIVENESS,
             ),
             (
                 |cluster| _ = check_expiry_after_failover(cluster, BROKER),
                 "set 1 broker.session.timeout.ms 90000",
-                BROKERS_SERVE,
+                BROKER_LIVENESS,
             ),
             (
                 |cluster| _ = check_prompt_shutdown(cluster, BROKER),
@@ -292,7 +292,7 @@ mod tests {
             (
                 |cluster| _ = check_replica_dirs(cluster),
                 "pause B",
-                BROKERS_SERVE,
+                BROKER_LIVENESS,
             ),
         ];
         for (check, fault, expected) in checks {

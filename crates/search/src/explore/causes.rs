@@ -13,7 +13,7 @@ use crate::attribution::{Evidence, Rerunnable, attribute, causes, changes_most_r
 use crate::failure::Failure;
 use crate::known_bugs::evidence;
 
-/// How long a run without a bug continues after the last symptom of the run with it.
+/// How long a rerun continues past the last symptom of the original run.
 const MARGIN: Time = Time::from_secs(3);
 
 impl Exploration {
@@ -58,8 +58,8 @@ impl SeedRun<'_> {
             .filter_map(|id| Rules::known_bug(id).ok())
     }
 
-    /// The time at which a rerun can stop. There is no limit after a wait, whose length varies between runs, or with an injected
-    /// bug, which can show at any time.
+    /// The time at which a rerun can stop. It is unlimited if the failure could occur later in the rerun: for a liveness violation, an
+    /// injected bug, or a fix that changes the schedule.
     fn horizon(&self, without: &[&str]) -> Time {
         let is_disruptive = |id: &&str| KnownBug::named(id).is_ok_and(changes_most_runs);
         let violations = &self.outcome.violations;

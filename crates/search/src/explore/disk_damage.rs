@@ -8,7 +8,7 @@ use scenario::action::{DiskAction, DiskPoint, FileRef, NodeSelector, Nodes, Proc
 use scenario::condition::Fact;
 
 use super::liveness::CLUSTER_RECOVERS;
-use super::staging::{await_log_past, lose_disk, new_disk};
+use super::situation_runner::{await_log_past, lose_disk, new_disk};
 use crate::cluster::Cluster;
 
 /// The smallest quorum in which one voter can lose acknowledged data.
@@ -17,12 +17,10 @@ const MIN_VOTERS: usize = 3;
 const WRONG_DISK_TIME: Time = Time::from_secs(1);
 /// How long a node of another cluster tries to join.
 const FOREIGN_CLUSTER_TIME: Time = Time::from_secs(5);
-/// The id of another cluster.
 const OTHER_CLUSTER: &str = "b3RoZXItY2x1c3Rlci0wMQ";
 /// The first bit of a segment that its checksum covers: the bytes before it are offsets, lengths, the epoch and the checksum.
 const FIRST_CHECKED_BIT: u64 = 8 * 21;
 
-/// What happens to the disk of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DiskDamage {
     /// The disk is lost, and an empty one is formatted.
@@ -165,7 +163,6 @@ impl PlannedDamage {
     }
 }
 
-/// The name of the disk backup.
 const BACKUP_NAME: &str = "kept";
 
 pub(super) fn back_up(node: NodeId) -> DiskAction {
@@ -182,8 +179,7 @@ pub(super) fn restore(node: NodeId) -> DiskAction {
     }
 }
 
-/// Starts processes on disks that are not theirs. Kafka compares `node.id` with `meta.properties`, and refuses to start on the disk
-/// of another node. A process that starts anyway is killed after `length`.
+/// Starts the nodes `ids`, and kills those that still run after `length`. Kafka may refuse to start on a foreign or damaged disk.
 pub(super) fn run_temporarily(cluster: &mut Cluster, ids: &[NodeId], length: Time) {
     for id in ids {
         let release = cluster.machine(*id).rules().release;

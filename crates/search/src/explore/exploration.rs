@@ -5,9 +5,9 @@ use engine::run::BugOverrides;
 use releases::{ActiveRule, Release, Rules, UnknownBug};
 use scenario::action::QuorumKind;
 
+use super::coverage::{self, CoverageEvent};
 use super::outcome::SeedOutcome;
 use super::profile::Profile;
-use super::reached::{self, CoverageEvent};
 use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
@@ -21,14 +21,13 @@ use crate::delta_bugs;
 
 /// The maximum time between the first and the last process start.
 const START_SPREAD_MS: u64 = 3_000;
-/// How long faults are injected after a situation.
-const FAULTS_AFTER: Time = Time::from_secs(5);
+/// How long random faults are injected after a scripted [`Situation`].
+const RANDOM_FAULT_DURATION: Time = Time::from_secs(5);
 /// The quorum sizes that are drawn for a first start.
 const FIRST_START_SIZES: &[u64] = &[1, 2, 3, 3, 3, 4, 5];
 /// The initial quorum sizes that are drawn for profile `membership`.
 const MEMBERSHIP_SIZES: &[u64] = &[3, 4, 5];
 
-/// The quorum sizes that are drawn for a cluster with brokers.
 const BROKER_PROFILE_SIZES: &[u64] = &[1, 3, 3];
 
 /// The selected situation does not support this number of voters.
@@ -114,7 +113,7 @@ impl Exploration {
         {
             return Err(ImpossibleSelection { situation, voters });
         }
-        if selection.possible().is_empty()
+        if selection.eligible_situations().is_empty()
             && matches!(self.kind, SeedKind::Profile(Profile::Quorum))
         {
             return Err(ImpossibleSelection {
@@ -127,16 +126,18 @@ impl Exploration {
 
     /// The coverage points that the runs of many seeds should reach.
     pub fn coverage_goals(&self) -> BTreeSet<CoverageEvent> {
-        reached::to_reach(&self.rules)
+        coverage::goals(&self.rules)
     }
 
     /// The rules and known bugs of all releases, each of them once.
+    #[deprecated = "RENAME active_rules"]
     pub fn rules_in_force(&self) -> Vec<ActiveRule> {
         let all: BTreeSet<_> = self.rules.iter().flat_map(Rules::active_rules).collect();
         all.into_iter().collect()
     }
 
     /// Runs one seed. The same seed always gives the same outcome.
+    #[deprecated = "RENAME run_seed"]
     pub fn seed(&self, seed: u64) -> SeedOutcome {
         let mut outcome = self.run(seed);
         if !outcome.script.iter().any(delta_bugs::is_deletion) {
@@ -204,7 +205,7 @@ impl Exploration {
         &self.bugs
     }
 
-    /// The same runs without these bugs, up to this time.
+    /// Returns a copy in which the bugs `without` are fixed, and whose runs stop at `horizon`.
     pub(super) fn rerun(&self, without: &[&str], horizon: Time, schedule: Option<u64>) -> Self {
         let mut fixed = Exploration {
             horizon,
@@ -231,7 +232,7 @@ impl Exploration {
         other
     }
 
-    /// The releases of which each node draws one.
+    /// The releases that nodes may run.
     #[doc(hidden)]
     pub fn releases(&self) -> impl Iterator<Item = Release> {
         self.rules.iter().map(|rules| rules.release)
@@ -280,7 +281,7 @@ impl Exploration {
 
     /// Brings a working quorum into one situation, injects random faults, and then checks recovery.
     fn quorum(&self, seed: u64) -> SeedOutcome {
-        let situation = Situation::draw(seed, &self.selection.possible());
+        let situation = Situation::draw(seed, &self.selection.eligible_situations());
         let shape = self.shape(seed, situation.default_sizes());
         let shape = shape
             .with_random_snapshots(&self.rules)
@@ -294,7 +295,7 @@ impl Exploration {
         }
         let description = format!("{shape}; {situation}; {faults}");
         if recovered_in.is_some() {
-            run_with_faults(&mut cluster, faults, FAULTS_AFTER);
+            run_with_faults(&mut cluster, faults, RANDOM_FAULT_DURATION);
             recovered_in = liveness::check_recovery(&mut cluster);
         }
         liveness::outcome(cluster, seed, description, recovered_in)
@@ -355,7 +356,6 @@ fn faults(cluster: &Cluster, timing: FaultTiming) -> Faults {
     Faults::draw(cluster.rng("faults"), cluster.ids(), timing)
 }
 
-/// Injects `faults` for `length`.
 fn run_with_faults(cluster: &mut Cluster, faults: Faults, length: Time) {
     cluster.director.begin_faults(cluster.run.now(), faults);
     cluster.run_for(length);

@@ -70,7 +70,7 @@ pub(super) const LIMITS: &[&str] = &[
     "{upgrade|downgrade}-feature {group.version|transaction.version} {0|1|2|3|32767}",
 ];
 
-/// Sequences after which published releases resign, or that are expensive. A run has at most one of them.
+/// Request sequences that make the active controller resign, or are expensive to simulate. A run has at most one of them.
 pub(super) const EPISODES: &[&[&str]] = &[
     &[
         r#"create-topic c on 101 102 config min.insync.replicas "{ 2|2 }""#,

@@ -12,7 +12,7 @@ use super::metadata::{CLEANING_INTERVAL, register_brokers};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, SCRIPTED_BROKERS, Supervision};
 
-/// Longer than the fetch timeout.
+/// The duration of a fault, which exceeds the fetch timeout.
 const OUTAGE: Time = Time::from_secs(4);
 
 pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {

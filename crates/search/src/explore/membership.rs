@@ -16,7 +16,6 @@ use crate::cluster::{Cluster, add_voter, leader_voters, non_voters, remove_voter
 /// How long the administrator waits before retrying a request after the faults.
 const RETRY_INTERVAL: Time = Time::from_secs(2);
 
-/// The port of a voter that moved.
 const NEW_PORT: u16 = 9193;
 
 /// Checks that without faults, a retried request eventually adds or removes a voter of a dynamic quorum. `moved_voter` is the voter with
@@ -29,7 +28,7 @@ pub(super) fn check_voter_change(cluster: &mut Cluster, moved_voter: Option<Node
             cluster.run_for(RETRY_INTERVAL);
             continue;
         };
-        // The configurations have the old address of a voter that moved. The other nodes need one more voter that they can ask.
+        // The configurations list the moved voter's old address, so leader discovery needs another of the initial voters.
         let is_reachable_voter =
             |id: &NodeId| Some(*id) != moved_voter && voters.iter().any(|voter| voter.id == *id);
         let initial_voters = &cluster.run.setting().controllers;
@@ -84,8 +83,8 @@ pub(super) fn wait_for_address(cluster: &mut Cluster, id: NodeId, length: Time) 
     has_arrived.then(|| length.since(cluster.run.now().since(start)))
 }
 
-/// After the faults, the new address must arrive. Up to 4.0 that is not guaranteed: a follower sends it only if no fetch is in
-/// flight at the end of a period, and an idle leader holds nearly every fetch.
+/// Checks that the voter set gets the new address of `id`. Releases up to 4.0 are skipped: their followers send the update only while no
+/// fetch is in flight, which is rare in an idle quorum.
 pub(super) fn check_address_update(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
     if cluster.machine(id).rules().raft.update_voter == UpdateVoter::WhenOutOfDate {
         cluster.skip(Skip::VoterChange);

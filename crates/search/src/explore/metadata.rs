@@ -14,7 +14,7 @@ use crate::cluster::{
     Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, Supervision, update_feature,
 };
 
-/// Short sessions expire between two requests, and a linger of zero makes requests cheap.
+/// Config keys with candidate values. Short sessions expire between requests, and a linger of zero speeds requests up.
 const SETTINGS: [(&str, &[&str]); 6] = [
     ("broker.session.timeout.ms", &["300", "300", "9000"]),
     ("broker.heartbeat.interval.ms", &["100"]),
@@ -26,7 +26,7 @@ const SETTINGS: [(&str, &[&str]); 6] = [
     ("default.replication.factor", &["1", "2", "3"]),
     ("min.insync.replicas", &["1", "2", "2"]),
 ];
-/// Versions from before SCRAM and the unchanged leader epoch, before directory assignments, and before eligible leader replicas.
+/// Metadata versions that predate SCRAM, directory assignments, and eligible leader replicas, respectively.
 const OLD_VERSIONS: [&str; 3] = ["3.4-IV0", "3.6-IV2", "3.9-IV0"];
 /// Raft deletes old segments once a minute.
 pub(super) const CLEANING_INTERVAL: Time = Time::from_secs(61);

@@ -8,19 +8,19 @@
 //! controller must become active (LIVE-1).
 //!
 //! Reading order: [`Exploration`] (runs one seed of a profile), [`Profile`], [`Recipe`] (a profile from a file), `cluster` (the
-//! cluster that a seed draws, its director and its faults), [`Situation`] (the ten situations of profile `quorum`), `staging` (sets
+//! cluster that a seed draws, its director and its faults), [`Situation`] (the situations of profile `quorum`), `situation_runner` (sets
 //! up a situation and checks the recovery), `membership` (voter changes), `rejoin` (an isolated follower returns), [`Selection`]
 //! (parameters that are fixed instead of drawn), `liveness` (the fault-free phase), [`SeedOutcome`], [`CoverageEvent`] (coverage points),
-//! `rules_taken` (the rules that affected a run), [`Workload`] (benchmarks).
+//! `effective_rules` (the rules that affected a run), [`Workload`] (benchmarks).
 //!
 //! ```
 //! use releases::Release;
 //! use search::explore::{Exploration, Profile, BugOverrides};
 //!
 //! let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?;
-//! let outcome = exploration.seed(1);
+//! let outcome = exploration.run_seed(1);
 //! assert_eq!(outcome.violations, []);
-//! assert_eq!(outcome.hash, exploration.seed(1).hash);
+//! assert_eq!(outcome.hash, exploration.run_seed(1).hash);
 //! # Ok::<(), releases::UnknownBug>(())
 //! ```
 
@@ -28,8 +28,10 @@ mod admin;
 mod baseline;
 mod brokers;
 mod causes;
+mod coverage;
 mod directories;
 mod disk_damage;
+mod effective_rules;
 mod exploration;
 mod limit_requests;
 mod limits;
@@ -38,14 +40,12 @@ mod membership;
 mod metadata;
 mod outcome;
 mod profile;
-mod reached;
 mod recipe;
 mod rejoin;
-mod rules_taken;
 mod selection;
 mod setup;
 mod situation;
-mod staging;
+mod situation_runner;
 mod storage;
 #[cfg(test)]
 mod tampering;
@@ -56,12 +56,12 @@ mod workload;
 
 #[doc(hidden)]
 pub use baseline::{Comparison, OTHER_SCHEDULES};
+pub use coverage::{CoverageEvent, NOT_AS_FORMATTED};
 pub use engine::run::BugOverrides;
 pub use exploration::{Exploration, ImpossibleSelection};
 pub use liveness::LIVENESS_BOUND;
 pub use outcome::SeedOutcome;
 pub use profile::{Profile, UnknownProfile};
-pub use reached::{CoverageEvent, NOT_AS_FORMATTED};
 pub use recipe::{Recipe, RecipeError};
 pub use scenario::action::QuorumKind;
 pub use selection::Selection;

@@ -5,7 +5,7 @@ use invariants::{Remarks, Violation};
 use scenario::Command;
 use scenario::document::Scenario;
 
-use super::reached::{self, CoverageEvent};
+use super::coverage::{self, CoverageEvent};
 use crate::cluster::Cluster;
 
 /// The result of one seed: its violations, drawn parameters, counters and hash.
@@ -31,7 +31,7 @@ pub struct SeedOutcome {
     pub simulated: Time,
     /// The exits that are not among the violations, and the checks that were skipped.
     pub remarks: Remarks,
-    /// The waits after the end of the script. They are not part of the hash.
+    /// The final catch-up waits, which follow `script` and are excluded from the hash.
     #[doc(hidden)]
     pub tail: Vec<Command>,
 }
@@ -48,7 +48,7 @@ impl SeedOutcome {
         let violations = run.observer().invariants().violations().to_vec();
         let (hash, events, messages) = (run.hash(), world.events(), world.messages_sent());
         let (simulated, remarks) = (world.now(), run.remarks());
-        let reached = reached::points_of(&cluster);
+        let reached = coverage::points_of(&cluster);
         let (script, faults) = cluster.into_script();
         SeedOutcome {
             seed,
@@ -72,7 +72,7 @@ impl SeedOutcome {
         Scenario::from_commands(&self.drawn, &self.script)
     }
 
-    /// [`Self::violations`], and then the exits among the [remarks](Self::remarks).
+    /// Iterates over [`Self::violations`], followed by the process exits in [`Self::remarks`].
     pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
         self.violations.iter().chain(&self.remarks.exits)
     }

@@ -32,7 +32,7 @@ pub enum Profile {
 }
 
 impl Profile {
-    /// The first ten of [`Profile::all`]. The length is a part of the type, so it cannot grow.
+    /// The first ten profiles of [`Profile::all`]. The array cannot grow, because its length is part of the public API.
     pub const ALL: [Profile; 10] = [
         Profile::Bootstrap,
         Profile::Quorum,
@@ -46,7 +46,7 @@ impl Profile {
         Profile::Voters,
     ];
 
-    /// Every profile. [`Self::ALL`] cannot grow, because that would change which profile a seed of `all` selects.
+    /// Iterates over every profile.
     pub fn all() -> impl Iterator<Item = Profile> {
         Self::ALL
             .into_iter()

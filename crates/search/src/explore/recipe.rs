@@ -177,8 +177,7 @@ impl Recipe {
             if let Some(damage) = damage.filter(|_| recovered_in.is_some()) {
                 recovered_in = damage.inject(&mut cluster);
             }
-            // While the voters change, the leader may be removed. After disk damage, a voter may be missing: then the leader needs
-            // all others.
+            // The rejoin check needs a stable and complete voter set, which voter changes and disk damage rule out.
             let has_all_voters = !self.changes && !had_damage;
             if recovered_in.is_some() && has_all_voters && rng.chance(1, 2) {
                 rejoin::check_minority_rejoin(&mut cluster);

@@ -10,13 +10,13 @@ use scenario::condition::Fact;
 use world::Machine;
 
 use super::liveness::ALL_CATCH_UP;
-use super::staging::STABLE_LEADER;
+use super::situation_runner::STABLE_LEADER;
 use crate::cluster::{Cluster, leader_voters};
 
-/// A follower that receives nothing for 2 s looks for another leader.
-const MIN_CUT_MS: u64 = 2_500;
-const MAX_CUT_MS: u64 = 7_000;
-/// A fetch that was lost before the faults ended keeps a follower silent until its timeouts have passed.
+/// The minimum duration of the partition, which exceeds the fetch timeout of 2 s.
+const MIN_PARTITION_MS: u64 = 2_500;
+const MAX_PARTITION_MS: u64 = 7_000;
+/// The time allowed for fetches that were lost during the faults to time out.
 const SETTLE_TIME: Time = Time::from_secs(5);
 /// How long the leader must remain leader after the followers rejoin.
 const STABLE_FOR: Time = Time::from_secs(5);
@@ -53,7 +53,7 @@ pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
     }
     let mut rng = cluster.rng("a follower returns");
     let follower = *rng.pick(&followers).expect("there are two others");
-    let duration = Time::from_millis(rng.range(MIN_CUT_MS, MAX_CUT_MS));
+    let duration = Time::from_millis(rng.range(MIN_PARTITION_MS, MAX_PARTITION_MS));
     let mut minority = vec![follower];
     minority.extend(followers.iter().filter(|id| **id != follower));
     minority.truncate(followers.len() / 2);

@@ -15,15 +15,15 @@ pub struct Selection {
 
 impl Selection {
     /// The selected situations, or all if none is selected, that support the number of voters.
-    pub(super) fn possible(&self) -> Vec<Situation> {
-        let mut possible = match self.situations.as_slice() {
+    pub(super) fn eligible_situations(&self) -> Vec<Situation> {
+        let mut eligible_situations = match self.situations.as_slice() {
             [] => Situation::ALL.to_vec(),
             chosen => chosen.to_vec(),
         };
-        possible.retain(|situation| {
+        eligible_situations.retain(|situation| {
             self.voters
                 .is_none_or(|voters| situation.supports_voters(voters))
         });
-        possible
+        eligible_situations
     }
 }

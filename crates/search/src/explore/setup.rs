@@ -1,4 +1,4 @@
-//! Profile `setup`: the creation of a cluster. Its faults are operator mistakes.
+//! Profile `setup`: creates clusters with unusual format options, configurations and older directories.
 
 use determinism::{Rng, Time};
 use engine::run::BugOverrides;
@@ -47,7 +47,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         .is_some()
         && rng.chance(1, 2)
     {
-        // The activation happens within this time, and must precede all of these requests.
+        // Race requests against the controller's activation, which must be processed first.
         let now = cluster.run.now();
         for _ in 0..40 {
             let request = upgrade_request(KRAFT_VERSION, "0", Execution::ValidateOnly);
@@ -72,7 +72,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
 /// The time limit for an election. It is long because most elections on slow links end with split votes.
 const ELECTION_BOUND: Time = Time::from_secs(180);
 
-/// Tries options until the tool accepts some that give a usable quorum.
+/// Formats a cluster with random storage tool options, and retries until they give a usable quorum.
 fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
     let mut cluster = shape.cluster(Supervision::OfAll);
     let default_voters =

@@ -61,22 +61,22 @@ const fn row(
 
 const ANY: &[u64] = &[1, 2, 3, 4, 5];
 const MOSTLY_THREE: &[u64] = &[3, 3, 5];
-const FROM_THREE: &[u64] = &[3, 4, 5];
+const AT_LEAST_THREE: &[u64] = &[3, 4, 5];
 const FIVE: &[u64] = &[5];
 const THREE_AND_FIVE: &[u64] = &[3, 5];
 
 #[rustfmt::skip]
 const ROWS: [Row; 10] = [
     row(Situation::FirstElection, "first-election", ANY, ANY, "first election"),
-    row(Situation::LeaderKilled, "leader-killed", MOSTLY_THREE, FROM_THREE, "the leader is killed, and comes back"),
-    row(Situation::LeaderStopped, "leader-stopped", MOSTLY_THREE, FROM_THREE, "the leader is shut down, and comes back"),
-    row(Situation::AllKilled, "all-killed", MOSTLY_THREE, FROM_THREE, "all are killed, and a majority comes back"),
-    row(Situation::LeaderCutOff, "leader-cut-off", MOSTLY_THREE, FROM_THREE, "the leader is cut off"),
-    row(Situation::Split, "split", FIVE, FROM_THREE, "a minority is split from the majority, and joins it again"),
+    row(Situation::LeaderKilled, "leader-killed", MOSTLY_THREE, AT_LEAST_THREE, "the leader is killed, and comes back"),
+    row(Situation::LeaderStopped, "leader-stopped", MOSTLY_THREE, AT_LEAST_THREE, "the leader is shut down, and comes back"),
+    row(Situation::AllKilled, "all-killed", MOSTLY_THREE, AT_LEAST_THREE, "all are killed, and a majority comes back"),
+    row(Situation::LeaderCutOff, "leader-cut-off", MOSTLY_THREE, AT_LEAST_THREE, "the leader is cut off"),
+    row(Situation::Split, "split", FIVE, AT_LEAST_THREE, "a minority is split from the majority, and joins it again"),
     row(Situation::CutFromTheStart, "cut-from-the-start", FIVE, THREE_AND_FIVE, "links missing from the start"),
     row(Situation::CutWhileLed, "cut-while-led", FIVE, THREE_AND_FIVE, "links cut around a leader"),
-    row(Situation::TwoLeadersInARow, "two-leaders-in-a-row", MOSTLY_THREE, FROM_THREE, "two leaders are lost in a row"),
-    row(Situation::DiskLost, "disk-lost", MOSTLY_THREE, FROM_THREE, "a node loses its disk"),
+    row(Situation::TwoLeadersInARow, "two-leaders-in-a-row", MOSTLY_THREE, AT_LEAST_THREE, "two leaders are lost in a row"),
+    row(Situation::DiskLost, "disk-lost", MOSTLY_THREE, AT_LEAST_THREE, "a node loses its disk"),
 ];
 
 impl Situation {

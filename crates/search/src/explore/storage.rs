@@ -1,4 +1,4 @@
-//! Profile `storage`: episodes with snapshots, cleaning and damaged files. The cluster must fully recover after each.
+//! Profile `storage`: runs a series of episodes, such as log cleaning or file damage, and checks recovery after each.
 
 use determinism::{Rng, Time};
 use raft_log::batch::{BatchReader, read_batches};
@@ -15,10 +15,10 @@ use scenario::condition::Fact;
 use super::disk_damage::{back_up, restore, run_temporarily};
 use super::liveness::{self, ALL_CATCH_UP};
 use super::outcome::SeedOutcome;
-use super::staging::lose_disk;
+use super::situation_runner::lose_disk;
 use crate::cluster::{Clients, Cluster, ClusterShape, Supervision, leader_voters};
 
-/// Snapshots by size, by time, or rarely; each with a reason to delete old ones.
+/// Alternative snapshot and retention settings: snapshots by size, frequent snapshots by time, and rare snapshots.
 const SETTINGS: [[(&str, &str); 3]; 3] = [
     [
         ("metadata.log.max.record.bytes.between.snapshots", "1000"),
@@ -80,7 +80,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     liveness::outcome(cluster, seed, description, recovered_in)
 }
 
-/// A jump of the clock makes raft clean its log at once. The process may crash in the middle.
+/// Advances a node's clock to trigger log cleaning, and sometimes crashes the node during the cleaning.
 fn force_log_cleaning(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let node = Nodes::single(*rng.pick(&cluster.ids())?);
     if rng.chance(1, 2) {
@@ -105,7 +105,7 @@ fn restart(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     Some(())
 }
 
-/// The controller renounces repeatedly, and its process keeps running.
+/// Injects unexpected controller errors, each of which makes the active controller resign without exiting.
 fn inject_errors(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     for _ in 0..rng.range(2, 10) {
         cluster.await_controller()?;
@@ -122,7 +122,7 @@ fn idle(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     Some(())
 }
 
-/// A follower whose data the others can replace: all nodes are voters and caught up, and there are at least three.
+/// Picks a follower whose data the other nodes can replace; `None` if there is no such follower.
 fn redundant_follower(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
     cluster.eventually(Fact::InStep, ALL_CATCH_UP)?;
     let has_original_disks = leader_voters(&cluster.run)?.0.iter().all(|voter| {

@@ -17,8 +17,7 @@ use crate::cluster::{
     Cluster, ClusterShape, Supervision, add_voter, leader_voters, non_voters, remove_voter,
 };
 
-/// The lengths of faults in ms: short; shorter than a fetch timeout; longer than a request timeout but too short for the leader to
-/// resign; and long.
+/// Ranges of fault durations in ms, chosen around the fetch timeout, the request timeout and the leader's check-quorum timeout.
 const FAULT_DURATIONS_MS: [(u64, u64); 4] =
     [(10, 200), (500, 1_500), (2_000, 2_900), (7_000, 9_000)];
 
@@ -71,7 +70,7 @@ fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time>
         .filter(|id| *id != leader)
         .collect();
     let follower = rng.pick(&followers).copied().unwrap_or(leader);
-    // Two voters stay: docs/findings/leader-of-two-removes-itself.md.
+    // Keep at least two voters: see docs/findings/leader-of-two-removes-itself.md.
     let (changed_voter, request) = match rng.pick(&non_voters(&cluster.ids(), &voters)) {
         Some(id) if voters.len() < 3 || rng.chance(1, 3) => (*id, add_voter(*id)),
         _ if voters.len() < 3 => (leader, ClientAction::DescribeQuorum),
@@ -103,7 +102,7 @@ fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time>
         }
         _ => NetworkAction::Isolate(victims).into(),
     };
-    // The write before the change can be committed without it, and cause a snapshot.
+    // Add an unrelated write, which can trigger a snapshot while the voter change is still uncommitted.
     let write = ClientAction::BrokerHeartbeat(NodeId(101 + rng.below(50) as i32));
     for (action, within_ms) in [(write.into(), 10), (request.into(), 40), (fault, 60)] {
         let at = cluster.run.now() + Time::from_micros(rng.below(within_ms * 1_000));

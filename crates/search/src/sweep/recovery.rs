@@ -20,7 +20,6 @@ use crate::explore::LIVENESS_BOUND;
 use crate::shrink::file_loader;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
 
-/// A stage of the recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
     Quorum,
@@ -68,8 +67,7 @@ impl Stage {
     }
 }
 
-/// The running nodes that the scenario has neither paused nor cut off from the leader. It may have chosen them by role, so they
-/// differ from run to run.
+/// The running nodes that are neither paused nor partitioned from the leader.
 fn healthy_nodes(run: &Run) -> Vec<NodeId> {
     let is_cut = |from, to| run.world().network().state(Direction { from, to }) == LinkState::Cut;
     let is_cut_off = |id| {
@@ -92,12 +90,12 @@ pub(super) struct Recovery {
     stages: BTreeSet<Stage>,
     /// The exit reason of each node that exits and stays down.
     exits: Vec<ExitReason>,
-    /// The `never` lines that hold only because the scenario ends.
+    /// The `never` assertions that would fail even without a fault if the scenario ran longer.
     expiring_assertions: Vec<Span>,
 }
 
 impl Recovery {
-    /// Continues the scenario whose run without a fault has this outcome.
+    /// Extends the fault-free run of `scenario`, and records which recovery stages it reaches.
     pub(super) fn of(
         scenario: &Scenario,
         options: &Options,
@@ -155,7 +153,7 @@ impl Recovery {
             cluster.execute(Timing::RunFor(earliest.since(cluster.run().now())).into())?;
         }
         for stage in &self.stages {
-            // A node that exits without the fault too is not waited for.
+            // Allow time for the exits that the fault-free run also has, so that those nodes are not awaited.
             if *stage == Stage::Nodes && self.compare_exits(cluster.run()).1 > 0 {
                 cluster.execute(Timing::RunFor(ALL_TIMEOUTS).into())?;
             }

@@ -20,8 +20,8 @@ use crate::known_bugs::evidence;
 /// The cause of a violation that [`Checker::accept_signature`] names.
 const ACCEPTED_SIGNATURE: &str = "an accepted signature";
 
-/// Checks paths, with every built-in invariant and an audit of all metadata after each step. A misspelled name is an error of
-/// [`Self::check`].
+/// Runs upgrade paths with all built-in invariants, and audits the metadata after each step. Invalid arguments of the builder methods are
+/// reported by [`Self::check`].
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 #[must_use]
@@ -34,12 +34,12 @@ pub struct Checker {
 }
 
 impl Checker {
-    /// Fails every path that goes wrong, even for a known bug of Kafka. This is `explore --accept none`.
+    /// Creates a checker that fails on any violation, even one that a known Kafka bug causes, like `explore --accept none`.
     pub fn strict() -> Self {
         Checker::of(Accepted::Only([].into()), BugOverrides::default())
     }
 
-    /// Fails a path only for a cause that is new or injected. This is the default of `explore`.
+    /// Creates a checker that fails only on new or injected bugs, which is the default of `explore`.
     pub fn accepting_known_hazards() -> Self {
         Checker::of(Accepted::All, BugOverrides::default())
     }

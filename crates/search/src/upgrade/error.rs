@@ -5,7 +5,7 @@ use engine::judge::Judgement;
 use super::unsupported::Unsupported;
 use super::verdict::Verdict;
 
-/// The only error type of upgrade properties. `Debug` prints the message, so that `?` and `unwrap` in a test are readable.
+/// An error from building or checking an upgrade path. `Debug` prints the message, so that test failures are readable.
 #[derive(Clone, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
@@ -26,12 +26,12 @@ pub enum Error {
     /// The cluster's configuration is not supported.
     #[error("this cluster is not supported: {0}")]
     UnsupportedCluster(Unsupported),
-    /// No release to upgrade to is at least as new as a release to upgrade from.
+    /// Every target release is older than every source release.
     #[error(
         "there is no upgrade between these releases; begin with the older one, because its paths include the rollbacks"
     )]
     NoUpgrade,
-    /// The jars of a real node cannot be driven, so the path has no verdict.
+    /// The JVM driver of a real Kafka node failed, so the path has no verdict.
     #[error("the jars cannot be driven, so there is no verdict: {0}")]
     DriverFailed(String),
     /// A name, a level or a list is not valid. The text says which, and what to write instead.

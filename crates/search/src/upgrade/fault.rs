@@ -13,7 +13,7 @@ use world::{Direction, Machine};
 use super::step::{Fault, Step};
 use crate::cluster::Cluster;
 
-/// A fault as it was injected. `Display` gives its moment.
+/// A fault that was injected into an upgrade step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct InjectedFault {
@@ -27,7 +27,7 @@ pub struct InjectedFault {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Moment {
-    /// Counted from the beginning of the step.
+    /// The nth disk operation of the step.
     DiskOperation(u32),
     Period {
         start: Time,
@@ -88,8 +88,7 @@ impl InjectedFault {
         }
     }
 
-    /// Chooses the moment from the typical behaviour of such a step. Real nodes cannot be cloned, and a replay would double the cost of a
-    /// path.
+    /// Picks a target and moment without a trial run, because real Kafka nodes cannot be cloned.
     pub(super) fn estimate(
         kind: Fault,
         step: Step,

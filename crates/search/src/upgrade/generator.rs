@@ -12,9 +12,9 @@ use super::path::{Brokers, History, Setup, UpgradePath};
 use super::step::{Fault, FeatureLevel, RollOrder, Step};
 use crate::cluster::supports;
 
-/// Generates a path from a seed. Each list is a choice, in which a repeated value is more likely.
+/// Generates an upgrade path from a seed. Each parameter is sampled from a list, in which repeating a value raises its weight.
 ///
-/// The defaults are those of `kraftsim explore --from … --to …`, so a seed has the same path there.
+/// The defaults match `kraftsim explore --from … --to …`, so a seed gives the same path in both.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 #[must_use]
@@ -50,7 +50,7 @@ impl Generator {
         }
     }
 
-    /// Every published release, which the program calls `any`.
+    /// Every published release. The command line calls this set `any`.
     pub fn all_releases() -> Vec<Release> {
         Release::ALL
             .into_iter()
@@ -70,7 +70,7 @@ impl Generator {
         self
     }
 
-    /// The brokers. By default, three of ten clusters have some.
+    /// Sets the possible broker layouts. By default, 30% of the clusters have brokers.
     pub fn brokers(mut self, brokers: impl IntoIterator<Item = Brokers>) -> Self {
         self.brokers = brokers.into_iter().collect();
         self
@@ -192,7 +192,7 @@ fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
     *rng.pick(choices).expect("no list of choices is empty")
 }
 
-/// A path that is being drawn.
+/// An upgrade path under construction.
 struct Draft<'a> {
     path: UpgradePath,
     state: ExpectedState,
@@ -200,7 +200,7 @@ struct Draft<'a> {
 }
 
 impl Draft<'_> {
-    /// Adds a step if it is supported now, and returns whether it is.
+    /// Adds `step` if the current state supports it, and returns whether it was added.
     fn add(&mut self, step: Step) -> bool {
         let Ok(next) = self.state.after(step) else {
             return false;
@@ -303,7 +303,7 @@ impl Draft<'_> {
         self.roll_back() && self.rng.chance(2, 3)
     }
 
-    /// Adds up to three changes of features or voters, each with this probability after the one before it.
+    /// Adds up to three feature or voter changes. Each further change has probability `numerator / denominator`.
     fn add_maintenance(&mut self, numerator: u64, denominator: u64) {
         for _ in 0..3 {
             if !self.rng.chance(numerator, denominator) || !(0..10).any(|_| self.add_change()) {

@@ -9,7 +9,7 @@ use releases::KnownBug;
 pub struct Hazard {
     /// The id of the bug, or the name of the finding.
     pub name: &'static str,
-    /// When it happens, and what goes wrong.
+    /// The trigger and the effect of the problem.
     pub precondition: &'static str,
     /// What an operator can do; `None` if no workaround is recorded.
     pub workaround: Option<&'static str>,

@@ -21,11 +21,11 @@ use super::step::{FeatureLevel, RollOrder, Step};
 use super::{preamble, workload};
 use crate::cluster::{Cluster, add_voter, remove_voter, selector, update_feature};
 
-/// The bound of the liveness properties, after the longest fault.
+/// The time limit of each wait: the liveness bound plus the longest fault.
 const TIMEOUT: Time = Time::from_secs(70);
-const QUORUM_WORKS: &str = "LIVE-1";
-const BROKERS_SERVE: &str = "LIVE-2";
-const NODES_CATCH_UP: &str = "LIVE-3";
+const QUORUM_LIVENESS: &str = "LIVE-1";
+const BROKER_LIVENESS: &str = "LIVE-2";
+const CATCH_UP_LIVENESS: &str = "LIVE-3";
 /// The pauses in milliseconds before each repetition of a request. A leader refuses kraft.version 1 for some seconds after its election.
 const BACKOFFS: [u64; 7] = [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000];
 
@@ -43,7 +43,7 @@ fn response(code: &str) -> Fact {
 }
 
 impl Operator<'_> {
-    /// The part of a step that has no faults. A disk may be erased only while the other voters have all that is committed.
+    /// Runs the fault-free preparation of a step. A disk is erased only after the other voters have all committed records.
     pub(super) fn prepare(&mut self, step: Step) -> Option<()> {
         match step {
             Step::AddController => self.format(self.newest_controller(), None),
@@ -59,7 +59,7 @@ impl Operator<'_> {
                 for registration in workload::broker_upgrades(&self.cluster.run) {
                     self.cluster.perform(registration);
                 }
-                self.wait([Fact::Answered], NODES_CATCH_UP)?;
+                self.wait([Fact::Answered], CATCH_UP_LIVENESS)?;
             }
             _ => {}
         }
@@ -126,9 +126,9 @@ impl Operator<'_> {
         self.recover(&self.goal.nodes())?;
         if !self.goal.setup.broker_ids().is_empty() {
             let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
-            self.wait([in_sync], BROKERS_SERVE)?;
+            self.wait([in_sync], BROKER_LIVENESS)?;
         }
-        self.wait(self.levels(), QUORUM_WORKS)?;
+        self.wait(self.levels(), QUORUM_LIVENESS)?;
         let voters = &self.goal.voters;
         let membership = (1..=self.newest_controller().0).map(NodeId).map(|id| {
             if voters.contains(&id) {
@@ -137,11 +137,11 @@ impl Operator<'_> {
                 Fact::NonVoter(Spanned::unspanned(id))
             }
         });
-        self.wait(membership, QUORUM_WORKS)?;
+        self.wait(membership, QUORUM_LIVENESS)?;
         let voter = self.rng.pick(&Vec::from_iter(voters)).map(|id| **id);
         let node = selector(voter.expect("a quorum has a voter"));
         self.cluster.perform(ClientAction::DescribeFeatures(node));
-        self.wait([Fact::Answered], NODES_CATCH_UP)?;
+        self.wait([Fact::Answered], CATCH_UP_LIVENESS)?;
         self.cluster.audit();
         Some(())
     }
@@ -158,7 +158,7 @@ impl Operator<'_> {
         }
         for _ in 0..if self.goal.setup.has_clients { 8 } else { 0 } {
             self.send_client_request();
-            self.wait([Fact::Answered], NODES_CATCH_UP)?;
+            self.wait([Fact::Answered], CATCH_UP_LIVENESS)?;
         }
         let has_history = |run: &Run, id: NodeId| {
             let process = run.world().machine(id).and_then(world::Machine::process);
@@ -215,7 +215,7 @@ impl Operator<'_> {
         if nodes.iter().any(|id| self.cluster.run.is_up(*id)) {
             self.wait(
                 [Fact::Down(Nodes::from_ids(nodes.to_vec()))],
-                NODES_CATCH_UP,
+                CATCH_UP_LIVENESS,
             )?;
         }
         Some(())
@@ -264,14 +264,14 @@ impl Operator<'_> {
     fn restart(&mut self, id: NodeId, release: Release) -> Option<()> {
         if let Some(in_sync) = RollingRestart::lagging_brokers(&self.cluster.run, id) {
             self.cluster
-                .wait_unless_exited(in_sync, TIMEOUT, BROKERS_SERVE)
+                .wait_unless_exited(in_sync, TIMEOUT, BROKER_LIVENESS)
                 .then_some(())?;
         }
         self.send_client_request();
         self.stop(&[id])?;
         // A quorum of three or more must work while one node is down. Some restarts are too quick to show that.
         if self.goal.voters.len() >= 3 && self.rng.chance(2, 3) {
-            self.wait([Fact::Writable], QUORUM_WORKS)?;
+            self.wait([Fact::Writable], QUORUM_LIVENESS)?;
             self.send_client_request();
         }
         self.cluster
@@ -281,7 +281,7 @@ impl Operator<'_> {
     }
 
     fn recover(&mut self, nodes: &[NodeId]) -> Option<()> {
-        self.wait([Fact::Writable], QUORUM_WORKS)?;
+        self.wait([Fact::Writable], QUORUM_LIVENESS)?;
         self.catch_up(nodes)?;
         let brokers: Vec<Fact> = nodes
             .iter()
@@ -290,7 +290,7 @@ impl Operator<'_> {
         if brokers.is_empty() {
             Some(())
         } else {
-            self.wait(brokers, BROKERS_SERVE)
+            self.wait(brokers, BROKER_LIVENESS)
         }
     }
 
@@ -305,7 +305,7 @@ impl Operator<'_> {
         } else {
             Fact::CaughtUp(Nodes::from_ids(nodes.to_vec()))
         };
-        self.wait(committed.chain([is_ready]), NODES_CATCH_UP)
+        self.wait(committed.chain([is_ready]), CATCH_UP_LIVENESS)
     }
 
     fn join(&mut self, id: NodeId) -> Option<()> {
@@ -329,7 +329,7 @@ impl Operator<'_> {
     fn change_voters(&mut self, request: &ClientAction, goal: Fact) -> Option<()> {
         self.send_client_request();
         self.send_with_retries(request, &goal.clone().into())?;
-        self.wait([goal], QUORUM_WORKS)
+        self.wait([goal], QUORUM_LIVENESS)
     }
 
     fn update(&mut self, update: FeatureLevel, change: UpgradeType, code: &str) -> Option<()> {
@@ -339,29 +339,29 @@ impl Operator<'_> {
         changes.retain(|level| !self.cluster.run.holds(&level.clone().into()));
         self.send_client_request();
         self.send_with_retries(&request, &response(code).into())?;
-        self.wait([response(code)].into_iter().chain(changes), QUORUM_WORKS)?;
+        self.wait([response(code)].into_iter().chain(changes), QUORUM_LIVENESS)?;
         self.send_client_request();
         Some(())
     }
 
     fn commit_probe(&mut self) -> Option<()> {
-        self.wait([Fact::Writable], QUORUM_WORKS)?;
+        self.wait([Fact::Writable], QUORUM_LIVENESS)?;
         self.commit(&workload::probe(&self.cluster.run))
     }
 
     fn commit(&mut self, request: &ClientAction) -> Option<()> {
         self.send_with_retries(request, &response("NONE").into())?;
-        self.wait([response("NONE")], QUORUM_WORKS)
+        self.wait([response("NONE")], QUORUM_LIVENESS)
     }
 
     /// Sends a request until it succeeds or `goal` holds, but only a few times. The caller checks the result.
     fn send_with_retries(&mut self, request: &ClientAction, goal: &Condition) -> Option<()> {
         for backoff in BACKOFFS {
             if !self.cluster.run.holds(&Fact::Writable.into()) {
-                self.wait([Fact::Writable], QUORUM_WORKS)?;
+                self.wait([Fact::Writable], QUORUM_LIVENESS)?;
             }
             self.cluster.perform(request.clone());
-            self.wait([Fact::Answered], NODES_CATCH_UP)?;
+            self.wait([Fact::Answered], CATCH_UP_LIVENESS)?;
             if self.cluster.run.holds(goal) || self.cluster.run.holds(&response("NONE").into()) {
                 break;
             }

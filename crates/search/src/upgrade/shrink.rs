@@ -96,7 +96,7 @@ impl UpgradePath {
     }
 }
 
-/// The same operation in a form that a smaller cluster can take.
+/// Returns a variant of `step` that is also valid in a smaller cluster.
 fn simplify_step(step: Step) -> Step {
     match step {
         Step::Roll(release, _) | Step::PartialRoll(release, ..) | Step::Restart(release) => {
@@ -115,7 +115,7 @@ fn signature(verdict: &Verdict) -> Option<(Failure, Option<Vec<&'static str>>)> 
 }
 
 impl Checker {
-    /// Like [`Self::check`], but a failure has the verdict of the simplest path that was found to fail in the same way.
+    /// Like [`Self::check`], but shrinks a failed path, and reports the verdict of the simplest path with the same failure.
     pub fn check_and_shrink(&self, path: &UpgradePath) -> Result<Verdict, Error> {
         self.check(path).map_err(|error| match error {
             Error::Failed(verdict) => Error::Failed(Box::new(self.shrink(
@@ -127,18 +127,18 @@ impl Checker {
         })
     }
 
-    /// Shrinks until nothing simpler fails, `event_budget` events were simulated, or `must_stop` returns true.
+    /// Shrinks until nothing simpler fails, `event_budget` events were simulated, or `should_stop` returns true.
     #[doc(hidden)]
     pub fn shrink(
         &self,
         verdict: Verdict,
         event_budget: u64,
-        must_stop: &dyn Fn() -> bool,
+        should_stop: &dyn Fn() -> bool,
     ) -> Verdict {
         let Some(target) = signature(&verdict) else {
             return verdict;
         };
-        self.search(verdict, event_budget, must_stop, |execution| {
+        self.search(verdict, event_budget, should_stop, |execution| {
             let verdict = execution
                 .evidence()
                 .has(&target.0)
@@ -154,9 +154,9 @@ impl Checker {
         verdict: Verdict,
         target: &str,
         event_budget: u64,
-        must_stop: &dyn Fn() -> bool,
+        should_stop: &dyn Fn() -> bool,
     ) -> Verdict {
-        self.search(verdict, event_budget, must_stop, |execution| {
+        self.search(verdict, event_budget, should_stop, |execution| {
             Some(self.judge(execution)).filter(|verdict| {
                 verdict
                     .judgement
@@ -170,7 +170,7 @@ impl Checker {
         &self,
         mut best: Verdict,
         mut event_budget: u64,
-        must_stop: &dyn Fn() -> bool,
+        should_stop: &dyn Fn() -> bool,
         reproduce: impl Fn(Execution<'_>) -> Option<Verdict>,
     ) -> Verdict {
         let mut attempt = 0;
@@ -179,7 +179,7 @@ impl Checker {
             candidates
                 .retain(|path| attempt <= OTHER_SEEDS || path.steps.len() < best.path.steps.len());
             for mut path in candidates {
-                if event_budget == 0 || must_stop() {
+                if event_budget == 0 || should_stop() {
                     break 'search;
                 }
                 path.seed = path.seed.wrapping_add(attempt);
@@ -187,7 +187,7 @@ impl Checker {
                     .execute(&path)
                     .expect("the arguments were valid for the longer path");
                 event_budget = event_budget.saturating_sub(execution.events().max(1));
-                if let Some(simpler) = reproduce(execution).filter(|_| !must_stop()) {
+                if let Some(simpler) = reproduce(execution).filter(|_| !should_stop()) {
                     (best, attempt) = (simpler, 0);
                     continue 'search;
                 }

@@ -60,7 +60,7 @@ pub struct FeatureLevel {
     pub level: i16,
 }
 
-/// A fault of one node during a step. The seed draws its moment from a run of that step without it.
+/// A fault that is injected into one node at a random moment of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Fault {

@@ -3,7 +3,7 @@ use releases::Release;
 
 use super::step::FeatureLevel;
 
-/// The ids of controllers stay below those of the brokers.
+/// The maximum number of controllers, which keeps their ids below those of the brokers.
 pub(super) const MAX_CONTROLLERS: usize = 10;
 pub(super) const MAX_BROKERS: usize = 30;
 
@@ -42,6 +42,7 @@ pub enum Unsupported {
     StaticQuorum,
     /// Only a separate controller among at least three voters can be retired or replaced.
     #[error("node {0} must be one of at least three voters, and no broker")]
+    #[deprecated = "RENAME NotRemovable"]
     Indispensable(NodeId),
     /// The step does not apply to the current state, such as a partial roll of all nodes.
     #[error("{0}")]

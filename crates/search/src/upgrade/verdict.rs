@@ -144,7 +144,7 @@ impl Verdict {
             .collect()
     }
 
-    /// The earliest of the worst violations: a new one if there is one, and an accepted one only if there is no other.
+    /// The violation that decides the outcome. Failures rank before accepted violations, new before known, and then earlier before later.
     pub fn decisive_violation(&self) -> Option<&JudgedViolation> {
         self.judgement.violations().min_by_key(|entry| {
             let is_known = entry

@@ -13,7 +13,7 @@ use crate::cluster::{MetadataRequests, SCRIPTED_BROKERS};
 
 const ENTITIES: [&str; 8] = [
     "create-topic orders partitions 2 config retention.ms 86400000 config cleanup.policy compact",
-    // With a config, this topic would give most paths CONFIG-OF-A-DELETED-TOPIC. The random requests still trigger that.
+    // This topic has no config, because deleting it would then trigger the known bug CONFIG-OF-A-DELETED-TOPIC on most paths.
     "create-topic obsolete",
     "alter-config cluster set log.retention.ms 3600000",
     "create-acl allow User:alice read topic orders",

@@ -68,7 +68,7 @@ fn transition(from: &str, to: &str) -> CoverageEvent {
 
 /// The coverage points that runs on these releases must eventually reach: each role transition that Kafka documents, and the loss
 /// of each kind of message.
-pub(super) fn to_reach(rules: &[Rules]) -> BTreeSet<CoverageEvent> {
+pub(super) fn goals(rules: &[Rules]) -> BTreeSet<CoverageEvent> {
     let mut points = BTreeSet::new();
     for release in rules {
         let changes = if release.raft.pre_vote == PreVote::Absent {

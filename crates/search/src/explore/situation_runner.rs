@@ -24,14 +24,14 @@ const STABLE_FOR: Time = Time::from_secs(15);
 /// Pairs of indexes into a list of nodes.
 type Links = &'static [(usize, usize)];
 /// The links to cut among five nodes. Two nodes are left with one link each, and the other three still reach each other.
-const FROM_THE_START: Links = &[(0, 1), (0, 3), (0, 4), (1, 2), (1, 4)];
+const INITIAL_CUTS_5_NODES: Links = &[(0, 1), (0, 3), (0, 4), (1, 2), (1, 4)];
 /// The link to cut among three nodes.
-const FROM_THE_START_OF_THREE: Links = &[(0, 1)];
+const INITIAL_CUTS_3_NODES: Links = &[(0, 1)];
 /// The links to cut among five nodes. Index 0 is the leader and reaches three followers, two of which reach each other. Index 2
 /// reaches only one of those two.
-const AROUND_LEADER: Links = &[(0, 2), (1, 2), (1, 3), (1, 4), (2, 4)];
+const LEADER_CUTS_5_NODES: Links = &[(0, 2), (1, 2), (1, 3), (1, 4), (2, 4)];
 /// The link to cut among three nodes. The leader reaches one follower, which reaches the other.
-const AROUND_LEADER_OF_THREE: Links = &[(0, 2)];
+const LEADER_CUTS_3_NODES: Links = &[(0, 2)];
 
 impl Situation {
     /// Waits until the quorum works, and brings it into the situation. Returns the duration of the last recovery, or `None` if the
@@ -41,7 +41,7 @@ impl Situation {
         if self == Situation::CutFromTheStart {
             let mut order = cluster.ids();
             rng.shuffle(&mut order);
-            cut_links(cluster, &order, FROM_THE_START_OF_THREE, FROM_THE_START);
+            cut_links(cluster, &order, INITIAL_CUTS_3_NODES, INITIAL_CUTS_5_NODES);
         }
         cluster.start_all(|| Time::ZERO);
         let has_leader = Condition::all([Fact::Working, Fact::Leader(None)]);
@@ -69,7 +69,7 @@ impl Situation {
                 let mut order = cluster.others(leader);
                 rng.shuffle(&mut order);
                 order.insert(0, leader);
-                cut_links(cluster, &order, AROUND_LEADER_OF_THREE, AROUND_LEADER);
+                cut_links(cluster, &order, LEADER_CUTS_3_NODES, LEADER_CUTS_5_NODES);
                 check_stable_leader(cluster, leader)
             }
             Situation::TwoLeadersInARow => {
@@ -168,8 +168,7 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     await_progress_on_all(cluster)
 }
 
-/// A node loses its disk while every other node has the whole log. Any of them still knows what is committed, and none will be a
-/// candidate in an epoch in which the lost vote was cast.
+/// Replaces the disk of a random node. All nodes first catch up, so that losing the node's records and vote is safe.
 fn replace_random_disk(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> Option<Time> {
     cluster.eventually(Fact::InStep, CLUSTER_RECOVERS)?;
     let ids = cluster.ids();
