@@ -106,7 +106,6 @@ fn replaced_credentials(
         .collect()
 }
 
-/// Bootstrap records that an activation has written.
 #[derive(Clone, Debug)]
 struct WrittenBootstrap {
     epoch: i32,
@@ -123,7 +122,6 @@ pub(crate) struct Bootstraps {
     /// The controllers that were formatted after the last commit of bootstrap records.
     formatted_since: BTreeSet<NodeId>,
     uncommitted: Vec<WrittenBootstrap>,
-    /// The last bootstrap records that were committed.
     committed: Option<WrittenBootstrap>,
     outcome: BootstrapOutcome,
 }

@@ -13,7 +13,6 @@ const START: u8 = 5;
 
 const LISTENERS: [Listener; 3] = [Listener::Loader, Listener::Controller, Listener::Recorder];
 
-/// The last callback of each listener of a process.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LastCallbacks([u8; 3]);
 

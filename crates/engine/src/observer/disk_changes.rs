@@ -93,7 +93,6 @@ impl DiskChanges {
         );
     }
 
-    /// Records that a process runs on the disk.
     pub(super) fn on_start(&mut self, node: NodeId) {
         self.originals.remove(&node);
         self.unchanged_nodes.remove(&node);

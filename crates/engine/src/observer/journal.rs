@@ -82,9 +82,9 @@ pub enum JournalEvent {
     LegacyFileDeleted,
 }
 
-/// The verbosity level at which an entry is printed.
+/// The importance of an entry, which decides where it is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[deprecated = "RENAME Verbosity"]
+#[deprecated = "RENAME Importance"]
 pub enum Weight {
     /// The entry is printed below the command during which it happened.
     Headline,
@@ -120,7 +120,7 @@ impl JournalEvent {
         }
     }
 
-    #[deprecated = "RENAME verbosity"]
+    #[deprecated = "RENAME importance"]
     pub fn weight(&self) -> Weight {
         match self {
             JournalEvent::Refused(_)

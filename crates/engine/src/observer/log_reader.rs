@@ -66,7 +66,6 @@ impl LogReader {
         self.end_of_batches().max(self.last_segment)
     }
 
-    /// The offset after the last known batch.
     fn end_of_batches(&self) -> i64 {
         self.entries
             .last()

@@ -18,15 +18,12 @@ pub(super) struct MachineState {
     pub(super) up: bool,
     pub(super) epoch: Option<i32>,
     pub(super) role: Option<raft::Role>,
-    /// Whether a violation of the listener contract was already reported.
     pub(super) has_contract_violation: bool,
     pub(super) claim_epoch: Option<i32>,
     pub(super) activations: usize,
     pub(super) warnings: usize,
     pub(super) high_watermark: Option<i64>,
-    /// The raw content of `quorum-state`.
     pub(super) quorum_state_bytes: Bytes,
-    /// The parsed content of `quorum-state`.
     pub(super) quorum_state: Option<QuorumStateFile>,
     pub(super) listing: Listing,
     /// Number of disk operations when the listing was last updated.
@@ -51,7 +48,6 @@ pub(super) struct MachineState {
 #[derive(Clone, Debug, Default)]
 pub(super) struct CheckedState {
     pub(super) has_deleted_legacy_file: bool,
-    /// The latest durable snapshot.
     pub(super) durable_snapshot: Option<OffsetAndEpoch>,
     /// Whether the log and `quorum-state` were durable.
     pub(super) is_durable: bool,
@@ -72,11 +68,9 @@ pub(super) struct CheckedState {
     pub(super) image_offset: i64,
     /// The last checked stable offset of the controller.
     pub(super) stable_offset: i64,
-    /// The id of the last snapshot that the controller loaded.
     pub(super) loaded_snapshot: Option<OffsetAndEpoch>,
 }
 
-/// The last observation of a leader.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LeaderState {
     pub(super) epoch: i32,

@@ -41,7 +41,6 @@ impl Observer {
         observer
     }
 
-    /// Records that an unexpected error was injected into the process of a node.
     pub(crate) fn record_injected_error(&mut self, node: NodeId) {
         let faults = self.results.faults.entry(node).or_default();
         faults.was_error_injected = true;
@@ -169,7 +168,6 @@ impl Observer {
         self.results.journal
     }
 
-    /// Sets the journal, and returns the old one.
     pub(crate) fn replace_journal(&mut self, journal: Vec<JournalEntry>) -> Vec<JournalEntry> {
         std::mem::replace(&mut self.results.journal, journal)
     }
@@ -316,13 +314,11 @@ impl Observer {
         self.results.record(at, None, event);
     }
 
-    /// Writes a command of the scenario to the journal.
     pub(crate) fn record_action(&mut self, at: Time, command: String, kind: CommandKind) {
         let (event, data) = (JournalEvent::Acted(command), EventData::Command(kind));
         self.results.record_data(at, None, event, data);
     }
 
-    /// Writes the response to a request to the journal.
     pub(crate) fn record_response(
         &mut self,
         at: Time,
@@ -365,7 +361,6 @@ impl Observer {
         observer.observe_process(state);
     }
 
-    /// Records the violation of a liveness property.
     pub(crate) fn report_breach(&mut self, now: Time, id: &str, breach: Breach) {
         self.results.report_breach(now, id, breach);
     }

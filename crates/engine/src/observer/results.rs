@@ -13,7 +13,6 @@ use super::journal::{JournalEntry, JournalEvent};
 /// The journal contains only this many batches from the end of a long input segment.
 const MAX_JOURNALED_BATCHES: usize = 50;
 
-/// The faults injected into the process of a node.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct InjectedFaults {
     /// Whether an unexpected error was injected into the current process.
@@ -129,7 +128,6 @@ impl Results {
         self.record_data(now, violation.node, event, data);
     }
 
-    /// Records the violation of a liveness property.
     pub(super) fn report_breach(&mut self, now: Time, id: &str, breach: Breach) {
         let is_new = self.invariants.report_liveness(now, id, breach);
         self.record_violations(now, usize::from(is_new));

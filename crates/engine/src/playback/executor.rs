@@ -118,7 +118,6 @@ pub(super) fn run_with(
     ))
 }
 
-/// A scenario that is being executed.
 pub(super) struct Executor<'l, 's> {
     pub(super) run: Run,
     pub(super) agent: ScenarioAgent,

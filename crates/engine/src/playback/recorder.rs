@@ -62,7 +62,6 @@ pub(super) struct Recorder {
     journal_len: usize,
 }
 
-/// The last recorded state of a node.
 #[derive(Clone, Debug, Default)]
 struct RecordedNode {
     operations: u64,

@@ -65,7 +65,6 @@ pub(super) struct ScenarioAgent {
     printed_bytes: usize,
     /// Number of journal entries that were already printed.
     printed_entries: usize,
-    /// Number of performed actions.
     actions: u64,
     /// The violation, and the number of events, that end the run before the end of the scenario.
     pub(super) trial: Option<(TrialEnd, u64)>,
@@ -350,7 +349,6 @@ impl ScenarioAgent {
         }
     }
 
-    /// Fails because a condition is not true.
     pub(super) fn fail_condition(
         &mut self,
         run: &Run,
@@ -408,7 +406,6 @@ impl ScenarioAgent {
         self.failures.push(Problem::new(span.clone(), message));
     }
 
-    /// Prints the output of the last action.
     pub(super) fn print_output(&mut self, run: &mut Run) {
         for output in run.take_output() {
             match output {

@@ -16,7 +16,6 @@ use world::{AdminRequest, AdminResponse};
 use super::executor::Executor;
 use super::saver::SavePoint;
 
-/// Maximum time for one batch.
 const BATCH_TIMEOUT: Time = Time::from_secs(30);
 
 impl Executor<'_, '_> {

@@ -132,7 +132,6 @@ impl Effects {
         }
     }
 
-    /// Records that the current command has no effect.
     pub(super) fn no_effect(&mut self, why: &str) {
         self.record(Effect::None, || String::from(why));
     }

@@ -56,7 +56,6 @@ pub struct Run {
     /// The number of storage tool runs so far. Each run generates ids from its own random stream.
     pub(super) formats: u32,
     pub(crate) effects: Effects,
-    /// Open requests by number.
     pub(super) open_requests: BTreeMap<u32, (NodeId, String, CommandKind)>,
     /// `None` if the last request command did not send a request.
     pub(super) last_request: Option<LastRequest>,

@@ -30,7 +30,6 @@ impl Run {
             .flat_map(invariants::CommittedBatch::metadata)
     }
 
-    /// The running processes.
     pub(crate) fn processes(&self) -> impl Iterator<Item = NodeView<'_>> {
         self.world.machines().filter_map(Machine::process)
     }

@@ -20,7 +20,6 @@ pub use self::ClusterSpec as Setting;
 
 /// The cluster id in all scenarios.
 pub const CLUSTER_ID: &str = "c2NlbmFyaW8tY2x1c3Rlcg";
-/// The port of every controller listener.
 const PORT: u16 = 9093;
 const BROKER_PORT: u16 = 9092;
 /// The directory of the metadata log on every node.

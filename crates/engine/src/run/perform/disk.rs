@@ -383,7 +383,6 @@ fn truncate(content: &Bytes, keep: TruncateTo, file: &Spanned<FileRef>) -> Resul
     Ok(out.into())
 }
 
-/// A batch with the first records of another batch.
 fn first_records(batch: &Batch, records: usize) -> Batch {
     let (offset, epoch) = (batch.base_offset(), batch.leader_epoch());
     let mut builder = if batch.is_control() {

@@ -61,7 +61,6 @@ impl Run {
         self.observer.inspect(now, id, &inspection);
     }
 
-    /// Reports the content of a formatted disk to the invariants.
     pub(super) fn report_format(
         &mut self,
         id: NodeId,

@@ -142,7 +142,6 @@ impl Run {
         self.select_all(nodes)
     }
 
-    /// The selected nodes that are running.
     pub(crate) fn select_running(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
         for machine in self
             .select_all(nodes)
