@@ -47,7 +47,6 @@ const MAX_SHOWN_CHARS: usize = 40;
 struct ProfileFile<'a> {
     text: &'a str,
     entries: Entries,
-    /// The entries below `[faults]`.
     faults: Entries,
 }
 

@@ -182,7 +182,6 @@ struct Search<'a> {
     events: u64,
     files: &'a InputFiles,
     find_first: &'a FindFirst<'a>,
-    /// The remaining budget, in events.
     event_budget: u64,
     runs: u64,
 }

@@ -18,7 +18,6 @@ use scenario::{Command, Scenario, Spanned};
 use super::delta_bugs;
 use super::fewer_nodes::without_node;
 
-/// The seed of a scenario that declares none.
 const DEFAULT_SEED: u64 = 1;
 
 /// Shrinking tries to shorten a gap between two commands that is at least twice this long.
@@ -91,7 +90,6 @@ impl Script {
 
     // ── Fewer commands ──────────────────────────────────────────────────────────────────────────────────────────────
 
-    /// Removes the commands in `range` that are removable.
     pub(super) fn without(
         &self,
         range: Range<usize>,

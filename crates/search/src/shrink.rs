@@ -160,7 +160,6 @@ struct FailingRun {
     is_clean: bool,
     /// Whether real Kafka jars ran. Shrinking must not remove the line that selects them.
     has_real_node: bool,
-    /// The time at which each command began.
     start_times: Vec<Time>,
 }
 
@@ -212,7 +211,6 @@ struct Search<'a> {
     failing_run: FailingRun,
     files: &'a InputFiles,
     find_first: &'a FindFirst<'a>,
-    /// The remaining budget, in events.
     event_budget: u64,
     runs: u64,
 }
@@ -299,7 +297,6 @@ impl Search<'_> {
         }
     }
 
-    /// Removes the commands that have no effect on the run.
     fn remove_ineffective(&mut self) {
         for at in (0..self.script.len()).rev() {
             let max_events = self.failing_run.events;

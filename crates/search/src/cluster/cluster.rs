@@ -60,7 +60,6 @@ impl Cluster {
         self.run.world().fork_rng(label)
     }
 
-    /// All nodes except one.
     pub(crate) fn others(&self, excluded: NodeId) -> Vec<NodeId> {
         let mut ids = self.ids();
         ids.retain(|id| *id != excluded);
@@ -179,7 +178,6 @@ impl Cluster {
         self.act(ProcessAction::Crash(Nodes::single(id)));
     }
 
-    /// Allows the supervisor to restart a node.
     pub(crate) fn allow_restart(&mut self, id: NodeId, after: Time) {
         self.director.allow_restart(self.run.now() + after, id);
     }
@@ -194,7 +192,6 @@ impl Cluster {
         self.run.observer_mut().skip(skip);
     }
 
-    /// The number of commands so far.
     pub(crate) fn commands(&self) -> usize {
         self.preamble.len() + self.director.commands()
     }

@@ -227,7 +227,6 @@ impl Director {
         self.script.len()
     }
 
-    /// The actions so far.
     pub(crate) fn actions(&self) -> impl Iterator<Item = &Action> {
         self.script.iter().filter_map(|command| match command {
             Command::Timing(Timing::At(_, command)) => match &**command {

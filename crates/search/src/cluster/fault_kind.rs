@@ -12,9 +12,7 @@ pub(crate) enum FaultKind {
     Stop,
     /// A network partition between two nodes, in one or both directions.
     Partition,
-    /// A node is isolated from all others.
     Isolate,
-    /// The process is paused for a while.
     Pause,
     /// Some messages on a link are lost.
     Drop,
@@ -29,7 +27,6 @@ pub(crate) enum FaultKind {
     ReadError,
     /// The wall clock jumps, or drifts for a while.
     ClockSkew,
-    /// A link has low bandwidth.
     LowBandwidth,
     /// Some of the next messages of one kind are lost or delayed.
     TargetedMessages,
@@ -41,7 +38,6 @@ pub(crate) enum FaultKind {
     EarlyStop,
     /// The disk has no space left for a while, or is read-only.
     FullDisk,
-    /// Every disk operation is slow for a while.
     SlowDisk,
 }
 

@@ -65,7 +65,6 @@ const QUOTAS: [&str; 5] = [
     "no_such_rate",
 ];
 
-/// A generator of random requests.
 pub(crate) struct MetadataRequests<'a> {
     pub(crate) rng: &'a mut Rng,
     pub(crate) image: &'a MetadataImage,

@@ -102,7 +102,6 @@ impl ClusterShape {
         (voters, observers)
     }
 
-    /// The lines of `server.properties`.
     fn properties(&self) -> Vec<Declaration> {
         let settings = self.settings.iter();
         let mut lines: Vec<Declaration> = settings

@@ -22,7 +22,6 @@ fn has_unexpected_exit(run: &Run) -> bool {
 }
 
 impl Cluster {
-    /// Performs an action at once.
     pub(crate) fn perform(&mut self, action: impl Into<Action>) {
         let action = action.into();
         self.director.apply(&mut self.run, &action);

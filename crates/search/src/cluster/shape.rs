@@ -227,7 +227,6 @@ impl ClusterShape {
         self.quorum
     }
 
-    /// The release of each controller.
     pub(crate) fn releases(&self) -> impl Iterator<Item = (NodeId, Release)> {
         self.nodes.iter().map(|(id, rules)| (*id, rules.release))
     }

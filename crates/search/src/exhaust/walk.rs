@@ -117,7 +117,6 @@ pub(super) struct State {
     /// The nodes that wrote or sent in the last instant.
     pub(super) last_active_nodes: Vec<NodeId>,
     pub(super) deviations: Vec<Command>,
-    /// The time of the last deviation.
     pub(super) last_deviation: Time,
     /// The time that the recorded commands have reached; at first the end of the input scenario.
     pub(super) recorded_until: Time,

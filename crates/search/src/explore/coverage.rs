@@ -86,7 +86,6 @@ pub(super) fn goals(rules: &[Rules]) -> BTreeSet<CoverageEvent> {
     points
 }
 
-/// The coverage points that the run of a cluster reached.
 pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
     let (run, mut points) = (&cluster.run, BTreeSet::new());
     let mut roles: BTreeMap<NodeId, &str> = BTreeMap::new();

@@ -11,7 +11,6 @@ use crate::cluster::{Cluster, ClusterShape, parse_action};
 const ZERO_CHECKPOINT: &str = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
 const VERSIONS: [&str; 5] = ["3.7-IV4", "3.9-IV0", "4.0-IV3", "4.1-IV1", "4.3-IV0"];
 
-/// The state and the format options of one directory.
 #[derive(Clone)]
 struct Directory {
     /// 0: no bootstrap file. 1: only the legacy file. 2: the legacy file, and a zero checkpoint with only control

@@ -23,9 +23,7 @@ use crate::delta_bugs;
 const START_SPREAD_MS: u64 = 3_000;
 /// How long random faults are injected after a scripted [`Situation`].
 const RANDOM_FAULT_DURATION: Time = Time::from_secs(5);
-/// The quorum sizes that are drawn for a first start.
 const FIRST_START_SIZES: &[u64] = &[1, 2, 3, 3, 3, 4, 5];
-/// The initial quorum sizes that are drawn for profile `membership`.
 const MEMBERSHIP_SIZES: &[u64] = &[3, 4, 5];
 
 const BROKER_PROFILE_SIZES: &[u64] = &[1, 3, 3];

@@ -75,7 +75,6 @@ pub(super) fn send_and_wait(
     cluster.eventually(Fact::Answered, ALL_CATCH_UP)
 }
 
-/// Matches any offset greater than this one.
 pub(super) fn greater_than(offset: i64) -> Count {
     Count::AtLeast(offset + 1)
 }

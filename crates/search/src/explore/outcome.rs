@@ -37,7 +37,6 @@ pub struct SeedOutcome {
 }
 
 impl SeedOutcome {
-    /// Collects the outcome of a finished cluster.
     pub(super) fn of(
         cluster: Cluster,
         seed: u64,

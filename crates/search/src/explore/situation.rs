@@ -32,7 +32,6 @@ pub enum Situation {
     DiskLost,
 }
 
-/// A situation with its name on the command line, its quorum sizes and its description.
 struct Row {
     situation: Situation,
     name: &'static str,
@@ -132,7 +131,6 @@ impl Situation {
         self.row().default_sizes
     }
 
-    /// Draws the situation of a seed from `candidates`.
     pub(super) fn draw(seed: u64, candidates: &[Situation]) -> Situation {
         let mut rng = Rng::from_seed(seed).fork("situation");
         *rng.pick(candidates)
