@@ -9,7 +9,7 @@ use kraftsim_tests::readers::{self, BATCH_READERS, FILE, Reader, TEXT_READERS};
 use raft_log::Corrupt;
 use rayon::prelude::*;
 
-/// The number of damaged positions in a file.
+/// Selects the byte positions at which a file is damaged.
 #[derive(Clone, Copy)]
 enum Coverage {
     /// All bytes of the smallest files of each kind, and some bytes of all others. This is for normal test runs.
@@ -23,8 +23,7 @@ enum Coverage {
 const SMALL_BYTES: usize = 300;
 /// Number of damaged positions in any larger file.
 const SAMPLED_POSITIONS: usize = 16;
-/// Maximum number of bytes in memory for each byte of a file. A record of a dozen bytes becomes a typed value of
-/// hundreds of bytes.
+/// Maximum memory per input byte. Decoding can expand a record of a dozen bytes to hundreds of bytes.
 const MAX_MEMORY_PER_BYTE: u64 = 128;
 /// Memory that a reader needs for a file of any size: names, messages, and an empty log.
 const OVERHEAD: u64 = 32 * 1024;
@@ -48,7 +47,7 @@ fn batch_files() -> Vec<KafkaFile> {
     let mut files = distinct_by_size(|name| {
         matches!(name.rsplit('.').next(), Some("log" | "checkpoint")) && name != "quorum-state"
     });
-    // Large files show nothing new except their size.
+    // Skip large files, which add run time but no coverage.
     files.retain(|file| file.content.len() <= 16 * 1024);
     files
 }
@@ -84,7 +83,7 @@ fn read((name, reader): &Reader, bytes: &Bytes, context: &str) -> Vec<Corrupt> {
     errors
 }
 
-/// A thread allocates its caches at the first valid input. That memory does not count against the file.
+/// Runs every reader once, so that lazily allocated thread-local caches are not counted in later measurements.
 fn warm_up(file: &KafkaFile) {
     for (_, reader) in BATCH_READERS.iter().chain(TEXT_READERS) {
         reader(&file.content);
@@ -129,8 +128,8 @@ fn outside_checksum(file: &KafkaFile, position: usize) -> bool {
     let mut start = 0;
     for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
         if position < start + batch.size() {
-            let within = position - start;
-            return within < 8 || (12..16).contains(&within);
+            let position_in_batch = position - start;
+            return position_in_batch < 8 || (12..16).contains(&position_in_batch);
         }
         start += batch.size();
     }
@@ -140,20 +139,20 @@ fn outside_checksum(file: &KafkaFile, position: usize) -> bool {
 fn check_truncations(coverage: Coverage) {
     batch_files().par_iter().for_each(|file| {
         warm_up(file);
-        let mut ends = vec![0];
+        let mut batch_boundaries = vec![0];
         for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
-            ends.push(ends[ends.len() - 1] + batch.size());
+            batch_boundaries.push(batch_boundaries[batch_boundaries.len() - 1] + batch.size());
         }
         for position in positions(file, coverage) {
             let context = format!("{} cut at byte {position}", file.origin);
-            let cut = file.content.slice(..position);
-            let errors = read(&readers::named("batches"), &cut, &context);
+            let truncated = file.content.slice(..position);
+            let errors = read(&readers::named("batches"), &truncated, &context);
             assert_eq!(
                 errors.is_empty(),
-                ends.contains(&position),
+                batch_boundaries.contains(&position),
                 "{context}: {errors:?}"
             );
-            read_all(BATCH_READERS, &cut, &context);
+            read_all(BATCH_READERS, &truncated, &context);
         }
     });
 }
@@ -164,7 +163,7 @@ fn check_insertions(coverage: Coverage) {
         for position in positions(file, coverage) {
             let (before, after) = file.content.split_at(position);
             let context = format!("{} inflated at byte {position}", file.origin);
-            // Adds bytes, or lengths that exceed the remaining bytes.
+            // Insert bytes at the position, and then overwrite the position with a huge length.
             for inserted in [&[0_u8][..], &[0xff; 5]] {
                 let bytes = Bytes::from([before, inserted, after].concat());
                 read_damaged_batches(&bytes, &context);

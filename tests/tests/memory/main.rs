@@ -1,4 +1,4 @@
-//! The tests that count allocations. They are a program of their own, because the counting allocator slows every test down.
+//! Tests that count allocations. They have a separate binary, because the counting allocator would slow down all other tests.
 
 mod damage;
 mod search;

@@ -28,7 +28,7 @@ fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
-/// The known bugs of the release stay in these runs, so that a wrong attribution is possible.
+/// The known bugs of the release remain enabled, so that a wrong attribution is possible.
 #[test]
 fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
     let searches = read_searches(RESULTS).unwrap();
@@ -57,7 +57,7 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
         };
         let mut output = run_line(&line);
         if causes(&output).is_empty() {
-            // A known bug changes the schedule, so that the mutant does no harm.
+            // A known bug changed the schedule and masked the mutant. Retry with known bugs disabled.
             output = run_line(&format!("{line} --new-only"));
         }
         let causes = causes(&output);
@@ -215,17 +215,17 @@ fn other_seeds_expose_a_timing_dependency() {
 #[test]
 fn an_unreadable_scenario_leaves_no_report() {
     let folder = tempfile::tempdir().unwrap();
-    let [file, page] = ["a.scenario", "a.html"].map(|name| folder.path().join(name));
+    let [file, report] = ["a.scenario", "a.html"].map(|name| folder.path().join(name));
     for (text, code) in [("controllers 1\nstrat 1\n", 2), ("controllers 1\n", 0)] {
         write_file(&file, text);
         let output = run_cli(&[
             "run",
             file.to_str().unwrap(),
             "--report",
-            page.to_str().unwrap(),
+            report.to_str().unwrap(),
         ]);
         assert_eq!(
-            (output.code, page.exists()),
+            (output.code, report.exists()),
             (code, code == 0),
             "{output:?}"
         );

@@ -12,7 +12,6 @@ use kraftsim_tests::kafka_files::distinct_files;
 use proptest::prelude::*;
 use raft_log::batch::{Batch, BatchBuilder, read_batches};
 
-/// The values of a record that both sides read.
 #[derive(Debug, PartialEq, Eq)]
 struct RecordFields {
     offset: i64,
@@ -58,7 +57,7 @@ fn both_decode_real_batches_equally() {
         !file.tampered
             && [".log", ".checkpoint"]
                 .iter()
-                .any(|end| file.name.ends_with(end))
+                .any(|suffix| file.name.ends_with(suffix))
     });
     let batches: BTreeSet<Bytes> = batch_files
         .flat_map(|file| read_batches(&file.name, &file.content, 0).flatten())

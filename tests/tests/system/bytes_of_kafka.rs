@@ -22,11 +22,11 @@ use serde_json::Value;
 const NO_PRODUCERS: &[u8] = b"\x00\x01\x48\x67\x4b\xc7\x00\x00\x00\x00";
 
 #[test]
-fn every_file_is_read_and_rewrite_file() {
+fn every_file_round_trips() {
     let files = distinct_files();
     // Files next to a swapped segment and indexes that are being deleted are removed without being read.
-    let read = files.par_iter().filter(|file| kind(file) != "discarded");
-    let outcomes: Vec<(&'static str, Option<String>)> = read
+    let checked_files = files.par_iter().filter(|file| kind(file) != "discarded");
+    let outcomes: Vec<(&'static str, Option<String>)> = checked_files
         .map(|file| (kind(file), round_trip_error(file)))
         .collect();
     let problems: Vec<&String> = outcomes
@@ -91,8 +91,8 @@ fn without_suffix(name: &str) -> &str {
     stems.next().unwrap_or(name)
 }
 
-/// The error for the written file, if there is one. A damaged file must either be refused at a position inside the
-/// file, or come out unchanged.
+/// Decodes and re-encodes a file. Returns `None` on success, or else a description of the mismatch. For a deliberately damaged
+/// file, a decoding error at a position inside the file also counts as success.
 fn round_trip_error(file: &KafkaFile) -> Option<String> {
     let mismatch = |message: String| Some(format!("{}: {message}", file.origin));
     match rewrite_file(file) {
@@ -175,7 +175,7 @@ fn rewrite_batches(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     Ok(Bytes::from(bytes))
 }
 
-/// Writes the file with [`CheckpointWriter`], if it has the form that this type writes.
+/// Rewrites a checkpoint with [`CheckpointWriter`]. A file without a valid name or header is re-encoded batch by batch.
 fn rewrite_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     let reencoded_batches = rewrite_batches(name, content)?;
     let Ok(Some(parsed)) = parse_name(name) else {
@@ -225,7 +225,6 @@ fn rewrite_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     Ok(Bytes::from(bytes.concat()))
 }
 
-/// Writes the file with [`legacy::to_bytes`].
 fn rewrite_legacy(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     rewrite_batches(name, content)?;
     let file = LegacyFile::parse(name, content)?;
@@ -236,8 +235,7 @@ fn rewrite_legacy(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
         .expect("decoded records can be encoded"))
 }
 
-/// kraftsim must accept and refuse the same unusual texts of quorum-state as Kafka's reader (recorded by
-/// `tests/quorum-state-texts`).
+/// kraftsim must accept the same unusual `quorum-state` contents as Kafka (recorded by `tests/quorum-state-texts`).
 #[test]
 fn odd_quorum_states_are_read_as_kafka_reads_them() {
     let fixture = repository::root().join("tests/fixtures/quorum-state.jsonl");
@@ -245,8 +243,9 @@ fn odd_quorum_states_are_read_as_kafka_reads_them() {
     for line in std::fs::read_to_string(fixture).unwrap().lines() {
         let kafka_result: Value = serde_json::from_str(line).unwrap();
         let text = kafka_result["text"].as_str().unwrap();
-        let read = QuorumStateFile::parse("quorum-state", &Bytes::copy_from_slice(text.as_bytes()));
-        let read = read.ok().map(|state| {
+        let actual =
+            QuorumStateFile::parse("quorum-state", &Bytes::copy_from_slice(text.as_bytes()));
+        let actual = actual.ok().map(|state| {
             let id = |node: NodeId| i64::from(node.0);
             let (leader, voted) = (
                 state.leader_id.map(id),
@@ -261,8 +260,12 @@ fn odd_quorum_states_are_read_as_kafka_reads_them() {
                 kafka_result["voted"].as_i64(),
             )
         });
-        assert_eq!(read, expected, "{text}: Kafka: {}", kafka_result["refused"]);
-        counts[usize::from(read.is_some())] += 1;
+        assert_eq!(
+            actual, expected,
+            "{text}: Kafka: {}",
+            kafka_result["refused"]
+        );
+        counts[usize::from(actual.is_some())] += 1;
     }
     assert_eq!(counts, [94, 50], "refused, read");
 }

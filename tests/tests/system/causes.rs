@@ -39,7 +39,7 @@ fn the_page_lists_the_cause_of_every_outage() {
     );
 }
 
-/// The last phase of each case in `tests/ways-out` began after the recovery procedure was applied to real directories.
+/// `tests/ways-out` holds recordings of recovery procedures on real Kafka. In each case, the last phase follows the recovery.
 #[test]
 fn procedures_that_recovered_real_kafka_are_offered_and_work() {
     let kraftsim = Kraftsim::in_process();
@@ -47,7 +47,7 @@ fn procedures_that_recovered_real_kafka_are_offered_and_work() {
     assert!(cases.len() >= 10);
     cases.par_iter().for_each(|case| {
         let unpacked = case.unpack().unwrap();
-        // The recordings name the procedures in an earlier wording.
+        // Convert the recorded description of the procedure to the wording that `diagnose` prints.
         let applied_procedure = unpacked
             .spec
             .recovery_procedure

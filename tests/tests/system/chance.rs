@@ -19,10 +19,10 @@ use simulator::scenario::run::{Options, run};
 #[derive(Debug, Deserialize)]
 struct RecordedStarts {
     release: String,
-    seen: Vec<Outcome>,
+    #[serde(rename = "seen")]
+    outcomes: Vec<Outcome>,
 }
 
-/// The result of one start.
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
 struct Outcome {
     /// Whether the controller began its activation before the process exited.
@@ -33,8 +33,8 @@ struct Outcome {
 
 fn start(config: &str, release: &str, seed: u64) -> (Outcome, Vec<u8>) {
     let kraftsim = Kraftsim::in_process();
-    // The start is seconds after the first phase. After a longer time, the log would begin a new segment, and the
-    // controller would survive.
+    // `--now` is close to the time of the recording. At a later time, the log would roll a segment and the controller would
+    // survive.
     let args = format!("rehearse --now 2026-11-30 --on {release} --seed {seed} --json -c");
     let mut args: Vec<String> = args.split(' ').map(str::to_owned).collect();
     args.push(config.to_owned());
@@ -53,15 +53,15 @@ fn start(config: &str, release: &str, seed: u64) -> (Outcome, Vec<u8>) {
 #[test]
 fn activation_races_with_the_exit_after_a_loader_fault() {
     let recorded = root().join("tests/fixtures/chance/loader-fault.json");
-    let recorded = fs::read_to_string(recorded).expect("the repository carries what was recorded");
+    let recorded = fs::read_to_string(recorded).expect("the fixture exists");
     let recorded: Vec<RecordedStarts> =
-        serde_json::from_str(&recorded).expect("starts, by release");
+        serde_json::from_str(&recorded).expect("the fixture is valid");
     assert_eq!(recorded.len(), 2);
     let tmp = unpack_golden("g-zero-scram-4.0.2");
     let config = tmp.config("phase-2/node-1");
     for starts in recorded {
         let release = starts.release;
-        let recorded: BTreeSet<Outcome> = starts.seen.into_iter().collect();
+        let recorded: BTreeSet<Outcome> = starts.outcomes.into_iter().collect();
         assert_eq!(
             recorded.len(),
             3,
@@ -98,12 +98,12 @@ struct RecordedExits {
 #[test]
 fn two_or_three_controllers_exit_on_a_record_that_is_fatal_for_all() {
     let recorded = fs::read_to_string(root().join("tests/fixtures/chance/fatal-record.json"))
-        .expect("it is in the repository");
+        .expect("the fixture exists");
     for RecordedExits {
         release,
         level,
         exits,
-    } in serde_json::from_str::<Vec<_>>(&recorded).expect("starts, by release")
+    } in serde_json::from_str::<Vec<_>>(&recorded).expect("the fixture is valid")
     {
         let simulated = (1..=64).map(|seed| {
             let text = format!(

@@ -1,7 +1,6 @@
 //! Compares the complete output of commands with the files in `tests/cli`.
 //!
-//! `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- command_line` writes these files again. Review the diff
-//! afterwards.
+//! `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- command_line` regenerates the files.
 
 use kraftsim_tests::cli::{Session, unpack_golden};
 

@@ -12,8 +12,7 @@ use records::control::{
 };
 use records::{TaggedFields, Uuid};
 
-/// Decodes our encoding of `record` with kafka-protocol, asserts that re-encoding gives the same bytes, and returns the
-/// message.
+/// Decodes our encoding of `record` with kafka-protocol, and asserts that re-encoding the message gives the same bytes.
 fn round_trip<T: Decodable + Encodable>(record: impl Into<ControlRecord>, version: i16) -> T {
     let mut value = Vec::new();
     record

@@ -20,7 +20,7 @@ fn data_dir(node: u32) -> String {
     root().join(data).display().to_string()
 }
 
-/// The `server.properties` of three hosts, with an additional line in each. `{n}` is replaced by the node id.
+/// Writes the `server.properties` of three hosts, and returns the folder and the paths. `{n}` in `extra_lines` becomes the node id.
 fn configurations(extra_lines: &str) -> (TempDir, Vec<String>) {
     let folder = tempfile::tempdir().unwrap();
     let voters = "1@controller-1:9093,2@controller-2:9093,3@controller-3:9093";
@@ -78,7 +78,7 @@ fn hosts_may_use_the_same_log_dirs_path() {
     let (folder, configs) = configurations("");
     let in_place = [1, 2, 3].map(|node| format!("{node}={}", data_dir(node)));
     assert_metadata_kept(&rehearse(&configs, &in_place));
-    // The archives were made in the root of the host, and in the parent directory.
+    // An archive may be relative to the root directory of the host, or to the parent of the log directory.
     for name in [HOST_LOG_DIR, "data"] {
         let archives = [1, 2, 3].map(|node| pack(folder.path(), node, name));
         assert_metadata_kept(&rehearse(&configs, &archives));
@@ -98,8 +98,7 @@ fn a_data_path_without_a_log_directory_is_an_error() {
     assert_contains(&output.err, "no configuration is given for node 7");
 }
 
-/// The external ports differ from the internal ones. The address of a voter must also be found among the advertised
-/// addresses.
+/// With port mapping, the address of a voter matches its advertised listener instead of its bound listener.
 #[test]
 fn mapped_ports() {
     let (_folder, configs) = configurations(
@@ -122,7 +121,7 @@ fn container_environment_files_are_accepted() {
     assert_metadata_kept(&rehearse(&[path.display().to_string()], &[data]));
 }
 
-/// Keystores and passwords are in places that exist only in the pod.
+/// The configuration refers to keystores and passwords that exist only inside the pod.
 #[test]
 fn strimzi_properties_are_accepted() {
     let folder = tempfile::tempdir().unwrap();

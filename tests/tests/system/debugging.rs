@@ -1,4 +1,4 @@
-//! `shrink`, `sweep`, `explain` and the list of causes identify the real cause of a failure.
+//! Tests that `shrink`, `sweep`, `explain` and the causal trace of a violation identify the cause of a failure.
 
 use std::fs;
 
@@ -8,14 +8,14 @@ use simulator::observer::JournalEvent;
 use simulator::scenario::{parse, run as scenarios};
 use simulator::search::cause_of_violation;
 
-/// The exit status and the document of a command on this scenario.
-fn json(command: &[&str], scenario: &str) -> (u8, Value) {
+/// Runs a command on `scenario` with `--json`. Returns the exit status and the parsed output.
+fn run_json(command: &[&str], scenario: &str) -> (u8, Value) {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("case.scenario").display().to_string();
     fs::write(&file, scenario).unwrap();
-    let response = run_cli(&[command, &[&file, "--json"]].concat());
-    let document = serde_json::from_str(&response.out).unwrap_or_else(|_| panic!("{response:?}"));
-    (response.code, document)
+    let output = run_cli(&[command, &[&file, "--json"]].concat());
+    let document = serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}"));
+    (output.code, document)
 }
 
 const START_CLUSTER: &str =
@@ -25,11 +25,11 @@ const IRRELEVANT_COMMANDS: &str = "cut 1 2\nrun 1s\nheal\nrun 1s\ncreate-topic n
 
 /// Shrinks a scenario, asserts that the result fails like the original, and returns the remaining commands.
 fn shrink(scenario: &str) -> Vec<String> {
-    let (code, document) = json(&["shrink"], scenario);
+    let (code, document) = run_json(&["shrink"], scenario);
     assert_eq!((code, &document["violation"]), (0, &Value::Null));
     let text = document["scenario"].as_str().unwrap();
     let expectation = document["expectation"].as_str().unwrap();
-    // The shrunk scenario has version 3, which words a failed wait differently.
+    // The shrunk scenario uses language version 3, which has a different message for a timed-out wait.
     let in_version_3 = expectation.replace("nobody is active", "no node is active");
     for (text, expected) in [(scenario, expectation), (text, in_version_3.as_str())] {
         let failure = &kraftsim::play(text).unwrap().failures[0].message;
@@ -41,28 +41,28 @@ fn shrink(scenario: &str) -> Vec<String> {
 
 #[test]
 fn a_shrunk_expectation_keeps_its_cause() {
-    for ending in [
+    for last_commands in [
         "crash 1\ncrash 2\nrun 10s\nexpect active",
         "crash 1\ncrash 2\nrun 10s\nrun until active within 5s",
         "never down all of 1 2\ncrash 1\ncrash 2\nrun 10s",
     ] {
         let remaining = shrink(&format!(
-            "{START_CLUSTER}{IRRELEVANT_COMMANDS}{ending}\nstart 1\nrun 1s\n"
+            "{START_CLUSTER}{IRRELEVANT_COMMANDS}{last_commands}\nstart 1\nrun 1s\n"
         ));
-        let has = |line: &str| remaining.iter().any(|command| command == line);
+        let has_command = |line: &str| remaining.iter().any(|command| command == line);
         assert!(
-            ["start all", "crash 1", "crash 2"].map(has) == [true; 3],
+            ["start all", "crash 1", "crash 2"].map(has_command) == [true; 3],
             "{remaining:#?}"
         );
         assert!(
-            remaining.len() <= 9 && !has("heal") && !has("crash 3"),
+            remaining.len() <= 9 && !has_command("heal") && !has_command("crash 3"),
             "{remaining:#?}"
         );
     }
 }
 
 #[test]
-fn a_shrunk_expectation_keeps_the_request_that_it_is_about() {
+fn shrinking_keeps_the_request_that_an_expectation_depends_on() {
     let remaining = shrink(&format!(
         "{START_CLUSTER}{IRRELEVANT_COMMANDS}remove-voter 3\nrun 1s\nrun 2s\nexpect non-voter 3\n"
     ));
@@ -76,17 +76,17 @@ fn a_shrunk_expectation_keeps_the_request_that_it_is_about() {
 #[test]
 fn a_sweep_continues_runs_that_end_before_their_restart() {
     let sweep_outcomes = |scenario: &str| {
-        let (code, document) = json(&["sweep", "--only", "crashes"], scenario);
+        let (code, document) = run_json(&["sweep", "--only", "crashes"], scenario);
         let rows = document["endings"].as_array().unwrap().iter();
         let rows = rows.map(|row| (row["held"] == true, row["failed"] == true));
         (code, rows.collect::<Vec<_>>())
     };
     let (passed, failed) = ((true, false), (false, true));
     let start = "controllers 1\nformat 1 with 4.3.1 scram alice\nstart 1 on 4.4.0\n";
-    let quiet = format!("{start}run until quiet within 20s\nrun 2s\n");
-    for ending in ["expect records FeatureLevelRecord 6\n", ""] {
+    let quiescent_scenario = format!("{start}run until quiet within 20s\nrun 2s\n");
+    for last_commands in ["expect records FeatureLevelRecord 6\n", ""] {
         assert_eq!(
-            sweep_outcomes(&format!("{quiet}{ending}")),
+            sweep_outcomes(&format!("{quiescent_scenario}{last_commands}")),
             (0, vec![passed])
         );
     }
@@ -131,7 +131,7 @@ fn the_causes_contain_the_fault() {
             });
         let effect = effect.unwrap();
         assert_eq!(effect.what.kind(), event);
-        let (_, document) = json(&["run"], &text);
+        let (_, document) = run_json(&["run"], &text);
         let printed = format!("{}  {effect}", effect.at);
         assert!(
             document.to_string().contains(&printed),
@@ -141,7 +141,7 @@ fn the_causes_contain_the_fault() {
 }
 
 #[test]
-fn only_a_closed_question_is_answered_with_yes_or_no() {
+fn rule_descriptions_do_not_answer_open_questions_with_yes_or_no() {
     let yes_no_prefixes = [
         "Yes",
         "No;",
@@ -157,12 +157,12 @@ fn only_a_closed_question_is_answered_with_yes_or_no() {
         let is_open = question_words
             .iter()
             .any(|word| row.question.starts_with(word));
-        for response in row.behaviours.iter().map(|behaviour| behaviour.sentence) {
+        for answer in row.behaviours.iter().map(|behaviour| behaviour.sentence) {
             let is_closed = yes_no_prefixes
                 .iter()
-                .any(|prefix| response.starts_with(prefix));
-            assert!(!(is_open && is_closed), "{} {response}", row.question);
-            assert!(!response.contains("[`"), "a link of rustdoc: {response}");
+                .any(|prefix| answer.starts_with(prefix));
+            assert!(!(is_open && is_closed), "{} {answer}", row.question);
+            assert!(!answer.contains("[`"), "a link of rustdoc: {answer}");
         }
     }
 }

@@ -52,18 +52,21 @@ fn oversized_input_is_refused_early_with_its_limit() {
         ),
     ] {
         let output = run_scenario(&text, &[]);
-        let shown = &text[..text.len().min(60)];
-        assert_bad_input(&output, shown);
-        assert!(output.err.contains(limit), "{shown}: {output:?}");
+        let excerpt = &text[..text.len().min(60)];
+        assert_bad_input(&output, excerpt);
+        assert!(output.err.contains(limit), "{excerpt}: {output:?}");
         assert!(
             output.err.len() < 4096,
-            "{shown}: {} bytes of output",
+            "{excerpt}: {} bytes of output",
             output.err.len()
         );
     }
-    let stars = "controllers 1\nformat 1\ncrash 1 at sync 1 of ".to_owned();
+    let scenario_prefix = "controllers 1\nformat 1\ncrash 1 at sync 1 of ".to_owned();
     run_scenario(
-        &format!("{stars}{}log\nstart 1\nrun 1s\n", "*0".repeat(4000)),
+        &format!(
+            "{scenario_prefix}{}log\nstart 1\nrun 1s\n",
+            "*0".repeat(4000)
+        ),
         &[],
     );
     assert!(
@@ -127,18 +130,18 @@ fn a_typo_gets_a_suggestion() {
 fn conflicting_release_and_bug_options_are_refused() {
     let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
     let config = tmp.config("phase-1/node-1");
-    let refused: [&[&str]; 5] = [
+    let invalid_options: [&[&str]; 5] = [
         &["--on", "3.9.2", "--on", "4.0.2"],
         &["--on", "1=3.9.2", "--on", "1=4.0.2"],
         &["--on", "4.4.0", "--then", "4.0.2,4.4.0"],
         &["--on", "4.4.0", "--then", "1=4.0.2,1=4.4.0"],
         &["--on", "4.4.0", "--on", "2=4.4.0"],
     ];
-    for options in refused {
+    for options in invalid_options {
         let output = run_cli(&[&["rehearse", "-c", &config][..], options].concat());
         assert_bad_input(&output, options);
     }
-    let both = ["--with", "KAFKA-20839", "--without", "20839"];
+    let conflicting_args = ["--with", "KAFKA-20839", "--without", "20839"];
     let scenario = tmp.path().join("a.scenario");
     write_file(&scenario, "controllers 1\n");
     let commands: [&[&str]; 4] = [
@@ -154,7 +157,7 @@ fn conflicting_release_and_bug_options_are_refused() {
         ),
     ];
     for command in commands {
-        let output = run_cli(&[command, &both].concat());
+        let output = run_cli(&[command, &conflicting_args].concat());
         assert_bad_input(&output, command);
         assert_contains(&output.err, "--without KAFKA-20839 contradict each other");
     }
@@ -176,17 +179,23 @@ fn no_output_shows_a_secret() {
     assert_ne!(run_output.code, 2, "{run_output:?}");
     let data = path_of("keep/a/node-1/data");
     let config = path_of("keep/a/node-1/server.properties");
-    let shown = run_cli(&["inspect", &data, "--json", "--show-secrets"]);
+    let unredacted_output = run_cli(&["inspect", &data, "--json", "--show-secrets"]);
     let mut secrets = Vec::new();
-    collect_secrets(&serde_json::from_str(&shown.out).unwrap(), &mut secrets);
+    collect_secrets(
+        &serde_json::from_str(&unredacted_output.out).unwrap(),
+        &mut secrets,
+    );
     assert!(secrets.len() >= 3, "a salt and two keys: {secrets:?}");
-    // With other random numbers, the salt is different. The two records differ, and neither is shown.
+    // A second seed gives a different salt, so `--diff` reports the credential record and must redact both sides.
     write_file(path_of("b.scenario"), format!("seed 2\n{SCRAM_SCENARIO}"));
     run_cli(&["run", &path_of("b.scenario"), "--keep", &path_of("keep")]);
     let other = path_of("keep/b/node-1/data");
-    let shown = run_cli(&["inspect", &other, "--json", "--show-secrets"]);
+    let unredacted_output = run_cli(&["inspect", &other, "--json", "--show-secrets"]);
     let before = secrets.len();
-    collect_secrets(&serde_json::from_str(&shown.out).unwrap(), &mut secrets);
+    collect_secrets(
+        &serde_json::from_str(&unredacted_output.out).unwrap(),
+        &mut secrets,
+    );
     assert_ne!(secrets[0], secrets[before], "two salts");
     for format_args in [&[][..], &["--json"]] {
         let output = run_cli(&[&["inspect", &data, "--diff", &other][..], format_args].concat());
@@ -285,8 +294,11 @@ fn a_name_with_control_characters_is_shown_escaped() {
     for command in commands {
         let output = run_cli(command);
         let printed = format!("{}{}", output.out, output.err);
-        let hidden = |c: char| (c.is_control() && c != '\n') || c == '\u{202e}';
-        assert!(!printed.contains(hidden), "{command:?}: {printed:?}");
+        let is_control_char = |c: char| (c.is_control() && c != '\n') || c == '\u{202e}';
+        assert!(
+            !printed.contains(is_control_char),
+            "{command:?}: {printed:?}"
+        );
     }
 }
 
@@ -307,7 +319,7 @@ impl Write for ClosedPipe {
 fn a_closed_pipe_does_not_change_the_exit_status() {
     let folder = tempfile::tempdir().unwrap();
     let path_of = |name: &str| folder.path().join(name).display().to_string();
-    write_file(path_of("held.scenario"), "controllers 1\n");
+    write_file(path_of("passed.scenario"), "controllers 1\n");
     write_file(path_of("failed.scenario"), "controllers 1\nexpect active\n");
     write_file(path_of("bad.scenario"), "controllers\n");
     fs::create_dir(path_of("damaged")).unwrap();
@@ -318,7 +330,7 @@ fn a_closed_pipe_does_not_change_the_exit_status() {
     );
     let failing_args = [&explore_args[..], &["448", "--with", "KAFKA-20839"]].concat();
     let commands: [(&[&str], u8); 7] = [
-        (&["run", &path_of("held.scenario")], 0),
+        (&["run", &path_of("passed.scenario")], 0),
         (&["run", &path_of("failed.scenario")], 1),
         (&["run", &path_of("failed.scenario"), "--json"], 1),
         (&["run", &path_of("bad.scenario")], 2),

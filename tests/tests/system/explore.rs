@@ -18,7 +18,7 @@ fn run_without_warnings(args: &[&str]) -> (Exit, String) {
     (exit, out)
 }
 
-/// An injected bug, and a range that contains both failing and other seeds.
+/// Arguments that inject a bug, with a seed range that has both failing and passing seeds.
 const WITH_BUG: [&str; 8] = [
     "--profile",
     "bootstrap",
@@ -42,7 +42,7 @@ fn output_does_not_depend_on_the_number_of_jobs() {
 fn the_printed_command_reproduces_a_failing_seed() {
     let verbose = [&["explore", "--no-failures", "--verbose"], &WITH_BUG[..]].concat();
     let (_, printed, _) = run_captured(&verbose);
-    let again = printed
+    let rerun_args = printed
         .lines()
         .find_map(|line| line.trim().strip_prefix("again: kraftsim explore "))
         .expect("a failing seed prints its command");
@@ -50,13 +50,15 @@ fn the_printed_command_reproduces_a_failing_seed() {
         .lines()
         .find(|line| line.starts_with("  hash "))
         .expect("a failing seed prints its hash");
-    let command_line: Vec<&str> = again.split(' ').collect();
-    let (exit, shown) = explore(&command_line);
-    assert_eq!(exit, Exit::Failed, "{shown}");
-    assert!(shown.lines().any(|line| line == hash), "{shown}");
+    let command_line: Vec<&str> = rerun_args.split(' ').collect();
+    let (exit, rerun_output) = explore(&command_line);
+    assert_eq!(exit, Exit::Failed, "{rerun_output}");
+    assert!(
+        rerun_output.lines().any(|line| line == hash),
+        "{rerun_output}"
+    );
 }
 
-/// Writes the run of a seed as a scenario, and runs this file.
 #[test]
 fn a_seed_exported_as_a_scenario_has_the_same_hash() {
     for (seed, bug_args) in [
@@ -111,7 +113,7 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     assert!(std::fs::read_to_string(file).unwrap().contains("\ntry "));
 }
 
-/// Explores with an injected bug. The failure is written with a shorter scenario, and `shrink` finds the same scenario.
+/// The failure folder holds the original and the shrunk scenario. A second run must not change the folder.
 #[test]
 fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let folder = tempfile::tempdir().unwrap();
@@ -141,8 +143,8 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let summary: serde_json::Value = serde_json::from_str(&read("failure.json")).unwrap();
     assert_eq!(summary["seeds"], serde_json::json!([448]));
 
-    let (_, again) = run_without_warnings(&[&command_line[..], &["2"], &WITH_BUG].concat());
-    assert_contains(&again, "exists already and was not changed");
+    let (_, rerun_output) = run_without_warnings(&[&command_line[..], &["2"], &WITH_BUG].concat());
+    assert_contains(&rerun_output, "exists already and was not changed");
     assert_eq!(read("shrunk.scenario"), shrunk);
 }
 
@@ -156,18 +158,14 @@ fn passing_seeds_exit_with_zero() {
     assert_eq!(document["held"], 4);
 }
 
-/// The output of a table without the parts that differ between runs.
+/// Runs `explore --table`. Returns the exit status and the output lines without wall-clock durations.
 fn table(args: &[&str]) -> (Exit, Vec<String>) {
     let common = ["--profile", "quorum", "--table", "--seeds", "1..3"];
     let (exit, printed) = explore(&[&common, args].concat());
     let lines_without_durations = printed.lines().map(|line| {
-        let command_line: Vec<&str> = line.split_whitespace().collect();
-        let times = if command_line.last() == Some(&"s") {
-            2
-        } else {
-            0
-        };
-        command_line[..command_line.len() - times].join(" ")
+        let fields: Vec<&str> = line.split_whitespace().collect();
+        let time_fields = if fields.last() == Some(&"s") { 2 } else { 0 };
+        fields[..fields.len() - time_fields].join(" ")
     });
     (exit, lines_without_durations.collect())
 }
@@ -198,8 +196,7 @@ fn a_table_has_a_line_for_each_situation_and_kind_of_cluster() {
     );
 }
 
-/// The error of a refused call.
-fn refusal_message(args: &[&str]) -> String {
+fn error_message(args: &[&str]) -> String {
     let (exit, out, err) = run_captured(&[&["explore"], args].concat());
     assert_eq!((exit, out.as_str()), (Exit::BadInput, ""));
     err
@@ -228,12 +225,12 @@ fn bad_arguments_are_reported() {
         ),
         (&["--for=-2s"], "`-2s` is negative"),
     ] {
-        let printed = refusal_message(&[&quorum[..], args].concat());
+        let printed = error_message(&[&quorum[..], args].concat());
         assert!(printed.contains(phrase), "{args:?}: {printed}");
     }
     let bootstrap = ["--profile", "bootstrap", "--kafka", "4.4.0", "--table"];
-    assert!(refusal_message(&bootstrap).contains("--table is for --profile quorum"));
-    assert!(refusal_message(&["--profile", "quorun"]).contains("`quorum`"));
+    assert!(error_message(&bootstrap).contains("--table is for --profile quorum"));
+    assert!(error_message(&["--profile", "quorun"]).contains("`quorum`"));
 }
 
 /// An unusable output path must be refused before a long run begins.
@@ -243,7 +240,7 @@ fn output_paths_are_checked_before_the_first_seed() {
     let file = tmp.path().join("file");
     std::fs::write(&file, "kept").expect("a temporary folder can be written");
     let folder = tmp.path().display().to_string();
-    let (file, below) = (file.display().to_string(), format!("{folder}/file/below"));
+    let (file, subpath) = (file.display().to_string(), format!("{folder}/file/below"));
     // The range is practically endless, so the test would hang if any seed ran.
     let endless = split_args("--profile tiny --kafka 4.4.0 --seeds 1..1000000000000", &[]);
     for (args, phrase) in [
@@ -252,7 +249,7 @@ fn output_paths_are_checked_before_the_first_seed() {
             "--failures needs a folder, but this is a file",
         ),
         (
-            &["--failures", &below],
+            &["--failures", &subpath],
             "--failures needs a folder, but this is a file",
         ),
         (
@@ -260,7 +257,7 @@ fn output_paths_are_checked_before_the_first_seed() {
             "--failures cannot write into this folder",
         ),
         (&["--no-failures", "--coverage", &folder], "cannot be read"),
-        (&["--no-failures", "--coverage", &below], "cannot be read"),
+        (&["--no-failures", "--coverage", &subpath], "cannot be read"),
         (
             &["--no-failures", "--coverage", "/proc/reached"],
             "the coverage cannot be written",
@@ -270,7 +267,7 @@ fn output_paths_are_checked_before_the_first_seed() {
             "the coverage cannot be written",
         ),
     ] {
-        let printed = refusal_message(&[&endless[..], args].concat());
+        let printed = error_message(&[&endless[..], args].concat());
         assert!(
             printed.contains(phrase) && printed.contains("hint:"),
             "{args:?}: {printed}"
@@ -314,7 +311,7 @@ fn bench_reports_the_totals_of_its_runs() {
     }
 }
 
-/// Explores seeds with the counts of earlier runs in a folder.
+/// Runs `explore --resume` with its state in `folder`. Returns the exit status, stdout and stderr.
 fn explore_resumed(folder: &std::path::Path, seeds: &str) -> (Exit, String, String) {
     let (failures, coverage) = (folder.join("failures"), folder.join("reached.tsv"));
     let path = |path: &std::path::Path| path.display().to_string();
@@ -415,7 +412,7 @@ fn a_resumed_run_keeps_earlier_failures() {
         let (exit, _, printed) = run_captured(&[&seeds[..], &options].concat());
         (exit, printed)
     };
-    // The second release fails in the same way, so the folder of the failure stays as the first one left it.
+    // Both releases have the same failure, so the second release reuses the existing failure folder.
     for release in ["4.0.2", "4.0.1"] {
         assert_eq!(explore(release).0, Exit::Failed);
         let (exit, printed) = explore(release);
@@ -440,7 +437,7 @@ fn a_profile_can_be_a_file() {
     assert_contains(&printed, "a number of voters is 50, and must be 1 to 9");
 }
 
-/// Power can fail on all nodes at once, so the cluster need not recover, and each run says so.
+/// A simultaneous power loss on all nodes exceeds the faults that a cluster must recover from, so liveness is not checked.
 #[test]
 fn a_run_outside_of_the_fault_contract_is_judged_by_safety_only() {
     let folder = tempfile::tempdir().unwrap();

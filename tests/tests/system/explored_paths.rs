@@ -1,4 +1,4 @@
-//! Paths of `explore --from --to` agree with what `kafka-oracle explored-paths` recorded on real servers.
+//! Compares the upgrade paths of `explore --from --to` with their results on real Kafka, recorded by `kafka-oracle explored-paths`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -74,12 +74,13 @@ fn with_expectations(scenario: &str, steps: &[Step]) -> String {
     lines.join("\n") + "\n"
 }
 
-/// The error code in the transcript, which has `*` for a value that may be secret.
+/// Finds the error code of a request in the output lines of `scenario`. Those lines show a possibly secret argument as `*`.
 fn simulated_code<'a>(scenario: &'a str, response: &Response) -> Option<&'a str> {
     scenario.lines().skip(response.line).find_map(|line| {
         let (request, result) = line.split_once('`')?.1.split_once("`: ")?;
-        let mut words = request.split(' ').zip(response.request.split(' '));
-        let is_same = words.all(|(shown, sent)| shown == sent || shown == "*");
+        let mut token_pairs = request.split(' ').zip(response.request.split(' '));
+        let is_same = token_pairs
+            .all(|(printed_token, sent_token)| printed_token == sent_token || printed_token == "*");
         result.split(':').next().filter(|_| is_same)
     })
 }
@@ -88,8 +89,7 @@ fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
     let tmp = tempfile::tempdir().unwrap();
     let file = tmp.path().join("path.scenario");
     fs::write(&file, with_expectations(scenario, &recording.steps)).unwrap();
-    // Two known bugs are disabled, because they depend on snapshot timing. The recordings also lack the configs of deleted
-    // topics.
+    // Two known bugs are disabled, because they depend on snapshot timing. The recordings also omit configs of deleted topics.
     let output = run_cli(&[
         "run",
         file.to_str().unwrap(),
@@ -101,7 +101,7 @@ fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
     let document: Value = serde_json::from_str(&output.out).unwrap();
     let run = &document["scenarios"][0];
     let mut mismatches = Vec::new();
-    // Without mismatches, the stored transcript is that of this run.
+    // If these lists are empty, the output lines stored in the scenario are current, so `simulated_code` can rely on them.
     for list in [
         &run["failures"],
         &run["mismatches"],

@@ -1,4 +1,4 @@
-//! Inputs that real operators had problems with. They must be refused like in Kafka, and the error must explain why.
+//! Tests misconfigurations that real operators have reported. kraftsim must behave like Kafka, and must explain the problem.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,6 @@ use crate::support::split_args;
 const CLUSTER: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 const OTHER_CLUSTER: &str = "BBBBBBBBBBBBBBBBBBBBBQ";
 
-/// A folder with configurations.
 struct Fixture {
     folder: TempDir,
 }
@@ -35,7 +34,7 @@ impl Fixture {
         path.to_str().unwrap().to_owned()
     }
 
-    /// One of three static voters. `voters` are the addresses of all voters, and `listeners` are its own listeners.
+    /// Writes the configuration of a static voter, and returns its path. `listeners` holds complete property lines.
     fn voter(&self, id: u8, listeners: &str, voters: &str) -> String {
         let lines = format!(
             "process.roles=controller\nnode.id={id}\ncontroller.listener.names=CONTROLLER\n{listeners}\n\
@@ -45,7 +44,7 @@ impl Fixture {
     }
 }
 
-/// Exit status and complete output.
+/// Runs kraftsim. Returns the exit status, and stdout followed by stderr.
 fn kraftsim(arguments: &[&str]) -> (i32, String) {
     let output = run_cli(arguments);
     (output.code.into(), output.out + &output.err)
@@ -159,7 +158,6 @@ fn a_cluster_id_with_a_leading_dash_needs_an_equals_sign() {
     }
 }
 
-/// Three hand-made configurations, with the releases that refuse them.
 #[test]
 fn config_validation_depends_on_the_release() {
     let old = [
@@ -173,7 +171,7 @@ fn config_validation_depends_on_the_release() {
         "process.roles=controller\nlisteners=CONTROLLER://h:9093\nlog.dirs=@W@/data,\n";
     let duplicate_role = "process.roles=controller,controller\nlisteners=CONTROLLER://h:9093\n\
                  log.dirs=@W@/data\n";
-    for (lines, refusing) in [
+    for (lines, rejecting_releases) in [
         (one_port, &all[..]),
         (empty_item, &new[..]),
         (duplicate_role, &old[..]),
@@ -183,18 +181,23 @@ fn config_validation_depends_on_the_release() {
             let rest = "node.id=1\ncontroller.listener.names=CONTROLLER\n\
                         controller.quorum.voters=1@h:9093\n";
             let config = fixture.config("server.properties", &format!("{lines}{rest}"));
-            let refuses = refusing.contains(release);
-            let formatted = kraftsim(&["format", "-c", &config, "-t", CLUSTER, "--kafka", release]);
+            let is_rejected = rejecting_releases.contains(release);
+            let format_result =
+                kraftsim(&["format", "-c", &config, "-t", CLUSTER, "--kafka", release]);
             assert_eq!(
-                formatted.0,
-                i32::from(refuses),
+                format_result.0,
+                i32::from(is_rejected),
                 "{release}: {lines}{}",
-                formatted.1
+                format_result.1
             );
-            assert_eq!(fixture.path("data").exists(), !refuses);
-            let rehearsed = kraftsim(&["rehearse", "-c", &config, "--on", release]);
-            let expected = if refuses { 2 } else { 0 };
-            assert_eq!(rehearsed.0, expected, "{release}: {lines}{}", rehearsed.1);
+            assert_eq!(fixture.path("data").exists(), !is_rejected);
+            let rehearse_result = kraftsim(&["rehearse", "-c", &config, "--on", release]);
+            let expected = if is_rejected { 2 } else { 0 };
+            assert_eq!(
+                rehearse_result.0, expected,
+                "{release}: {lines}{}",
+                rehearse_result.1
+            );
         }
     }
 }
@@ -258,7 +261,6 @@ fn a_damaged_log_breaks_no_invariant() {
     }
 }
 
-/// Replaces the value of `key` in a properties file.
 fn set_property(tmp: &Path, file: &str, key: &str, value: &str) {
     let path = tmp.join(file);
     let text = fs::read_to_string(&path).unwrap();
@@ -327,7 +329,6 @@ type DamageCase = (
     &'static str,
 );
 
-/// Directories of real clusters, damaged in different ways, and the reason that a rehearsal names.
 #[test]
 fn each_kind_of_damage_is_reported() {
     let (dynamic, static_quorum) = ("l2-snapshots-4.1.2", "l2-snapshots-static-4.0.2");

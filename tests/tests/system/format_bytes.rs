@@ -48,8 +48,7 @@ fn every_formatted_directory_is_the_same_byte_for_byte() {
     assert!(count >= 360, "{count} nodes compared");
 }
 
-/// The folder with the result of formatting. `None` if the case did anything other than format each node once, with
-/// success.
+/// The folder with the formatted directories, or `None` unless the case only formatted each node once, successfully.
 fn formatted_folder(case: &UnpackedCase) -> Option<std::path::PathBuf> {
     let only_formats = case.spec.steps.iter().all(|step| step.edits.is_empty());
     let phases = &case.spec.phases;
@@ -181,7 +180,7 @@ fn collect(disk: &mut MemDisk, dir: &str, collected_files: &mut Vec<(String, Byt
     collected_files.sort();
 }
 
-/// The options of the recorded call, as the command line reads them.
+/// Parses the recorded kafka-storage arguments into a format request.
 fn request(
     case: &UnpackedCase,
     format: &FormatInvocation,
@@ -214,7 +213,7 @@ fn request(
     args.request()
 }
 
-/// Returns the random values and the times that are in the recorded files.
+/// A source of random values and timestamps that replays the values in the recorded files.
 struct Replay<'a> {
     recorded: &'a [(String, Bytes)],
     timestamps: VecDeque<i64>,

@@ -139,8 +139,8 @@ fn check(case: &Case, folder: &Path) -> Result<(), String> {
         let reason = REASONS
             .iter()
             .find(|(reason, _)| case.refusal.contains(reason));
-        let (_, word) = reason.ok_or_else(|| format!("no word for `{}`", case.refusal))?;
-        if !output.err.contains(word) {
+        let (_, phrase) = reason.ok_or_else(|| format!("no word for `{}`", case.refusal))?;
+        if !output.err.contains(phrase) {
             return Err(format!(
                 "refused for `{}`, but: {}",
                 case.refusal, output.err
@@ -178,13 +178,13 @@ fn format(case: &Case, config: &Path) -> CliOutput {
     run_cli(&args)
 }
 
-/// The configuration for the name of a case.
+/// Builds the `server.properties` of a case from the tags in the case name, such as `broker` or `dyn`.
 fn server_properties(case: &Case, folder: &Path) -> String {
     let folder = folder.display();
     if case.name == "zk" {
         return format!("zookeeper.connect=localhost:2181\nbroker.id=1\nlog.dirs={folder}/data\n");
     }
-    let has_tag = |word: &str| case.name.split(['-', '#']).any(|part| part == word);
+    let has_tag = |tag: &str| case.name.split(['-', '#']).any(|part| part == tag);
     let (roles, listeners, node) = if has_tag("broker") {
         ("broker", "PLAINTEXT://127.0.0.1:19192", 2)
     } else if has_tag("combined") {
@@ -221,8 +221,8 @@ fn server_properties(case: &Case, folder: &Path) -> String {
     )
 }
 
-/// The files below the directories in the format of the table. The length of a random salt differs between runs. If
-/// the size of a file differs by no more than that, it counts as the size in the table.
+/// Lists the written files as `name=size;…`, like the table. In the SCRAM case, the random salt varies in length, so a size within
+/// two bytes of the recorded size is replaced by the recorded size.
 fn files(case: &Case, folder: &Path) -> String {
     let mut file_sizes = BTreeMap::new();
     for (name, path) in files_below(folder) {
@@ -242,7 +242,7 @@ fn files(case: &Case, folder: &Path) -> String {
         };
         file_sizes.insert(name, fs::metadata(&path).unwrap().len());
     }
-    let recorded = |name: &str, size: u64| {
+    let normalize_size = |name: &str, size: u64| {
         let sizes = case
             .files
             .split(';')
@@ -259,7 +259,7 @@ fn files(case: &Case, folder: &Path) -> String {
     };
     let entries: Vec<String> = file_sizes
         .into_iter()
-        .map(|(name, size)| format!("{name}={}", recorded(&name, size)))
+        .map(|(name, size)| format!("{name}={}", normalize_size(&name, size)))
         .collect();
     if entries.is_empty() {
         "-".to_owned()

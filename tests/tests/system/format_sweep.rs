@@ -22,7 +22,7 @@ struct Case {
     properties: String,
     before: Vec<Step>,
     args: Vec<String>,
-    /// The ids and times in the files of the real tool, as options of kraftsim.
+    /// kraftsim options that reproduce the ids and timestamps that kafka-storage generated.
     #[serde(rename = "given")]
     replay_options: Vec<String>,
     exit: i32,
@@ -61,7 +61,7 @@ fn kinds() -> Vec<RefusalKind> {
         .collect()
 }
 
-/// The first row whose pattern matches an error message, with the captured text.
+/// Classifies an error message. Returns the name of the first matching kind, followed by the config keys that its pattern captured.
 fn kind_of(kinds: &[RefusalKind], stderr: &str) -> String {
     let mut matches = kinds
         .iter()
@@ -74,8 +74,8 @@ fn kind_of(kinds: &[RefusalKind], stderr: &str) -> String {
     kind.name.clone() + &keys.collect::<String>()
 }
 
-/// Whether both errors name the same key. For a wrong id, kraftsim names the key in the file. If Kafka names no key,
-/// every key matches.
+/// Whether two results of [`kind_of`] match. kraftsim may report `node.id` where Kafka reports `broker.id`. An invalid-value error
+/// for which Kafka reports no key matches any key.
 fn is_same_refusal(kafka: &str, ours: &str) -> bool {
     let ours = match kafka {
         "value broker.id" => ours.replace("node.id", "broker.id"),
@@ -85,7 +85,7 @@ fn is_same_refusal(kafka: &str, ours: &str) -> bool {
 }
 
 fn latin1(text: &str) -> Vec<u8> {
-    let byte = |letter: char| u8::try_from(letter).unwrap_or(b'?');
+    let byte = |character: char| u8::try_from(character).unwrap_or(b'?');
     text.chars().map(byte).collect()
 }
 

@@ -1,4 +1,4 @@
-//! The bytes in docs/formats.md must be those of the files that it names.
+//! Tests that each hex dump in `docs/formats.md` matches the recorded file that the dump cites.
 
 use kraftsim_tests::kafka_files::in_archive;
 use kraftsim_tests::repository::root;

@@ -22,8 +22,8 @@ use crate::support::split_args;
 fn assert_well_behaved(output: &CliOutput, context: &str) {
     assert!(output.code <= 2, "{context}: {output:?}");
     let printed = format!("{}{}", output.out, output.err);
-    let control = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
-    assert!(!printed.contains(control), "{context}: {output:?}");
+    let is_control_char = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
+    assert!(!printed.contains(is_control_char), "{context}: {output:?}");
     if output.code == 2 {
         assert!(!printed.is_empty(), "{context}: bad input is named");
     }
@@ -71,10 +71,10 @@ fn archives() {
             run_checked(&["inspect", &path("x.tar"), "--json"]);
             let run_output = run_checked(&["run", &path("a.scenario"), "--keep", &path("keep")]);
             // `inspect` rejects a directory that has the name of a Kafka file, but `run` may load it.
-            let is_loaded = inspect_output
+            let may_be_loaded = inspect_output
                 .out
                 .contains("a directory, not a regular file");
-            if inspect_output.code == 2 && !is_loaded {
+            if inspect_output.code == 2 && !may_be_loaded {
                 assert_eq!(
                     run_output.code, 2,
                     "both commands must reject the archive: {inspect_output:?} {run_output:?}"
@@ -99,15 +99,15 @@ fn archives() {
     assert!(!Path::new("/tmp/kraftsim-outside").exists());
 }
 
-/// Unpacks the archive to a new folder like `tar`. Returns whether there were any files.
+/// Unpacks an archive into the new folder `to`. Returns `false` if the archive cannot be opened.
 fn unpack(tar: &Path, to: &Path) -> bool {
-    let read = archive::open(tar, &mut disk::tree::Budget::default(), &mut |_| {
+    let open_result = archive::open(tar, &mut disk::tree::Budget::default(), &mut |_| {
         disk::tree::ReadPolicy::Whole
     });
-    let Ok(Some((_, reading))) = read else {
+    let Ok(Some((_, tree))) = open_result else {
         return false;
     };
-    let parts = reading.into_parts();
+    let parts = tree.into_parts();
     fs::create_dir(to).unwrap();
     for file in &parts.0 {
         // Strip the prefix up to `data/`, so that the files of any node land in the target directory.

@@ -11,25 +11,28 @@ fn explore(line: &str) -> CliOutput {
     run_line(&line)
 }
 
-fn document(line: &str) -> Value {
+fn json_report(line: &str) -> Value {
     serde_json::from_str(&explore(&format!("{line} --json")).out).unwrap()
 }
 
-fn causes(document: &Value) -> Vec<&Value> {
-    let distinct = document["distinct"].as_array().unwrap().iter();
+fn causes(json_report: &Value) -> Vec<&Value> {
+    let distinct = json_report["distinct"].as_array().unwrap().iter();
     distinct.map(|failure| &failure["known_bugs"]).collect()
 }
 
 #[test]
 fn known_bugs_are_not_called_new() {
-    let removal = document("--profile all --seeds 849 --kafka 4.4.0");
+    let report = json_report("--profile all --seeds 849 --kafka 4.4.0");
     assert!(
-        causes(&removal).contains(&&json!(["TIMED-OUT-REMOVAL"])),
-        "{removal}"
+        causes(&report).contains(&&json!(["TIMED-OUT-REMOVAL"])),
+        "{report}"
     );
-    assert!(!causes(&removal).contains(&&json!([])), "{removal}");
-    let two_bugs = document("--profile all --seeds 29 --kafka 3.9.2");
-    assert_eq!(causes(&two_bugs), [&json!(["KAFKA-18979", "KAFKA-19964"])]);
+    assert!(!causes(&report).contains(&&json!([])), "{report}");
+    let two_bug_report = json_report("--profile all --seeds 29 --kafka 3.9.2");
+    assert_eq!(
+        causes(&two_bug_report),
+        [&json!(["KAFKA-18979", "KAFKA-19964"])]
+    );
     assert_eq!(
         explore("--profile all --seeds 769 --kafka 3.9.2 --new-only").code,
         0
@@ -45,7 +48,7 @@ fn a_rare_symptom_is_attributed_to_its_bug() {
         ("4.4.0", 1390, "VOTERS-AFTER-TRUNCATION"),
         ("4.4.0", 4852, "REFUSED-UPGRADE"),
     ] {
-        let report = document(&format!(
+        let report = json_report(&format!(
             "--profile all --accept all --kafka {release} --seeds {seed}"
         ));
         assert_eq!(report["passed"], true, "{report}");
@@ -99,7 +102,7 @@ fn every_cause_of_a_failure_must_be_accepted() {
             "{accepted}"
         );
     }
-    let excused = &document(&format!("{seed} all"))["excused"];
+    let excused = &json_report(&format!("{seed} all"))["excused"];
     assert_eq!(
         excused["KAFKA-19964"],
         json!({ "seeds": 1, "first_seed": 29 })
@@ -111,7 +114,7 @@ fn a_documented_exit_is_counted_and_fails_on_request() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("exit.scenario").display().to_string();
     let seeds = "--profile membership --kafka 4.3.1 --new-only --seeds";
-    let all = document(&format!("{seeds} 1..31"));
+    let all = json_report(&format!("{seeds} 1..31"));
     assert_eq!(all["passed"], true);
     let seed = all["excused"]["removed-voter-answers"]["first_seed"]
         .as_u64()
@@ -132,11 +135,11 @@ fn a_documented_exit_is_counted_and_fails_on_request() {
 
 #[test]
 fn a_skipped_wait_for_a_new_address_is_counted() {
-    let old = document("--profile membership --kafka 3.9.2 --new-only --seeds 7");
+    let report = json_report("--profile membership --kafka 3.9.2 --new-only --seeds 7");
     assert_eq!(
         (
-            &old["passed"],
-            &old["skipped"]["LIVE-1/voter-change"]["seeds"]
+            &report["passed"],
+            &report["skipped"]["LIVE-1/voter-change"]["seeds"]
         ),
         (&json!(true), &json!(1))
     );
@@ -214,9 +217,10 @@ fn an_unsupported_step_does_not_excuse_an_injected_bug() {
 }
 
 #[test]
-fn a_rule_override_that_causes_a_violation_counts_as_consulted() {
-    let report =
-        document("--profile chaos3 --seeds 1..3 --rule unknown_features=CalledOldest --new-only");
+fn a_rule_override_that_causes_a_violation_is_not_reported_as_unused() {
+    let report = json_report(
+        "--profile chaos3 --seeds 1..3 --rule unknown_features=CalledOldest --new-only",
+    );
     assert_eq!(report["passed"], false);
     assert_eq!(report["rules_not_consulted"], serde_json::json!([]));
 }
@@ -260,12 +264,12 @@ fn a_format_during_an_outage_does_not_excuse_an_injected_bug() {
 
 #[test]
 fn failed_upgrade_paths_are_listed_as_distinct_failures() {
-    let known = document("--profile upgrade --seeds 2211 --accept none");
+    let failing_report = json_report("--profile upgrade --seeds 2211 --accept none");
     assert_eq!(
-        causes(&known),
+        causes(&failing_report),
         [&json!(["first-level-too-old", "KAFKA-19192"])]
     );
-    assert_eq!(known["distinct"][0]["first_seeds"], json!([2211]));
-    let excused = document("--profile upgrade --seeds 2211");
+    assert_eq!(failing_report["distinct"][0]["first_seeds"], json!([2211]));
+    let excused = json_report("--profile upgrade --seeds 2211");
     assert_eq!(excused["distinct"], json!([]));
 }

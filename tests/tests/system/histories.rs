@@ -36,8 +36,8 @@ fn histories_agree_or_differ_for_a_known_reason() {
     let errors: Vec<String> = verdicts()
         .iter()
         .filter_map(|(id, verdict)| {
-            let is_expected = known_differences.check_verdict(id, verdict);
-            is_expected.err().map(|reason| format!("{id}: {reason}"))
+            let result = known_differences.check_verdict(id, verdict);
+            result.err().map(|reason| format!("{id}: {reason}"))
         })
         .collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
@@ -68,7 +68,7 @@ fn generated_scenarios_are_current() {
     }
 }
 
-/// The new differences of a recorded cluster after a change to its recording.
+/// Applies `change` to a recording, and returns the additional differences between the recording and the simulation.
 fn differences_after(id: &str, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
     let original = recording(id);
     let mut modified_recording = original.clone();
@@ -99,9 +99,9 @@ fn batches(outcome: &mut Outcome) -> impl Iterator<Item = &mut Batch> {
 #[test]
 fn a_removed_record_is_detected() {
     let differences = differences_after("l3-membership-4.4.0", |outcome| {
-        let config = |batch: &Batch| batch.records[0].field("resourceName") == "m2-1";
+        let is_target_config = |batch: &Batch| batch.records[0].field("resourceName") == "m2-1";
         for action in &mut outcome.actions {
-            action.records.retain(|batch| !config(batch));
+            action.records.retain(|batch| !is_target_config(batch));
         }
     });
     assert!(
@@ -204,10 +204,10 @@ fn a_changed_response_is_detected() {
 
 #[test]
 fn a_changed_state_of_a_broker_or_partition_is_detected() {
-    let replayed = verdicts()
+    let verdicts_with_brokers = verdicts()
         .iter()
         .filter(|(_, verdict)| verdict.brokers.is_some());
-    assert_eq!(replayed.count(), 17);
+    assert_eq!(verdicts_with_brokers.count(), 17);
     for (kind, field, value, expected_text) in [
         ("PARTITION_CHANGE_RECORD", "isr", json!([12]), "ISR {12}"),
         (

@@ -1,6 +1,5 @@
-//! Uses the directories that real controllers left in the recorded clusters. Every suitable release must open them,
-//! and find the log, the checkpoints, the epochs and the voters. A simulated cluster must be able to continue from
-//! them.
+//! Tests the data directories of recorded real clusters. Every release from 3.9 on must open them and recover the log, checkpoints,
+//! epochs and voters. A simulated cluster must be able to start on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -58,7 +57,8 @@ fn read_directories(archive_path: &Path) -> BTreeMap<(String, NodeId), SavedDire
 }
 
 impl SavedDirectory {
-    /// The configuration of the node. If there was a proxy in front of the node, its address is that of the proxy.
+    /// Adapts the recorded configuration to the simulator. The node listens on its advertised address, which may be a proxy
+    /// address.
     fn config(&self, release: Release) -> NodeConfig {
         let properties = Properties::parse("server.properties", &self.properties).unwrap();
         let advertised = properties.get("advertised.listeners").map(str::to_owned);
@@ -85,7 +85,6 @@ impl SavedDirectory {
         }
     }
 
-    /// The batches of the log in order.
     fn batches(&self) -> Vec<Batch> {
         let segments = self.files.iter().filter(|(path, _)| {
             path.strip_prefix("__cluster_metadata-0/")
@@ -175,7 +174,7 @@ fn every_release_opens_real_directories() {
     assert!(opened_count > 150, "only {opened_count} directories");
 }
 
-/// Opens a directory with a process of this release, and checks it before any event.
+/// Starts a node of `release` on the directory, and checks the recovered state before the node handles any event.
 fn assert_opens(name: &str, id: NodeId, saved_dir: &SavedDirectory, release: Release) {
     let mut world = World::new(1);
     let mut saved_dir = saved_dir.clone();
@@ -268,8 +267,7 @@ fn a_simulated_cluster_starts_on_real_directories() {
     assert!(resumed_cases.len() >= 36, "only {resumed_cases:?}");
 }
 
-/// All controllers must start, one must become active, all must register, and every log must get the content of the
-/// longest log.
+/// Asserts that all controllers stay up, that one becomes active, and that every log catches up with the longest input log.
 fn assert_cluster_resumes(case: &str, directories: &[(NodeId, SavedDirectory)], release: Release) {
     let mut world = World::new(1);
     for (id, saved_dir) in directories {

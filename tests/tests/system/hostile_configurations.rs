@@ -1,4 +1,4 @@
-//! Malicious `server.properties` files. They must quickly give a clear and short error, with exit status 2.
+//! Tests that malicious `server.properties` files are rejected quickly, with a short and clear error.
 
 use std::fs;
 use std::iter::repeat;
@@ -25,8 +25,7 @@ fn format(config: &str) -> CliOutput {
     run_cli(&["format", "-c", config, "-t", cluster, "--kafka", "4.4.0"])
 }
 
-/// A list with this number of comma-separated items.
-fn list(count: usize, item: impl Fn(usize) -> String) -> String {
+fn comma_list(count: usize, item: impl Fn(usize) -> String) -> String {
     (0..count).map(item).collect::<Vec<_>>().join(",")
 }
 
@@ -46,20 +45,23 @@ fn unreadable_cases(folder: &Path) -> Vec<(String, &'static str)> {
             "at most 1048576",
         ),
         (
-            format!("log.dirs={}", list(100_000, |index| format!("/d{index}"))),
+            format!(
+                "log.dirs={}",
+                comma_list(100_000, |index| format!("/d{index}"))
+            ),
             "log.dirs contains 100000 items, and at most 1000",
         ),
         (
             format!(
                 "controller.quorum.voters={}",
-                list(90_000, |index| format!("{index}@h:1"))
+                comma_list(90_000, |index| format!("{index}@h:1"))
             ),
             "controller.quorum.voters contains 90000 items",
         ),
         (
             format!(
                 "listener.security.protocol.map={}",
-                list(90_000, |index| format!("N{index}:SSL"))
+                comma_list(90_000, |index| format!("N{index}:SSL"))
             ),
             "listener.security.protocol.map contains 90000 items",
         ),
@@ -128,8 +130,11 @@ fn hostile_input_is_refused_quickly_and_briefly() {
                 "{excerpt}: {} bytes of output",
                 printed.len()
             );
-            let control = |letter: char| letter.is_control() && letter != '\n';
-            assert!(!printed.contains(control), "{excerpt}: {printed:.2000}");
+            let is_control_char = |character: char| character.is_control() && character != '\n';
+            assert!(
+                !printed.contains(is_control_char),
+                "{excerpt}: {printed:.2000}"
+            );
         }
         assert!(
             start_time.elapsed() < Duration::from_secs(20),

@@ -33,7 +33,7 @@ fn document(path: &Path) -> Value {
 
 /// Whether the files of a recorded case were damaged on purpose.
 fn is_damaged(case: &str) -> bool {
-    let damages = [
+    let damage_tags = [
         "-corrupt-",
         "-cut-",
         "-garbage-",
@@ -51,7 +51,7 @@ fn is_damaged(case: &str) -> bool {
         "-empty-",
         "-missing-",
     ];
-    damages.iter().any(|damage| case.contains(damage))
+    damage_tags.iter().any(|damage| case.contains(damage))
 }
 
 #[test]
@@ -148,15 +148,15 @@ fn secrets_are_shown_on_demand_only() {
     let archive = golden().join("d-scram1-4.3.1/input.tar.gz");
     let path = archive.display().to_string();
     for format_args in [&[][..], &["--json"]] {
-        let (_, hidden, _) = inspect(&[&[path.as_str()][..], format_args].concat());
-        let (_, shown, _) =
+        let (_, redacted_output, _) = inspect(&[&[path.as_str()][..], format_args].concat());
+        let (_, unredacted_output, _) =
             inspect(&[&[path.as_str(), "--show-secrets"][..], format_args].concat());
-        let key = shown
+        let key = unredacted_output
             .split("storedKey")
             .nth(1)
             .and_then(|rest| rest.split('"').nth(2));
         let key = key.expect("a credential has a stored key");
-        assert!(key.len() > 20 && !hidden.contains(key), "{key}");
+        assert!(key.len() > 20 && !redacted_output.contains(key), "{key}");
     }
 }
 
@@ -248,8 +248,8 @@ fn diff_checkpoints(name: &str, left: &[u8], right: &[u8]) -> (Exit, String) {
     (exit, status.unwrap_or_default().to_owned())
 }
 
-/// The checkpoints of real Kafka by cluster and name. Each node wrote its own.
-fn by_cluster_and_id() -> BTreeMap<(String, String), Vec<KafkaFile>> {
+/// Groups the checkpoints of real Kafka by cluster and file name. A group holds the files that different nodes wrote.
+fn checkpoints_by_cluster_and_name() -> BTreeMap<(String, String), Vec<KafkaFile>> {
     let mut checkpoints: BTreeMap<(String, String), Vec<KafkaFile>> = BTreeMap::new();
     for file in distinct_files() {
         let cluster = file.origin.split('/').next().unwrap_or_default().to_owned();
@@ -265,8 +265,8 @@ fn by_cluster_and_id() -> BTreeMap<(String, String), Vec<KafkaFile>> {
 }
 
 #[test]
-fn checkpoints_of_one_id_by_two_nodes_hold_the_same_records_in_another_order() {
-    let checkpoints = by_cluster_and_id();
+fn diff_ignores_record_order_in_checkpoints() {
+    let checkpoints = checkpoints_by_cluster_and_name();
     let mut pairs = 0;
     for ((cluster, name), files) in &checkpoints {
         for pair in files.windows(2) {
@@ -279,20 +279,20 @@ fn checkpoints_of_one_id_by_two_nodes_hold_the_same_records_in_another_order() {
     assert!(pairs > 50, "{pairs} pairs");
     let snapshots: Vec<_> = checkpoints.values().map(|files| &files[0]).collect();
     let (first, other) = (snapshots[0], snapshots[1]);
-    let differs = (Exit::Failed, "differs".to_owned());
+    let expected_mismatch = (Exit::Failed, "differs".to_owned());
     assert_eq!(
         diff_checkpoints(&first.name, &first.content, &other.content),
-        differs,
+        expected_mismatch,
         "another state under the same name"
     );
     let (name, copies) = checkpoints
         .iter()
         .find(|(_, files)| files.len() > 1)
         .expect("pairs");
-    let cut = &copies[0].content[..copies[0].content.len() - 1];
+    let truncated = &copies[0].content[..copies[0].content.len() - 1];
     assert_eq!(
-        diff_checkpoints(&name.1, cut, &copies[1].content),
-        differs,
+        diff_checkpoints(&name.1, truncated, &copies[1].content),
+        expected_mismatch,
         "a footer that is cut short"
     );
 }
@@ -354,8 +354,8 @@ fn a_comparison_lists_many_differences_and_counts_the_rest() {
     assert_eq!(exit, Exit::Failed);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
     let file = &report["files"][0];
-    let listed = file["differences"].as_array().map(Vec::len);
-    assert_eq!(listed, Some(MAX_DIFFERENCES));
+    let listed_count = file["differences"].as_array().map(Vec::len);
+    assert_eq!(listed_count, Some(MAX_DIFFERENCES));
     assert!(
         file["more_differences"].as_u64() >= Some(49),
         "{}",

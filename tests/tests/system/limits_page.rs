@@ -91,7 +91,7 @@ fn documented_limits_match_the_constants() {
     assert!(page.contains(&times), "{times}");
 }
 
-/// The list must contain all constants of the files with limits, so that no new one is forgotten.
+/// Checks that [`constants`] has an entry for each limit that the source files define.
 #[test]
 fn every_constant_is_in_the_list() {
     let mut count = 0;

@@ -1,5 +1,5 @@
-//! Tests the scenario commands for brokers, partitions, configs and security, and the invariant LIN-3, which compares their
-//! responses and effects with a reference model.
+//! Tests the scenario commands for brokers, partitions, configs and security. Also tests the invariant LIN-3, which compares the
+//! responses and effects of these commands with a reference model.
 
 use determinism::Time;
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment, ReassignmentEnd};
@@ -15,18 +15,18 @@ const SETUP: &str = "controllers 1\nstrict\nformat all\nstart all\nregister-brok
 
 type RuleChange = fn(&mut Rules);
 
-/// Performs one command each second.
+/// Runs `SETUP` and then `commands`, one per simulated second, with the release rules modified by `change`.
 fn run(commands: &str, change: RuleChange) -> Run {
-    let (mut setting, mut actions) = (ClusterSpec::default(), Vec::new());
+    let (mut spec, mut actions) = (ClusterSpec::default(), Vec::new());
     for line in [SETUP, commands].concat().lines() {
         match parse_command(line).expect("a command") {
-            Command::Declaration(declaration) => setting.apply(&declaration, &(0..0)),
+            Command::Declaration(declaration) => spec.apply(&declaration, &(0..0)),
             Command::Action(action) => actions.push(action),
             other => panic!("{other}"),
         }
     }
-    setting.change_rules(change);
-    let mut run = Run::new(setting).expect("a cluster");
+    spec.change_rules(change);
+    let mut run = Run::new(spec).expect("a cluster");
     for action in &actions {
         run.perform(action, &(0..0)).expect("a possible action");
         run.run_for(Time::from_secs(1));

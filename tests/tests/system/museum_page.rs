@@ -10,7 +10,6 @@ use kraftsim_tests::repository;
 use kraftsim_tests::tier::sample_or_whole;
 use simulator::search::{Failure, Signature};
 
-/// The texts between backquotes.
 fn code_spans(page: &str) -> impl Iterator<Item = &str> {
     page.split('`').skip(1).step_by(2)
 }
@@ -90,13 +89,13 @@ fn is_stall(hit: &Hit) -> bool {
 #[test]
 fn the_recorded_seeds_still_find_their_bugs() {
     let searches = read_searches(RESULTS).unwrap();
-    let (mut not_found, mut errors) = (BTreeSet::new(), Vec::new());
+    let (mut bugs_without_seed, mut errors) = (BTreeSet::new(), Vec::new());
     for (index, bug) in releases::KNOWN_BUGS.iter().enumerate() {
         let Some(hit) = searches
             .get(bug.id)
             .and_then(|search| search.median.as_ref())
         else {
-            not_found.extend((!bug.is_outside_fault_model()).then_some(bug.id));
+            bugs_without_seed.extend((!bug.is_outside_fault_model()).then_some(bug.id));
             continue;
         };
         if !sample_or_whole(index % 8 == 0 && !is_stall(hit), true) {
@@ -125,5 +124,8 @@ fn the_recorded_seeds_still_find_their_bugs() {
         }
     }
     assert!(errors.is_empty(), "{}", errors.join("\n"));
-    assert_eq!(not_found, ONLY_IN_SCENARIOS.split_whitespace().collect());
+    assert_eq!(
+        bugs_without_seed,
+        ONLY_IN_SCENARIOS.split_whitespace().collect()
+    );
 }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use crate::support::run_captured;
 
-/// The advice if the simulation has changed: real Kafka must open the new files.
+/// The failure message for simulated files that differ from the recorded files.
 const ADVICE: &str = "real Kafka has not seen these bytes: let it open them, which needs Java, by \
      `cargo build --release -p kraftsim && tests/opened-by-kafka/record target/release/kraftsim --write`";
 
@@ -100,8 +100,8 @@ fn the_bytes_are_those_that_real_kafka_opened() {
     });
 }
 
-/// Real Kafka must have elected a leader in a higher epoch, kept the simulated batches and appended more. So must kraftsim,
-/// when it restarted on the result. The recorder checks this too, so this test only catches hand-edited fixtures.
+/// Each recorded restart must have elected a leader in a higher epoch, kept the existing batches and appended more. The restarts
+/// are `together` (all nodes on real Kafka), `alone` (a single real voter) and `taken_back` (kraftsim on the files of real Kafka).
 #[test]
 fn real_kafka_continued_the_simulated_log() {
     for fixture in fixtures() {
@@ -175,7 +175,6 @@ fn the_page_matches_the_fixtures() {
     assert_eq!(actual, table);
 }
 
-/// Existing files must not be changed.
 #[test]
 fn kept_files_are_not_overwritten() {
     let folder = tempfile::tempdir().unwrap();

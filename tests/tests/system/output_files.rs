@@ -162,7 +162,7 @@ fn nothing_that_exists_is_touched() {
     }
     assert_eq!(fs::read_to_string(path_of("file")).unwrap(), "kept");
 
-    // Other files in the folder do not matter. A second run finds the files of the first one.
+    // Unrelated files in the target folder are allowed. A second run fails, because its output already exists.
     fs::write(path_of("full/other"), "kept").unwrap();
     fs::rename(path_of("full/a"), path_of("full/b")).unwrap();
     assert_eq!(
@@ -189,7 +189,6 @@ fn two_scenarios_of_one_name_are_refused_before_anything_is_written() {
     assert!(!path_of("keep").exists());
 }
 
-/// A kept configuration must refer to the directories next to it, with exactly the same paths.
 #[test]
 fn a_saved_config_points_to_the_saved_directories() {
     let folder = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! `--report` writes a page that contains the runs as data. Its scripts have their own tests (`tests/page`).
+//! Tests the run data that `--report` embeds in its HTML page. The JavaScript of the page is tested in `tests/page`.
 
 use std::fs;
 
@@ -14,11 +14,11 @@ use crate::support::{assert_contains, elements, write_file};
 /// All runs of a page, in order.
 pub(crate) fn runs(page: &str) -> Vec<Value> {
     let texts = (0..).map_while(|number| element(page, "text/plain", &format!("run-{number}")));
-    let unpacked = texts.map(|text| {
+    let decoded_runs = texts.map(|text| {
         let bytes = BASE64_STANDARD.decode(text).unwrap();
         serde_json::from_reader(GzDecoder::new(bytes.as_slice())).unwrap()
     });
-    unpacked.collect()
+    decoded_runs.collect()
 }
 
 /// The page's summary of all runs.
@@ -32,7 +32,7 @@ fn element<'a>(page: &'a str, kind: &str, id: &str) -> Option<&'a str> {
     Some(rest.split_once("</script>")?.0)
 }
 
-/// The events of a kind. An event names its kind by an index.
+/// Returns the events of `kind`. Each event stores its kind as an index into the `names` array of the run.
 fn events<'a>(run: &'a Value, kind: &str) -> Vec<&'a Value> {
     let names = run["names"].as_array().unwrap();
     let kind = names.iter().position(|name| name == kind);

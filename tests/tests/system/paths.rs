@@ -27,9 +27,9 @@ fn verdicts() -> &'static [(String, PathVerdict)] {
 
 #[test]
 fn paths_match_their_prediction_or_a_known_difference() {
-    let known = known_differences();
+    let allowlist = known_differences();
     for (id, verdict) in verdicts() {
-        let is_known = known.reason(id).is_some();
+        let is_known = allowlist.reason(id).is_some();
         assert!(
             verdict.agrees() != is_known,
             "{id}: {:#?}",
@@ -54,12 +54,12 @@ fn an_unpredicted_outcome_is_a_difference() {
         .iter()
         .find(|(_, verdict)| verdict.agrees())
         .unwrap();
-    let mut other = verdict.real.clone();
-    other.voters.push(NodeId(9));
-    other.log.pop();
+    let mut modified_outcome = verdict.real.clone();
+    modified_outcome.voters.push(NodeId(9));
+    modified_outcome.log.pop();
     assert_eq!(
         verdict.real.differences_from(&verdict.real),
         Vec::<String>::new()
     );
-    assert_eq!(verdict.real.differences_from(&other).len(), 2);
+    assert_eq!(verdict.real.differences_from(&modified_outcome).len(), 2);
 }

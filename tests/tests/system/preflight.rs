@@ -89,10 +89,11 @@ impl Case {
                 scram: self.scram.iter().cloned().collect(),
                 ..FormatRequest::new("a3JhZnRzaW0tb3JhY2xlMQ")
             };
-            let mut draws = SeededDraws::new(Rng::from_seed(id.unsigned_abs().into()), 0);
+            let mut random_source = SeededDraws::new(Rng::from_seed(id.unsigned_abs().into()), 0);
             let disk = world.disk_mut(NodeId(id)).unwrap();
-            let plan = storage_tool::plan(&rules, &server, &request, disk, &mut draws).unwrap();
-            plan.write(disk, &mut draws).unwrap();
+            let plan =
+                storage_tool::plan(&rules, &server, &request, disk, &mut random_source).unwrap();
+            plan.write(disk, &mut random_source).unwrap();
             world.start(NodeId(id));
         }
         settle(&mut world);
@@ -150,8 +151,8 @@ fn final_node_states_match_real_kafka() {
         assert_eq!(states(&world), case.kafka.states, "{}", case.id);
         assert_eq!(problem_names(&world), case.problems, "{}", case.id);
         for problem in world.configuration_problems() {
-            let shown = format!("{problem} {} {problem:?}", problem.fix);
-            assert!(!shown.contains("example"), "a password is in: {shown}");
+            let message = format!("{problem} {} {problem:?}", problem.fix);
+            assert!(!message.contains("example"), "a password is in: {message}");
         }
     }
 }
@@ -298,11 +299,11 @@ fn variants_of_the_recorded_mistakes_are_found() {
 
 #[test]
 fn a_single_voter_needs_its_acl_or_credential_after_the_election() {
-    let denied = variant(
+    let without_acl = variant(
         "allow-everyone-single-voter",
         "allow.everyone.if.no.acl.found=false",
     );
-    assert_eq!(problem_names(&denied.run()), ["cluster-action-denied"]);
+    assert_eq!(problem_names(&without_acl.run()), ["cluster-action-denied"]);
     let without_user = Case {
         scram: None,
         ..variant("scram-single-voter", "")
@@ -327,8 +328,12 @@ fn an_authorizer_can_survive_a_roll_and_block_the_next_full_restart() {
     assert_eq!(states(&world), ["caught-up"; 3]);
     three_nodes("").restart(&mut world, &[1, 2, 3]);
     assert_eq!(states(&world), ["waiting"; 3]);
-    let denied = roll_to(&three_nodes("allow.everyone.if.no.acl.found=false"));
-    assert!(states(&denied).contains(&"exited"), "{:?}", states(&denied));
+    let without_acl = roll_to(&three_nodes("allow.everyone.if.no.acl.found=false"));
+    assert!(
+        states(&without_acl).contains(&"exited"),
+        "{:?}",
+        states(&without_acl)
+    );
 }
 
 #[test]

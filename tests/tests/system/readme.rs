@@ -7,7 +7,6 @@ use kraftsim_tests::cli::Session;
 use kraftsim_tests::repository::root;
 use regex::Regex;
 
-/// All commands in the text must exist.
 #[test]
 fn every_command_exists() {
     let readme = fs::read_to_string(root().join("README.md")).unwrap();
@@ -30,14 +29,14 @@ fn every_command_exists() {
     }
 }
 
-fn page(path: &str) -> String {
+fn read_normalized(path: &str) -> String {
     let text = fs::read_to_string(root().join(path)).unwrap();
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the first capture group of `pattern` in the file at `path`, without thousands separators.
-fn figure(path: &str, pattern: &str) -> String {
-    let text = page(path);
+fn extract_value(path: &str, pattern: &str) -> String {
+    let text = read_normalized(path);
     let captures = Regex::new(pattern).unwrap().captures(&text);
     captures.unwrap_or_else(|| panic!("{path} lacks {pattern}"))[1].replace(',', "")
 }
@@ -49,28 +48,28 @@ fn the_counts_equal_their_sources() {
         (r"(\d+) Kafka bugs", releases::KNOWN_BUGS.len().to_string()),
         (
             r"all (\d+) recorded",
-            figure(
+            extract_value(
                 "docs/generated/agreement.md",
                 r"\| all \| \| \d+ \| (\d+) \|",
             ),
         ),
-        (r"(\d+) problems", figure(index, r"(\d+) problems")),
+        (r"(\d+) problems", extract_value(index, r"(\d+) problems")),
         (
             r"(\d+) of them are known upstream",
-            figure(index, r"(\d+) of them are known upstream"),
+            extract_value(index, r"(\d+) of them are known upstream"),
         ),
         (
             r"Rust ([\d.]+)",
-            figure("rust-toolchain.toml", r#"channel = "(\d+\.\d+)"#),
+            extract_value("rust-toolchain.toml", r#"channel = "(\d+\.\d+)"#),
         ),
     ] {
-        assert_eq!(figure("README.md", pattern), source, "{pattern}");
+        assert_eq!(extract_value("README.md", pattern), source, "{pattern}");
     }
 }
 
 #[test]
-fn the_speeds_and_build_times_are_the_measured_ones_rounded() {
-    let number = |path: &str, pattern: &str| figure(path, pattern).parse::<f64>().unwrap();
+fn speeds_and_build_times_match_the_measurements() {
+    let number = |path: &str, pattern: &str| extract_value(path, pattern).parse::<f64>().unwrap();
     let real_time = |workload: &str| format!(r"\| `{workload}` (?:\|[^|]*){{5}}\| ([\d,]+) \|");
     for (pattern, source) in [
         (r"about ([\d,]+) times faster", real_time("idle3")),
@@ -90,8 +89,8 @@ fn the_speeds_and_build_times_are_the_measured_ones_rounded() {
 }
 
 #[test]
-fn the_sampled_releases_are_those_of_the_validation() {
-    let validation = page("docs/validation.md");
+fn sampled_releases_match_the_validation_page() {
+    let validation = read_normalized("docs/validation.md");
     let section = validation.split("## Sampled releases").nth(1).unwrap();
     let section = section.split("## ").next().unwrap();
     let rows = Regex::new(r"\| (\d\.\d\.\d) \|").unwrap();
@@ -99,6 +98,6 @@ fn the_sampled_releases_are_those_of_the_validation() {
         .captures_iter(section)
         .map(|row| row[1].to_owned())
         .collect();
-    let readme_names = figure("README.md", r"\* ([\d., and]+) are \[only sampled");
+    let readme_names = extract_value("README.md", r"\* ([\d., and]+) are \[only sampled");
     assert_eq!(readme_names.replace(" and", ""), sampled.join(" "));
 }

@@ -30,7 +30,7 @@ fn unpack(archive: &Path, folder: &Path) -> Vec<String> {
     options.collect()
 }
 
-/// The starts, waits and requests of a procedure. Their order decides whether an empty broker can become a leader.
+/// Lists the start, wait and admin steps of a procedure. Their order decides whether a broker without data can become a leader.
 fn step_sequence(procedure: &Value) -> Vec<String> {
     let commands = procedure["commands"].as_array().unwrap().iter();
     let steps = commands

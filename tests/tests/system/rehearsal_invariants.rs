@@ -1,5 +1,4 @@
-//! A rehearsal checks the invariants. If an injected bug violates one, the output must say so, and the exit status must
-//! be 1.
+//! Tests that `rehearse` reports invariant violations and exits with status 1, and that healthy clusters violate nothing.
 
 use std::collections::BTreeSet;
 
@@ -93,7 +92,7 @@ fn directories_of_healthy_clusters_violate_nothing() {
     assert!(saved_states.len() > 80, "{}", saved_states.len());
     saved_states.par_iter().for_each(|(case, label)| {
         let spec: Spec = recorded::read(&case.folder().join("spec.json")).unwrap();
-        let (_work, configs) = unpack_saved(case.folder(), label);
+        let (_tmp, configs) = unpack_saved(case.folder(), label);
         let mut args = split_args(
             "rehearse --seeds 2 --now 2026-11-30",
             &["--on", &spec.version],

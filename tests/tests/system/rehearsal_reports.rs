@@ -1,5 +1,4 @@
-//! Tests HTML reports on existing directories. A report must show the same verdict as the terminal, omit secrets, and have a
-//! bounded size.
+//! Tests HTML reports on existing directories. A report must match the terminal verdict, omit secrets, and be bounded in size.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -138,12 +137,12 @@ fn records() -> [MetadataRecord; 5] {
     ]
 }
 
-/// The names of the secrets in a page, whether they are text or base64.
-fn secrets_in(page: &str) -> Vec<String> {
+/// The names of the secrets that an HTML report contains as plain text or base64.
+fn secrets_in(html: &str) -> Vec<String> {
     let pattern = Regex::new("DUMMY([A-Z]+)").unwrap();
-    let (mut pending_values, mut secret_names) = (runs(page), BTreeSet::new());
+    let (mut pending_values, mut secret_names) = (runs(html), BTreeSet::new());
     assert!(!pending_values.is_empty());
-    pending_values.push(page.into());
+    pending_values.push(html.into());
     while let Some(value) = pending_values.pop() {
         match value {
             Value::Array(items) => pending_values.extend(items),
@@ -174,13 +173,13 @@ fn mode(path: PathBuf) -> u32 {
 fn a_report_begins_with_the_verdict_of_the_terminal() {
     let node = Node::with_no_ops(0);
     for (release, code) in [("4.4.0", 0), ("3.9.2", 1)] {
-        let (output, page) = node.report(&format!(
+        let (output, html) = node.report(&format!(
             "{REHEARSE} --then {release} --require active --write @/{release}"
         ));
         assert_eq!(output.code, code, "{output:?}");
-        let written = fs::read_to_string(node.path(release).join("report.html")).unwrap();
-        for page in [page, written] {
-            let (_, body) = page.split_once("<body>").unwrap();
+        let exported_html = fs::read_to_string(node.path(release).join("report.html")).unwrap();
+        for html in [html, exported_html] {
+            let (_, body) = html.split_once("<body>").unwrap();
             let (top, _) = body.split_once("</h1>").unwrap();
             let (_, headline) = top.split_once("</strong> ").unwrap();
             assert!(
@@ -188,8 +187,8 @@ fn a_report_begins_with_the_verdict_of_the_terminal() {
                 "{top}: {output:?}"
             );
             assert_eq!(top.contains("✗ Failed"), code == 1, "{top}");
-            assert_eq!(runs(&page)[0]["held"], code == 0);
-            assert_eq!(secrets_in(&page), [""; 0]);
+            assert_eq!(runs(&html)[0]["held"], code == 0);
+            assert_eq!(secrets_in(&html), [""; 0]);
         }
     }
 }
@@ -198,11 +197,11 @@ fn a_report_begins_with_the_verdict_of_the_terminal() {
 fn a_report_holds_secrets_only_on_request() {
     let node = Node::with_no_ops(0);
     for command in [REHEARSE, "run @/a.scenario"] {
-        let (output, page) = node.report(command);
-        assert_eq!(secrets_in(&page), [""; 0]);
+        let (output, html) = node.report(command);
+        assert_eq!(secrets_in(&html), [""; 0]);
         assert!(!output.err.contains("secrets"), "{output:?}");
-        let (output, page) = node.report(&format!("{command} --show-secrets"));
-        let mut secret_names = secrets_in(&page);
+        let (output, html) = node.report(&format!("{command} --show-secrets"));
+        let mut secret_names = secrets_in(&html);
         secret_names.retain(|name| name != "SET");
         assert_eq!(secret_names, SECRETS_IN_DATA_FILES);
         assert!(output.err.contains("can hold secrets"), "{output:?}");
@@ -244,10 +243,10 @@ fn damage_reveals_no_secret() {
     let unknown = [&log[..], unknown.finish().bytes()].concat();
     for damaged in [&longer_name, &unknown, &log[..log.len() - 9], &log[7..]] {
         fs::write(node.path(SEGMENT), damaged).unwrap();
-        let (_, page) = node.report(REHEARSE);
-        assert_eq!(secrets_in(&page), [""; 0]);
+        let (_, html) = node.report(REHEARSE);
+        assert_eq!(secrets_in(&html), [""; 0]);
         assert!(
-            runs(&page)[0]["omissions"]
+            runs(&html)[0]["omissions"]
                 .to_string()
                 .contains("cannot be checked for secrets")
         );
@@ -275,8 +274,8 @@ fn copies_with_secrets_are_private() {
 
 #[test]
 fn a_report_does_not_grow_with_the_log() {
-    let (_, page) = Node::with_no_ops(40_000).report(REHEARSE);
-    let run = runs(&page).remove(0);
+    let (_, html) = Node::with_no_ops(40_000).report(REHEARSE);
+    let run = runs(&html).remove(0);
     assert!(run.to_string().len() < 300_000, "{}", run.to_string().len());
     for omission in ["too large to embed", "listed by size only"] {
         assert!(run["omissions"].to_string().contains(omission));
@@ -302,13 +301,13 @@ fn a_run_that_cannot_be_exported_is_omitted() {
                 "format -c @/{id}.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1"
             ));
         }
-        let (output, page) =
+        let (output, html) =
             node.report("rehearse -c @/1.properties -c @/2.properties --seeds 1 --on 4.3.1");
-        assert_eq!(runs(&page).len(), usize::from(is_shown), "{output:?}");
+        assert_eq!(runs(&html).len(), usize::from(is_shown), "{output:?}");
         for text in ["✗ Failed", "cannot be shown as a scenario"] {
-            assert_eq!(page.contains(text), !is_shown, "{text}: {output:?}");
+            assert_eq!(html.contains(text), !is_shown, "{text}: {output:?}");
         }
-        assert!(!page.contains("DUMMY"));
+        assert!(!html.contains("DUMMY"));
     }
 }
 

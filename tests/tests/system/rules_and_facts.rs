@@ -1,5 +1,4 @@
-//! Compares the rules of each release with the fact tables, which were read from the released jars or measured with
-//! them.
+//! Compares the rules (modelled behaviours) of each release with the tables in `tests/facts`, which come from the released jars.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -36,7 +35,6 @@ fn release_lines() -> impl Iterator<Item = (RuleSet, Rules)> {
         .map(move |set| (set, newest(set).rules()))
 }
 
-/// The model must use every rule. An unused rule would have no effect.
 #[test]
 fn the_model_uses_every_rule() {
     let crates = repository::files(&repository::root().join("crates"), &[".rs"]);
@@ -140,7 +138,7 @@ fn defaults_of_a_configuration() {
     assert!(compared_count >= 100, "{compared_count} defaults");
 }
 
-/// The values that a release uses if these keys are missing.
+/// The default values of numeric configs in a release, as pairs of key and value.
 fn defaults(rules: &Rules) -> Vec<(String, i64)> {
     let lines = [
         ("process.roles", "controller"),
@@ -273,16 +271,16 @@ fn each_known_bug_changes_one_rule_and_its_scenario_exists() {
             "{} decides {}, which is no rule",
             bug.id, bug.field
         );
-        let injected = Release::V4_4_0.rules().with(bug.id).unwrap().rows();
-        let fixed = Release::V4_4_0.rules().without(bug.id).unwrap().rows();
-        let changed: Vec<String> = fixed
+        let rules_with_bug = Release::V4_4_0.rules().with(bug.id).unwrap().rows();
+        let rules_without_bug = Release::V4_4_0.rules().without(bug.id).unwrap().rows();
+        let changed_rules: Vec<String> = rules_without_bug
             .iter()
-            .zip(&injected)
+            .zip(&rules_with_bug)
             .filter(|(before, after)| before.behaviour != after.behaviour)
             .map(|(before, _)| format!("{}.{}", before.room, before.name))
             .collect();
         assert_eq!(
-            changed,
+            changed_rules,
             [bug.field],
             "{} changes one rule, the one it names",
             bug.id

@@ -4,8 +4,7 @@
 //! contains command lines after `$ kraftsim`, each with its standard output. A line `…` stands for any number of
 //! lines. The commands of a page run in a new folder, with `simulations` and the files that the page tells its reader to save.
 //!
-//! `UPDATE_EXPECT=1 cargo test -p kraftsim-tests --test system -- scenario_pages` writes the output again, except for blocks
-//! with `…`.
+//! `UPDATE_EXPECT=1 cargo test -p kraftsim-tests --test system -- scenario_pages` regenerates all blocks without `…`.
 
 #[allow(unreachable_pub, reason = "the manual shows this program")]
 mod cluster_example;
@@ -217,13 +216,17 @@ fn lines_match(documented: &[String], printed: &[String]) -> bool {
     }
 }
 
-/// Changes to a new folder that has the examples, and each block of the page that follows "Save this as `NAME`:".
+/// Creates `folder` and makes it the working directory. Links `simulations` into the folder, and writes a file for each code block
+/// that follows "Save this as `NAME`:".
 fn enter_folder(folder: &Path, page: &str) -> std::io::Result<()> {
     fs::create_dir(folder)?;
     std::env::set_current_dir(folder)?;
     std::os::unix::fs::symlink(repository::root().join("simulations"), "simulations")?;
-    let saved = Regex::new(r"(?s)Save this as `([^`]+)`:\n\n```[a-z]+\n(.*?)```");
-    for file in saved.expect("the pattern is valid").captures_iter(page) {
+    let save_pattern = Regex::new(r"(?s)Save this as `([^`]+)`:\n\n```[a-z]+\n(.*?)```");
+    for file in save_pattern
+        .expect("the pattern is valid")
+        .captures_iter(page)
+    {
         fs::write(&file[1], &file[2])?;
     }
     Ok(())

@@ -1,5 +1,4 @@
-//! Runs all scenarios in `simulations/`. Each must pass, print its expected output, give the same hash again, and
-//! name its source.
+//! Runs all scenarios in `simulations/`. Each must pass, print its expected output, be deterministic, and cite its source.
 
 use std::path::{Path, PathBuf};
 
@@ -32,7 +31,7 @@ fn run(path: &Path, options: &[&str]) -> (Exit, Value) {
 /// Encoding the messages must not change a run.
 #[test]
 fn every_scenario_passes_with_and_without_encoded_messages() {
-    let differs = |(index, path): (usize, &PathBuf)| {
+    let check_scenario = |(index, path): (usize, &PathBuf)| {
         let (exit, encoded_run) = run(path, &["--wire", "on"]);
         let name = path.display();
         if exit != Exit::SUCCESS {
@@ -45,7 +44,7 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
     let errors: Vec<String> = scenarios()
         .par_iter()
         .enumerate()
-        .filter_map(differs)
+        .filter_map(check_scenario)
         .collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
@@ -78,7 +77,7 @@ fn every_scenario_has_a_description_a_source_and_a_title() {
 
 #[test]
 fn a_known_bug_reproduces_only_on_affected_releases() {
-    let museum = repository::root().join("simulations/museum/KAFKA-20839.scenario");
+    let scenario = repository::root().join("simulations/museum/KAFKA-20839.scenario");
     for (options, expected_exit) in [
         (&["--kafka", "3.9.1"][..], Exit::SUCCESS),
         (&["--kafka", "4.0.0"], Exit::SUCCESS),
@@ -91,13 +90,12 @@ fn a_known_bug_reproduces_only_on_affected_releases() {
         ),
         (&["--without", "KAFKA-20839"], Exit::Failed),
     ] {
-        let (exit, document) = run(&museum, options);
+        let (exit, document) = run(&scenario, options);
         assert_eq!(exit, expected_exit, "{options:?}: {document:#}");
     }
 }
 
-/// The sources of the bootstrap records must be those in the table of KIP-1170 and in the recorded cases, for each
-/// state.
+/// KIP-1170 lists five states of a formatted directory. Each state must use the expected source of bootstrap records.
 #[test]
 fn the_states_of_kip_1170_have_the_sources_of_its_table() {
     let (default, legacy, zero) = ("default", "legacy-file", "zero-checkpoint");

@@ -10,7 +10,7 @@ use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
 
-/// Asserts that kraftsim gives the recorded responses to a schedule, and returns their number.
+/// Replays a schedule (a list of `drive` commands), and asserts that the responses match the recording. Returns the response count.
 fn check(name: &str, recording: &Recording) -> usize {
     let actual = simulate_schedule(recording.release, &recording.schedule);
     let first_unsupported = actual.iter().position(is_unavailable);

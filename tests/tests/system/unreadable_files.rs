@@ -1,6 +1,5 @@
-//! An unreadable file is not a missing file. If a file in a directory or an archive is not read completely, the
-//! output must name it first, and must not draw conclusions from it. No file may make the program wait or use
-//! unlimited memory.
+//! Tests that unreadable files are not treated as missing. The output must list them first and must not draw conclusions from them.
+//! No file may block the program or cause unbounded memory use.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -17,18 +16,17 @@ use serde_json::Value;
 
 use crate::support::{assert_contains, split_args, write_file};
 
-/// Maximum time, which is far more than any of these commands needs.
 const TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Runs a command in its own thread, so that the test fails if the command never ends.
 fn run_with_timeout(args: &[&str]) -> CliOutput {
     let (sender, receiver) = mpsc::channel();
     let args: Vec<String> = args.iter().map(ToString::to_string).collect();
-    let shown = args.join(" ");
+    let command_line = args.join(" ");
     std::thread::spawn(move || sender.send(run_cli(&args)));
     receiver
         .recv_timeout(TIMEOUT)
-        .unwrap_or_else(|_| panic!("`{shown}` does not end"))
+        .unwrap_or_else(|_| panic!("`{command_line}` does not end"))
 }
 
 fn fifo(path: &Path) {
@@ -36,9 +34,9 @@ fn fifo(path: &Path) {
 }
 
 /// An unreadable file system object: its description, a function that creates it, and the expected error text.
-type Obstacle = (&'static str, fn(&Path), &'static str);
+type UnreadableEntry = (&'static str, fn(&Path), &'static str);
 
-const OBSTACLES: [Obstacle; 8] = [
+const UNREADABLE_ENTRIES: [UnreadableEntry; 8] = [
     ("a FIFO", fifo, "a FIFO, not a regular file"),
     (
         "/dev/zero behind a link",
@@ -83,7 +81,7 @@ const OBSTACLES: [Obstacle; 8] = [
 /// This variable is set when root runs a test again as the user nobody.
 const AS_NOBODY: &str = "KRAFTSIM_TEST_AS_NOBODY";
 
-/// Files of a controller that are replaced by an [`Obstacle`].
+/// Files of a controller that are replaced by an [`UnreadableEntry`].
 const REPLACED_FILES: [&str; 4] = [
     "__cluster_metadata-0/00000000000000000000.log",
     "__cluster_metadata-0/00000000000000000008-0000000001.checkpoint",
@@ -105,15 +103,15 @@ fn rehearse(config: &str) -> CliOutput {
 }
 
 #[test]
-fn a_node_that_cannot_be_read_whole_is_not_rehearsed() {
-    let (_work, config, _) = node();
+fn rehearse_rejects_a_node_with_unreadable_files() {
+    let (_tmp, config, _) = node();
     assert_eq!(rehearse(&config).code, 0);
     for file_name in REPLACED_FILES {
-        for (description, create_obstacle, expected_error) in OBSTACLES {
-            let (_work, config, data) = node();
+        for (description, create_entry, expected_error) in UNREADABLE_ENTRIES {
+            let (_tmp, config, data) = node();
             let path = data.join(file_name);
             let _ = fs::remove_file(&path);
-            create_obstacle(&path);
+            create_entry(&path);
             let output = rehearse(&config);
             let case = format!("{description} at {file_name}: {output:?}");
             assert_eq!((output.code, output.out.as_str()), (2, ""), "{case}");
@@ -130,11 +128,11 @@ fn a_node_that_cannot_be_read_whole_is_not_rehearsed() {
 
 #[test]
 fn an_unreadable_metadata_log_is_not_treated_as_empty() {
-    for (description, create_obstacle, _) in OBSTACLES {
-        let (_work, config, data) = node();
+    for (description, create_entry, _) in UNREADABLE_ENTRIES {
+        let (_tmp, config, data) = node();
         let partition = data.join("__cluster_metadata-0");
         fs::remove_dir_all(&partition).unwrap();
-        create_obstacle(&partition);
+        create_entry(&partition);
         let output = rehearse(&config);
         // An empty directory is read completely. The root directory contains no files of a controller.
         let is_complete = ["a directory", "a link to the root"].contains(&description);
@@ -144,13 +142,13 @@ fn an_unreadable_metadata_log_is_not_treated_as_empty() {
 }
 
 #[test]
-fn inspect_lists_unread_files_first_and_fails() {
+fn inspect_lists_unreadable_files_first_and_fails() {
     for file_name in REPLACED_FILES {
-        for (description, create_obstacle, expected_error) in OBSTACLES {
-            let (_work, _, data) = node();
+        for (description, create_entry, expected_error) in UNREADABLE_ENTRIES {
+            let (_tmp, _, data) = node();
             let path = data.join(file_name);
             let _ = fs::remove_file(&path);
-            create_obstacle(&path);
+            create_entry(&path);
             let data = data.display().to_string();
             let output = run_with_timeout(&["inspect", &data]);
             let case = format!("{description} at {file_name}: {output:?}");
@@ -168,7 +166,7 @@ fn inspect_lists_unread_files_first_and_fails() {
             assert_eq!((output.code, &report["whole"]), (2, &Value::Bool(false)));
             assert_eq!(report["not_read"][0]["path"], file_name, "{case}");
 
-            // Even in a comparison with itself, an unread file does not count as equal.
+            // An unreadable file does not compare equal, even to itself.
             let output = run_with_timeout(&["inspect", &data, "--diff", &data]);
             assert_eq!(output.code, 2, "{case}: {output:?}");
             assert!(output.out.starts_with("NOT READ COMPLETELY"), "{case}");
@@ -225,13 +223,17 @@ fn an_inaccessible_path_is_not_reported_as_missing() {
         (!readable).then_some(outputs)
     });
     for output in outputs {
-        let Some([loaded, info]) = output else {
+        let Some([load_output, info]) = output else {
             return rerun_as_nobody(
                 "unreadable_files::an_inaccessible_path_is_not_reported_as_missing",
             );
         };
-        assert_eq!((loaded.code, info.code), (2, 1), "{loaded:?} {info:?}");
-        for printed in [loaded.err, info.out] {
+        assert_eq!(
+            (load_output.code, info.code),
+            (2, 1),
+            "{load_output:?} {info:?}"
+        );
+        for printed in [load_output.err, info.out] {
             assert_contains(&printed, "Permission denied");
             assert!(!printed.contains("not a directory"), "{printed}");
             assert!(!printed.contains("no such directory"), "{printed}");
@@ -243,7 +245,7 @@ fn an_inaccessible_path_is_not_reported_as_missing() {
 fn a_file_without_read_permission_is_an_error() {
     let other_paths = ["meta.properties", "__cluster_metadata-0", ""];
     for file_name in REPLACED_FILES.into_iter().chain(other_paths) {
-        let (_work, config, data) = node();
+        let (_tmp, config, data) = node();
         let path = data.join(file_name);
         if !path.exists() {
             write_file(&path, b"x");
@@ -305,7 +307,7 @@ fn an_archive_with_unreadable_members_is_incomplete() {
         let inspect_output = run_with_timeout(&["inspect", tar_path.to_str().unwrap()]);
         let run_output = run_with_timeout(&["run", scenario.to_str().unwrap()]);
         let codes = if is_complete { (0, 0) } else { (2, 2) };
-        // The output contains the loaded files, which the scenario does not expect.
+        // Status 1 counts as success, because the scenario omits the expected output of `load`.
         let run_code = if run_output.code == 1 {
             0
         } else {
@@ -335,9 +337,9 @@ fn an_archive_with_unreadable_members_is_incomplete() {
     check("a hard link", true);
     fs::remove_file(data.join("__cluster_metadata-0/copy.log")).unwrap();
 
-    for (description, create_obstacle, _) in OBSTACLES.into_iter().take(5) {
+    for (description, create_entry, _) in UNREADABLE_ENTRIES.into_iter().take(5) {
         let path = data.join(REPLACED_FILES[1]);
-        create_obstacle(&path);
+        create_entry(&path);
         pack(&[]);
         check(description, false);
         fs::remove_file(&path).unwrap();
@@ -345,12 +347,12 @@ fn an_archive_with_unreadable_members_is_incomplete() {
 }
 
 #[test]
-fn a_directory_that_load_cannot_read_whole_is_not_loaded() {
-    for (description, create_obstacle, expected_error) in OBSTACLES {
+fn load_rejects_a_directory_with_unreadable_files() {
+    for (description, create_entry, expected_error) in UNREADABLE_ENTRIES {
         let (tmp, _, data) = node();
         let path = data.join(REPLACED_FILES[0]);
         fs::remove_file(&path).unwrap();
-        create_obstacle(&path);
+        create_entry(&path);
         if path.is_dir() {
             continue;
         }
@@ -393,9 +395,9 @@ fn traversal_terminates_on_root_links_and_link_loops() {
 #[test]
 fn configurations_and_scenarios_are_regular_files_of_a_reasonable_size() {
     let folder = tempfile::tempdir().unwrap();
-    for (description, create_obstacle, _) in OBSTACLES {
+    for (description, create_entry, _) in UNREADABLE_ENTRIES {
         let path = folder.path().join("input.scenario");
-        create_obstacle(&path);
+        create_entry(&path);
         let path_arg = path.to_str().unwrap();
         let commands: [&[&str]; 5] = [
             &["rehearse", "-c", path_arg, "--on", "4.4.0"],

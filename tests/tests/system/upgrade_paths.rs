@@ -1,5 +1,4 @@
-//! Tests that `docs/random-testing.md` and the bug reports in `docs/findings` match the library and the recorded runs of
-//! real Kafka.
+//! Tests that `docs/random-testing.md` and the bug reports in `docs/findings` match the library and the recordings of real Kafka.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -50,6 +49,7 @@ fn documented_outcomes_match_the_library() {
 #[test]
 fn unsupported_paths_have_the_documented_outcome() {
     for seed in 1..=SEEDS {
+        // This scope includes operations that Kafka does not support.
         let outcome = run(&Path::generate(seed, Scope::Beyond), seed);
         let is_known = outcome.is_expected() || !outcome.causes().is_empty();
         assert!(is_known, "seed {seed}: {outcome}");
@@ -58,8 +58,8 @@ fn unsupported_paths_have_the_documented_outcome() {
 
 /// The names of scenarios, schedules and raft scripts that a page has in backquotes.
 fn scenarios(page: &str) -> impl Iterator<Item = &str> {
-    let quoted = page.split('`').skip(1).step_by(2);
-    quoted.filter(|name| {
+    let code_spans = page.split('`').skip(1).step_by(2);
+    code_spans.filter(|name| {
         name.ends_with(".scenario")
             || name.contains("/raft/scripts/")
             || (name.starts_with("oracle/") && name.contains(".jsonl"))
@@ -97,7 +97,7 @@ fn every_finding_has_a_page_with_a_scenario() {
 /// A page must list each release as reproduced or not reproduced, according to the recorded run of `reproduce`.
 #[test]
 fn the_pages_of_findings_agree_with_their_recorded_runs() {
-    let mut recorded = BTreeSet::new();
+    let mut recorded_findings = BTreeSet::new();
     for path in files(&root().join("tests/reproduced"), &[".json"]) {
         let run: Value = serde_json::from_str(&fs::read_to_string(&path).unwrap()).unwrap();
         let [name, release] = ["finding", "release"].map(|key| run[key].as_str().unwrap());
@@ -131,15 +131,15 @@ fn the_pages_of_findings_agree_with_their_recorded_runs() {
             "{}: {releases_tried}",
             path.display()
         );
-        recorded.insert(name.to_owned());
+        recorded_findings.insert(name.to_owned());
     }
     assert_eq!(
-        recorded.len() + 1,
+        recorded_findings.len() + 1,
         files(&root().join("docs/findings"), &[".md"]).len()
     );
 }
 
-/// Whether a process exited with a fatal fault, which every kind of recording has under `fatal`.
+/// Whether a recording contains a `fatal` object at any depth, which means that a process exited with a fatal fault.
 fn has_fatal_exit(recording: &Value) -> bool {
     match recording {
         Value::Object(fields) => fields

@@ -1,5 +1,4 @@
-//! Tests upgrade paths with directories of real controllers: the first lines of the output, and the results for
-//! scripts.
+//! Tests the text and machine-readable output of `rehearse` for upgrades on the directories of real controllers.
 
 use std::fs;
 use std::path::Path;
@@ -41,7 +40,7 @@ const TO_4_4: [&str; 8] = [
 
 #[test]
 fn a_rolling_upgrade_fits_on_one_screen_and_names_the_point_of_no_return() {
-    let (_work, configs) = three_controllers();
+    let (_tmp, configs) = three_controllers();
     let output = rehearse(&configs, &TO_4_4);
     assert_eq!(output.code, 0, "{}{}", output.out, output.err);
     let lines: Vec<&str> = output.out.lines().collect();
@@ -61,7 +60,7 @@ fn a_rolling_upgrade_fits_on_one_screen_and_names_the_point_of_no_return() {
 
 #[test]
 fn requirements_set_the_exit_status() {
-    let (_work, configs) = three_controllers();
+    let (_tmp, configs) = three_controllers();
     let exit_code = |options: &[&str]| {
         let quick_args = ["--seeds", "2", "--json"];
         rehearse(&configs, &[&TO_4_4[..], &quick_args[..], options].concat()).code
@@ -75,7 +74,7 @@ fn requirements_set_the_exit_status() {
 
 #[test]
 fn an_incomplete_rolling_restart_is_reported_first() {
-    let (_work, configs) = three_controllers();
+    let (_tmp, configs) = three_controllers();
     let rollback_args = ["--roll", "4.0.2", "--seeds", "2", "--require", "active"];
     let output = rehearse(&configs, &[&TO_4_4[..], &rollback_args].concat());
     assert_eq!(output.code, 1, "{}", output.out);
@@ -99,18 +98,18 @@ fn a_path_file_is_equivalent_to_options() {
     let from_file = run_cli(&["rehearse", "--path", file.to_str().unwrap()]);
     assert_eq!(from_file, from_options);
     write_file(&file, text.replace("roll 4.0.2", "path other.path"));
-    let nested = run_cli(&["rehearse", "--path", file.to_str().unwrap()]);
-    assert_eq!(nested.code, 2, "a line that does nothing is refused");
+    let nested_output = run_cli(&["rehearse", "--path", file.to_str().unwrap()]);
+    assert_eq!(nested_output.code, 2, "a line that does nothing is refused");
     write_file(&file, text.replace("roll 4.0.2", "rol 4.0.2"));
-    let refused = run_cli(&["rehearse", "--path", file.to_str().unwrap()]);
-    assert_eq!(refused.code, 2);
-    assert_contains(&refused.err, "upgrade.path:7");
-    assert_contains(&refused.err, "did you mean `roll`?");
+    let typo_output = run_cli(&["rehearse", "--path", file.to_str().unwrap()]);
+    assert_eq!(typo_output.code, 2);
+    assert_contains(&typo_output.err, "upgrade.path:7");
+    assert_contains(&typo_output.err, "did you mean `roll`?");
 }
 
 #[test]
 fn every_order_of_a_roll_is_a_run_of_its_own() {
-    let (_work, configs) = three_controllers();
+    let (_tmp, configs) = three_controllers();
     let output = rehearse_line(&configs, "--on 3.9.2 --roll 4.0.2 every-order --seeds 1");
     assert_eq!(output.code, 0, "{}", output.err);
     for order in [
@@ -120,8 +119,9 @@ fn every_order_of_a_roll_is_a_run_of_its_own() {
     }
 }
 
-/// A static quorum that grows from one node to three, as in published reports.
-fn grown_quorum() -> (TempDir, Vec<String>) {
+/// Creates a static quorum that was expanded from one voter to three, so only node 1 has a log. Returns the folder and config
+/// paths.
+fn expanded_quorum() -> (TempDir, Vec<String>) {
     let tmp = tempfile::tempdir().unwrap();
     let config = |id: u8, voters: &str| {
         let text = format!(
@@ -161,7 +161,7 @@ fn grown_quorum() -> (TempDir, Vec<String>) {
 
 #[test]
 fn data_loss_is_reported_first_and_fails() {
-    let (_work, configs) = grown_quorum();
+    let (_tmp, configs) = expanded_quorum();
     let output = rehearse_line(&configs, "--on 4.0.2");
     assert_eq!(output.code, 1, "{}", output.err);
     let mut lines = output.out.lines();
@@ -185,7 +185,7 @@ fn data_loss_is_reported_first_and_fails() {
 
 #[test]
 fn the_start_order_decides_who_leads() {
-    let (_work, configs) = grown_quorum();
+    let (_tmp, configs) = expanded_quorum();
     let output = rehearse_line(&configs, "--on 4.0.2 --start-order 1,2,+20s,3 --seeds 8");
     // Node 1 has more records than node 2, so node 2 cannot win. A majority is running.
     assert_eq!(output.code, 0, "{}", output.out);
@@ -194,7 +194,7 @@ fn the_start_order_decides_who_leads() {
 
 #[test]
 fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
-    let (tmp, configs) = grown_quorum();
+    let (tmp, configs) = expanded_quorum();
     let output_dir = tmp.path().join("kept-scenarios");
     let page = tmp.path().join("rehearsal.html");
     let (folder, file) = (output_dir.to_str().unwrap(), page.to_str().unwrap());
@@ -237,7 +237,7 @@ fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
 
 #[test]
 fn nothing_is_written_into_the_directories_that_are_read() {
-    let (_work, configs) = three_controllers();
+    let (_tmp, configs) = three_controllers();
     let data = Path::new(&configs[0]).parent().unwrap().join("data");
     assert!(data.is_dir(), "{}", data.display());
     for option in ["--write", "--keep", "--report"] {
@@ -259,7 +259,7 @@ fn nothing_is_written_into_the_directories_that_are_read() {
 
 #[test]
 fn a_crash_at_every_point_of_a_restart_loses_nothing() {
-    let (_work, configs) = three_controllers();
+    let (_tmp, configs) = three_controllers();
     let output = rehearse_line(&configs, "--on 3.9.2 --crash-each");
     assert_eq!(output.code, 0, "{}", output.out);
     let first = output.out.lines().next().unwrap();
@@ -275,7 +275,7 @@ fn a_crash_at_every_point_of_a_restart_loses_nothing() {
 
 #[test]
 fn a_report_has_a_case_for_each_phase() {
-    let (_work, configs) = three_controllers();
+    let (_tmp, configs) = three_controllers();
     let quick_args = [&TO_4_4[..], &["--seeds", "1"]].concat();
     let junit = rehearse(&configs, &[&quick_args[..], &["--junit"]].concat());
     assert!(junit.out.starts_with("<?xml"), "{}", junit.out);

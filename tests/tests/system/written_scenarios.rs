@@ -25,9 +25,9 @@ expect source legacy-file
 fn create_fixture() -> TempDir {
     let tmp = tempfile::tempdir().unwrap();
     let root = tmp.path();
-    let make = root.join("make.scenario");
+    let setup_scenario = root.join("make.scenario");
     write_file(
-        &make,
+        &setup_scenario,
         "controllers 1\nquorum dynamic\nformat 1 with 3.9.2 standalone\n",
     );
     let setup_output = run_in(root, &["run", "make.scenario", "--keep", "some data"]);
@@ -113,8 +113,8 @@ fn a_recording_of_another_scenario_is_refused() {
     write_file(root.join("one.scenario"), text);
     write_file(root.join("same.scenario"), format!("# The same.\n{text}"));
     write_file(root.join("other.scenario"), text.replace("2s", "3s"));
-    let recorded = run_in(root, &["run", "--trace", "--json", "one.scenario"]);
-    write_file(root.join("run.json"), recorded.out);
+    let run_output = run_in(root, &["run", "--trace", "--json", "one.scenario"]);
+    write_file(root.join("run.json"), run_output.out);
     let replay = |file| run_in(root, &["replay", file, "--recorded", "run.json"]);
     assert_eq!(replay("same.scenario").code, 0);
     let other = replay("other.scenario");
@@ -123,7 +123,7 @@ fn a_recording_of_another_scenario_is_refused() {
 }
 
 #[test]
-fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
+fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
     let tmp = tempfile::tempdir().unwrap();
     let root = tmp.path();
     let text = "release 4.3.0\ncontrollers 1 2\nformat all\nstart all\nrun 2s\n";
@@ -135,11 +135,11 @@ fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
         "--trace=disk",
         "--trace=messages,disk",
     ] {
-        let recorded = run_in(root, &["run", trace, "--json", "one.scenario"]);
-        write_file(root.join("run.json"), recorded.out);
-        let replayed = run_in(root, &["replay", "one.scenario", "--recorded", "run.json"]);
-        assert_eq!(replayed.code, 0, "{trace}: {replayed:?}");
-        let count = replayed.out.strip_prefix("identical: ").unwrap();
+        let run_output = run_in(root, &["run", trace, "--json", "one.scenario"]);
+        write_file(root.join("run.json"), run_output.out);
+        let replay_output = run_in(root, &["replay", "one.scenario", "--recorded", "run.json"]);
+        assert_eq!(replay_output.code, 0, "{trace}: {replay_output:?}");
+        let count = replay_output.out.strip_prefix("identical: ").unwrap();
         let count: u64 = count.split(' ').next().unwrap().parse().unwrap();
         counts.push(count);
     }
@@ -160,8 +160,8 @@ fn a_scenario_that_cannot_be_shorter_stays_as_it_is() {
     let root = tmp.path();
     let museum = kraftsim_tests::repository::root().join("simulations/museum");
     let text = fs::read_to_string(museum.join("KAFKA-20839.scenario")).unwrap();
-    write_file(root.join("given.scenario"), &text);
-    let shrunk = run_in(root, &["shrink", "given.scenario", "--effort", "0"]);
+    write_file(root.join("input.scenario"), &text);
+    let shrunk = run_in(root, &["shrink", "input.scenario", "--effort", "0"]);
     assert_eq!((shrunk.code, &shrunk.out), (0, &text), "{shrunk:?}");
     assert_contains(&shrunk.err, "a larger --effort tries more");
 }

@@ -43,8 +43,8 @@ pub(super) fn isr_change(version: i16, topic: u8, isr: Vec<i32>) -> VersionedRec
 }
 
 impl History {
-    /// Creates a log of three epochs. Each epoch creates a topic, followed by `idle` filler batches.
-    pub(super) fn new(idle: usize) -> Self {
+    /// Creates a log of three epochs. Each epoch creates a topic, followed by `filler_count` filler batches.
+    pub(super) fn new(filler_count: usize) -> Self {
         let mut history = History {
             batches: Vec::new(),
             epoch: 1,
@@ -52,7 +52,7 @@ impl History {
         history.append(&[feature_record("metadata.version", METADATA_VERSION)]);
         for number in 1..=3 {
             history.epoch = number.into();
-            history.create_topic(number).append_filler(idle);
+            history.create_topic(number).append_filler(filler_count);
         }
         history
     }

@@ -35,7 +35,7 @@ fn voters_with(history: &History) -> [PlannedNode; 3] {
     [1, 2, 3].map(|id| history.node(id, &[0], None))
 }
 
-/// Everything in a rehearsal as text, with the checksums of the files instead of the disks.
+/// Formats a rehearsal for comparison. File contents are replaced by their checksums.
 fn describe(mut rehearsal: Rehearsal) -> String {
     // The remarks differ, because they report that shared batches are not replayed one by one.
     rehearsal.remarks.skipped.clear();
@@ -51,7 +51,8 @@ fn describe(mut rehearsal: Rehearsal) -> String {
     format!("{rehearsal:#?} {files:#?}")
 }
 
-/// Rehearses two seeds without sharing, with sharing for each node, and with sharing between nodes. Returns the last rehearsal.
+/// Asserts that results are equal without sharing, with sharing between runs, and with sharing between runs and nodes. Checks two
+/// seeds, and returns the rehearsal of the second.
 fn assert_sharing_is_neutral(case: &str, plan: &Plan) -> Rehearsal {
     let (mut unshared, mut deduplicated) = (plan.clone(), plan.clone());
     for node in &mut unshared.nodes {
@@ -239,12 +240,12 @@ fn a_file_that_changes_after_a_run_is_read_again() {
     let mut plan = Plan::new(voters_with(&history).into());
     assert_eq!(rehearse(&plan).phases[0].losses, []);
     // The topic's records follow the corrupt bytes, so only the scan of the input files finds the topic.
-    let longer = history
+    let extended_files = history
         .create_topic(9)
         .node(3, &[0], None)
         .disk
         .files_below(PARTITION_DIR);
-    let (name, mut content) = (&longer[0].0, longer[0].1.to_vec());
+    let (name, mut content) = (&extended_files[0].0, extended_files[0].1.to_vec());
     content[80_000..80_100].fill(0xff);
     plan.nodes[2]
         .disk
@@ -257,19 +258,20 @@ fn a_file_that_changes_after_a_run_is_read_again() {
 
 #[test]
 fn allocations_of_a_second_run_do_not_grow_with_the_log() {
-    let allocated = |idle: usize, disk: fn(&SimDisk) -> SimDisk| {
-        let history = History::new(idle);
-        let mut plan = roll_plan([1, 2, 3].map(|id| history.node(id, &[0], Some(3 * idle - 200))));
+    let allocated_bytes = |filler_count: usize, disk: fn(&SimDisk) -> SimDisk| {
+        let history = History::new(filler_count);
+        let mut plan =
+            roll_plan([1, 2, 3].map(|id| history.node(id, &[0], Some(3 * filler_count - 200))));
         for node in &mut plan.nodes {
             node.disk = disk(&node.disk);
         }
         rehearse(&plan);
         allocation_counter::measure(|| drop(rehearse(&plan))).bytes_total
     };
-    let short = allocated(1000, SimDisk::clone);
-    let long = allocated(10_000, SimDisk::clone);
+    let short = allocated_bytes(1000, SimDisk::clone);
+    let long = allocated_bytes(10_000, SimDisk::clone);
     assert!(long < short + short / 4, "{short} and {long} bytes");
-    assert!(allocated(10_000, SimDisk::without_sharing) > 4 * short);
+    assert!(allocated_bytes(10_000, SimDisk::without_sharing) > 4 * short);
 }
 
 #[test]

@@ -1,5 +1,4 @@
-//! Runs a scenario through each command and library function that gives a verdict, and converts the results to a common
-//! type.
+//! Runs a scenario through each command and library function that gives a verdict, and normalizes the results.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -10,7 +9,7 @@ use kraftsim_tests::cli::run_cli;
 use serde_json::Value;
 use simulator::scenario::{Command, Scenario, ScenarioLine, parse};
 
-/// For each invariant, its result and its causes.
+/// Maps each invariant id to the name of its check result and the known causes of its violations.
 pub(super) type Results = BTreeMap<String, (String, BTreeSet<Vec<String>>)>;
 
 pub(super) fn results(checks: &Checks) -> Results {
@@ -20,10 +19,13 @@ pub(super) fn results(checks: &Checks) -> Results {
             CheckResult::Violated { status, causes } => (status.name(), causes),
             _ => ("not-checked", BTreeSet::new()),
         };
-        let owned = |causes: Vec<&str>| causes.into_iter().map(str::to_owned).collect();
+        let to_strings = |causes: Vec<&str>| causes.into_iter().map(str::to_owned).collect();
         (
             id.to_owned(),
-            (name.to_owned(), causes.into_iter().map(owned).collect()),
+            (
+                name.to_owned(),
+                causes.into_iter().map(to_strings).collect(),
+            ),
         )
     });
     results.collect()
@@ -58,8 +60,7 @@ pub(super) fn assert_same(actual: &Results, expected: &Results, context: &str) {
     );
 }
 
-/// Runs a shell-quoted command line with `--json`. Returns the exit status and the JSON output, which is null after bad
-/// input.
+/// Runs a shell-quoted command line with `--json`. Returns the exit status and the JSON output (null for invalid input).
 pub(super) fn command(line: &str) -> (u8, Value) {
     let args = shlex::split(line).unwrap();
     let args: Vec<&str> = args[1..]
@@ -92,7 +93,7 @@ impl ScenarioFile {
     }
 
     fn path(&self) -> PathBuf {
-        self.folder.path().join("given.scenario")
+        self.folder.path().join("input.scenario")
     }
 
     pub(super) fn run_json(&self, line: &str) -> (u8, Value) {
@@ -136,7 +137,7 @@ impl ScenarioFile {
     }
 }
 
-/// Gives the declarations of a scenario to a `Cluster`, and then its other commands.
+/// Builds a `Cluster` from the declarations of a scenario, executes the remaining commands, and returns the verdict.
 fn run_via_cluster(scenario: &Scenario, policy: Policy) -> Judgement {
     let is_command = |line: &ScenarioLine| matches!(line, ScenarioLine::Statement(statement) if !matches!(statement.command.value, Command::Declaration(_)));
     let (header, commands) = scenario

@@ -1,5 +1,4 @@
-//! Tests that all entry points give the same verdict for generated runs, with and without mutants (deliberately injected
-//! bugs).
+//! Tests that all entry points give the same verdict for generated runs, with and without mutants (injected bugs).
 
 use std::collections::BTreeSet;
 
@@ -20,7 +19,7 @@ use super::generator::{GeneratedScenario, scenarios};
 
 const NODE_LISTS: &[&str] = &["1", "1 2 3", "1\nbrokers 11"];
 
-/// The last lines of a scenario for `exhaust`, and whether they hold on the path without faults.
+/// Pairs of final scenario lines for `exhaust`, and whether their assertions pass in a run without faults.
 const SCENARIO_SUFFIXES: [(&str, bool); 4] = [
     ("never epoch at-least 2", true),
     ("expect records RegisterBrokerRecord 0", true),
@@ -54,7 +53,7 @@ fn with_mutants(
     all
 }
 
-/// Compares `explore` with the other entry points on the scenario of a seed, under a policy that accepts nothing.
+/// Asserts that `explore` and the other entry points agree on the scenario of `seed`. Known bugs count as failures.
 fn cross_check_with_explore(exploration: Exploration, seed: u64) -> Judgement {
     let text = exploration
         .seed(seed)
@@ -151,10 +150,10 @@ fn written_scenarios_have_one_verdict() {
             .into_iter()
             .filter(|cause| releases::KnownBug::named(cause).is_ok())
         {
-            let fixed =
+            let fixed_outcome =
                 kraftsim::play(&text.replace("format all", &format!("without {bug}\nformat all")))
                     .unwrap();
-            assert_ne!(fixed.hash, outcome.hash, "{bug}\n{text}");
+            assert_ne!(fixed_outcome.hash, outcome.hash, "{bug}\n{text}");
         }
 
         // Cross-check the verdict with the event journal: an unexpected exit must cause a failure or a warning.
@@ -179,7 +178,7 @@ fn written_scenarios_have_one_verdict() {
 
 #[test]
 fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
-    let (mut recovered, mut stayed_down) = (0, 0);
+    let (mut recovery_count, mut outage_count) = (0, 0);
     let cases = with_mutants(case_count(60), NODE_LISTS, 1);
     for (number, case) in cases.into_iter().enumerate() {
         let (text, is_healthy) = (case.text, case.is_healthy);
@@ -225,14 +224,14 @@ fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
                         "{text}{sweep_judgement}"
                     );
                 }
-                recovered += u32::from(is_up);
-                stayed_down += u32::from(!is_up);
+                recovery_count += u32::from(is_up);
+                outage_count += u32::from(!is_up);
             }
         }
     }
     assert!(
-        recovered > 50 && stayed_down > 0,
-        "{recovered} {stayed_down}"
+        recovery_count > 50 && outage_count > 0,
+        "{recovery_count} {outage_count}"
     );
 }
 
@@ -243,15 +242,15 @@ fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
         .into_iter()
         .enumerate()
     {
-        let (end, holds) = SCENARIO_SUFFIXES[number % SCENARIO_SUFFIXES.len()];
-        let start = format!("{}{end}\n", text.split("start all").next().unwrap());
+        let (suffix, should_pass) = SCENARIO_SUFFIXES[number % SCENARIO_SUFFIXES.len()];
+        let start = format!("{}{suffix}\n", text.split("start all").next().unwrap());
         let crashes = u32::from(number < case_count(10));
         let file = ScenarioFile::new(&start);
         let (status, report) = file.run_json(&format!("exhaust --drops 0 --crashes {crashes}"));
         if crashes > 0 {
             assert_eq!(
                 file.run_json("exhaust --drops 0 --crashes 0").0,
-                u8::from(!holds),
+                u8::from(!should_pass),
                 "{start}"
             );
         }
@@ -303,7 +302,7 @@ fn the_spelling_does_not_change_the_verdict() {
 
 #[test]
 fn sweep_and_exhaust_detect_a_stalled_broker() {
-    let mut stalled = 0;
+    let mut stall_count = 0;
     for GeneratedScenario { text, .. } in scenarios(case_count(3), &["1\nbrokers 11"], 0) {
         let start = text.split("run until").next().unwrap();
         let healthy = format!("{start}run until unfenced 11 within 60s\nrun 3s\n");
@@ -324,7 +323,7 @@ fn sweep_and_exhaust_detect_a_stalled_broker() {
                 is_stalled,
                 "{extended_text}"
             );
-            stalled += u32::from(is_stalled);
+            stall_count += u32::from(is_stalled);
         }
         let status = |text| {
             ScenarioFile::new(text)
@@ -333,5 +332,5 @@ fn sweep_and_exhaust_detect_a_stalled_broker() {
         };
         assert_eq!([status(&healthy), status(&text)], [0, 1], "{text}");
     }
-    assert!(stalled > 0);
+    assert!(stall_count > 0);
 }

@@ -11,7 +11,8 @@ use releases::Mutant;
 /// The maximum number of paths in a search. A path takes about 40 ms in a debug build.
 const MAX_PATHS: u64 = 600;
 
-/// The known problems that a supported upgrade or rollback triggers, each with two releases and the first seed that shows it.
+/// The known problems of supported upgrades and rollbacks: the name, the old release, the new release, and the first triggering
+/// seed.
 const HAZARDS: &[(&str, Release, Release, u64)] = &[
     ("ELR-NOT-IN-SNAPSHOT", V3_9_2, V4_4_0, 42),
     ("KAFKA-18281", V3_8_1, V3_9_0, 2),
@@ -78,12 +79,15 @@ fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
             .check(&path)
             .unwrap()
             .hazards();
-        let others = hazards
+        let other_hazards = hazards
             .iter()
             .map(|hazard| hazard.name)
             .chain(["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"])
             .filter(|other| other != name);
-        let verdict = shrink(&others.fold(Checker::strict(), Checker::accept), &path);
+        let verdict = shrink(
+            &other_hazards.fold(Checker::strict(), Checker::accept),
+            &path,
+        );
         assert!(
             verdict.outcome() == Outcome::Failed && verdict.path.steps().len() <= 5,
             "{name}: {verdict}"
@@ -96,10 +100,10 @@ fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
             "{name}: {verdict}"
         );
         if releases::KnownBug::named(name).is_ok() {
-            let injected = Checker::accepting_known_hazards()
+            let result = Checker::accepting_known_hazards()
                 .with_bug(name)
                 .check(&verdict.path);
-            assert!(injected.is_err(), "{name}");
+            assert!(result.is_err(), "{name}");
         }
     }
 }
@@ -238,13 +242,17 @@ fn a_rule_override_fails_the_same_paths_as_the_buggy_release() {
                     .unwrap(),
             )
         };
-        let is_hit = check(V4_0_0)
+        let triggers_bug = check(V4_0_0)
             .unwrap()
             .hazards()
             .iter()
             .any(|hazard| hazard.name == "KAFKA-19192");
-        assert_eq!(check(modified_release).is_err(), is_hit, "seed {seed}");
-        hits += u32::from(is_hit);
+        assert_eq!(
+            check(modified_release).is_err(),
+            triggers_bug,
+            "seed {seed}"
+        );
+        hits += u32::from(triggers_bug);
     }
     assert!(hits > 0);
 }

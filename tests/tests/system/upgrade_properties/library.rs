@@ -142,7 +142,7 @@ fn an_unsupported_step_is_an_error() {
 }
 
 #[test]
-fn a_path_of_the_profile_fails_for_an_injected_bug() {
+fn the_upgrade_profile_detects_an_injected_bug() {
     let baseline_checker = Checker::accepting_known_hazards();
     for bug in [MUTANT, "KAFKA-20839"] {
         let checker = baseline_checker.clone().with_bug(bug);

@@ -36,13 +36,13 @@ fn the_program_and_the_library_agree_on_every_path() {
             default_checker().with_bug("KAFKA-19192"),
         ),
     ] {
-        let mut failed = 0;
+        let mut failure_count = 0;
         // The document lists a limited number of failures.
         for first in (1..=tier::sample_or_whole(20, 1_000)).step_by(20) {
-            let (mut failures, mut passed) = (Vec::new(), 0);
+            let (mut failures, mut passed_count) = (Vec::new(), 0);
             for seed in first..first + 20 {
                 match checker.check(&Generator::new([V3_9_2], [V4_4_0]).generate(seed).unwrap()) {
-                    Ok(verdict) => passed += u64::from(verdict.outcome() == Outcome::Passed),
+                    Ok(verdict) => passed_count += u64::from(verdict.outcome() == Outcome::Passed),
                     Err(error) => failures.push(json!([seed, format!("{error}\n")])),
                 }
             }
@@ -56,11 +56,15 @@ fn the_program_and_the_library_agree_on_every_path() {
             reported_failures.sort_by_key(|failure| failure[0].as_u64());
             assert_eq!(
                 (status, &reported_failures, &result["passed_count"]),
-                (u8::from(!failures.is_empty()), &failures, &json!(passed))
+                (
+                    u8::from(!failures.is_empty()),
+                    &failures,
+                    &json!(passed_count)
+                )
             );
-            failed += failures.len();
+            failure_count += failures.len();
         }
-        assert_eq!(failed > 0, !options.is_empty(), "{options}");
+        assert_eq!(failure_count > 0, !options.is_empty(), "{options}");
     }
 }
 
@@ -122,7 +126,7 @@ fn a_failed_path_is_shrunk_printed_once_and_written() {
 }
 
 #[test]
-fn shards_and_the_page_have_the_same_table() {
+fn merged_shards_and_the_html_report_match_an_unsharded_run() {
     let folder = tempfile::tempdir().unwrap();
     let (args, folder) = (
         "explore --from 3.8.1,3.9.2 --to kip-1170 --seeds 1..9",

@@ -1,6 +1,6 @@
 //! Tests that `diagnose` proposes a lossless recovery procedure for faults whose obvious fix would lose data.
 
-use super::env::{TestEnv, edit_file, files, list, set, strings_at};
+use super::env::{TestEnv, edit_file, files, list, set_property, strings_at};
 
 const DIAGNOSE: &str = "diagnose --on 3.9.2 --seeds 2";
 
@@ -22,7 +22,7 @@ fn assert_repaired_by(env: &TestEnv, kind: &str) {
 fn the_only_log_is_copied_to_an_empty_majority_with_another_cluster_id() {
     let env = TestEnv::from_case("way-out-kills-nodes");
     for file in ["data-2/meta.properties", "data-3/meta.properties"] {
-        set(env.path(file), "cluster.id", "BBBBBBBBBBBBBBBBBBBBBQ");
+        set_property(env.path(file), "cluster.id", "BBBBBBBBBBBBBBBBBBBBBQ");
     }
     assert_repaired_by(&env, "copy-log");
 }
@@ -45,7 +45,7 @@ fn no_procedure_lets_an_empty_majority_start_alone() {
 }
 
 #[test]
-fn a_directory_with_partitions_returns_to_log_dirs() {
+fn a_directory_with_partitions_is_added_back_to_log_dirs() {
     let env = TestEnv::combined();
     env.shell("mkdir new");
     env.set_config(0, "metadata.log.dir", env.path("data-1").to_str().unwrap());

@@ -9,7 +9,7 @@ use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
 
-use super::env::{TestEnv, VOTERS_KEY, assert_output, files, get, list};
+use super::env::{TestEnv, VOTERS_KEY, assert_output, files, get_property, list};
 use crate::support::{assert_contains, write_file};
 
 fn recorded_phases(name: &str) -> Vec<Value> {
@@ -18,7 +18,7 @@ fn recorded_phases(name: &str) -> Vec<Value> {
     list(&result["phases"]).to_vec()
 }
 
-/// The first point in which a simulated phase differs from the real one.
+/// Describes the first difference between a simulated phase and the real phase. Returns `None` if the phases match.
 fn difference(real: &Value, simulated: &Value) -> Option<String> {
     let nodes = real["nodes"].as_object().unwrap();
     let exited = nodes.iter().filter(|(_, state)| *state == "exited");
@@ -226,7 +226,7 @@ fn suspicious_broker_settings_and_directories_are_reported() {
     // With the shutdown marker, the checkpoints would prove that the partition was empty.
     env.shell("rm -r data-11/orders-* data-11/single-0 data-11/.kafka_cleanshutdown || true");
     env.set_config(1, "broker.heartbeat.interval.ms", "9000");
-    let voters = get(&env.configs[2], VOTERS_KEY).unwrap();
+    let voters = get_property(&env.configs[2], VOTERS_KEY).unwrap();
     env.set_config(2, VOTERS_KEY, &voters.replace("127.0.0.1", "localhost"));
     let phrases = [
         "no controller lists (node 12)",

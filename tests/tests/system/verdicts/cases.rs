@@ -1,6 +1,6 @@
 //! Tests the verdicts and recovery procedures for the cases in `tests/operators`. Most tests are named after their case.
 
-use super::env::{TestEnv, VOTERS_KEY, assert_output, get, list, strings_at};
+use super::env::{TestEnv, VOTERS_KEY, assert_output, get_property, list, strings_at};
 
 /// Applies the proposed recovery procedure at `index`, and asserts that `diagnose` then finds no problem.
 fn assert_repairs(case: &str, release: &str, index: usize) -> TestEnv {
@@ -38,7 +38,7 @@ fn changed_node_id() {
     );
     env.check("diagnose --on 3.9.2", 1, &["set node.id back to 1"]);
     let env = assert_repairs("changed-node-id", "3.9.2", 0);
-    assert_eq!(get(&env.configs[0], "node.id").unwrap(), "1");
+    assert_eq!(get_property(&env.configs[0], "node.id").unwrap(), "1");
 }
 
 #[test]

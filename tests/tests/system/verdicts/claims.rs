@@ -2,7 +2,8 @@
 
 use super::env::{TestEnv, assert_output, list, strings_at};
 
-/// Only node 3 has the user bob. The others were restored from a backup, and their logs begin after that of node 3 ends.
+/// Only node 3 has the SCRAM user bob. Nodes 1 and 2 were restored from backups, and their log start offsets have since passed the
+/// log end offset of node 3.
 const DIVERGED_LOGS_WITH_GAP: &str = "version 2
     seed 2
     controllers 1 2 3

@@ -31,15 +31,13 @@ pub(super) fn files(folder: &Path, suffix: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Reads a property from a properties file.
-pub(super) fn get(file: impl AsRef<Path>, key: &str) -> Option<String> {
+pub(super) fn get_property(file: impl AsRef<Path>, key: &str) -> Option<String> {
     let text = fs::read_to_string(file).ok()?;
     text.lines()
         .find_map(|line| Some(line.strip_prefix(key)?.strip_prefix('=')?.to_owned()))
 }
 
-/// Adds or replaces a property in a properties file.
-pub(super) fn set(file: impl AsRef<Path>, key: &str, value: &str) {
+pub(super) fn set_property(file: impl AsRef<Path>, key: &str, value: &str) {
     let text = fs::read_to_string(&file).unwrap();
     let others: Vec<&str> = text
         .lines()
@@ -49,7 +47,8 @@ pub(super) fn set(file: impl AsRef<Path>, key: &str, value: &str) {
 }
 
 pub(super) fn metadata_dir(config: impl AsRef<Path>) -> PathBuf {
-    let dirs = get(&config, "metadata.log.dir").or_else(|| get(&config, "log.dirs"));
+    let dirs =
+        get_property(&config, "metadata.log.dir").or_else(|| get_property(&config, "log.dirs"));
     dirs.unwrap().split(',').next().unwrap().into()
 }
 
@@ -112,8 +111,8 @@ impl TestEnv {
         let mut env = TestEnv::new(TempDir::new().unwrap());
         let paths = [env.path("a.scenario"), env.path("kept")];
         fs::write(&paths[0], scenario).unwrap();
-        let [scenario, kept] = paths.map(|path| path.display().to_string());
-        assert_ne!(run_cli(&["run", &scenario, "--keep", &kept]).code, 2);
+        let [scenario, output_dir] = paths.map(|path| path.display().to_string());
+        assert_ne!(run_cli(&["run", &scenario, "--keep", &output_dir]).code, 2);
         let configs = env.shell("find \"$PWD/kept\" -name server.properties | sort");
         env.configs = configs.lines().map(str::to_owned).collect();
         env
@@ -133,11 +132,11 @@ impl TestEnv {
     pub(super) fn add_configs(&mut self, folder: &str) {
         for config in files(&self.path(folder), ".properties") {
             for key in ["log.dirs", "metadata.log.dir"] {
-                if let Some(dirs) = get(&config, key) {
+                if let Some(dirs) = get_property(&config, key) {
                     let dirs = dirs
                         .split(',')
                         .map(|dir| self.path(dir).display().to_string());
-                    set(&config, key, &dirs.collect::<Vec<_>>().join(","));
+                    set_property(&config, key, &dirs.collect::<Vec<_>>().join(","));
                 }
             }
             self.configs.push(config.display().to_string());
@@ -162,7 +161,7 @@ impl TestEnv {
         self.folder.path().join(name)
     }
 
-    /// The folder of the metadata log of the configuration at this index.
+    /// The metadata log directory of the node whose configuration is `configs[index]`.
     pub(super) fn log(&self, index: usize) -> PathBuf {
         metadata_dir(&self.configs[index]).join(LOG)
     }
@@ -179,7 +178,7 @@ impl TestEnv {
 
     /// Sets a property in the configuration at `index`.
     pub(super) fn set_config(&self, index: usize, key: &str, value: &str) {
-        set(&self.configs[index], key, value);
+        set_property(&self.configs[index], key, value);
     }
 
     pub(super) fn run_with(

@@ -4,7 +4,7 @@ use std::fs;
 
 use raft_log::batch::read_batches;
 
-use super::env::{TestEnv, VOTERS_KEY, assert_output, edit_file, files, set, strings_at};
+use super::env::{TestEnv, VOTERS_KEY, assert_output, edit_file, files, set_property, strings_at};
 
 /// Appends an incomplete batch to the log of the node at `index`.
 fn append_torn_batch(env: &TestEnv, index: usize) {
@@ -119,9 +119,9 @@ fn partition_folders_need_their_topic_and_their_broker() {
     let wiped = TestEnv::combined();
     fs::remove_dir_all(wiped.log(0)).unwrap();
     let renumbered = TestEnv::from_case("changed-node-id");
-    set(renumbered.path("data-1/meta.properties"), "node.id", "2");
+    set_property(renumbered.path("data-1/meta.properties"), "node.id", "2");
     fs::remove_file(renumbered.log(0).join("quorum-state")).unwrap();
-    // The renumbered broker has the directory id that its old id has registered.
+    // The broker now has id 2, but its directory id is still registered to broker 1.
     for (env, final_message) in [
         (wiped, "starts as a new cluster"),
         (renumbered, "broker 1 has such a directory"),
@@ -237,20 +237,20 @@ fn three_hosts() -> TestEnv {
     for (id, config) in (1..).zip(&env.configs) {
         let broker_listener = format!("PLAINTEXT://kafka-{id}:9092");
         let listeners = format!("{broker_listener},CONTROLLER://kafka-{id}:9093");
-        set(config, "listeners", &listeners);
-        set(config, "advertised.listeners", &broker_listener);
-        set(config, VOTERS_KEY, voters);
+        set_property(config, "listeners", &listeners);
+        set_property(config, "advertised.listeners", &broker_listener);
+        set_property(config, VOTERS_KEY, voters);
     }
     env.check("diagnose --on 3.9.2 --seeds 1", 0, &["no problem found"]);
     env
 }
 
 #[test]
-fn voters_must_lead_to_the_controller_listener_of_their_node() {
+fn voter_addresses_must_match_the_controller_listeners() {
     let env = three_hosts();
     for config in &env.configs {
-        set(config, "listeners", "PLAINTEXT://:9092,CONTROLLER://:9093");
-        set(
+        set_property(config, "listeners", "PLAINTEXT://:9092,CONTROLLER://:9093");
+        set_property(
             config,
             VOTERS_KEY,
             "1@kafka-1:9092,2@kafka-2:9092,3@kafka-3:9092",
@@ -260,7 +260,7 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
 
     let mut env = three_hosts();
     for (config, host) in env.configs.iter().zip([2, 1]) {
-        set(
+        set_property(
             config,
             "listeners",
             &format!("PLAINTEXT://kafka-{host}:9092,CONTROLLER://kafka-{host}:9093"),
@@ -383,7 +383,7 @@ fn the_procedure_for_diverged_logs_repairs_them() {
     env.check(line, 0, &[]);
 }
 
-/// Node 1 has another ACL than the others, at the same offset and in the same epoch.
+/// A scenario in which node 1 has a different ACL record than nodes 2 and 3, at the same offset and epoch.
 const FORK: &str = "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 30s\nstop all\nback-up 1 as b1\nback-up 2 as \
     b2\nback-up 3 as b3\nstart all\nrun until quiet within 30s\ncreate-acl allow User:alice read topic orders\nrun 2s\nstop \
     all\nback-up 1 as a1\nrestore b1 to 1\nrestore b2 to 2\nrestore b3 to 3\nstart all\nrun until quiet within 30s\ncreate-acl \

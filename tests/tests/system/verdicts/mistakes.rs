@@ -13,9 +13,11 @@ use raft_log::batch::read_batches;
 use releases::Release;
 use serde_json::Value;
 
-use super::env::{LOG, TestEnv, VOTERS_KEY, edit_file, files, get, list, metadata_dir, set};
+use super::env::{
+    LOG, TestEnv, VOTERS_KEY, edit_file, files, get_property, list, metadata_dir, set_property,
+};
 
-/// The topics, partitions, configs, ACLs, users and quotas after the newest checkpoint and the log.
+/// Replays the newest checkpoint and the log, and lists the resulting topics, configs, ACLs, users and quotas.
 fn entities(log: &Path) -> BTreeSet<String> {
     let offset = |file: &Path| {
         file.file_name().unwrap().to_str().unwrap()[..20]
@@ -63,8 +65,7 @@ fn entities(log: &Path) -> BTreeSet<String> {
 
 const MISTAKE_KINDS: u64 = 12;
 
-/// Injects an operator mistake on one node. `may_wipe` allows deleting the whole log. Returns `None` if the mistake does not
-/// apply.
+/// Injects an operator mistake on one node, or returns `None` if it does not apply. `may_wipe` allows deleting the whole log.
 fn inject_mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Option<()> {
     let dir = metadata_dir(config);
     let (log, meta) = (
@@ -87,18 +88,18 @@ fn inject_mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Opt
         5 => fs::write(log.join("quorum-state"), "garbage").ok()?,
         6 => {
             fs::create_dir(&new).ok()?;
-            set(config, "metadata.log.dir", &new);
+            set_property(config, "metadata.log.dir", &new);
         }
         7 => {
             fs::create_dir(&new).ok()?;
-            set(config, "log.dirs", &format!("{new},{}", dir.display()));
+            set_property(config, "log.dirs", &format!("{new},{}", dir.display()));
         }
-        8 => set(meta, "cluster.id", "BBBBBBBBBBBBBBBBBBBBBQ"),
+        8 => set_property(meta, "cluster.id", "BBBBBBBBBBBBBBBBBBBBBQ"),
         9 => {
-            let id = get(config, "node.id").unwrap();
-            set(config, "node.id", &format!("7{id}"));
-            let voters = get(config, VOTERS_KEY)?;
-            set(
+            let id = get_property(config, "node.id").unwrap();
+            set_property(config, "node.id", &format!("7{id}"));
+            let voters = get_property(config, VOTERS_KEY)?;
+            set_property(
                 config,
                 VOTERS_KEY,
                 &voters.replace(&format!("{id}@"), &format!("7{id}@")),
@@ -113,7 +114,7 @@ fn inject_mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Opt
     Some(())
 }
 
-/// Runs the nodes. Returns the verdict, and whether every run that has a leader leaves it with all of `expected`.
+/// Rehearses a start. Returns the verdict, and whether the leader (if any) has all `expected` entities in every outcome.
 fn start(
     env: &TestEnv,
     configs: &[String],
@@ -121,9 +122,9 @@ fn start(
     expected: &BTreeSet<String>,
 ) -> (Value, bool) {
     let folder = tempfile::tempdir().unwrap();
-    let kept = folder.path().join("kept");
+    let output_dir = folder.path().join("kept");
     let line = format!("rehearse --json --seeds 2 {options}");
-    let output = env.run_with(&line, configs, &["--keep", kept.to_str().unwrap()]);
+    let output = env.run_with(&line, configs, &["--keep", output_dir.to_str().unwrap()]);
     let document: Value =
         serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}"));
     let is_intact = (1..)
@@ -133,7 +134,7 @@ fn start(
                 .as_i64()
                 .is_none_or(|leader| {
                     let config =
-                        kept.join(format!("ending-{number}/node-{leader}/server.properties"));
+                        output_dir.join(format!("ending-{number}/node-{leader}/server.properties"));
                     entities(&metadata_dir(config).join(LOG)).is_superset(expected)
                 })
         });
@@ -158,7 +159,7 @@ fn start_after(
         {
             Some(index) => {
                 configs.push(env.configs[index].clone());
-                order.push(get(&env.configs[index], "node.id").unwrap());
+                order.push(get_property(&env.configs[index], "node.id").unwrap());
                 release = command["release"].as_str().unwrap();
             }
             None => order.push("+10s".to_owned()),
@@ -203,7 +204,7 @@ fn check(seed: u64) -> Vec<String> {
         "seed {seed}: {verdict:#}"
     );
     let mut observed_results = vec![format!(
-        "whole {is_intact}, claimed {}",
+        "intact {is_intact}, claimed {}",
         verdict["lossless"]
     )];
     let diagnosis = env.json(&format!("diagnose --on {release} --seeds 2"));
@@ -214,7 +215,7 @@ fn check(seed: u64) -> Vec<String> {
     let ids: Vec<String> = env
         .configs
         .iter()
-        .map(|config| get(config, "node.id").unwrap())
+        .map(|config| get_property(config, "node.id").unwrap())
         .collect();
     let messages = || env.shell("find data-1/orders-0 -type f -exec cksum {} + | sort");
     let (before, procedures) = (messages(), list(&diagnosis["ways_out"]));
@@ -249,8 +250,8 @@ fn a_claim_of_no_loss_is_true() {
     let mut observed_results = BTreeSet::new();
     // These results must occur, so that the property cannot hold vacuously.
     let required_results = [
-        "whole false, claimed false",
-        "whole true, claimed true",
+        "intact false, claimed false",
+        "intact true, claimed true",
         "change-config",
         "move-directory",
         "format-missing",

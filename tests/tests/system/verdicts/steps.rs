@@ -5,17 +5,16 @@ use std::fs;
 use kraftsim_tests::cli::CliOutput;
 use serde_json::{Value, json};
 
-use super::env::{TestEnv, VOTERS_KEY, assert_output, list, set, strings_at};
+use super::env::{TestEnv, VOTERS_KEY, assert_output, list, set_property, strings_at};
 
-const LEFTOVER: &str = "leftover-registration";
+const STALE_REGISTRATION: &str = "leftover-registration";
 const DYNAMIC: &str = "dynamic-quorum";
 const TO_4_4: &str = "on 4.1.2; roll 4.4.0; release-version 4.4";
 
-/// Three controllers that have run on `release`. The seed differs from the rehearsal's, so that incarnation ids do not
-/// repeat.
-fn three_controllers(release: &str, voters: &str) -> TestEnv {
+/// Three controllers that have run on `release`. The seed differs from the rehearsal's, to get distinct incarnation ids.
+fn three_controllers(release: &str, format_options: &str) -> TestEnv {
     TestEnv::from_scenario(&format!(
-        "seed 1000\ncontrollers 1 2 3\nrelease {release}\nformat all {voters}\nstart all\nrun 10s\ncrash all\n"
+        "seed 1000\ncontrollers 1 2 3\nrelease {release}\nformat all {format_options}\nstart all\nrun 10s\ncrash all\n"
     ))
 }
 
@@ -33,12 +32,12 @@ fn with_brokers(extra_commands: &str) -> TestEnv {
 fn add_controller(env: &mut TestEnv, id: u8) -> String {
     let config = env.path("new.properties").display().to_string();
     fs::copy(&env.configs[0], &config).unwrap();
-    set(&config, "node.id", &id.to_string());
+    set_property(&config, "node.id", &id.to_string());
     for key in ["listeners", "advertised.listeners"] {
-        set(&config, key, "CONTROLLER://new:9093");
+        set_property(&config, key, "CONTROLLER://new:9093");
     }
     for key in ["log.dirs", "metadata.log.dir"] {
-        set(&config, key, env.path("new").to_str().unwrap());
+        set_property(&config, key, env.path("new").to_str().unwrap());
     }
     env.configs.push(config.clone());
     config
@@ -101,12 +100,12 @@ fn release_version_makes_a_static_quorum_dynamic_from_4_1_on() {
         TO_4_4,
         &[],
     );
-    let requested = assert_problems(
+    let report = assert_problems(
         &env,
         "on 4.4.0; upgrade-feature kraft.version=1",
         &[DYNAMIC],
     );
-    assert_eq!(requested["verdict"]["status"], "passed");
+    assert_eq!(report["verdict"]["status"], "passed");
 }
 
 #[test]
@@ -134,8 +133,8 @@ fn every_output_format_warns_that_the_change_is_irreversible() {
 #[test]
 fn requested_changes_are_not_reported_as_loss() {
     let env = three_controllers("4.1.2", "initial-controllers");
-    let lowered = assert_problems(&env, "on 4.4.0; downgrade-feature release-version 4.0", &[]);
-    assert_eq!(last_quorum(&lowered)["metadata_version"], 25);
+    let report = assert_problems(&env, "on 4.4.0; downgrade-feature release-version 4.0", &[]);
+    assert_eq!(last_quorum(&report)["metadata_version"], 25);
     assert_problems(
         &env,
         "on 4.4.0; downgrade-feature release-version 3.9",
@@ -145,12 +144,12 @@ fn requested_changes_are_not_reported_as_loss() {
     assert_problems(&env, TO_4_4, &["old-brokers", "removed-configs", DYNAMIC]);
 }
 
-/// Real 4.1.2 wrote the directory. Real 4.4.0 refused the upgrade, and accepted it after these steps.
+/// Kafka 4.1.2 wrote the input directory. Real Kafka 4.4.0 rejected the upgrade until the proposed remedy was applied.
 #[test]
 fn a_retired_observer_is_named_and_its_remedy_works() {
     let mut env = TestEnv::from_case("retired-controller");
     let diagnosis = env.json("diagnose --on 4.4.0");
-    assert_eq!(problems(&diagnosis), [LEFTOVER]);
+    assert_eq!(problems(&diagnosis), [STALE_REGISTRATION]);
     assert_eq!(diagnosis["verdict"]["status"], "warning");
     let remedy = [
         "controller 2",
@@ -160,11 +159,11 @@ fn a_retired_observer_is_named_and_its_remedy_works() {
     ];
     env.check("diagnose --on 4.4.0", 0, &remedy);
     assert_output(&run(&env, TO_4_4), 0, &remedy);
-    assert_problems(&env, TO_4_4, &[LEFTOVER, "refused"]);
+    assert_problems(&env, TO_4_4, &[STALE_REGISTRATION, "refused"]);
     assert_problems(
         &env,
         "on 4.4.0; unregister-controller 2",
-        &["refused", LEFTOVER],
+        &["refused", STALE_REGISTRATION],
     );
     add_controller(&mut env, 2);
     assert_problems(
@@ -177,16 +176,16 @@ fn a_retired_observer_is_named_and_its_remedy_works() {
 #[test]
 fn a_retired_voter_differs_from_a_voter_missing_from_the_input() {
     let mut env = three_controllers("4.1.2", "initial-controllers");
-    let retired = "on 4.1.2; remove-voter 3; stop 3; roll 4.4.0; release-version 4.4";
-    assert_problems(&env, retired, &[LEFTOVER, "refused"]);
-    assert_problems(&env, "on 4.1.2; stop 3", &[LEFTOVER]);
+    let retirement_path = "on 4.1.2; remove-voter 3; stop 3; roll 4.4.0; release-version 4.4";
+    assert_problems(&env, retirement_path, &[STALE_REGISTRATION, "refused"]);
+    assert_problems(&env, "on 4.1.2; stop 3", &[STALE_REGISTRATION]);
     env.configs.pop();
     assert_problems(&env, "on 4.1.2", &[]);
     assert_problems(&env, TO_4_4, &["voter-not-given", "refused"]);
     assert_problems(
         &env,
         "on 4.1.2; remove-voter 3; remove-voter 3",
-        &["refused", LEFTOVER],
+        &["refused", STALE_REGISTRATION],
     );
 }
 
@@ -195,7 +194,7 @@ fn the_remedy_works_in_a_static_quorum() {
     let mut env = three_controllers("4.1.2", "");
     env.configs.pop();
     for config in &env.configs {
-        set(config, VOTERS_KEY, "1@node-1:9093,2@node-2:9093");
+        set_property(config, VOTERS_KEY, "1@node-1:9093,2@node-2:9093");
     }
     env.check(
         "diagnose --on 4.1.2",
@@ -203,8 +202,8 @@ fn the_remedy_works_in_a_static_quorum() {
         &["controller 3", "raise kraft.version"],
     );
     let config = add_controller(&mut env, 3);
-    set(&config, VOTERS_KEY, "");
-    set(
+    set_property(&config, VOTERS_KEY, "");
+    set_property(
         &config,
         "controller.quorum.bootstrap.servers",
         "node-1:9093",
@@ -226,12 +225,15 @@ fn a_controller_is_replaced_by_a_new_one() {
 fn a_decommissioned_broker_blocks_until_it_is_unregistered() {
     let env = with_brokers("stop 12");
     let upgrade = "roll to 4.4.0; upgrade-feature metadata.version 4.4";
-    assert_eq!(problems(&env.json("diagnose --on 3.9.2")), [LEFTOVER]);
-    assert_problems(&env, &format!("on 3.9.2; {upgrade}"), &[LEFTOVER]);
+    assert_eq!(
+        problems(&env.json("diagnose --on 3.9.2")),
+        [STALE_REGISTRATION]
+    );
+    assert_problems(&env, &format!("on 3.9.2; {upgrade}"), &[STALE_REGISTRATION]);
     assert_problems(
         &env,
         &format!("on 3.9.2; stop 12; {upgrade}"),
-        &[LEFTOVER, "refused"],
+        &[STALE_REGISTRATION, "refused"],
     );
     assert_problems(
         &env,
