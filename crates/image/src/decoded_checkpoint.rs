@@ -32,13 +32,13 @@ pub fn checkpoint_image(
     content: &Bytes,
     dialect: &Dialect,
 ) -> Option<MetadataImage> {
-    let (image, _) = DecodedCheckpoint::of(shared, content)?.image(dialect)?;
+    let (image, _) = DecodedCheckpoint::decode_cached(shared, content)?.image(dialect)?;
     Some(image)
 }
 
 impl DecodedCheckpoint {
     /// Decodes a checkpoint file; `None` if it must be replayed record by record.
-    pub fn of(shared: &SharedFiles, content: &Bytes) -> Option<Arc<Self>> {
+    pub fn decode_cached(shared: &SharedFiles, content: &Bytes) -> Option<Arc<Self>> {
         Arc::unwrap_or_clone(shared.cached(content, (), || Self::decode(content).map(Arc::new)))
     }
 
@@ -91,7 +91,7 @@ impl DecodedCheckpoint {
         is_well_formed.then_some(())
     }
 
-    /// The image and its changes from the empty one; `None` if the release refuses a record.
+    /// Builds the image and its delta from the empty image; `None` if the release rejects a record.
     pub(crate) fn image(&self, dialect: &Dialect) -> Option<(MetadataImage, Delta)> {
         let (mut image, mut delta) = (self.bulk.clone(), self.bulk_delta.clone());
         for record in &self.other_records {

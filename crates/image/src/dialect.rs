@@ -47,6 +47,7 @@ impl PartialEq for Dialect {
 
 impl Dialect {
     /// The dialect of a release.
+    #[deprecated = "RENAME from_rules"]
     pub fn of(rules: &Rules) -> Self {
         Dialect {
             features: rules.features,

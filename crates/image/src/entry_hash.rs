@@ -1,5 +1,5 @@
-//! The hash of one entry. The hash of an image is the sum of these hashes. It therefore does not depend on the order
-//! of the entries, and entries can be removed.
+//! Hashes the entries of a metadata image. The image hash is the sum of the entry hashes, so it is independent of their order,
+//! and removing an entry only takes a subtraction.
 
 use determinism::Digest;
 use records::digest_text::Text;

@@ -1,6 +1,6 @@
 //! The metadata of a cluster, computed by applying records.
 //!
-//! [`MetadataImage`] is a persistent value. A standby, the active controller and a broker use the same type. A clone
+//! [`MetadataImage`] is a persistent data structure. A standby, the active controller and a broker use the same type. A clone
 //! shares its data, a revert returns to an earlier value, and a snapshot is a serialized image. [`Loader`] is the
 //! metadata loader of a process: it receives listener events and publishes images.
 //!
@@ -16,7 +16,7 @@
 //! use releases::Release;
 //!
 //! let rules = Release::V4_4_0.rules();
-//! let dialect = Dialect::of(&rules);
+//! let dialect = Dialect::from_rules(&rules);
 //! let mut image = MetadataImage::empty();
 //! image.apply(&feature_record("metadata.version", 33), &dialect, &mut Delta::default())?;
 //! let version = image.features().metadata_version().expect("it was just set");

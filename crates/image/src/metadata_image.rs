@@ -15,7 +15,7 @@ use crate::parts::scram::ScramImage;
 use crate::parts::topics::{TopicImage, TopicsImage};
 use crate::{ApplyError, Delta, Dialect, Part};
 
-/// The metadata of a cluster after some records. It is a persistent value, and a clone shares its data.
+/// The metadata of a cluster at one log position. The image uses structural sharing, so clones are cheap.
 ///
 /// The hash depends only on the entries, not on their order, and is updated with every record. Equal images have
 /// equal hashes.
@@ -107,8 +107,7 @@ impl MetadataImage {
         next
     }
 
-    /// Applies a record that adds a topic, a partition or an access control entry. Every release does this in the
-    /// same way. Returns `false` for other records.
+    /// Applies a topic, partition or ACL record, the types that a checkpoint can bulk-load. Returns `false` for other records.
     pub(crate) fn apply_bulk(
         &mut self,
         record: &MetadataRecord,
@@ -192,7 +191,7 @@ impl MetadataImage {
         Ok(())
     }
 
-    /// The whole content as changes from an empty image, for a new publisher.
+    /// Returns the delta from the empty image to this image, which a new publisher receives first.
     pub fn delta_from_empty(&self) -> Delta {
         let mut delta = Delta {
             brokers: self.cluster.brokers.keys().copied().collect(),

@@ -1,4 +1,4 @@
-//! Reads the metadata records that a listener receives.
+//! Reads the metadata records of the batches and snapshots that a Raft listener receives.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ fn decode_records(batch: &Batch, schemas: Schemas) -> Result<Vec<VersionedRecord
     }
 }
 
-/// Like [`metadata_records`], decoded once for all listeners.
+/// Like [`metadata_records`], but caches the decoded records, so that all listeners share them.
 pub fn shared_metadata_records(batch: &Batch) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
     decode_records_cached(batch, Schemas::Published)
 }
@@ -49,7 +49,7 @@ pub struct SnapshotRecords {
 
 impl SnapshotRecords {
     /// Reads a checkpoint that a listener received.
-    pub fn of(reader: &SnapshotReader, safeguards: &SafeguardRules) -> Self {
+    pub fn new(reader: &SnapshotReader, safeguards: &SafeguardRules) -> Self {
         let mut checkpoint =
             Checkpoint::new(&reader.file, reader.snapshot_id, reader.bytes.clone());
         if !safeguards.snapshot_checksums_verified.is_present() {

@@ -9,11 +9,11 @@ use bytes::Bytes;
 use raft_log::batch::Batch;
 use raft_log::{Memo, SharedFiles};
 
-/// Maximum number of cached states below one child of the root. A follower that catches up receives different commits under each
-/// seed, and memory must not grow with the number of seeds.
+/// Maximum number of cached states that share the same first input. Each simulation run groups batches into commits differently,
+/// so without a limit the cache would grow with the number of runs.
 const MAX_STATES: usize = 64;
 
-/// The position of a listener in the tree of states that result from shared files alone.
+/// One listener's handle to the cache. The cached states form a tree, in which each edge is one replayed input.
 ///
 /// A new listener is at the root. Each checkpoint or commit from a shared file leads to a child, which only the first listener
 /// computes. After any other input, the listener must [`detach`](Self::detach).
@@ -81,7 +81,7 @@ impl ReplayCache {
 
     /// Returns the cached result of `replay`, computing it if necessary, and advances to the resulting state.
     /// `replay` must be a pure function of the listener's state, `bytes` and `key`.
-    pub fn step<K, V>(&mut self, bytes: &Bytes, key: K, replay: impl FnOnce() -> V) -> V
+    pub fn get_or_replay<K, V>(&mut self, bytes: &Bytes, key: K, replay: impl FnOnce() -> V) -> V
     where
         K: PartialEq + Send + Sync + 'static,
         V: Clone + Send + Sync + 'static,
@@ -90,7 +90,7 @@ impl ReplayCache {
         if self.files.find(bytes).is_none() {
             return replay();
         }
-        let step = match position {
+        let entry = match position {
             Position::Detached => return replay(),
             Position::Root => self
                 .files
@@ -101,8 +101,8 @@ impl ReplayCache {
                     (replay(), state.child())
                 }),
         };
-        self.position = step.1.clone();
-        step.0.clone()
+        self.position = entry.1.clone();
+        entry.0.clone()
     }
 }
 

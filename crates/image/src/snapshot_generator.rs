@@ -28,9 +28,8 @@ pub enum SnapshotReason {
 /// The decision about a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotDecision {
-    /// No snapshot is necessary.
     NotDue,
-    /// A snapshot must be written. The caller reports the start and the end of this work.
+    /// A snapshot must be written. The caller must then call `writing_started` and `writing_ended`.
     Schedule(SnapshotReason),
     /// A snapshot is necessary, but the previous one is still being written.
     StillWriting(SnapshotReason),
@@ -52,7 +51,7 @@ pub struct SnapshotGenerator {
 }
 
 impl SnapshotGenerator {
-    /// A generator that begins to count now.
+    /// Creates a generator whose first snapshot interval starts at `now`.
     pub fn new(now: Time, triggers: SnapshotTriggers, rules: &LoaderRules) -> Self {
         let rules = rules.clone();
         SnapshotGenerator {

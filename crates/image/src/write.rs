@@ -12,11 +12,10 @@ use crate::{Dialect, MetadataImage};
 pub struct UnknownMetadataVersion;
 
 impl MetadataImage {
-    /// The records of a snapshot in order. `version` is the metadata.version of the image, or the one that 3.9 assumes.
+    /// The records of a snapshot in order. `version` is the metadata.version of the image, or Kafka 3.9's default if the image has none.
     ///
     /// Data that this version cannot represent is left out. Features, brokers, controllers, topics, partitions and
-    /// access control entries are in the order of Kafka's maps, which follows from their content. All other entries
-    /// are in ascending order.
+    /// access control entries are in the iteration order of Kafka's hash maps. All other entries are in ascending order.
     pub fn snapshot_records(
         &self,
         version: MetadataVersion,

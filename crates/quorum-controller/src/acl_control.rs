@@ -19,7 +19,7 @@ use crate::result::{ControllerResult, WriteFailure, api_failure, check_record_li
 use crate::rng::IdSource;
 use crate::view::View;
 
-// The codes of `4.4:clients/…/common/acl` and `common/resource`.
+// Wire codes of the enums in `4.4:clients/…/common/acl` and `common/resource`.
 const UNKNOWN: i8 = 0;
 const ANY: i8 = 1;
 const MATCH: i8 = 2;
@@ -170,7 +170,7 @@ pub(crate) fn delete_acls(
         }
         results.push(Ok(deleted));
     }
-    // Kafka collects the records in a hash set. The hash is that of the record and its version.
+    // Kafka collects the records in a hash set, which hashes each record together with its version.
     HashTable::new().sort(&mut ids, |id| hash_all([id.hash_code(), 0]));
     let records = ids.into_iter().map(|id| {
         let record = RemoveAccessControlEntryRecord {
@@ -185,7 +185,7 @@ pub(crate) fn delete_acls(
     ))
 }
 
-/// All ACLs in the order of Kafka's table.
+/// All ACLs in the iteration order of Kafka's `idToAcl` hash map.
 fn existing_acls(view: View<'_>) -> Vec<(Uuid, AclBinding)> {
     let ids = view.state.acl_ids.in_order().into_iter();
     let acls = ids.filter_map(|(id, ())| view.image().acls().get(*id));

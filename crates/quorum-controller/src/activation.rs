@@ -21,7 +21,7 @@ use crate::config::{ControllerConfig, ZkMigrationConfig};
 use crate::result::{Atomicity, ControllerResult};
 use crate::zk_migration;
 
-/// Whether the activation considers the log empty. The test depends on the release.
+/// Whether the activation considers the log empty. Kafka releases use different criteria.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogContent {
     /// The log counted as empty, so the bootstrap records are written.
@@ -41,7 +41,7 @@ pub struct Activation {
     /// Number of bootstrap records that were written.
     pub bootstrap_records: usize,
     pub records: Vec<VersionedRecord>,
-    /// Whether all records had to be in one batch.
+    /// The atomicity of the write: whether all records had to be in one batch.
     pub shape: Atomicity,
     /// Start offset of the transaction that was aborted, if there was one.
     pub aborted_transaction: Option<i64>,
@@ -53,6 +53,7 @@ pub struct Activation {
 
 /// Why an activation fails. The failure is fatal.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[deprecated = "RENAME ActivationError"]
 pub enum ActivationRefusal {
     /// A transaction is open, but the current metadata.version does not support transactions.
     #[error(
@@ -90,7 +91,7 @@ pub(crate) struct ActivationInput<'a> {
 }
 
 impl ActivationInput<'_> {
-    /// The bootstrap records, or an error if no bootstrap file exists and the rules forbid the default records.
+    /// The bootstrap records, or an error if no bootstrap file exists and the release does not fall back to defaults.
     fn allowed_bootstrap(&self) -> Result<&BootstrapMetadata, BootstrapRefusal> {
         match (self.missing_file, self.bootstrap.source()) {
             (MissingFile::Default, _)
@@ -111,7 +112,7 @@ pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, Activa
 }
 
 impl Activation {
-    /// The records, and whether they may be split, for the write path.
+    /// Converts the activation into the result that the controller appends to the log.
     pub(crate) fn result(&self) -> ControllerResult {
         ControllerResult {
             records: self.records.clone(),

@@ -1,4 +1,4 @@
-//! The first records of a new cluster, and their source (`4.4:metadata/…/metadata/bootstrap/BootstrapMetadata.java`,
+//! Selects and validates the bootstrap records of a new cluster (`4.4:metadata/…/metadata/bootstrap/BootstrapMetadata.java`,
 //! `4.3:…/BootstrapDirectory.java`).
 
 use std::sync::Arc;
@@ -72,6 +72,7 @@ pub struct BootstrapMetadata {
 
 /// Why the bootstrap records of a node are not valid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[deprecated = "RENAME BootstrapError"]
 pub enum BootstrapRefusal {
     /// No record contains a metadata.version.
     #[error("no metadata.version record among the {records} bootstrap records of {source_name}")]
@@ -100,10 +101,10 @@ pub enum BootstrapRefusal {
     },
     #[error("`inter.broker.protocol.version` is {0}, which this release does not know")]
     UnknownConfigured(String),
-    /// Both checkpoints hold bootstrap records (state 4 of KIP-1170), which the rules forbid. Holds the legacy path.
+    /// Both the zero checkpoint and the `bootstrap.checkpoint` at this path hold bootstrap records, which the release forbids (KIP-1170).
     #[error("both the zero checkpoint and {0} hold bootstrap records")]
     BothFiles(String),
-    /// The rules refuse to bootstrap from a default.
+    /// No bootstrap file exists, and the release does not fall back to default records.
     #[error("neither the metadata log nor a bootstrap file holds bootstrap records")]
     MissingFile,
 }

@@ -63,18 +63,18 @@ pub(crate) fn register_broker(
         record.in_controlled_shutdown = registered.in_controlled_shutdown;
         record.broker_epoch = registered.broker_epoch;
     }
-    let rule = view.rules.replication.broker_registration;
-    if is_new || rule != RegistrationRule::FinalizedFeatures {
+    let registration_rule = view.rules.replication.broker_registration;
+    if is_new || registration_rule != RegistrationRule::FinalizedFeatures {
         let registered_epoch = existing.as_ref().map(|registered| registered.broker_epoch);
-        let was_clean =
+        let was_clean_shutdown =
             registered_epoch.is_some() && registered_epoch == registration.previous_epoch;
-        let is_restart = match rule {
+        let is_restart = match registration_rule {
             RegistrationRule::NamedFinalizedFeatures => false,
-            RegistrationRule::NamedFeatures => !was_clean,
+            RegistrationRule::NamedFeatures => !was_clean_shutdown,
             RegistrationRule::FinalizedFeatures => true,
         };
         if is_restart {
-            handle_broker_restart(view, id, was_clean, &mut records)?;
+            handle_broker_restart(view, id, was_clean_shutdown, &mut records)?;
         }
         record.broker_epoch = next_offset
             .ok_or_else(|| WriteFailure::Unexpected("the next offset is not known".to_owned()))?;
@@ -150,7 +150,7 @@ fn check_features(
         (METADATA_VERSION, metadata_version),
         (KRAFT_VERSION, kraft_version),
     ];
-    let rule = view.rules.replication.broker_registration;
+    let registration_rule = view.rules.replication.broker_registration;
     let feature_names = registration.features.iter().map(|(name, _)| name.as_str());
     if mutant!(view.rules, NewerBrokerRefused)
         && let Some(name) = feature_names
@@ -161,14 +161,16 @@ fn check_features(
         return Err(RequestError::InvalidRegistration { reason });
     }
     let declared_features = feature_names
-        .filter(|name| rule == RegistrationRule::NamedFeatures && *name != METADATA_VERSION)
+        .filter(|name| {
+            registration_rule == RegistrationRule::NamedFeatures && *name != METADATA_VERSION
+        })
         .map(|name| (name, view.image().features().level(name)));
     for (name, level) in levels.chain(core_features).chain(declared_features) {
         let supported = registration
             .features
             .iter()
             .find(|(feature, _)| feature == name);
-        let is_checked = match rule {
+        let is_checked = match registration_rule {
             RegistrationRule::FinalizedFeatures => true,
             _ if name == METADATA_VERSION => true,
             RegistrationRule::NamedFeatures => supported.is_some(),
@@ -280,7 +282,7 @@ pub(crate) fn process_heartbeat(
     ))
 }
 
-/// Fences one broker whose session has expired, if there is one. Returns whether there may be more.
+/// Fences one broker whose session has expired, if there is one. Returns the records, and whether more sessions may have expired.
 pub(crate) fn fence_one_stale_broker(
     view: View<'_>,
     heartbeats: &mut Heartbeats,

@@ -35,8 +35,7 @@ type Partitions = Arc<[i32]>;
 
 /// The partitions of each broker, grouped by topic. Within a topic they are in the order of insertion.
 ///
-/// Nothing checks that a record contains each replica only once. If a replica is repeated, partitions disappear or
-/// appear wrongly, as in Kafka.
+/// As in Kafka, a record that lists a replica twice corrupts the index.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BrokerPartitions {
     by_broker: TimelineTables<i32, Uuid, Partitions>,
@@ -71,7 +70,7 @@ impl IndexedReplicas<'_> {
         leader: Leader::Untracked,
     };
 
-    /// The replicas in ascending order, for a comparison like Kafka's.
+    /// The replicas in ascending order, including [`NO_LEADER`] for a leaderless partition.
     fn sorted(self) -> Vec<i32> {
         let mut replicas = self.replicas.to_vec();
         if self.leader == Leader::Id(NO_LEADER) {
@@ -108,8 +107,8 @@ impl BrokerPartitions {
         }
         let mut index = BrokerPartitions::default();
         for (broker, entries) in brokers {
-            for (tp, number) in entries {
-                index.add(broker, tp, number);
+            for (tp, encoded_index) in entries {
+                index.add(broker, tp, encoded_index);
             }
             index.prune_history(&index.clone());
         }
@@ -168,11 +167,11 @@ impl BrokerPartitions {
         self.by_broker.prune_history(&earliest.by_broker);
     }
 
-    fn add(&mut self, broker: i32, tp: TopicPartition, number: i32) {
+    fn add(&mut self, broker: i32, tp: TopicPartition, encoded_index: i32) {
         let new = || TimelineTable::new(Uuid::hash_code);
         let topics = self.by_broker.get_or_insert(broker, new);
         let entries = topics.get(&tp.topic).map_or(&[][..], |entries| entries);
-        let entries: Partitions = entries.iter().copied().chain([number]).collect();
+        let entries: Partitions = entries.iter().copied().chain([encoded_index]).collect();
         topics.insert(tp.topic, entries);
     }
 
@@ -192,7 +191,12 @@ impl BrokerPartitions {
         Ok(())
     }
 
-    fn remove(&mut self, broker: i32, tp: TopicPartition, number: i32) -> Result<(), MissingEntry> {
+    fn remove(
+        &mut self,
+        broker: i32,
+        tp: TopicPartition,
+        encoded_index: i32,
+    ) -> Result<(), MissingEntry> {
         let missing = MissingEntry { broker, tp };
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
         let entries = topics.get(&tp.topic).ok_or(missing)?;
@@ -200,13 +204,13 @@ impl BrokerPartitions {
         let mut remaining: Vec<i32> = entries
             .iter()
             .copied()
-            .filter(|entry| *entry != number)
+            .filter(|entry| *entry != encoded_index)
             .collect();
         if remaining.len() == length {
             return Err(missing);
         }
         if length > 1 {
-            // Kafka fills an array that is shorter by one. If a number is in the old array twice, the last element of
+            // Kafka fills an array that is shorter by one. If an entry is in the old array twice, the last element of
             // the new array stays 0.
             remaining.resize(length - 1, 0);
             topics.insert(tp.topic, remaining.into());
@@ -226,7 +230,7 @@ impl BrokerPartitions {
         }
     }
 
-    /// The partitions of a broker, in Kafka's order.
+    /// The partitions of a broker, in Kafka's iteration order.
     pub(crate) fn partitions(&self, broker: i32) -> Vec<TopicPartition> {
         let Some(topics) = self.by_broker.get(&broker) else {
             return Vec::new();
@@ -236,13 +240,13 @@ impl BrokerPartitions {
             partitions.extend(
                 entries
                     .iter()
-                    .map(|number| TopicPartition::new(*topic, number & !LEADER_FLAG)),
+                    .map(|encoded_index| TopicPartition::new(*topic, encoded_index & !LEADER_FLAG)),
             );
         }
         partitions
     }
 
-    /// The partitions without a leader, in Kafka's order.
+    /// The partitions without a leader, in Kafka's iteration order.
     pub(crate) fn leaderless_partitions(&self) -> Vec<TopicPartition> {
         self.partitions(NO_LEADER)
     }
@@ -256,7 +260,7 @@ impl BrokerPartitions {
         let topics = self.by_broker.get(&broker);
         topics.is_some_and(|topics| {
             let mut entries = topics.values().flat_map(|entries| entries.iter());
-            entries.any(|number| number & LEADER_FLAG != 0)
+            entries.any(|encoded_index| encoded_index & LEADER_FLAG != 0)
         })
     }
 }

@@ -53,8 +53,7 @@ pub struct ControllerConfig {
     pub fatal_faults: FaultPolicy,
     /// `broker.session.timeout.ms`.
     pub session_timeout: Time,
-    /// `leader.imbalance.check.interval.seconds`; `None` if partitions do not return to their preferred leaders
-    /// automatically.
+    /// `leader.imbalance.check.interval.seconds`; `None` if automatic leader rebalancing is disabled.
     pub leader_imbalance_check_interval: Option<Time>,
     pub default_replication_factor: i32,
     /// `num.partitions`.

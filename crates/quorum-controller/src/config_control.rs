@@ -202,7 +202,7 @@ fn config_records(
     let mut new_configs: BTreeMap<&str, &str> = configs.for_resource(resource_type, name).collect();
     let mut records = Vec::new();
     for (key, value) in values {
-        // For a node, even an unchanged value is written, so that the node reads it again (KAFKA-14136).
+        // For a broker resource, even an unchanged value is written, so that the broker reloads it (KAFKA-14136).
         let is_unchanged = configs.get(resource_type, name, key) == value.as_deref();
         if is_unchanged && *kind != ResourceKind::Broker {
             continue;
@@ -232,16 +232,16 @@ fn check_value(
     value: Option<&str>,
 ) -> Result<(), ApiError> {
     let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidConfig, text));
-    let is_node = resource.kind == ResourceKind::Broker;
-    if is_node && key == MIN_ISR && !resource.name.is_empty() && view.is_elr_enabled() {
+    let is_broker_resource = resource.kind == ResourceKind::Broker;
+    if is_broker_resource && key == MIN_ISR && !resource.name.is_empty() && view.is_elr_enabled() {
         return invalid("one node cannot have its own while eligible leaders are enabled");
     }
-    if is_node && key == MIN_ISR && value.is_none() && view.is_elr_enabled() {
+    if is_broker_resource && key == MIN_ISR && value.is_none() && view.is_elr_enabled() {
         return invalid("the cluster needs it while eligible leaders are enabled");
     }
     let safeguards = &view.rules.safeguards;
     let is_invalid_count = |value| !is_valid_config(ConfigKind::Number(1, i32::MAX.into()), value);
-    if is_node
+    if is_broker_resource
         && key == MIN_ISR
         && safeguards.min_isr_of_brokers_is_validated.is_present()
         && value.is_some_and(is_invalid_count)
@@ -252,7 +252,7 @@ fn check_value(
     if safeguards.config_bytes_are_limited.is_present() && value.len() > MAX_VALUE_LENGTH {
         return invalid("the value is too long");
     }
-    if is_node && key == CORDONED_LOG_DIRS {
+    if is_broker_resource && key == CORDONED_LOG_DIRS {
         match view.rules.replication.cordoned_log_dirs {
             CordonedLogDirs::Unknown => {}
             CordonedLogDirs::Checked if !view.supports(Capability::CordonedLogDirs) => {
@@ -378,7 +378,7 @@ fn is_known_node(view: View<'_>, id: NodeId) -> bool {
         || (allows_controllers && cluster.controller(id).is_some())
 }
 
-/// The first records when eligible leader replicas are enabled: they set `min.insync.replicas` for the whole cluster,
+/// The records that must precede enabling eligible leader replicas: they set `min.insync.replicas` for the whole cluster,
 /// and remove per-node overrides.
 pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>, WriteFailure> {
     let broker_type = ResourceKind::Broker as i8;
@@ -407,7 +407,7 @@ pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>,
         let name = id.to_string();
         let mut overrides = configs.for_resource(broker_type, &name).peekable();
         if overrides.peek().is_none() {
-            // The node was configured with another spelling of its number, such as 007. Kafka's lookup then returns null.
+            // The node was configured under a non-canonical id, such as 007. Kafka's lookup then returns null.
             let text = format!("node {id} has no configuration under the name {name}");
             return Err(WriteFailure::Unexpected(text));
         }

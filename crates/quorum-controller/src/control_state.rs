@@ -35,7 +35,7 @@ pub struct ControlState {
     pub(crate) elr_index: BrokerPartitions,
     /// Topic names that contain `.` or `_`, grouped by their normalized name. Such names can collide in metrics.
     pub(crate) colliding_names: OrdMap<String, OrdSet<String>>,
-    /// Topic names whose id was later used with another name. Kafka's table of names keeps them.
+    /// The old names of topics whose id was reused under another name. Kafka still treats these names as taken.
     pub(crate) orphaned_names: OrdSet<String>,
     /// Brokers and controllers with their own configuration (`brokersWithConfigs`).
     pub(crate) configured_nodes: TimelineSet<i32>,
@@ -75,7 +75,7 @@ impl ControlState {
         }
     }
 
-    /// The state after the topics and ACLs of a checkpoint. [`Self::with_partition_tables`] completes it.
+    /// Builds a partial state from the topics and ACLs of a checkpoint. The caller must then call [`Self::with_partition_tables`].
     pub(crate) fn from_topics_and_acls(checkpoint: &DecodedCheckpoint) -> Self {
         let image = &checkpoint.bulk;
         let index = |replicas_of: fn(&PartitionRecord) -> IndexedReplicas<'_>| {

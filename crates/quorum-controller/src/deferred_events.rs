@@ -1,8 +1,8 @@
-//! Holds the results of controller writes until their offsets are stable (`4.4:server-common/…/deferred/DeferredEventQueue.java`).
+//! Defers events until their log offsets are committed (`4.4:server-common/…/deferred/DeferredEventQueue.java`).
 
 use std::collections::BTreeMap;
 
-/// Waiting results, sorted by their offset.
+/// Pending events, sorted by the offset that they wait for.
 #[derive(Clone, Debug)]
 pub struct DeferredEvents<E> {
     pending: BTreeMap<i64, Vec<E>>,
@@ -16,19 +16,19 @@ impl<E> Default for DeferredEvents<E> {
     }
 }
 
-/// A result would wait for a lower offset than an earlier result.
+/// The error for adding an event with a lower offset than a pending event.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "a result already waits for offset {highest}: none may be added that waits for the lower offset {offset}"
 )]
 pub struct OutOfOrder {
     pub offset: i64,
-    /// The highest offset for which a result waits.
+    /// The highest offset for which an event waits.
     pub highest: i64,
 }
 
 impl<E> DeferredEvents<E> {
-    /// Adds a result that waits for `offset`.
+    /// Adds an event that waits for `offset`.
     pub fn add(&mut self, offset: i64, event: E) -> Result<(), OutOfOrder> {
         if let Some(highest) = self
             .highest_pending_offset()
@@ -40,7 +40,7 @@ impl<E> DeferredEvents<E> {
         Ok(())
     }
 
-    /// Removes and returns the results for offsets up to `offset`, in order.
+    /// Removes and returns the events for offsets up to `offset`, in order.
     pub fn complete_up_to(&mut self, offset: i64) -> Vec<E> {
         let rest = self.pending.split_off(&(offset.saturating_add(1)));
         std::mem::replace(&mut self.pending, rest)
@@ -49,7 +49,7 @@ impl<E> DeferredEvents<E> {
             .collect()
     }
 
-    /// Removes and returns all results, so that the caller can fail them.
+    /// Removes and returns all events, so that the caller can fail them.
     pub fn drain(&mut self) -> Vec<E> {
         std::mem::take(&mut self.pending)
             .into_values()
@@ -57,12 +57,12 @@ impl<E> DeferredEvents<E> {
             .collect()
     }
 
-    /// The offsets for which results wait, in ascending order.
+    /// The offsets for which events wait, in ascending order.
     pub fn pending_offsets(&self) -> impl Iterator<Item = i64> {
         self.pending.keys().copied()
     }
 
-    /// The highest offset for which a result waits.
+    /// The highest offset for which an event waits.
     pub fn highest_pending_offset(&self) -> Option<i64> {
         self.pending.last_key_value().map(|(offset, _)| *offset)
     }

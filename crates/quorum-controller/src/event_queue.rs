@@ -7,9 +7,8 @@ use determinism::Time;
 /// Events in the order in which they run: first the deferred events that are due, and then the waiting events. New
 /// events can be added at both ends.
 ///
-/// Deferred events have a tag. If a tag is scheduled again, the earlier of the two deadlines applies, as the callers
-/// of Kafka's queue require (`EarliestDeadlineFunction`). No two events have the same deadline. In Kafka, the later
-/// event gets the next nanosecond, so it is not due at exactly the same time.
+/// Deferred events have a tag. If a tag is scheduled again, the earlier of the two deadlines applies, like Kafka's
+/// `EarliestDeadlineFunction`. As in Kafka, a deadline that is already taken is moved later by one nanosecond.
 #[derive(Clone, Debug)]
 pub struct EventQueue<T, E> {
     waiting: VecDeque<(Time, E)>,
@@ -46,7 +45,7 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         Ok(())
     }
 
-    /// The events that wait for their turn, in order, without those that are scheduled for later.
+    /// The waiting events in order, excluding deferred events.
     pub fn waiting(&self) -> impl Iterator<Item = &E> {
         self.waiting.iter().map(|(_, event)| event)
     }
@@ -115,8 +114,7 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         self.waiting.pop_front().map(|(_, event)| event)
     }
 
-    /// Begins the shutdown. The queue accepts no new events and removes the deferred events. Waiting events still
-    /// run.
+    /// Begins the shutdown. The queue accepts no new events and removes the deferred events. Waiting events still run.
     pub fn begin_shutdown(&mut self) {
         self.closed = true;
         self.deferred.clear();

@@ -84,6 +84,7 @@ pub enum CheckpointError {
 
 /// A non-fatal fault, which Kafka logs and counts in a metric. The controller may renounce leadership as a result.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME NonFatalFault"]
 pub struct CountedFault {
     /// The event that was running.
     pub event: String,

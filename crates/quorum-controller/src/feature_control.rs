@@ -63,7 +63,7 @@ pub(crate) fn update_features(
         .map(|(name, level)| (name.to_owned(), level))
         .collect();
     proposed_levels.insert(METADATA_VERSION.to_owned(), version.0);
-    let updates = in_map_order(&update.updates);
+    let updates = in_java_map_order(&update.updates);
     for change in &updates {
         proposed_levels.insert(change.feature.clone(), change.level);
     }
@@ -72,11 +72,11 @@ pub(crate) fn update_features(
         && updates.iter().any(|change| change.feature == KRAFT_VERSION)
         && view.rules.controller.kraft_version_update == KRaftVersionUpdate::ByRaft;
     if has_side_effect && view.rules.safeguards.update_is_checked_first.is_present() {
-        let check = UpdateFeatures {
+        let dry_run = UpdateFeatures {
             execution: Execution::ValidateOnly,
             ..update.clone()
         };
-        if let rejection @ (_, Err(_)) = update_features(view, now, epoch, &check, raft)? {
+        if let rejection @ (_, Err(_)) = update_features(view, now, epoch, &dry_run, raft)? {
             return Ok(rejection);
         }
     }
@@ -319,7 +319,7 @@ fn check_dependencies(
 /// The updates in the order in which Kafka processes them. This order decides the order of the records, and which
 /// error is found first. It is the iteration order of a hash map into which the updates are inserted one by one
 /// (`updateFeatures` in `4.4:…/QuorumController.java`, the same on all branches).
-fn in_map_order(updates: &[FeatureUpdate]) -> Vec<&FeatureUpdate> {
+fn in_java_map_order(updates: &[FeatureUpdate]) -> Vec<&FeatureUpdate> {
     let mut unique: Vec<&FeatureUpdate> = Vec::with_capacity(updates.len());
     for update in updates {
         match unique
@@ -350,7 +350,7 @@ fn update_kraft_version(
         };
         let result = raft.upgrade_kraft_version(now, epoch, change.level, mode);
         result.map_err(|error| match error {
-            // These two errors are not returned to the caller. Instead, the controller renounces.
+            // These two errors are not returned to the caller. Instead, the controller renounces leadership.
             UpgradeError::NotLeader { .. } => UpdateError::Failed(WriteFailure::NotLeader),
             UpgradeError::IllegalState { .. } => {
                 UpdateError::Failed(WriteFailure::Unexpected(error.to_string()))

@@ -1,7 +1,6 @@
 //! Tracks the in-memory state of each broker on the active controller: the time of the last heartbeat,
 //! the position in the metadata log, and whether the broker is shutting down
-//! (`4.4:…/controller/BrokerHeartbeatManager.java`, `BrokerHeartbeatTracker.java`). This data is lost together with
-//! the leadership.
+//! (`4.4:…/controller/BrokerHeartbeatManager.java`, `BrokerHeartbeatTracker.java`). A failover discards this state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -241,8 +240,7 @@ impl Heartbeats {
         }
     }
 
-    /// Removes and returns a broker whose session has expired. The epoch is `None` if sessions are not stored by
-    /// epoch.
+    /// Removes and returns a broker whose session has expired. The epoch is `None` if sessions are not stored by epoch.
     pub(crate) fn take_expired(&mut self, now: Time) -> Option<(NodeId, Option<i64>)> {
         match &mut self.sessions {
             Sessions::Unfenced(list) => list.first_expired(now).map(|id| (id, None)),

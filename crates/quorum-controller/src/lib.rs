@@ -4,10 +4,10 @@
 //! (`listener::Event`), writes through `listener::RaftClient`, and keeps its state as an `image::MetadataImage`. To
 //! revert, it returns to an earlier version of this image.
 //!
-//! This crate contains no Raft elections, file access, clocks or networking. It does not check the name of the release, but
-//! reads the release's rules.
+//! This crate contains no Raft elections, file access, clocks or networking. All differences between Kafka releases
+//! come from `releases::Rules`.
 //!
-//! Reading order: [`Controller`] (queue and state) with its parts `listener_events` (events of raft; claiming and
+//! Reading order: [`Controller`] (queue and state) with its parts `listener_events` (Raft events; claiming and
 //! renouncing leadership), `write_path` (how records reach raft, and how this can fail), `replay` and `periodic`;
 //! [`activation`] (the first write) and [`bootstrap`] (the source of the first records of a new cluster); `view` (the
 //! input of the control managers); the control managers, with one file for each kind of request: `feature_control`,

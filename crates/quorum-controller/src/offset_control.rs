@@ -6,7 +6,7 @@ use releases::controller::{CheckpointState, TransactionAfterLeadership};
 
 use crate::timeline::{Revert, Timeline, TimelineError};
 
-/// Errors of the offset control. Each of them means a bug of the caller, or an impossible log.
+/// An invalid offset operation, which indicates a bug in the caller or a corrupt log.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OffsetError {
     /// The controller was activated twice.
@@ -51,24 +51,24 @@ pub enum OffsetError {
 #[derive(Clone, Debug)]
 pub struct OffsetControl<S> {
     timeline: Timeline<S>,
-    rule: TransactionAfterLeadership,
+    failover_rule: TransactionAfterLeadership,
     current_snapshot: Option<OffsetAndEpoch>,
     last_committed_offset: i64,
     last_committed_epoch: i32,
     last_stable_offset: i64,
     transaction_start_offset: Option<i64>,
-    /// For each transaction marker: its offset, and the start offset of the transaction that is open after it. Only the
-    /// first entry can be committed.
+    /// For each transaction marker: its offset, and the start offset of the transaction that is open after the marker.
+    /// Of the committed markers, only the latest is kept.
     transactions: Vec<(i64, Option<i64>)>,
     next_write_offset: Option<i64>,
 }
 
 impl<S: Revert> OffsetControl<S> {
     /// The offsets before any record was read.
-    pub fn new(initial: S, rule: TransactionAfterLeadership) -> Self {
+    pub fn new(initial: S, failover_rule: TransactionAfterLeadership) -> Self {
         OffsetControl {
             timeline: Timeline::new(initial),
-            rule,
+            failover_rule,
             current_snapshot: None,
             last_committed_offset: -1,
             last_committed_epoch: -1,
@@ -135,14 +135,14 @@ impl<S: Revert> OffsetControl<S> {
         if self.next_write_offset.take().is_none() {
             return Err(OffsetError::NotActive);
         }
-        if self.rule == TransactionAfterLeadership::AsCommitted {
-            self.transaction_start_offset = self.committed_transaction();
+        if self.failover_rule == TransactionAfterLeadership::AsCommitted {
+            self.transaction_start_offset = self.open_transaction_at_commit();
             let committed = self.last_committed_offset;
             self.transactions.retain(|(offset, _)| *offset <= committed);
         }
         let mut offset = self.standby_offset();
-        // If this controller aborted the transaction, the states inside it are gone. Reverting further is safe, because
-        // the next controller also aborts it.
+        // Aborting a transaction drops the saved states inside that transaction. Reverting to the stable offset instead is safe,
+        // because the next active controller aborts the transaction too.
         if self.timeline.state_at(offset).is_none() {
             offset = self.last_stable_offset;
         }
@@ -150,7 +150,7 @@ impl<S: Revert> OffsetControl<S> {
     }
 
     /// Start offset of the transaction that is open after the last committed record.
-    fn committed_transaction(&self) -> Option<i64> {
+    fn open_transaction_at_commit(&self) -> Option<i64> {
         let first = self.transactions.first();
         let (_, open) = first.filter(|(offset, _)| *offset <= self.last_committed_offset)?;
         *open
@@ -158,7 +158,7 @@ impl<S: Revert> OffsetControl<S> {
 
     /// The offset to which the state reverts when the leadership is lost.
     fn standby_offset(&self) -> i64 {
-        match self.rule {
+        match self.failover_rule {
             TransactionAfterLeadership::AsCommitted => {
                 self.last_stable_offset.max(self.last_committed_offset)
             }
@@ -174,8 +174,8 @@ impl<S: Revert> OffsetControl<S> {
             .transactions
             .partition_point(|(offset, _)| *offset <= last_offset);
         self.transactions.drain(..committed.saturating_sub(1));
-        let open = match self.rule {
-            TransactionAfterLeadership::AsCommitted => self.committed_transaction(),
+        let open = match self.failover_rule {
+            TransactionAfterLeadership::AsCommitted => self.open_transaction_at_commit(),
             TransactionAfterLeadership::AsWritten => self.transaction_start_offset,
         };
         let stable = match open {
@@ -214,7 +214,7 @@ impl<S: Revert> OffsetControl<S> {
         Ok(())
     }
 
-    /// Completes loading a snapshot. In Kafka, its *exclusive* end offset counts as committed and stable.
+    /// Completes loading a snapshot. In Kafka, the snapshot's *exclusive* end offset counts as committed and stable.
     pub fn end_load_snapshot(&mut self, rule: CheckpointState) -> Result<(), OffsetError> {
         let id = self
             .current_snapshot

@@ -29,7 +29,7 @@ pub(crate) enum Election {
     Unclean,
 }
 
-/// The facts, besides the partition itself, on which a change depends.
+/// The cluster settings and broker state that a partition change depends on.
 #[derive(Clone, Copy)]
 #[allow(clippy::struct_excessive_bools, reason = "independent capabilities")]
 pub(crate) struct ChangeContext<'a> {

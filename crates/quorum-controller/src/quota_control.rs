@@ -13,7 +13,7 @@ use crate::request::{AlterClientQuotas, ControllerResponse, Outcomes, QuotaChang
 use crate::result::{ControllerResult, WriteFailure, check_record_limit};
 use crate::view::View;
 
-/// A key, with its maximum if its values are whole numbers (`4.4:server-common/…/config/QuotaConfig.java`).
+/// A quota name and its maximum value; `None` for a fractional quota (`4.4:server-common/…/config/QuotaConfig.java`).
 type QuotaKey = (&'static str, Option<f64>);
 
 /// `Long.MAX_VALUE` as a double.

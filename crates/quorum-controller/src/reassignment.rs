@@ -55,7 +55,7 @@ impl Reassignment<'_> {
     }
 }
 
-/// The steps from the current replicas of a partition to the new ones.
+/// The replica lists with which a reassignment starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ReassignmentPlan {
     pub(crate) replicas: Vec<i32>,

@@ -52,7 +52,7 @@ enum PublishedVersion {
     SupportsRegistration,
 }
 
-/// Whether a registration is waiting or was sent.
+/// The state of the registration request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RequestState {
     /// Requests cannot be sent yet.
@@ -140,7 +140,7 @@ impl RegistrationManager {
         Some(self.registration.clone())
     }
 
-    /// Handles the reply of the node that received the request. This node may not be the active controller.
+    /// Handles the reply to a registration request, and schedules a retry after an error.
     pub fn on_reply(&mut self, now: Time, outcome: &Result<ControllerResponse, RequestError>) {
         self.request = RequestState::Idle;
         match outcome {
@@ -162,7 +162,7 @@ impl RegistrationManager {
         self.retry_at
     }
 
-    /// Repeats the request if its delay has ended.
+    /// Retries the request if its backoff has elapsed.
     pub fn poll_event(&mut self, now: Time) {
         if self.retry_at.is_some_and(|at| at <= now) {
             self.retry_at = None;
@@ -175,8 +175,7 @@ impl RegistrationManager {
         self.registered
     }
 
-    /// Whether there is nothing more to do: the node is registered, or the metadata.version does not support
-    /// registrations.
+    /// Whether the node is registered, or need not register because the metadata.version is too old.
     pub fn is_settled(&self) -> bool {
         self.registered || self.version == PublishedVersion::TooOld
     }

@@ -1,7 +1,6 @@
 //! Checks that the control managers make during replay. A failure is fatal on both active and standby controllers.
 //!
-//! The image refuses some records too (`image::ApplyError`). The checks here cover only what the image does not
-//! check.
+//! These checks add to the validation of the metadata image (`image::ApplyError`).
 
 use std::collections::BTreeSet;
 
@@ -160,7 +159,7 @@ fn check_topic(view: View<'_>, record: &TopicRecord) -> Result<(), ReplayError> 
     Ok(())
 }
 
-/// Checks that the name of a broker resource is a node id, in releases that parse the name with its first config.
+/// Checks that the name of a broker resource is a node id, in releases that parse the name when they add the resource.
 fn check_config(view: View<'_>, record: &ConfigRecord) -> Result<(), ReplayError> {
     let name = &record.resource_name;
     match view.rules.replication.configured_node_names {

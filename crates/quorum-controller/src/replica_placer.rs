@@ -16,9 +16,9 @@ pub(crate) struct UsableBroker {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum PlacementError {
     #[error("the replication factor {0} is not positive")]
-    NotPositive(i32),
+    NonPositiveReplicationFactor(i32),
     #[error("no broker is usable: all are fenced, or all their log directories are cordoned")]
-    NoneUsable,
+    NoUsableBrokers,
     #[error(
         "the replication factor {requested} is higher than the number of usable brokers, {usable}"
     )]
@@ -31,7 +31,7 @@ struct BrokerList {
     brokers: Vec<i32>,
     index: usize,
     offset: usize,
-    /// The placement round of the last call, as in Kafka. It is unrelated to broker and leader epochs.
+    /// The placement round of the last `next` call. Kafka calls it an epoch, but it is unrelated to broker and leader epochs.
     epoch: usize,
 }
 
@@ -194,10 +194,12 @@ pub(crate) fn place(
 ) -> Result<Vec<Vec<i32>>, PlacementError> {
     let mut racks = Racks::new(brokers, rng);
     if replication_factor <= 0 {
-        return Err(PlacementError::NotPositive(replication_factor));
+        return Err(PlacementError::NonPositiveReplicationFactor(
+            replication_factor,
+        ));
     }
     if racks.unfenced == 0 {
-        return Err(PlacementError::NoneUsable);
+        return Err(PlacementError::NoUsableBrokers);
     }
     let replicas = replication_factor as usize;
     if replicas > racks.brokers {
@@ -227,8 +229,7 @@ mod tests {
         }
     }
 
-    /// The random numbers and results of Kafka 4.4.0 in the recording `brokers-and-topics`: three partitions on two brokers, then
-    /// one partition on one broker.
+    /// The expected values come from the recorded Kafka 4.4.0 run `brokers-and-topics`.
     #[test]
     fn placement_matches_recorded_kafka_run() {
         let brokers = || [11, 12].map(|id| broker(id, "", false));
@@ -243,8 +244,7 @@ mod tests {
     }
 
     proptest! {
-        /// Every partition must have the requested number of different replicas, and the first must be on an unfenced
-        /// broker.
+        /// Every partition must have the requested number of different replicas, and the first must be on an unfenced broker.
         #[test]
         fn replicas_are_different_and_the_first_can_lead(
             brokers in proptest::collection::vec((0..3_u8, any::<bool>()), 1..12),
@@ -259,7 +259,7 @@ mod tests {
                 all.iter().filter(|b| !b.is_fenced).map(|b| b.id).collect();
             let placement = place(partitions, factor, all.clone(), &mut Draws::from_java_seed(seed));
             if unfenced.is_empty() {
-                prop_assert_eq!(placement, Err(PlacementError::NoneUsable));
+                prop_assert_eq!(placement, Err(PlacementError::NoUsableBrokers));
             } else if factor as usize > all.len() {
                 prop_assert!(placement.is_err());
             } else {

@@ -208,18 +208,18 @@ pub(crate) fn unregistration_records(
     Ok(records)
 }
 
-/// Handles the replicas of a broker's old process when the broker returns as a new process.
+/// Appends the partition changes for a broker that registers with a new incarnation id.
 pub(crate) fn handle_broker_restart(
     view: View<'_>,
     broker: NodeId,
-    was_clean: bool,
+    was_clean_shutdown: bool,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
     let state = view.state;
     let is_unclean = match view.rules.replication.new_incarnation {
         NewIncarnation::UncleanWithElrRecords if view.supports(Capability::ElrRecords) => true,
         NewIncarnation::UncleanWithElrRecords => return Ok(()),
-        NewIncarnation::ByShutdown => view.is_elr_enabled() && !was_clean,
+        NewIncarnation::ByShutdown => view.is_elr_enabled() && !was_clean_shutdown,
     };
     let partitions = state.isr_index.partitions(broker.0);
     if !is_unclean {
@@ -263,7 +263,7 @@ pub(crate) fn handle_offline_directories(
     Ok(())
 }
 
-/// A registration change record without any change.
+/// An empty registration change record, for the caller to fill in.
 pub(crate) fn registration_change(broker: NodeId, epoch: i64) -> BrokerRegistrationChangeRecord {
     BrokerRegistrationChangeRecord {
         broker_id: broker.0,

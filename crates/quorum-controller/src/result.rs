@@ -38,7 +38,7 @@ impl ControllerResult {
         }
     }
 
-    /// The atomic records of a request; none if it is only validated.
+    /// An atomic result with these records, or with no records for a validate-only request.
     pub(crate) fn for_execution(records: Vec<VersionedRecord>, execution: Execution) -> Self {
         Self::atomic(match execution {
             Execution::Apply => records,
@@ -55,7 +55,7 @@ impl ControllerResult {
     }
 }
 
-/// A failure of a write that does not end the process.
+/// A failure of a write that does not terminate the process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum WriteFailure {
     /// This controller is not active. The caller must look for another one.
@@ -76,8 +76,7 @@ impl WriteFailure {
     }
 }
 
-/// The response to a request. It is sent when the records are stable, or, for a read, when the state that was read is
-/// stable. It can also be an error.
+/// The response or error for a request. It is sent once the records that the request wrote or read are committed.
 pub(crate) type RequestResult = Result<ControllerResponse, RequestError>;
 
 /// Whether a task should run again soon.
@@ -105,17 +104,20 @@ pub(crate) fn check_record_limit(
     Ok(records)
 }
 
-/// The parts of a request whose key is unique, and an error for each other key. Kafka's server removes duplicates before it calls
+/// Returns the entries with a unique key, and an error for each duplicate key. Kafka's server removes duplicates before it calls
 /// the controller (`4.4:core/…/server/ControllerApis.scala`).
 pub(crate) fn without_duplicates<T, K: Ord + Clone>(
-    parts: &[T],
+    entries: &[T],
     key: fn(&T) -> &K,
 ) -> (Vec<&T>, Outcomes<K>) {
     let mut counts: BTreeMap<&K, usize> = BTreeMap::new();
-    for part in parts {
-        *counts.entry(key(part)).or_default() += 1;
+    for entry in entries {
+        *counts.entry(key(entry)).or_default() += 1;
     }
-    let unique = parts.iter().filter(|part| counts[key(part)] == 1).collect();
+    let unique = entries
+        .iter()
+        .filter(|entry| counts[key(entry)] == 1)
+        .collect();
     let error = ApiError::new(ErrorCode::InvalidRequest, "the request names it twice");
     let duplicates = counts.into_iter().filter(|(_, count)| *count > 1);
     (

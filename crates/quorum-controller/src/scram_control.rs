@@ -21,7 +21,7 @@ const SHA_256: i8 = 1;
 const SHA_512: i8 = 2;
 const ITERATIONS: RangeInclusive<i32> = 4096..=16_384;
 
-/// Writes the deletions, then the upsertions. Any error of a user cancels all changes of this user.
+/// Writes the deletions, then the upsertions. If any change for a user is invalid, none of the changes for that user apply.
 pub(crate) fn alter_credentials(
     view: View<'_>,
     request: &AlterScramCredentials,

@@ -13,7 +13,7 @@ pub trait Revert: Clone {
     #[must_use]
     fn reverted_to(&self, earlier: &Self) -> Self;
 
-    /// Removes data that is needed only for a revert to a state before `earliest`.
+    /// Discards the undo history that is needed only for a revert to a state before `earliest`.
     fn forget(&mut self, earliest: &Self);
 }
 
@@ -22,7 +22,7 @@ pub trait Revert: Clone {
 pub struct Timeline<S> {
     initial: S,
     current: S,
-    /// A copy of the current state, until this state changes. Most records change nothing, so their snapshots share it.
+    /// A cached copy of `current`, cleared on mutation. Consecutive snapshots of an unchanged state share the copy.
     cached_snapshot: Option<Arc<S>>,
     snapshots: BTreeMap<i64, Arc<S>>,
 }
@@ -68,8 +68,7 @@ impl<S: Revert> Timeline<S> {
         &mut self.current
     }
 
-    /// Saves the current state as a snapshot at `offset`. If there is already a snapshot at this offset, it is not
-    /// changed.
+    /// Saves the current state as a snapshot at `offset`. An existing snapshot at that offset is kept.
     pub fn create_snapshot(&mut self, offset: i64) -> Result<(), TimelineError> {
         match self.snapshots.last_key_value() {
             Some((latest, _)) if *latest > offset => Err(TimelineError::Behind {

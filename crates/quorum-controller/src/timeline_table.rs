@@ -11,13 +11,13 @@ pub(crate) type Hash<K> = fn(&K) -> i32;
 /// A table with keys only, like `TimelineHashSet`.
 pub(crate) type TimelineSet<K> = TimelineTable<K, ()>;
 
-/// The highest bits of the hash multiplied by this number choose the slot (Fibonacci hashing).
+/// The multiplier for Fibonacci hashing. The highest bits of the product select the slot.
 const FIBONACCI: i64 = -7_046_029_254_386_353_131;
 /// A table never has more than 2^30 slots.
 const MAX_SLOT_BITS: u32 = 30;
 
-/// Entries by slot; the newest entry of a slot comes first. A table begins with two slots. It doubles them when it
-/// has four entries for every three slots, and never reduces them.
+/// A hash table that iterates slot by slot, newest entry first. The table starts with two slots, doubles when its load factor
+/// would exceed 4/3, and never shrinks.
 #[derive(Clone, Debug)]
 pub(crate) struct TimelineTable<K: Ord, V> {
     hash: Hash<K>,
@@ -124,8 +124,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     }
 
     /// Removes the entries that were inserted after `earlier`, and inserts the removed ones again, in the order of
-    /// their removal. The number of slots stays the same. An entry that is inserted again counts as the newest of its
-    /// slot.
+    /// their removal. The number of slots stays the same. An entry that is inserted again counts as the newest of its slot.
     pub(crate) fn reverted_to(&self, earlier: &Self) -> Self {
         if self.entries.ptr_eq(&earlier.entries) {
             return self.clone();
@@ -150,7 +149,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         table
     }
 
-    /// Whether values were removed that an earlier state may contain.
+    /// Whether the undo history contains any removals.
     pub(crate) fn has_removals(&self) -> bool {
         !self.removals.is_empty()
     }
@@ -170,7 +169,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
 }
 
 impl<K: Ord + Clone> TimelineSet<K> {
-    /// Inserts a key, if it is not in the set yet. Unlike a map, a set does not grow if the key already exists.
+    /// Inserts a key, if it is not in the set yet. Unlike `insert`, this method never resizes the table for an existing key.
     pub(crate) fn add(&mut self, key: K) {
         if !self.contains(&key) {
             self.insert(key, ());

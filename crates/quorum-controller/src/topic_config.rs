@@ -1,4 +1,4 @@
-//! The allowed names and the effective configuration of topics (`4.4:metadata/…/metadata/KafkaConfigSchema.java`).
+//! Validates topic names and configs, and resolves effective configs (`4.4:metadata/…/metadata/KafkaConfigSchema.java`).
 
 use image::parts::configs::{BROKER, TOPIC};
 use releases::replication::UncleanElections;

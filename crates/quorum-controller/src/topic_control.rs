@@ -70,7 +70,7 @@ pub(crate) fn create_topics(
     ))
 }
 
-/// Deletes topics. Kafka's server finds their ids in the stable state, and then asks the controller to delete these ids
+/// Deletes topics. Kafka's server finds their ids in the committed state, and then asks the controller to delete these ids
 /// (`deleteTopics` in `4.4:core/…/server/ControllerApis.scala`). A topic whose creation is not committed yet is therefore
 /// unknown.
 pub(crate) fn delete_topics(
@@ -216,7 +216,7 @@ fn automatic_partitions(
     placement.into_iter().collect()
 }
 
-/// Lets the placer choose replicas. The placement can fail as a whole, and each partition can lack a leader.
+/// Places new partitions. The outer error means that placement failed; an inner error means that a partition has no active replica.
 pub(crate) fn place_partitions(
     view: View<'_>,
     heartbeats: &Heartbeats,

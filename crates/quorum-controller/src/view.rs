@@ -24,8 +24,7 @@ const LOST: Uuid = Uuid::from_bytes([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0
 /// If a node does not know a feature, it supports only level 0 (`QuorumFeatures.DISABLED`).
 pub(crate) const DISABLED: VersionRange = VersionRange { min: 0, max: 0 };
 
-/// The state of a controller for its control managers, including its own uncommitted records. A manager takes a view
-/// and a request, and returns records and a response.
+/// A controller's configuration and current state, including the effects of uncommitted records.
 #[derive(Clone, Copy)]
 pub(crate) struct View<'a> {
     pub(crate) config: &'a ControllerConfig,

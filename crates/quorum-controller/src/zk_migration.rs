@@ -9,10 +9,10 @@ use crate::config::ZkMigrationConfig;
 
 /// The cluster never used `ZooKeeper`, or its state is not decided yet.
 const NONE: i8 = 0;
-/// The cluster waits for the data of `ZooKeeper`. The numbers are not in the order of the states
+/// The controller waits for the metadata to be copied from `ZooKeeper`. This state precedes `MIGRATION`, despite its higher code
 /// (`3.9:metadata/…/migration/ZkMigrationState.java`).
 pub(crate) const PRE_MIGRATION: i8 = 2;
-/// Both `ZooKeeper` and the log are written.
+/// Dual-write mode: metadata goes to both `ZooKeeper` and the log.
 const MIGRATION: i8 = 1;
 /// The migration is complete.
 const POST_MIGRATION: i8 = 3;
@@ -46,8 +46,7 @@ pub(crate) struct MigrationContext {
     pub(crate) state: i8,
 }
 
-/// The migration records and the log message of an activation with a log that is not empty; or the reason why the
-/// activation fails.
+/// Returns the state record to write, if any, and the log messages for an activation on a non-empty log. An error is fatal.
 pub(crate) fn continue_migration(
     context: &MigrationContext,
 ) -> Result<(Option<VersionedRecord>, Vec<String>), String> {

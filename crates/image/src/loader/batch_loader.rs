@@ -17,7 +17,7 @@ pub enum TransactionState {
     None,
     /// The last record began a transaction.
     Started,
-    /// The loader is inside a transaction, and has read records of it.
+    /// The loader is inside a transaction, past its first record.
     Continued,
     /// The last transaction record committed a transaction.
     Ended,
@@ -41,7 +41,7 @@ pub struct BatchLoader {
     aborted_records: AbortedRecords,
     mutants: Mutants,
     image: MetadataImage,
-    accumulated: MetadataImage,
+    pending_image: MetadataImage,
     delta: Delta,
     quirks: DeltaQuirks,
     last_offset: i64,
@@ -61,7 +61,7 @@ impl BatchLoader {
             aborted_records: rules.loader.aborted_records,
             mutants: rules.mutants,
             image: MetadataImage::empty(),
-            accumulated: MetadataImage::empty(),
+            pending_image: MetadataImage::empty(),
             delta: Delta::default(),
             quirks: DeltaQuirks::new(&rules.safeguards),
             last_offset: Provenance::EMPTY.last_contained_offset,
@@ -74,8 +74,7 @@ impl BatchLoader {
         }
     }
 
-    /// Whether the loader has seen a record, according to the rule of the release. Without a record, nothing is
-    /// published.
+    /// Whether the loader has seen a metadata record. In Kafka 3.9, a reset to any image also counts.
     pub fn has_seen_record(&self) -> bool {
         self.has_seen_record
     }
@@ -91,13 +90,13 @@ impl BatchLoader {
 
     /// Restarts from an image. All collected changes and an open transaction are discarded.
     pub fn reset_to(&mut self, image: MetadataImage, provenance: &Provenance) {
-        self.accumulated = image;
+        self.pending_image = image;
         self.start_next_delta(provenance);
     }
 
     /// Makes the accumulated image the base of the next delta.
     fn start_next_delta(&mut self, provenance: &Provenance) {
-        self.image = self.accumulated.clone();
+        self.image = self.pending_image.clone();
         self.has_seen_record = match self.record_seen_rule {
             RecordSeen::AnyImageReset => true,
             RecordSeen::ImageNotEmpty => !self.image.is_empty(),
@@ -174,7 +173,7 @@ impl BatchLoader {
     }
 
     fn discard_changes(&mut self) {
-        self.accumulated = self.image.clone();
+        self.pending_image = self.image.clone();
         self.delta = Delta::default();
         self.quirks.clear();
     }
@@ -190,9 +189,9 @@ impl BatchLoader {
             last_contained_log_time_ms: self.last_log_time_ms,
             alignment,
         };
-        self.quirks.finish(&self.image, &mut self.accumulated);
+        self.quirks.finish(&self.image, &mut self.pending_image);
         let publication = Publication {
-            image: self.accumulated.clone(),
+            image: self.pending_image.clone(),
             provenance,
             delta: std::mem::take(&mut self.delta),
             manifest: Manifest::LogDelta {
@@ -207,7 +206,7 @@ impl BatchLoader {
 
     /// Applies one record, and updates the transaction state.
     ///
-    /// In Kafka, an abort changes only that state. The records of the transaction remain in the collected changes, and are
+    /// In Kafka, an abort changes only the transaction state. The records of the transaction remain in the collected changes, and are
     /// discarded by the next flush if no other record comes before it (`MetadataBatchLoader.replay` and
     /// `maybeFlushBatches`, 3.9 to 4.4).
     fn replay(&mut self, record: &VersionedRecord, dialect: &Dialect) -> Result<(), RecordFault> {
@@ -241,14 +240,14 @@ impl BatchLoader {
                 self.has_seen_record = true;
                 if mutant!(self.mutants, VersionChangeDropsUsers)
                     && let Some(next) = record.record.metadata_version()
-                    && let Some(current) = self.accumulated.features().metadata_version()
+                    && let Some(current) = self.pending_image.features().metadata_version()
                     && next != current
                 {
                     self.drop_credentials(dialect)?;
                 }
                 Ok(self.quirks.apply(
                     &self.image,
-                    &mut self.accumulated,
+                    &mut self.pending_image,
                     record,
                     dialect,
                     &mut self.delta,
@@ -259,14 +258,15 @@ impl BatchLoader {
 
     /// Removes all SCRAM credentials. Only the injected bug `VersionChangeDropsUsers` calls this method.
     fn drop_credentials(&mut self, dialect: &Dialect) -> Result<(), RecordFault> {
-        for credential in self.accumulated.scram().clone().iter() {
+        for credential in self.pending_image.scram().clone().iter() {
             let removal = RemoveUserScramCredentialRecord {
                 name: credential.name.clone(),
                 mechanism: credential.mechanism,
                 ..Default::default()
             };
             let removal = VersionedRecord::new(0, removal);
-            self.accumulated.apply(&removal, dialect, &mut self.delta)?;
+            self.pending_image
+                .apply(&removal, dialect, &mut self.delta)?;
         }
         Ok(())
     }

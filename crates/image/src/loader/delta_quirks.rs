@@ -1,7 +1,8 @@
-//! Kafka bugs that make an image depend on which records share a delta (`4.4:metadata/…/image/ConfigurationsDelta.java`,
+//! Reproduces Kafka bugs that depend on how records are grouped into deltas (`4.4:metadata/…/image/ConfigurationsDelta.java`,
 //! `ScramDelta.java`, and `4.1:metadata/…/image/TopicsDelta.java`).
 //!
-//! A running node usually gets one batch in each delta. A starting node gets its whole log after the last snapshot.
+//! A delta holds the changes between two published images: usually one batch, but at startup the whole log after the last snapshot.
+//! Each [`Safeguard`] says whether the simulated release has the fix for one bug.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +21,7 @@ pub(super) struct DeltaQuirks {
     forgets_deleted_topics: Safeguard,
     /// The mechanism and the user of each SCRAM record, in order.
     users: Vec<(i8, String)>,
-    /// The topics that were created and deleted, and whose names are still free.
+    /// The topics that were both created and deleted in this delta, and not created again.
     deleted_topics: BTreeSet<String>,
     /// Whether a failed record has corrupted the delta, so that none of its changes apply.
     is_corrupt: bool,
@@ -103,7 +104,7 @@ impl DeltaQuirks {
         }
     }
 
-    /// Like [`Self::finish`], for a snapshot. The delta has the snapshot's users, and then a deletion of every remaining user.
+    /// Like [`Self::finish`], for a snapshot. The delta has the snapshot's users, and then a deletion of every other user of `base`.
     pub(super) fn finish_snapshot(mut self, base: &MetadataImage, image: &mut MetadataImage) {
         if !base.scram.is_empty() {
             let users = image.scram.iter().chain(base.scram.iter());

@@ -33,7 +33,7 @@ pub struct LoaderConfig {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PublisherState {
     Absent,
-    /// The publishers wait. The loader checks again at this time.
+    /// The publishers wait for the loader to catch up. Holds the time of the next check.
     Waiting(Time),
     /// The publishers receive every image.
     Initialized,
@@ -232,15 +232,14 @@ impl Loader {
         raft: &impl RaftClient,
     ) -> Result<&'a [Batch], LoadingFault> {
         let mut rest = commit;
-        // A loader that survives a failed publication continues from the middle of a batch, and that state is not cached.
+        // Only loaders with fatal faults use the cache. Other loaders can stop mid-batch and continue, which is not cacheable.
         while self.config.fault_policy == FaultPolicy::EndsProcess
             && let Some((count, bytes)) = self.cache.shared_prefix(rest)
         {
-            // The key says whether these batches start a commit, because the flush between commits also changes the
-            // state.
+            // The flush between commits also changes the state, so the key includes whether the batches start a commit.
             let key = (self.cache_key(), rest.len() == commit.len());
             let load = || LoadedBatches::load(&self.batches, &rest[..count], &self.dialect);
-            let loaded = self.cache.step(&bytes, key, load);
+            let loaded = self.cache.get_or_replay(&bytes, key, load);
             self.batches = loaded.loader;
             for (has_seen_record, publication) in loaded.publications {
                 self.maybe_publish(now, has_seen_record, publication, raft)?;
@@ -286,8 +285,8 @@ impl Loader {
                     break;
                 }
             };
-            let mut publish = |loader: &BatchLoader, update| {
-                self.maybe_publish(now, loader.has_seen_record(), update, raft)
+            let mut publish = |loader: &BatchLoader, publication| {
+                self.maybe_publish(now, loader.has_seen_record(), publication, raft)
             };
             outcome = batches.load_batch(batch, &records, &dialect, &mut on_fault, &mut publish);
             if outcome.is_err() {
@@ -295,8 +294,8 @@ impl Loader {
             }
         }
         if outcome.is_ok() {
-            outcome = batches.maybe_flush(&mut |loader, update| {
-                self.maybe_publish(now, loader.has_seen_record(), update, raft)
+            outcome = batches.maybe_flush(&mut |loader, publication| {
+                self.maybe_publish(now, loader.has_seen_record(), publication, raft)
             });
         }
         self.batches = batches;
@@ -356,7 +355,7 @@ impl Loader {
             .cache
             .can_bulk_load(&reader.bytes)
             .then(|| self.cache.files().clone());
-        self.cache.step(&reader.bytes, key, || {
+        self.cache.get_or_replay(&reader.bytes, key, || {
             let decoded =
                 files.and_then(|files| LoadedSnapshot::bulk_load(reader, &files, &self.dialect));
             decoded.unwrap_or_else(|| {
@@ -439,7 +438,7 @@ impl Loader {
             self.publishers = PublisherState::Waiting(now + NEW_PUBLISHER_RETRY);
             return Ok(());
         }
-        // Writing the image for the publishers also requires the metadata.version.
+        // If the image has no metadata.version, the publishers stay uninstalled.
         self.publishers = PublisherState::Absent;
         self.require_metadata_version()?;
         self.publishers = PublisherState::Initialized;

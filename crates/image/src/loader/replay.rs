@@ -21,18 +21,18 @@ pub(super) struct LoadedSnapshot {
     pub(super) delta: Delta,
     /// The faults after which the loader continued.
     pub(super) logged_faults: Vec<LoadingFault>,
-    /// The time in the header, or the fault that ended the reading.
+    /// The last contained log timestamp from the checkpoint's header, or the fault that aborted the read.
     pub(super) log_time_ms: Result<i64, LoadingFault>,
 }
 
 impl LoadedSnapshot {
-    /// A faster [`Self::read`] onto the empty image. `None` means that the caller must fall back to `read`.
+    /// Like [`Self::read`] with an empty image, but uses the cached decoded file. `None` means that the caller must fall back to `read`.
     pub(super) fn bulk_load(
         reader: &SnapshotReader,
         files: &SharedFiles,
         dialect: &Dialect,
     ) -> Option<Self> {
-        let decoded = DecodedCheckpoint::of(files, &reader.bytes)?;
+        let decoded = DecodedCheckpoint::decode_cached(files, &reader.bytes)?;
         let (image, delta) = decoded.image(dialect)?;
         Some(LoadedSnapshot {
             image,
@@ -58,7 +58,7 @@ impl LoadedSnapshot {
         let (mut delta, mut logged_faults) = (Delta::default(), Vec::new());
         let mut apply_all = || {
             let mut index = 0;
-            let mut batches = SnapshotRecords::of(reader, safeguards);
+            let mut batches = SnapshotRecords::new(reader, safeguards);
             batches.schemas = Schemas::of(dialect.features);
             for batch in batches.by_ref() {
                 let (_, records) = batch.map_err(|error| unreadable(error.to_string()))?;

@@ -27,7 +27,6 @@ impl AclsImage {
         self.entries.values().map(AsRef::as_ref)
     }
 
-    /// The entry with this id.
     pub fn get(&self, id: Uuid) -> Option<&AccessControlEntryRecord> {
         self.entries.get(&id).map(AsRef::as_ref)
     }

@@ -64,7 +64,7 @@ impl ConfigsImage {
             })
     }
 
-    /// The resources whose configs differ from those in another image.
+    /// The resources whose configs differ between this image and `other`.
     pub fn changed_resources<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a Resource> {
         crate::parts::changed_entries(&self.resources, &other.resources)
             .map(|(resource, _)| resource)

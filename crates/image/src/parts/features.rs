@@ -101,8 +101,7 @@ impl FeaturesImage {
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
         match dialect.zk_migration {
-            // 4.0:metadata/…/controller/QuorumController.java keeps this record type only so that it can read old
-            // logs.
+            // 4.0:metadata/…/controller/QuorumController.java keeps this record type only so that it can read old logs.
             ZkMigration::Gone => Ok(()),
             ZkMigration::Supported => {
                 let state = record.zk_migration_state;
@@ -121,11 +120,10 @@ impl FeaturesImage {
         }
     }
 
-    /// The feature records of a snapshot. metadata.version comes first, because it decides how the other records are
-    /// read.
+    /// Appends the feature records of a snapshot. metadata.version comes first, because it determines how later records are read.
     pub(crate) fn write(&self, version: MetadataVersion, out: &mut Vec<VersionedRecord>) {
         out.push(feature_record(METADATA_VERSION, version.0));
-        // Kafka fills the image's map in the iteration order of the delta's map, so both orders matter.
+        // Kafka copies the levels from one Java hash map into another, so the record order depends on both maps.
         let mut levels: Vec<_> = self.levels.iter().collect();
         HashTable::new().sort(&mut levels, |(name, _)| hash_string(name));
         HashTable::with_capacity(1).sort(&mut levels, |(name, _)| hash_string(name));

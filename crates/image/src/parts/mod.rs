@@ -1,4 +1,4 @@
-//! The parts of an image. Each has its own file. They are in the order in which a snapshot contains them:
+//! The components of a metadata image, in the order in which a snapshot contains them:
 //! [`features`], [`cluster`], [`topics`], [`configs`], [`client_quotas`], [`producer_ids`], [`acls`], [`scram`],
 //! [`delegation_tokens`].
 //!

@@ -65,12 +65,10 @@ fn topic_hash(name: &str, id: Uuid) -> u64 {
 }
 
 impl TopicsImage {
-    /// The topic with this name.
     pub fn by_name(&self, name: &str) -> Option<&TopicImage> {
         self.by_id(*self.by_name.get(name)?)
     }
 
-    /// The topic with this id.
     pub fn by_id(&self, id: Uuid) -> Option<&TopicImage> {
         self.by_id.get(&id).map(AsRef::as_ref)
     }
@@ -80,7 +78,7 @@ impl TopicsImage {
         self.by_id.values().map(AsRef::as_ref)
     }
 
-    /// The names of the topics that differ from those of another image. Shared subtrees are skipped.
+    /// The names of the topics that differ between this image and `other`.
     pub fn changed_names<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a str> {
         crate::parts::changed_entries(&self.by_id, &other.by_id).map(|(_, topic)| topic.name())
     }
@@ -92,7 +90,7 @@ impl TopicsImage {
     pub(crate) fn add_topic(&mut self, record: &TopicRecord, delta: &mut Delta, hash: &mut u64) {
         self.remove_by_id(record.topic_id, hash);
         if let Some(old_id) = self.by_name.get(record.name.as_str()).copied() {
-            // A new topic replaces an older one with the same name, which cannot be found by name any more.
+            // A new topic replaces an older one with the same name.
             self.remove_by_id(old_id, hash);
         }
         *hash = hash.wrapping_add(topic_hash(&record.name, record.topic_id));

@@ -1,4 +1,4 @@
-//! Tests the metadata loader for each rule and release.
+//! Tests the metadata loader: catching up, transactions, snapshots and faults.
 
 use determinism::Time;
 use image::{
@@ -87,15 +87,19 @@ fn nothing_is_published_before_the_high_watermark_is_reached() {
     assert_eq!(fixture.commit(0, &[version(33)]), Ok(vec![]));
     fixture.raft.high_watermark = Some(3);
     assert_eq!(fixture.commit(1, &[no_op()]), Ok(vec![]));
-    let published = fixture.commit(2, &[no_op()]).unwrap();
-    assert_eq!(published.len(), 1, "the full image, as publishers are new");
-    assert_eq!(published[0].manifest, Manifest::Snapshot);
-    assert_eq!(published[0].provenance.last_contained_offset, 2);
-    let published = fixture.commit(3, &[feature(1)]).unwrap();
-    assert_eq!(published.len(), 1);
-    assert!(published[0].delta.has(Part::Features));
+    let publications = fixture.commit(2, &[no_op()]).unwrap();
+    assert_eq!(
+        publications.len(),
+        1,
+        "the full image, as publishers are new"
+    );
+    assert_eq!(publications[0].manifest, Manifest::Snapshot);
+    assert_eq!(publications[0].provenance.last_contained_offset, 2);
+    let publications = fixture.commit(3, &[feature(1)]).unwrap();
+    assert_eq!(publications.len(), 1);
+    assert!(publications[0].delta.has(Part::Features));
     assert!(matches!(
-        published[0].manifest,
+        publications[0].manifest,
         Manifest::LogDelta { batches: 1, .. }
     ));
     assert_eq!(fixture.raft.closed_offsets, [1, 2, 3, 4]);
@@ -112,8 +116,8 @@ fn a_control_batch_alone_counts_as_a_record_on_3_9_only() {
         fixture.raft.high_watermark = Some(1);
         // The flush resets the loader to an image, which counts as a record in 3.9. The publishers check again every
         // 100 ms, and receive an empty image.
-        let published = fixture.deliver(commit(vec![control_batch(0)])).unwrap();
-        assert_eq!(published.len(), expected_count, "{release}");
+        let publications = fixture.deliver(commit(vec![control_batch(0)])).unwrap();
+        assert_eq!(publications.len(), expected_count, "{release}");
         assert_eq!(
             fixture.loader.is_catching_up(),
             expected_count == 0,
@@ -127,11 +131,11 @@ fn a_transaction_is_published_as_a_whole() {
     let mut fixture = Fixture::caught_up();
     assert_eq!(fixture.commit(1, &[begin(), feature(1)]).unwrap().len(), 0);
     assert_eq!(fixture.commit(3, &[feature(2)]).unwrap().len(), 0);
-    let published = fixture.commit(4, &[end()]).unwrap();
-    assert_eq!(published.len(), 1);
-    assert_eq!(feature_level(&published[0].image), 2);
+    let publications = fixture.commit(4, &[end()]).unwrap();
+    assert_eq!(publications.len(), 1);
+    assert_eq!(feature_level(&publications[0].image), 2);
     assert!(matches!(
-        published[0].manifest,
+        publications[0].manifest,
         Manifest::LogDelta { batches: 3, .. }
     ));
 }
@@ -140,11 +144,11 @@ fn a_transaction_is_published_as_a_whole() {
 fn an_aborted_transaction_leaves_nothing_behind() {
     let mut fixture = Fixture::caught_up();
     fixture.commit(1, &[begin(), feature(1)]).unwrap();
-    let published = fixture.commit(3, &[abort()]).unwrap();
-    assert_eq!(published.len(), 1);
-    assert!(published[0].delta.is_empty());
-    assert_eq!(feature_level(&published[0].image), 0);
-    assert_eq!(published[0].provenance.last_contained_offset, 3);
+    let publications = fixture.commit(3, &[abort()]).unwrap();
+    assert_eq!(publications.len(), 1);
+    assert!(publications[0].delta.is_empty());
+    assert_eq!(feature_level(&publications[0].image), 0);
+    assert_eq!(publications[0].provenance.last_contained_offset, 3);
 }
 
 #[test]
@@ -156,23 +160,23 @@ fn aborted_records_are_published_if_the_commit_continues_after_the_abort() {
         batch(3, &[abort()]),
         batch(4, &[no_op()]),
     ];
-    let published = fixture.deliver(commit(batches)).unwrap();
-    assert_eq!(feature_level(&published.last().unwrap().image), 1);
+    let publications = fixture.deliver(commit(batches)).unwrap();
+    assert_eq!(feature_level(&publications.last().unwrap().image), 1);
 }
 
 #[test]
 fn a_transaction_that_begins_mid_batch_flushes_the_preceding_records() {
     let mut fixture = Fixture::caught_up();
-    let published = fixture
+    let publications = fixture
         .commit(1, &[feature(1), begin(), feature(2)])
         .unwrap();
-    assert_eq!(published.len(), 1);
-    assert_eq!(feature_level(&published[0].image), 1);
-    assert_eq!(published[0].provenance.last_contained_offset, 1);
-    assert_eq!(published[0].provenance.alignment, Alignment::WithinBatch);
+    assert_eq!(publications.len(), 1);
+    assert_eq!(feature_level(&publications[0].image), 1);
+    assert_eq!(publications[0].provenance.last_contained_offset, 1);
+    assert_eq!(publications[0].provenance.alignment, Alignment::WithinBatch);
     let batches = vec![batch(4, &[end()]), batch(5, &[begin(), feature(1), end()])];
-    let published = fixture.deliver(commit(batches)).unwrap();
-    let positions: Vec<_> = published
+    let publications = fixture.deliver(commit(batches)).unwrap();
+    let positions: Vec<_> = publications
         .iter()
         .map(|p| (p.provenance.last_contained_offset, p.provenance.alignment))
         .collect();
@@ -200,10 +204,10 @@ fn unbalanced_transaction_markers_are_fatal() {
 fn a_broker_logs_a_fault_and_continues() {
     let mut fixture = Fixture::new(Release::V4_4_0, FaultPolicy::Logged);
     fixture.raft.high_watermark = Some(3);
-    let published = fixture
+    let publications = fixture
         .commit(0, &[version(33), end(), feature(1)])
         .unwrap();
-    assert_eq!(feature_level(&published.last().unwrap().image), 1);
+    assert_eq!(feature_level(&publications.last().unwrap().image), 1);
     assert_eq!(fixture.loader.faults().len(), 1);
 }
 
@@ -237,7 +241,7 @@ fn metadata_without_a_version_is_an_error_from_4_0_on() {
         fixture.raft.high_watermark = Some(1);
         let outcome = fixture.commit(0, &[feature(1)]);
         match outcome {
-            Ok(published) => assert!(!is_fatal && published.len() == 1, "{release}"),
+            Ok(publications) => assert!(!is_fatal && publications.len() == 1, "{release}"),
             Err(fault) => {
                 assert_eq!(fault, LoadingFault::NoMetadataVersion { image_offset: 0 });
                 assert!(is_fatal, "{release}");
@@ -247,7 +251,7 @@ fn metadata_without_a_version_is_an_error_from_4_0_on() {
 }
 
 #[test]
-fn the_zero_checkpoint_is_loaded_up_to_4_2_and_ignored_after() {
+fn the_checkpoint_at_offset_0_is_loaded_only_up_to_4_2() {
     let zero_checkpoint = snapshot(OffsetAndEpoch::new(0, 0), &[version(25)]);
     let mut fixture = Fixture::controller(Release::V4_2_1);
     fixture
@@ -290,15 +294,15 @@ fn a_snapshot_replaces_the_image_and_discards_an_open_transaction() {
     fixture.raft.high_watermark = Some(10);
     let id = OffsetAndEpoch::new(10, 2);
     let reader = snapshot(id, &[feature_record("group.version", 1)]);
-    let published = fixture.deliver(Event::LoadSnapshot(reader)).unwrap();
-    let image = &published.last().unwrap().image;
+    let publications = fixture.deliver(Event::LoadSnapshot(reader)).unwrap();
+    let image = &publications.last().unwrap().image;
     assert_eq!(image.features().level("transaction.version"), 0);
     assert_eq!(image.features().level("group.version"), 1);
     assert!(
         image.features().metadata_version().is_some(),
         "finishSnapshot keeps the metadata.version"
     );
-    assert_eq!(published.last().unwrap().provenance.snapshot_id(), id);
+    assert_eq!(publications.last().unwrap().provenance.snapshot_id(), id);
     // The transaction was discarded, so a new one can begin.
     fixture.commit(10, &[begin(), feature(2), end()]).unwrap();
     assert_eq!(feature_level(fixture.loader.image()), 2);

@@ -28,7 +28,7 @@ fn publication(bytes: u64, alignment: Alignment) -> Publication {
     }
 }
 
-fn aligned(bytes: u64) -> Publication {
+fn aligned_publication(bytes: u64) -> Publication {
     publication(bytes, Alignment::BatchAligned)
 }
 
@@ -37,19 +37,25 @@ const DUE_BY_BYTES: SnapshotDecision = SnapshotDecision::Schedule(SnapshotReason
 #[test]
 fn bytes_are_counted_since_the_last_snapshot() {
     let mut generator = generator(Release::V4_4_0);
-    assert_eq!(generator.on_publication(Time::ZERO, &aligned(99)), NotDue);
     assert_eq!(
-        generator.on_publication(Time::ZERO, &aligned(1)),
+        generator.on_publication(Time::ZERO, &aligned_publication(99)),
+        NotDue
+    );
+    assert_eq!(
+        generator.on_publication(Time::ZERO, &aligned_publication(1)),
         DUE_BY_BYTES
     );
-    let decision = generator.on_publication(Time::ZERO, &aligned(100));
+    let decision = generator.on_publication(Time::ZERO, &aligned_publication(100));
     assert_eq!(
         decision,
         SnapshotDecision::StillWriting(SnapshotReason::Bytes)
     );
     generator.writing_started(Time::ZERO);
     generator.writing_ended();
-    assert_eq!(generator.on_publication(Time::ZERO, &aligned(99)), NotDue);
+    assert_eq!(
+        generator.on_publication(Time::ZERO, &aligned_publication(99)),
+        NotDue
+    );
 }
 
 #[test]
@@ -57,21 +63,21 @@ fn the_interval_is_checked_on_each_publication() {
     let mut generator = generator(Release::V4_4_0);
     let due_by_interval = SnapshotDecision::Schedule(SnapshotReason::Interval);
     assert_eq!(
-        generator.on_publication(Time::from_secs(59), &aligned(1)),
+        generator.on_publication(Time::from_secs(59), &aligned_publication(1)),
         NotDue
     );
     assert_eq!(
-        generator.on_publication(Time::from_secs(90), &aligned(1)),
+        generator.on_publication(Time::from_secs(90), &aligned_publication(1)),
         due_by_interval
     );
     generator.writing_started(Time::from_secs(91));
     generator.writing_ended();
     assert_eq!(
-        generator.on_publication(Time::from_secs(150), &aligned(1)),
+        generator.on_publication(Time::from_secs(150), &aligned_publication(1)),
         NotDue
     );
     assert_eq!(
-        generator.on_publication(Time::from_secs(151), &aligned(1)),
+        generator.on_publication(Time::from_secs(151), &aligned_publication(1)),
         due_by_interval
     );
 }
@@ -87,11 +93,11 @@ fn only_3_9_resets_counters_at_scheduling() {
     ] {
         let mut generator = generator(release);
         assert_eq!(
-            generator.on_publication(Time::ZERO, &aligned(100)),
+            generator.on_publication(Time::ZERO, &aligned_publication(100)),
             DUE_BY_BYTES
         );
         assert_eq!(
-            generator.on_publication(Time::ZERO, &aligned(1)),
+            generator.on_publication(Time::ZERO, &aligned_publication(1)),
             decision,
             "{release}"
         );
@@ -113,21 +119,24 @@ fn snapshots_require_batch_alignment_since_4_0() {
 }
 
 #[test]
-fn a_loaded_snapshot_starts_the_counters_again() {
+fn loading_a_snapshot_resets_the_counters() {
     let mut generator = generator(Release::V4_4_0);
-    generator.on_publication(Time::ZERO, &aligned(99));
+    generator.on_publication(Time::ZERO, &aligned_publication(99));
     let snapshot = Publication {
         manifest: Manifest::Snapshot,
-        ..aligned(0)
+        ..aligned_publication(0)
     };
     assert_eq!(generator.on_publication(Time::ZERO, &snapshot), NotDue);
-    assert_eq!(generator.on_publication(Time::ZERO, &aligned(99)), NotDue);
+    assert_eq!(
+        generator.on_publication(Time::ZERO, &aligned_publication(99)),
+        NotDue
+    );
 }
 
 #[test]
 fn a_disabled_generator_schedules_nothing() {
     let mut generator = generator(Release::V4_4_0);
     generator.disable();
-    let decision = generator.on_publication(Time::ZERO, &aligned(100));
+    let decision = generator.on_publication(Time::ZERO, &aligned_publication(100));
     assert_eq!(decision, SnapshotDecision::Disabled(SnapshotReason::Bytes));
 }

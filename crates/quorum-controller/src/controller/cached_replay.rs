@@ -73,15 +73,14 @@ impl Controller {
         )
     }
 
-    /// A faster [`Self::replay_snapshot`] for a new controller. `None` means that the caller must fall back to a
-    /// replay.
+    /// Loads a snapshot into a new controller in bulk. `None` means that the caller must fall back to [`Self::replay_snapshot`].
     fn bulk_load(
         mut self,
         now: Time,
         reader: &SnapshotReader,
         files: &SharedFiles,
     ) -> Option<Self> {
-        let decoded = DecodedCheckpoint::of(files, &reader.bytes)?;
+        let decoded = DecodedCheckpoint::decode_cached(files, &reader.bytes)?;
         let hash = self.rules.replication.partition_hash;
         // Only the tables with partitions as keys differ between releases.
         let base_state = files.cached(&reader.bytes, (), || {
@@ -104,7 +103,7 @@ impl Controller {
     }
 
     /// Runs `replay`, or takes its effects from the cache. The cache key must contain every setting that a standby reads during
-    /// replay, and the cached value every field that the standby changes.
+    /// replay, and the cached value must contain every field that the standby changes.
     fn replay_cached<K, V>(
         &mut self,
         bytes: &Bytes,
@@ -125,7 +124,7 @@ impl Controller {
         );
         let mut cache = self.cache.clone();
         let outcome;
-        (outcome, self.offsets, self.has_ever_replayed) = cache.step(bytes, key, || {
+        (outcome, self.offsets, self.has_ever_replayed) = cache.get_or_replay(bytes, key, || {
             (replay(self), self.offsets.clone(), self.has_ever_replayed)
         });
         self.cache = cache;
@@ -206,12 +205,12 @@ mod tests {
             let bootstrap = BootstrapMetadata::at_start(&rules, None, None).unwrap();
             let config = ControllerConfig::new(NodeId(1), ListenerId(1), vec![NodeId(1)]);
             let mut replayed = Controller::new(config, rules, bootstrap);
-            let decoded = replayed
+            let bulk_loaded = replayed
                 .clone()
                 .bulk_load(Time::ZERO, &reader, &files)
                 .unwrap();
             replayed.replay_snapshot(Time::ZERO, &reader).unwrap();
-            let [actual, expected] = [&decoded, &replayed].map(|controller| {
+            let [actual, expected] = [&bulk_loaded, &replayed].map(|controller| {
                 let state = controller.offsets.state();
                 let broker_indexes = |id| {
                     (

@@ -9,7 +9,7 @@ use crate::request::{ControllerRequest, RequestId};
 #[derive(Clone, Debug)]
 pub(super) enum ControllerEvent {
     Raft(Event),
-    /// The first write of an epoch.
+    /// Writes the activation records after the controller has claimed leadership.
     CompleteActivation,
     Request(RequestId, ControllerRequest),
     Task(PeriodicTask),
@@ -22,9 +22,9 @@ pub enum EventKind {
     HandleLoadSnapshot,
     /// Raft delivered the checkpoint at offset 0, which holds bootstrap records.
     HandleLoadBootstrap,
-    /// Raft reported another leader or epoch.
+    /// Raft reported a new leader or epoch.
     HandleLeaderChange,
-    /// The first write of an epoch.
+    /// Writes the activation records after the controller has claimed leadership.
     CompleteActivation,
     Request(RequestId),
     Task(PeriodicTask),

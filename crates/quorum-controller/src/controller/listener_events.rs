@@ -1,4 +1,4 @@
-//! Handles the events of raft on the controller's thread (`QuorumMetaLogListener` in `4.4:…/QuorumController.java`).
+//! Handles Raft listener events on the controller's thread (`QuorumMetaLogListener` in `4.4:…/QuorumController.java`).
 
 use determinism::Time;
 use image::{SnapshotRecords, shared_metadata_records};
@@ -17,7 +17,7 @@ use crate::heartbeats::Heartbeats;
 use crate::request::RequestError;
 use crate::sessions::BrokerIdAndEpoch;
 
-/// The id of the zero checkpoint, the snapshot that formatting writes.
+/// The id of the zero checkpoint, the snapshot that `kafka-storage format` writes.
 const ZERO_CHECKPOINT: OffsetAndEpoch = OffsetAndEpoch::new(0, 0);
 
 /// The result of a commit. The inner error is a non-fatal fault, after which an active controller renounces leadership.
@@ -34,7 +34,7 @@ impl Controller {
         // The reader is closed in every case, even after an error.
         raft.close_reader(self.config.listener, commit.next_offset());
         if let Err(text) = outcome? {
-            self.count_fault("handleCommit", text);
+            self.record_non_fatal_fault("handleCommit", text);
             if self.is_active() {
                 self.renounce(raft)?;
             }
@@ -59,8 +59,7 @@ impl Controller {
         };
         let safeguards = &self.rules.safeguards;
         let is_replay_error_fatal = safeguards.standby_ends_at_bad_record.is_present();
-        // Control batches never change the offsets (KAFKA-17608). Therefore a revert cannot return to the end of a
-        // control batch.
+        // Control batches must not advance the offsets, because no in-memory snapshot exists for them (KAFKA-17608).
         if records.is_empty() && safeguards.control_batches_are_skipped.is_present() {
             return Ok(Ok(()));
         }
@@ -120,7 +119,7 @@ impl Controller {
         self.offsets
             .begin_load_snapshot(snapshot)
             .map_err(|error| to_fault(error.into()))?;
-        let mut batches = SnapshotRecords::of(reader, &self.rules.safeguards);
+        let mut batches = SnapshotRecords::new(reader, &self.rules.safeguards);
         for batch in batches.by_ref() {
             let (batch, records) =
                 batch.map_err(|error| to_fault(CheckpointError::Unreadable(error.to_string())))?;
@@ -153,7 +152,7 @@ impl Controller {
             snapshot: reader.snapshot_id,
             reason,
         };
-        let records = read_all(SnapshotRecords::of(reader, &self.rules.safeguards))
+        let records = read_all(SnapshotRecords::new(reader, &self.rules.safeguards))
             .map_err(|text| to_fault(CheckpointError::Unreadable(text)))?;
         let prefers_legacy_file = self.rules.bootstrap.both_files == BothFiles::LegacyFile
             && matches!(self.bootstrap.source(), BootstrapSource::LegacyFile(_));

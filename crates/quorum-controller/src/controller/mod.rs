@@ -1,4 +1,4 @@
-//! [`Controller`]: a single thread that handles events and changes one state
+//! The single-threaded event loop of the quorum controller
 //! (`4.4:metadata/…/controller/QuorumController.java`).
 
 mod cached_replay;
@@ -73,7 +73,7 @@ pub struct Controller {
     cache: ReplayCache,
 }
 
-/// State that only the active controller has, in addition to the metadata. It is lost together with the leadership.
+/// The mutable state, besides the metadata, that request handlers need on the active controller.
 struct ActiveState<'a> {
     heartbeats: &'a mut Heartbeats,
     rng: &'a mut ControllerRng,
@@ -127,8 +127,8 @@ impl Controller {
         &mut self.rng
     }
 
-    /// Handles an event of raft. Most events go into the queue. Two are handled immediately, as on Kafka's raft
-    /// thread: the shutdown, and a zero checkpoint that the release ignores.
+    /// Handles a Raft listener event. Most events go into the queue. Two are handled immediately, as on Kafka's raft
+    /// thread: the shutdown, and the bootstrap checkpoint in releases that ignore it.
     pub fn handle_listener_event(&mut self, now: Time, event: Event) {
         match event {
             Event::BeginShutdown => self.queue.begin_shutdown(),
@@ -220,7 +220,7 @@ impl Controller {
         }
     }
 
-    /// Continues after a fatal fault. Kafka's thread does this if the fault handler does not end the process.
+    /// Records a fatal fault and renounces leadership, as Kafka does if its fault handler does not exit the process.
     fn survive_fault(&mut self, fault: FatalFault, raft: &mut impl RaftClient) {
         tracing::error!("outlives a fatal fault: {fault}");
         self.survived_faults.push(fault);
@@ -318,8 +318,7 @@ impl Controller {
         }
     }
 
-    /// All finalized features at an offset. `None` if the state at this offset is not available, or if there was
-    /// neither a written nor an assumed metadata.version.
+    /// All finalized features at an offset. `None` if the state at this offset is not available, or has no metadata.version.
     pub fn finalized_at(&self, offset: i64) -> Option<BTreeMap<String, i16>> {
         let features = self.offsets.timeline().state_at(offset)?.image().features();
         let version = features
@@ -403,7 +402,7 @@ impl Controller {
         self.activations.push(activation);
     }
 
-    fn count_fault(&mut self, event: &str, text: String) {
+    fn record_non_fatal_fault(&mut self, event: &str, text: String) {
         tracing::warn!(event, "counts a fault: {text}");
         self.faults.push(CountedFault {
             event: event.to_owned(),

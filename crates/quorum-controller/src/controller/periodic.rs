@@ -45,7 +45,7 @@ impl Controller {
         }
     }
 
-    /// Cancels the periodic tasks when the controller renounces.
+    /// Cancels the periodic tasks when the controller renounces leadership.
     pub(super) fn cancel_periodic_tasks(&mut self) {
         for task in PeriodicTask::ALL {
             self.queue.cancel(task);
@@ -54,7 +54,7 @@ impl Controller {
         self.unclean_schedule = TaskSchedule::Deferred;
     }
 
-    /// Runs a task and returns the records that it wants to write. The next run is scheduled in every case.
+    /// Runs a task and returns its records. Also reschedules the task.
     pub(super) fn run_task(
         &mut self,
         now: Time,
@@ -128,7 +128,7 @@ impl Controller {
         }
     }
 
-    /// Schedules the check for stale brokers at the earliest session expiry. Does nothing after Kafka 3.9.
+    /// Schedules the check for stale brokers at the earliest session expiry. Only Kafka 3.9 and older do so.
     pub(super) fn reschedule_fencing(&mut self, now: Time) {
         if self.rules.controller.periodic_tasks == PeriodicTasks::TaskManager {
             return;
@@ -145,7 +145,7 @@ impl Controller {
         }
     }
 
-    /// Schedules preferred and unclean leader elections if any partition needs one. Does nothing after Kafka 3.9.
+    /// Schedules preferred and unclean leader elections if any partition needs one. Only Kafka 3.9 and older do so.
     pub(super) fn schedule_elections(&mut self, now: Time) {
         if self.rules.controller.periodic_tasks == PeriodicTasks::TaskManager {
             return;

@@ -296,7 +296,7 @@ impl Controller {
     ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
         let (view, active) = self.active_state()?;
         let (result, response) = acl_control::create_acls(view, &mut active.rng.ids, acls)?;
-        // The replay then inserts each id again, which can grow the table and so change the order of deletions.
+        // Some releases insert each id both now and during replay, which can resize the hash table and so reorder later deletions.
         if AdminRules::of(self.rules.release).inserts_before_replay {
             for record in &result.records {
                 if let MetadataRecord::AccessControlEntry(acl) = &record.record {
@@ -307,7 +307,7 @@ impl Controller {
         Ok((result, response))
     }
 
-    /// Gives the records to raft in parts that respect the size limit, and returns the offset of the last record.
+    /// Appends the records in batches that respect the size limit, and returns the offset of the last record.
     fn append_records(
         &mut self,
         now: Time,
@@ -345,8 +345,7 @@ impl Controller {
         self.append_batch(now, epoch, rest, raft)
     }
 
-    /// Prepares the append, replays the records, and then schedules the append. In the meantime, the state is ahead
-    /// of the log.
+    /// Prepares the append, replays the records, and then schedules the append. Returns the offset of the last record.
     fn append_batch(
         &mut self,
         now: Time,
@@ -400,11 +399,11 @@ impl Controller {
             WriteFailure::Refused(error) => error.clone(),
             WriteFailure::TaskFailed { task, text } => {
                 let text = format!("{task}: {text}");
-                self.count_fault(event.name(), text.clone());
+                self.record_non_fatal_fault(event.name(), text.clone());
                 RequestError::Unknown(text)
             }
             WriteFailure::Unexpected(text) => {
-                self.count_fault(event.name(), text.clone());
+                self.record_non_fatal_fault(event.name(), text.clone());
                 RequestError::Unknown(text.clone())
             }
         };

@@ -1,4 +1,4 @@
-//! Tests the records and messages of an activation, for each rule and release.
+//! Tests the records and messages of an activation in each Kafka release.
 
 use listener::Event;
 use quorum_controller::{
@@ -10,7 +10,8 @@ use records::metadata::{
 use releases::{Release, Rules};
 
 use crate::support::{
-    BOOTSTRAP_TXN, FakeRaft, PATH, TestEnv, activation_error, begin, config, elr, version,
+    BOOTSTRAP_PATH, BOOTSTRAP_TXN, FakeRaft, TestEnv, activation_error, begin, config,
+    elr_feature_record, version,
 };
 
 fn rejects_migration(env: &mut TestEnv) -> bool {
@@ -19,7 +20,7 @@ fn rejects_migration(env: &mut TestEnv) -> bool {
 
 fn activate(release: Release, records: Vec<VersionedRecord>) -> TestEnv {
     let mut env = TestEnv::new(release, records);
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     env
 }
 
@@ -32,9 +33,9 @@ fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
     };
     assert_eq!(begin.name.as_deref(), Some("Bootstrap records"));
     assert_eq!(
-        env.message(),
+        env.activation_message(),
         format!(
-            "the log is empty: 1 bootstrap record(s) at metadata.version 4.3-IV0 from the legacy file {PATH}, in a \
+            "the log is empty: 1 bootstrap record(s) at metadata.version 4.3-IV0 from the legacy file {BOOTSTRAP_PATH}, in a \
              metadata transaction"
         )
     );
@@ -53,7 +54,7 @@ fn an_old_metadata_version_gets_one_atomic_batch() {
         let env = activate(release, vec![version(12)]);
         assert_eq!(env.raft.record_names(), ["FeatureLevelRecord"], "{release}");
         assert_eq!(env.controller.activations()[0].shape, Atomicity::Atomic);
-        assert!(env.message().ends_with(", in one atomic batch"));
+        assert!(env.activation_message().ends_with(", in one atomic batch"));
     }
 }
 
@@ -70,13 +71,17 @@ fn release_3_9_writes_the_migration_state_into_the_transaction() {
         ]
     );
     let suffix = "; the ZooKeeper migration state NONE is written, as for any new cluster";
-    assert!(env.message().ends_with(suffix), "{}", env.message());
+    assert!(
+        env.activation_message().ends_with(suffix),
+        "{}",
+        env.activation_message()
+    );
     let mut env = activate(Release::V3_9_2, vec![version(21)]);
     env.commit_all().unwrap();
-    env.follow(2).unwrap();
-    env.lead(3).unwrap();
+    env.become_follower(2).unwrap();
+    env.become_leader(3).unwrap();
     assert_eq!(
-        env.message(),
+        env.activation_message(),
         "the log is not empty: no bootstrap records are written; the ZooKeeper migration state is NONE"
     );
 }
@@ -92,11 +97,11 @@ fn elr_adds_a_cluster_wide_min_isr_since_4_0() {
         "EndTransactionRecord",
     ];
     assert_eq!(
-        names(Release::V4_0_2, vec![version(25), elr()]),
+        names(Release::V4_0_2, vec![version(25), elr_feature_record()]),
         with_config
     );
     assert_eq!(
-        names(Release::V4_4_0, vec![version(33), elr()]),
+        names(Release::V4_4_0, vec![version(33), elr_feature_record()]),
         with_config
     );
     assert_eq!(names(Release::V4_4_0, vec![version(33)]), BOOTSTRAP_TXN);
@@ -104,8 +109,12 @@ fn elr_adds_a_cluster_wide_min_isr_since_4_0() {
         min_insync_replicas: 2,
         ..config()
     };
-    let mut env = TestEnv::with_config(&Release::V4_1_2.rules(), config, vec![version(27), elr()]);
-    env.lead(1).unwrap();
+    let mut env = TestEnv::with_config(
+        &Release::V4_1_2.rules(),
+        config,
+        vec![version(27), elr_feature_record()],
+    );
+    env.become_leader(1).unwrap();
     let configs = env.controller.image().configs();
     assert_eq!(configs.get(4, "", "min.insync.replicas"), Some("2"));
 }
@@ -115,10 +124,10 @@ fn a_non_empty_log_is_not_bootstrapped() {
     for release in [Release::V4_0_2, Release::V4_1_2, Release::V4_4_0] {
         let mut env = TestEnv::new(release, vec![version(21)]);
         env.raft.replicate(1, &[version(21)]);
-        env.lead(2).unwrap();
+        env.become_leader(2).unwrap();
         assert_eq!(env.raft.record_names(), ["FeatureLevelRecord"], "{release}");
         assert_eq!(
-            env.message(),
+            env.activation_message(),
             "the log is not empty: no bootstrap records are written"
         );
         assert_eq!(env.controller.activations()[0].source, None);
@@ -129,14 +138,14 @@ fn a_non_empty_log_is_not_bootstrapped() {
 fn an_open_transaction_is_aborted() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
     env.raft.replicate(1, &[version(33)]);
-    env.raft.replicate(1, &[begin(), elr()]);
-    env.lead(2).unwrap();
+    env.raft.replicate(1, &[begin(), elr_feature_record()]);
+    env.become_leader(2).unwrap();
     assert_eq!(
         env.raft.record_names().last(),
         Some(&"AbortTransactionRecord")
     );
     assert_eq!(
-        env.message(),
+        env.activation_message(),
         "the transaction left open at offset 1 is aborted"
     );
     assert_eq!(env.controller.activations()[0].aborted_transaction, Some(1));
@@ -148,7 +157,7 @@ fn an_open_transaction_is_aborted() {
 fn a_partial_bootstrap_transaction_without_a_version_starts_again_from_4_1_on() {
     let mut env = TestEnv::new(Release::V4_3_1, vec![version(30)]);
     env.raft.replicate(1, &[begin()]);
-    env.lead(2).unwrap();
+    env.become_leader(2).unwrap();
     let names = [
         "BeginTransactionRecord",
         "AbortTransactionRecord",
@@ -158,16 +167,16 @@ fn a_partial_bootstrap_transaction_without_a_version_starts_again_from_4_1_on() 
     ];
     assert_eq!(env.raft.record_names(), names);
     assert_eq!(
-        env.message(),
+        env.activation_message(),
         format!(
             "the bootstrap transaction left open at offset 0 is aborted and written anew: 1 bootstrap record(s) at \
-             metadata.version 4.3-IV0 from the legacy file {PATH}, in a metadata transaction"
+             metadata.version 4.3-IV0 from the legacy file {BOOTSTRAP_PATH}, in a metadata transaction"
         )
     );
-    // 4.0 has replayed a record, and assumes its newest version.
+    // Kafka 4.0 treats the log as non-empty, and assumes its newest metadata.version.
     let mut env = TestEnv::new(Release::V4_0_2, vec![version(25)]);
     env.raft.replicate(1, &[begin()]);
-    env.lead(2).unwrap();
+    env.become_leader(2).unwrap();
     assert_eq!(
         env.raft.record_names(),
         ["BeginTransactionRecord", "AbortTransactionRecord"]
@@ -187,7 +196,7 @@ fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
     for release in [Release::V4_1_2, Release::V4_4_0] {
         let mut env = TestEnv::new(release, vec![version(27)]);
         env.raft.replicate(1, &[begin(), version(27)]);
-        env.lead(2).unwrap();
+        env.become_leader(2).unwrap();
         assert_eq!(
             env.raft.record_names().last(),
             Some(&"AbortTransactionRecord"),
@@ -196,8 +205,8 @@ fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
         assert_eq!(env.controller.metadata_version(), None);
         // The next activation finds no version, and writes the bootstrap records.
         env.commit_all().unwrap();
-        env.follow(3).unwrap();
-        env.lead(4).unwrap();
+        env.become_follower(3).unwrap();
+        env.become_leader(4).unwrap();
         assert_eq!(env.raft.record_names()[3..], BOOTSTRAP_TXN);
     }
 }
@@ -206,10 +215,10 @@ fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
 /// the records are truncated, and then it leads again.
 fn interrupt_activation(rules: &Rules, level: i16) -> TestEnv {
     let mut env = TestEnv::with_config(rules, config(), vec![version(level)]);
-    env.lead(1).unwrap();
-    env.follow(2).unwrap();
+    env.become_leader(1).unwrap();
+    env.become_follower(2).unwrap();
     env.raft.truncate();
-    env.lead(3).unwrap();
+    env.become_leader(3).unwrap();
     env
 }
 
@@ -248,9 +257,9 @@ fn activation_validates_and_advances_the_zk_migration_in_3_9() {
     let rules = Release::V3_9_2.rules();
     let env_at = |level: i16| TestEnv::with_config(&rules, config.clone(), vec![version(level)]);
     let mut env = env_at(21);
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     assert_eq!(env.controller.image().features().zk_migration_state(), 2);
-    assert!(env.message().contains("pre-migration mode"));
+    assert!(env.activation_message().contains("pre-migration mode"));
     assert!(rejects_migration(&mut env_at(12)), "no transactions");
     let mut env = env_at(21);
     env.raft.replicate(1, &[version(21)]);
@@ -267,11 +276,11 @@ fn activation_validates_and_advances_the_zk_migration_in_3_9() {
     };
     let mut env = env_at(21);
     env.raft.replicate(1, &[version(21), state(1)]);
-    env.lead(2).unwrap();
+    env.become_leader(2).unwrap();
     assert_eq!(env.raft.record_names().len(), 2, "stays in migration");
     let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
     env.raft.replicate(1, &[version(21), state(1)]);
-    env.lead(2).unwrap();
+    env.become_leader(2).unwrap();
     assert_eq!(
         env.controller.image().features().zk_migration_state(),
         3,
@@ -284,9 +293,9 @@ fn a_log_without_a_version_is_treated_as_the_oldest_by_3_9() {
     let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
     env.raft
         .replicate(1, &[VersionedRecord::new(0, NoOpRecord::default())]);
-    env.lead(2).unwrap();
+    env.become_leader(2).unwrap();
     assert_eq!(
-        env.message(),
+        env.activation_message(),
         "the log is not empty: no bootstrap records are written; the log names no metadata.version and is read as 3.0-IV1"
     );
 }
@@ -313,7 +322,7 @@ fn an_oversized_bootstrap_is_split_only_inside_a_transaction() {
     let rules = Release::V4_4_0.rules();
     // 10 records are split into 4, 4 and 2.
     let mut env = TestEnv::with_config(&rules, config.clone(), records(33));
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     let sizes: Vec<i32> = env
         .raft
         .log
@@ -324,7 +333,7 @@ fn an_oversized_bootstrap_is_split_only_inside_a_transaction() {
     // Without transactions, the records must fit into one append. Exceeding the limit is a non-fatal fault, and the
     // controller renounces leadership.
     let mut env = TestEnv::with_config(&rules, config.clone(), records(12));
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     assert_eq!(env.raft.resigned_epochs, [1]);
     assert_eq!(env.controller.faults().len(), 1);
     assert!(!env.controller.is_active());
@@ -334,20 +343,20 @@ fn an_oversized_bootstrap_is_split_only_inside_a_transaction() {
         ..config
     };
     let mut env = TestEnv::with_config(&rules, config, records(33));
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     assert_eq!(env.raft.resigned_epochs, [1]);
 }
 
 #[test]
 fn losing_leadership_before_the_append_is_an_ordinary_failover() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
-    env.raft.lead(1);
+    env.raft.become_leader(1);
     env.commit_all().unwrap();
     env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
     env.raft.leader_and_epoch = FakeRaft::new().leader_and_epoch;
     env.run().unwrap();
     assert_eq!(env.raft.resigned_epochs, [1]);
     assert!(env.controller.faults().is_empty());
-    env.lead(3).unwrap();
+    env.become_leader(3).unwrap();
     assert_eq!(env.raft.record_names(), BOOTSTRAP_TXN);
 }

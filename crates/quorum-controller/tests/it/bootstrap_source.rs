@@ -10,7 +10,8 @@ use records::metadata::{UserScramCredentialRecord, VersionedRecord};
 use releases::Release;
 
 use crate::support::{
-    BOOTSTRAP_TXN, TestEnv, activation_error, config, elr, legacy_file, version, zero_checkpoint,
+    BOOTSTRAP_TXN, TestEnv, activation_error, config, elr_feature_record, legacy_file, version,
+    zero_checkpoint,
 };
 
 #[test]
@@ -18,7 +19,7 @@ fn a_control_only_zero_checkpoint_leaves_the_log_empty() {
     for release in [Release::V3_9_2, Release::V4_2_1] {
         let mut env = TestEnv::new(release, vec![version(21)]);
         env.deliver(Event::LoadSnapshot(zero_checkpoint(&[])));
-        env.lead(1).unwrap();
+        env.become_leader(1).unwrap();
         assert_eq!(
             env.raft.record_names()[0],
             "BeginTransactionRecord",
@@ -33,7 +34,7 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
     // Up to 4.2 these records count as committed, so nothing is written.
     let mut env = TestEnv::new(Release::V4_2_1, vec![version(25)]);
     env.deliver(Event::LoadSnapshot(zero_checkpoint(&records)));
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     assert_eq!(env.raft.record_names(), Vec::<&str>::new());
     assert_eq!(
         env.controller.metadata_version().map(|version| version.0),
@@ -43,8 +44,8 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
     let mut env = TestEnv::new(Release::V4_3_1, vec![version(25)]);
     env.deliver(Event::LoadBootstrap(zero_checkpoint(&records)));
     assert_eq!(env.controller.next_event_at(), None, "no event is queued");
-    env.lead(1).unwrap();
-    assert!(env.message().contains("4.0-IV3"));
+    env.become_leader(1).unwrap();
+    assert!(env.activation_message().contains("4.0-IV3"));
     // In 4.4 they replace the records of the file. The KIP-1170 drafts do the same, with a warning.
     for (release, event, warnings) in [
         (
@@ -60,8 +61,8 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
     ] {
         let mut env = TestEnv::new(release, vec![version(25)]);
         env.deliver(event);
-        env.lead(1).unwrap();
-        assert!(env.message().ends_with(
+        env.become_leader(1).unwrap();
+        assert!(env.activation_message().ends_with(
             "2 bootstrap record(s) at metadata.version 3.9-IV0 from the zero checkpoint, in a metadata transaction"
         ));
         let source = env.controller.activations()[0].source.as_ref().unwrap();
@@ -74,7 +75,7 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
 fn kip_1170_falls_back_to_the_legacy_file() {
     let mut env = TestEnv::new(Release::Kip1170, vec![version(25)]);
     env.deliver(Event::LoadSnapshot(zero_checkpoint(&[])));
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     let source = env.controller.activations()[0].source.as_ref().unwrap();
     assert_eq!(source.kind(), "legacy-file");
     assert_eq!(env.controller.warnings(), [] as [&str; 0]);
@@ -144,14 +145,14 @@ fn levels_are_refused_at_start_or_at_activation() {
         );
         let mut env = TestEnv::new(release, vec![version(level)]);
         env.raft.replicate(1, &[version(21)]);
-        env.lead(2).unwrap();
+        env.become_leader(2).unwrap();
     }
 }
 
 #[test]
 fn an_unstable_level_is_fatal_on_replay() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(34)]);
-    let fault = env.lead(1).unwrap_err();
+    let fault = env.become_leader(1).unwrap_err();
     assert!(
         matches!(
             fault,
@@ -168,7 +169,7 @@ fn an_unstable_level_is_fatal_on_replay() {
         "{fault}"
     );
     assert!(
-        env.message().contains("4.5-IV0"),
+        env.activation_message().contains("4.5-IV0"),
         "the activation is logged before the replay fails"
     );
 }
@@ -176,8 +177,11 @@ fn an_unstable_level_is_fatal_on_replay() {
 #[test]
 fn records_without_a_version_are_refused() {
     for release in [Release::V3_9_2, Release::V4_4_0] {
-        let refusal =
-            BootstrapMetadata::at_start(&release.rules(), Some(legacy_file(vec![elr()])), None);
+        let refusal = BootstrapMetadata::at_start(
+            &release.rules(),
+            Some(legacy_file(vec![elr_feature_record()])),
+            None,
+        );
         assert!(matches!(
             refusal,
             Err(BootstrapRefusal::NoMetadataVersion { records: 1, .. })
@@ -216,7 +220,7 @@ fn without_a_file_there_is_a_default() {
         controller: Controller::new(config(), rules, bootstrap),
         ..TestEnv::new(Release::V4_4_0, vec![version(33)])
     };
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     assert_eq!(env.raft.records()[1].1, version(33));
     assert_eq!(env.raft.record_names(), BOOTSTRAP_TXN);
 }

@@ -39,7 +39,7 @@ fn registration() -> ControllerRequest {
 #[test]
 fn activation_runs_before_queued_requests() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
-    env.raft.lead(1);
+    env.raft.become_leader(1);
     env.commit_all().unwrap();
     env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
     let id = env.submit(registration());
@@ -101,9 +101,9 @@ fn registration_requires_a_supporting_metadata_version() {
 }
 
 #[test]
-fn a_standby_sends_callers_to_the_active_controller() {
+fn a_standby_redirects_to_the_active_controller() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
-    env.follow(2).unwrap();
+    env.become_follower(2).unwrap();
     env.submit(registration());
     env.run().unwrap();
     let outcome = env.controller.poll_reply().unwrap().outcome;
@@ -122,7 +122,7 @@ fn renouncing_fails_pending_requests_and_reverts_the_state() {
     env.submit(registration());
     env.run().unwrap();
     assert_ne!(*env.controller.image(), committed);
-    env.follow(2).unwrap();
+    env.become_follower(2).unwrap();
     assert_eq!(env.raft.resigned_epochs, [1]);
     assert_eq!(*env.controller.image(), committed);
     assert!(!env.controller.is_active());
@@ -145,7 +145,7 @@ fn reelection_only_updates_the_claimed_epoch() {
 fn control_batches_do_not_advance_the_committed_offset() {
     let mut env = active_env(Release::V4_4_0, 33);
     let before = env.controller.offsets().last_committed_offset();
-    env.raft.lead(1);
+    env.raft.become_leader(1);
     env.commit_all().unwrap();
     assert_eq!(env.controller.offsets().last_committed_offset(), before);
     assert_eq!(
@@ -153,7 +153,7 @@ fn control_batches_do_not_advance_the_committed_offset() {
         Some(&(before + 2)),
         "the reader is still closed"
     );
-    env.follow(2).unwrap();
+    env.become_follower(2).unwrap();
 }
 
 #[test]
@@ -189,10 +189,10 @@ fn a_half_committed_transaction_counts_as_stable_on_its_writer() {
     };
     let records = vec![version(33), feature_record("group.version", 1)];
     let mut env = TestEnv::with_config(&Release::V4_4_0.rules(), config, records);
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     env.commit(1).unwrap();
     assert_eq!(env.controller.offsets().last_stable_offset(), 3);
-    env.follow(2).unwrap();
+    env.become_follower(2).unwrap();
     assert_eq!(env.controller.image().features().level("group.version"), 1);
     env.raft.truncate();
     env.raft.replicate(
@@ -217,7 +217,7 @@ fn renouncing_inside_an_open_transaction_undoes_its_replayed_part() {
     env.commit_all().unwrap();
     assert_ne!(*env.controller.image(), stable);
     // The controller is active only for a moment, and cannot append the abort any more.
-    env.raft.lead(2);
+    env.raft.become_leader(2);
     env.commit_all().unwrap();
     env.raft.next_append_error = Some(AppendError::NotLeader { epoch: 2 });
     env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
@@ -312,7 +312,7 @@ fn no_op_records_are_written_once_per_idle_interval() {
             ..config()
         };
         let mut env = TestEnv::with_config(&release.rules(), config, vec![version(21)]);
-        env.lead(1).unwrap();
+        env.become_leader(1).unwrap();
         let initial_count = env.raft.record_names().len();
         for round in 1..4 {
             let due = Time::from_millis(500 * round);
@@ -324,7 +324,7 @@ fn no_op_records_are_written_once_per_idle_interval() {
             );
         }
         assert_eq!(env.raft.record_names()[initial_count..], ["NoOpRecord"; 3]);
-        env.follow(2).unwrap();
+        env.become_follower(2).unwrap();
         assert_eq!(
             env.controller.next_event_at(),
             None,
@@ -334,7 +334,7 @@ fn no_op_records_are_written_once_per_idle_interval() {
 }
 
 #[test]
-fn release_3_9_writes_no_op_records_only_where_the_version_has_them() {
+fn release_3_9_writes_no_op_records_only_if_supported() {
     let config = || ControllerConfig {
         max_idle_interval: Some(Time::from_millis(500)),
         ..config()
@@ -342,7 +342,7 @@ fn release_3_9_writes_no_op_records_only_where_the_version_has_them() {
     for (level, due) in [(4, None), (5, Some(Time::from_millis(500)))] {
         let mut env =
             TestEnv::with_config(&Release::V3_9_2.rules(), config(), vec![version(level)]);
-        env.lead(1).unwrap();
+        env.become_leader(1).unwrap();
         assert_eq!(env.controller.next_event_at(), due, "level {level}");
     }
 }
@@ -394,7 +394,7 @@ fn an_unreadable_batch_is_a_fault_and_an_active_controller_renounces() {
 }
 
 #[test]
-fn after_the_shutdown_began_callers_time_out() {
+fn requests_time_out_during_shutdown() {
     let mut env = active_env(Release::V4_4_0, 33);
     env.deliver(Event::BeginShutdown);
     env.submit(registration());
@@ -412,7 +412,7 @@ fn a_replay_error_is_fatal_on_the_active_controller() {
         Release::V4_4_0,
         vec![version(33), feature_record("group.version", 7)],
     );
-    let fault = env.lead(1).unwrap_err();
+    let fault = env.become_leader(1).unwrap_err();
     assert!(
         matches!(
             fault,
@@ -432,6 +432,6 @@ fn a_replay_error_is_fatal_on_the_active_controller() {
         Release::V4_4_0,
         vec![version(33), VersionedRecord::new(3, broker)],
     );
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     assert!(env.controller.image().cluster().broker(NodeId(5)).is_some());
 }

@@ -115,7 +115,7 @@ fn an_incompatible_broker_blocks_an_upgrade() {
         VersionedRecord::new(3, broker),
     ];
     let mut env = TestEnv::new(Release::V4_4_0, records);
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     env.commit_all().unwrap();
     assert!(
         reason(upgrade(&mut env, "metadata.version", 33))
@@ -132,7 +132,7 @@ fn every_controller_of_the_quorum_has_to_be_registered() {
     };
     let records = vec![feature_record("metadata.version", 25)];
     let mut env = TestEnv::with_config(&Release::V4_4_0.rules(), config, records);
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     env.commit_all().unwrap();
     assert!(
         reason(upgrade(&mut env, "metadata.version", 33))

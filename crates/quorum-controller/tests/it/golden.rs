@@ -1,5 +1,5 @@
-//! Compares single activations with real Kafka. From the committed bootstrap records, the controller must make the
-//! same records, and log the same facts.
+//! Compares controller activations with recordings of real Kafka. Given the same bootstrap records, the controller must write
+//! the same records and report the same record count and metadata.version.
 #![allow(clippy::disallowed_methods, reason = "the tests use real files")]
 
 use std::collections::BTreeMap;
@@ -139,7 +139,7 @@ fn activations_match_recordings_of_real_kafka() {
                 controller: Controller::new(config, rules, bootstrap),
                 ..TestEnv::new(release, bootstrap_records)
             };
-            env.lead(1).unwrap();
+            env.become_leader(1).unwrap();
             let activation = &env.controller.activations()[0];
             let transaction = log_message.contains("in metadata transaction");
             assert_eq!(activation.log, LogContent::Empty, "{name}");

@@ -1,5 +1,4 @@
-//! Invariant BOOT-2: the state of a controller must equal a replay of the committed log and of its own uncommitted
-//! records.
+//! Tests that a controller's state always equals a replay of the committed log plus its own uncommitted records (invariant BOOT-2).
 
 use image::{Delta, Dialect, MetadataImage, feature_record};
 use listener::Event;
@@ -100,11 +99,11 @@ proptest! {
                     Step::LoseLeadership if env.controller.is_active() => {
                         epoch += 1;
                         env.raft.truncate();
-                        env.follow(epoch).unwrap();
+                        env.become_follower(epoch).unwrap();
                     }
                     Step::Lead if !env.controller.is_active() => {
                         epoch += 1;
-                        env.lead(epoch).unwrap();
+                        env.become_leader(epoch).unwrap();
                         committed = env.raft.log.iter().rposition(Batch::is_control).unwrap() + 1;
                     }
                     Step::Replicate(n) if !env.controller.is_active() => {
@@ -139,8 +138,8 @@ fn a_revert_keeps_the_first_record_after_a_checkpoint_only_with_the_fix() {
         env.run().unwrap();
         env.raft.replicate(1, &[feature_record("group.version", 1)]);
         env.commit_all().unwrap();
-        env.lead(2).unwrap();
-        env.follow(3).unwrap();
+        env.become_leader(2).unwrap();
+        env.become_follower(3).unwrap();
         let features = env.controller.image().features();
         assert_eq!(features.level("group.version"), level);
     }

@@ -21,7 +21,7 @@ use records::{NodeId, OffsetAndEpoch};
 use releases::{Release, Rules};
 
 pub(crate) const NODE: NodeId = NodeId(1);
-pub(crate) const PATH: &str = "data/bootstrap.checkpoint";
+pub(crate) const BOOTSTRAP_PATH: &str = "data/bootstrap.checkpoint";
 
 /// A raft client that stores all appends. The test controls leadership and commits.
 #[derive(Clone, Debug)]
@@ -55,7 +55,7 @@ impl FakeRaft {
     }
 
     /// Becomes the leader, and appends the first control batch of the epoch.
-    pub(crate) fn lead(&mut self, epoch: i32) {
+    pub(crate) fn become_leader(&mut self, epoch: i32) {
         self.leader_and_epoch = LeaderAndEpoch::new(Some(NODE), epoch);
         let mut builder = BatchBuilder::control(self.log_end_offset(), epoch, 0);
         builder
@@ -206,7 +206,7 @@ pub(crate) fn config() -> ControllerConfig {
 
 pub(crate) fn legacy_file(records: Vec<VersionedRecord>) -> LegacyBootstrap {
     LegacyBootstrap {
-        path: PATH.to_owned(),
+        path: BOOTSTRAP_PATH.to_owned(),
         records,
     }
 }
@@ -219,7 +219,7 @@ pub(crate) fn begin() -> VersionedRecord {
     VersionedRecord::new(0, BeginTransactionRecord::default())
 }
 
-pub(crate) fn elr() -> VersionedRecord {
+pub(crate) fn elr_feature_record() -> VersionedRecord {
     feature_record("eligible.leader.replicas.version", 1)
 }
 
@@ -233,13 +233,13 @@ pub(crate) const BOOTSTRAP_TXN: [&str; 3] = [
 /// An active controller whose bootstrap at this metadata.version level is committed.
 pub(crate) fn active_env(release: Release, level: i16) -> TestEnv {
     let mut env = TestEnv::new(release, vec![version(level)]);
-    env.lead(1).unwrap();
+    env.become_leader(1).unwrap();
     env.commit_all().unwrap();
     env
 }
 
 pub(crate) fn activation_error(env: &mut TestEnv) -> ActivationRefusal {
-    match env.lead(1).unwrap_err() {
+    match env.become_leader(1).unwrap_err() {
         FatalFault::Activation(refusal) => refusal,
         other => panic!("{other}"),
     }
@@ -296,23 +296,22 @@ impl TestEnv {
         self.commit(usize::MAX)
     }
 
-    /// Becomes the leader of an epoch: appends the control batch, commits it, reports the leadership and runs the
-    /// activation.
-    pub(crate) fn lead(&mut self, epoch: i32) -> Result<(), FatalFault> {
-        self.raft.lead(epoch);
+    /// Becomes the leader of an epoch: appends the control batch, commits it, reports the leadership and activates.
+    pub(crate) fn become_leader(&mut self, epoch: i32) -> Result<(), FatalFault> {
+        self.raft.become_leader(epoch);
         self.commit_all()?;
         self.deliver(Event::LeaderChange(self.raft.leader_and_epoch));
         self.run().map(|_| ())
     }
 
     /// Another node becomes the leader.
-    pub(crate) fn follow(&mut self, epoch: i32) -> Result<(), FatalFault> {
+    pub(crate) fn become_follower(&mut self, epoch: i32) -> Result<(), FatalFault> {
         self.raft.leader_and_epoch = LeaderAndEpoch::new(Some(NodeId(2)), epoch);
         self.deliver(Event::LeaderChange(self.raft.leader_and_epoch));
         self.run().map(|_| ())
     }
 
-    pub(crate) fn message(&self) -> &str {
+    pub(crate) fn activation_message(&self) -> &str {
         &self
             .controller
             .activations()
