@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn metadata_version_comes_first_and_kraft_version_not_at_all() {
+    fn metadata_version_is_first_and_kraft_version_is_omitted() {
         let levels = [
             ("kraft.version", 1),
             ("metadata.version", 21),

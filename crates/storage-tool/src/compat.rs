@@ -1,30 +1,30 @@
 //! Error messages in the wording of earlier kraftsim releases, which stored scenario transcripts depend on.
 
-use crate::dynamic_voters::DynamicVotersError::{Number, Twice};
-use crate::refusal::{
-    DYNAMIC_QUORUM_HINT, FormatError, Refusal, STATIC_QUORUM_HINT, no_quorum_flag_message,
+use crate::dynamic_voters::DynamicVotersError::{DuplicateId, InvalidNumber};
+use crate::error::{
+    DYNAMIC_QUORUM_HINT, FormatError, STATIC_QUORUM_HINT, ValidationError, no_quorum_flag_message,
 };
 
 impl FormatError {
-    /// The message as a scenario prints it.
+    /// The error message in its original wording, which must not change because stored transcripts contain it.
     pub fn frozen_text(&self) -> String {
         match self {
-            Self::Refused(Refusal::NoQuorumFlag) => no_quorum_flag_message("be told of"),
-            Self::Refused(Refusal::KRaftVersionOfDynamicQuorum) => {
+            Self::Refused(ValidationError::NoQuorumFlag) => no_quorum_flag_message("be told of"),
+            Self::Refused(ValidationError::DynamicQuorumVersionMismatch) => {
                 format!("kraft.version 0 was asked for, but {DYNAMIC_QUORUM_HINT}")
             }
-            Self::Refused(Refusal::KRaftVersionOfStaticQuorum { level }) => {
+            Self::Refused(ValidationError::StaticQuorumVersionMismatch { level }) => {
                 format!("kraft.version {level} was asked for, but {STATIC_QUORUM_HINT}")
             }
-            Self::Refused(Refusal::InitialControllers(Twice { id })) => format!(
+            Self::Refused(ValidationError::InitialControllers(DuplicateId { id })) => format!(
                 "--initial-controllers: node {id} stands twice among the voters: give each id once"
             ),
-            Self::Refused(Refusal::InitialControllers(Number {
-                found,
+            Self::Refused(ValidationError::InitialControllers(InvalidNumber {
+                input,
                 field,
                 value,
             })) => format!(
-                "--initial-controllers: voter `{found}`: `{value}` is no {field}; expected ID@HOST:PORT:DIRECTORY-ID"
+                "--initial-controllers: voter `{input}`: `{value}` is no {field}; expected ID@HOST:PORT:DIRECTORY-ID"
             ),
             _ => self.to_string(),
         }
@@ -33,9 +33,9 @@ impl FormatError {
 
 #[test]
 fn the_frozen_text_keeps_the_wording_of_transcripts() {
-    let refusal = FormatError::from(Refusal::KRaftVersionOfDynamicQuorum);
-    assert!(refusal.to_string().contains("0 was requested, but"));
-    assert!(refusal.frozen_text().contains("0 was asked for, but"));
-    let frozen = FormatError::from(Refusal::NoQuorumFlag).frozen_text();
+    let error = FormatError::from(ValidationError::DynamicQuorumVersionMismatch);
+    assert!(error.to_string().contains("0 was requested, but"));
+    assert!(error.frozen_text().contains("0 was asked for, but"));
+    let frozen = FormatError::from(ValidationError::NoQuorumFlag).frozen_text();
     assert!(frozen.contains("must be told of its first voters"));
 }

@@ -1,4 +1,4 @@
-//! The voters in `--initial-controllers`: `ID@HOST:PORT:DIRECTORY-ID`, separated by commas.
+//! Parses the voters in `--initial-controllers`: `ID@HOST:PORT:DIRECTORY-ID`, separated by commas.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -39,26 +39,22 @@ pub struct DynamicVoters(BTreeMap<NodeId, DynamicVoter>);
 /// Why a list of voters cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DynamicVotersError {
-    /// The list is empty.
     #[error("no voter given: expected ID@HOST:PORT:DIRECTORY-ID, and more after commas")]
     Empty,
-    /// A node id is duplicated.
     #[error("node {id} appears twice among the voters: give each id once")]
-    Twice { id: NodeId },
+    DuplicateId { id: NodeId },
     /// The `field` of an item, its node id or its port, has an invalid value.
-    #[error("voter `{found}`: `{value}` is not a {field}; expected ID@HOST:PORT:DIRECTORY-ID")]
-    Number {
-        found: String,
+    #[error("voter `{input}`: `{value}` is not a {field}; expected ID@HOST:PORT:DIRECTORY-ID")]
+    InvalidNumber {
+        input: String,
         field: &'static str,
         value: String,
     },
-    /// An item is malformed in another way.
-    #[error("voter `{found}`: {problem}; expected ID@HOST:PORT:DIRECTORY-ID")]
-    Item { found: String, problem: String },
+    #[error("voter `{input}`: {problem}; expected ID@HOST:PORT:DIRECTORY-ID")]
+    Malformed { input: String, problem: String },
 }
 
 impl DynamicVoters {
-    /// The voter with this id.
     pub fn get(&self, id: NodeId) -> Option<&DynamicVoter> {
         self.0.get(&id)
     }
@@ -78,7 +74,7 @@ impl FromStr for DynamicVoters {
             let voter = parse_voter(item.trim())?;
             let id = voter.id;
             if voters.insert(id, voter).is_some() {
-                return Err(DynamicVotersError::Twice { id });
+                return Err(DynamicVotersError::DuplicateId { id });
             }
         }
         if voters.is_empty() {
@@ -90,12 +86,12 @@ impl FromStr for DynamicVoters {
 }
 
 fn parse_voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
-    let malformed = |problem: &str| DynamicVotersError::Item {
-        found: text.to_owned(),
+    let malformed = |problem: &str| DynamicVotersError::Malformed {
+        input: text.to_owned(),
         problem: problem.to_owned(),
     };
-    let invalid = |field, value: &str| DynamicVotersError::Number {
-        found: text.to_owned(),
+    let invalid = |field, value: &str| DynamicVotersError::InvalidNumber {
+        input: text.to_owned(),
         field,
         value: value.to_owned(),
     };

@@ -6,12 +6,13 @@ use config::ServerConfig;
 use config::meta_properties::{MetaProperties, MetaPropertiesVersion};
 use disk::{Disk, DiskError};
 
-use crate::existing::{MetaFile, read_meta};
+use crate::directory_scan::{MetaFile, read_meta};
 
 /// The output of `kafka-storage info`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DirectoryInfo {
     /// The existing directories, sorted.
+    #[deprecated = "RENAME directories"]
     pub found: Vec<String>,
     /// The content of the first readable `meta.properties`, by key.
     pub metadata: Option<BTreeMap<&'static str, String>>,
@@ -78,7 +79,7 @@ fn id_mismatch(first_meta: &MetaProperties, meta: &MetaProperties) -> Option<&'s
     }
 }
 
-/// The problem if a configuration for `KRaft` is used with a directory for `ZooKeeper`, or the other way round.
+/// Returns an error message if a configuration for `KRaft` is used with a directory for `ZooKeeper`, or the other way round.
 fn mode_mismatch(config: &ServerConfig, meta: &MetaProperties) -> Option<&'static str> {
     match (config.process_roles.is_empty(), meta.version) {
         (false, MetaPropertiesVersion::V0) => {

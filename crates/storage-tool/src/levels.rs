@@ -1,4 +1,4 @@
-//! The initial level of each feature.
+//! Determines and validates the initial level of each feature.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use records::feature::{
 use releases::Rules;
 use releases::storage::{FormatKRaftVersion, FormatOptions};
 
-use crate::{QuorumFlag, Refusal};
+use crate::{QuorumFlag, ValidationError};
 
 /// The level of metadata.version 3.9-IV0, on which kraft.version 1 depends in some releases.
 const KRAFT_VERSION_1_SINCE: i16 = 21;
@@ -19,13 +19,13 @@ const KRAFT_VERSION_1_SINCE: i16 = 21;
 pub(crate) type Levels = BTreeMap<String, i16>;
 
 /// Reads the `--feature NAME=LEVEL` options. If a name appears several times, the last one applies.
-pub(crate) fn parse_requested(features: &[String]) -> Result<Levels, Refusal> {
+pub(crate) fn parse_requested(features: &[String]) -> Result<Levels, ValidationError> {
     let mut levels = Levels::new();
     for feature in features {
         let parsed = feature
             .split_once('=')
             .and_then(|(name, level)| Some((name.trim(), parse_java_integer(level.trim())?)));
-        let (name, level) = parsed.ok_or_else(|| Refusal::FeatureSyntax {
+        let (name, level) = parsed.ok_or_else(|| ValidationError::FeatureSyntax {
             found: feature.clone(),
         })?;
         levels.insert(name.to_owned(), level);
@@ -40,7 +40,7 @@ pub(crate) fn effective_levels(
     quorum: &QuorumFlag,
     version: &MetadataVersionInfo,
     requested: &Levels,
-) -> Result<Levels, Refusal> {
+) -> Result<Levels, ValidationError> {
     let table = rules.features;
     if rules.storage.format_options != FormatOptions::FeaturesAndQuorum {
         return Ok(Levels::from([(
@@ -54,7 +54,7 @@ pub(crate) fn effective_levels(
     {
         let mut known: Vec<&str> = table.features.iter().map(|feature| feature.name).collect();
         known.sort_unstable();
-        return Err(Refusal::UnknownFeature {
+        return Err(ValidationError::UnknownFeature {
             name: name.clone(),
             known: known.join(", "),
         });
@@ -83,7 +83,7 @@ fn kraft_version(
     config: &ServerConfig,
     quorum: &QuorumFlag,
     requested: Option<i16>,
-) -> Result<i16, Refusal> {
+) -> Result<i16, ValidationError> {
     let dynamic = match rules.storage.kraft_version {
         FormatKRaftVersion::WithoutStaticVoters => config.quorum_voters.is_empty(),
         FormatKRaftVersion::WithQuorumFlag => *quorum != QuorumFlag::None,
@@ -93,8 +93,10 @@ fn kraft_version(
         ),
     };
     match (requested, dynamic) {
-        (Some(0), true) => Err(Refusal::KRaftVersionOfDynamicQuorum),
-        (Some(level), false) if level != 0 => Err(Refusal::KRaftVersionOfStaticQuorum { level }),
+        (Some(0), true) => Err(ValidationError::DynamicQuorumVersionMismatch),
+        (Some(level), false) if level != 0 => {
+            Err(ValidationError::StaticQuorumVersionMismatch { level })
+        }
         (Some(level), _) => Ok(level),
         (None, dynamic) => Ok(i16::from(dynamic)),
     }
@@ -106,12 +108,12 @@ fn check_level(
     feature: &'static Feature,
     unstable: UnstableFeatureVersions,
     levels: &Levels,
-) -> Result<(), Refusal> {
-    let found = levels[feature.name];
+) -> Result<(), ValidationError> {
+    let chosen_level = levels[feature.name];
     let is_usable = |level: &&FeatureLevel| {
         unstable == UnstableFeatureVersions::Enabled || level.level <= feature.latest_production
     };
-    let Some(level) = feature.level(found).filter(is_usable) else {
+    let Some(level) = feature.level(chosen_level).filter(is_usable) else {
         let numbers = feature
             .levels
             .iter()
@@ -121,25 +123,25 @@ fn check_level(
             "one of the levels {}",
             numbers.collect::<Vec<_>>().join(", ")
         );
-        return Err(Refusal::FeatureLevel {
+        return Err(ValidationError::FeatureLevel {
             name: feature.name.to_owned(),
-            found,
+            found: chosen_level,
             expected,
         });
     };
     let mut requirements = dependencies(rules, feature, level);
-    if found > 0 {
+    if chosen_level > 0 {
         requirements.push((METADATA_VERSION, rules.features.minimum_bootstrap.0));
     }
-    for (needed, needed_level) in requirements {
-        let actual = levels.get(needed).copied().unwrap_or(0);
-        if actual < needed_level {
+    for (dependency, min_level) in requirements {
+        let actual = levels.get(dependency).copied().unwrap_or(0);
+        if actual < min_level {
             let name = feature.name.to_owned();
-            return Err(Refusal::Dependency {
+            return Err(ValidationError::Dependency {
                 name,
-                level: found,
-                needed,
-                needed_level,
+                level: chosen_level,
+                dependency,
+                min_level,
                 found: actual,
             });
         }

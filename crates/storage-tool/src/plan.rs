@@ -16,13 +16,13 @@ use releases::storage::{
 };
 use releases::{Rules, Safeguard, mutant};
 
+use crate::directory_scan::DirectoryScan;
 use crate::dynamic_voters::DynamicVoters;
-use crate::existing::DirectoryScan;
 use crate::scram::ScramArgument;
 use crate::voters_record::voters_record;
 use crate::{
-    AlreadyFormatted, Draws, FormatError, FormatRequest, QuorumFlag, Refusal, bootstrap_records,
-    levels, version,
+    AlreadyFormatted, Draws, FormatError, FormatRequest, QuorumFlag, ValidationError,
+    bootstrap_records, levels, version,
 };
 
 /// The purpose of a directory.
@@ -38,7 +38,7 @@ pub enum DirectoryKind {
 }
 
 impl DirectoryKind {
-    /// `data directory` and so on.
+    /// The description of this kind in the output of `kafka-storage format`.
     pub fn name(self) -> &'static str {
         match self {
             DirectoryKind::Data => "data directory",
@@ -128,14 +128,14 @@ pub fn plan(
     config: &ServerConfig,
     request: &FormatRequest,
     disk: &mut impl Disk,
-    draws: &mut impl Draws,
+    value_source: &mut impl Draws,
 ) -> Result<FormatPlan, FormatError> {
     check_options(rules, request)?;
     if config.process_roles.is_empty() {
-        return Err(Refusal::NoRoles.into());
+        return Err(ValidationError::NoRoles.into());
     }
     if config.metadata_log_dir.is_empty() {
-        return Err(Refusal::NoMetadataDirectory.into());
+        return Err(ValidationError::NoMetadataDirectory.into());
     }
     // The checks are in Kafka's order, so that the same error is found first.
     let named_version = version::by_name(rules, config, request.release_version.as_deref())?;
@@ -144,7 +144,7 @@ pub fn plan(
         Safeguard::Missing => &[],
     };
     let requested = levels::parse_requested(features)?;
-    let voters = voters(rules, config, &request.quorum, draws)?;
+    let voters = voters(rules, config, &request.quorum, value_source)?;
     let level = requested.get(METADATA_VERSION).copied();
     let version = version::choose(rules, config, named_version, level)?;
     let levels = levels::effective_levels(rules, config, &request.quorum, version, &requested)?;
@@ -158,34 +158,34 @@ pub fn plan(
         bootstrap_records.reverse();
     }
     if rules.safeguards.scram_is_written.is_present() {
-        bootstrap_records.extend(credentials(rules, version, &request.scram, draws)?);
+        bootstrap_records.extend(credentials(rules, version, &request.scram, value_source)?);
     }
     let is_controller = config.has_role(ProcessRole::Controller);
     check_size(rules, is_controller, &bootstrap_records)?;
-    let existing = DirectoryScan::read(config, disk)?;
-    existing.check(&request.cluster_id, config.node_id)?;
+    let scan = DirectoryScan::read(config, disk)?;
+    scan.check(&request.cluster_id, config.node_id)?;
     if let (AlreadyFormatted::Refused, Some(directory)) =
-        (request.already_formatted, existing.first_formatted())
+        (request.already_formatted, scan.first_formatted())
     {
-        return Err(Refusal::AlreadyFormatted {
+        return Err(ValidationError::AlreadyFormatted {
             directory: directory.to_owned(),
         }
         .into());
     }
     if rules.storage.unreadable_directory == UnreadableDirectory::Refused
-        && let Some((_, problem)) = existing.unreadable.first()
+        && let Some((_, problem)) = scan.unreadable.first()
     {
         let problem = problem.clone();
-        return Err(Refusal::UnreadableDirectory { problem }.into());
+        return Err(ValidationError::UnreadableDirectory { problem }.into());
     }
-    existing.check_usable()?;
-    let directories = directories(config, request, &existing, voters.as_ref(), draws);
+    scan.check_usable()?;
+    let directories = directories(config, request, &scan, voters.as_ref(), value_source);
     let listener_name = &config.controller_listener_names[0];
     Ok(FormatPlan {
         version,
         bootstrap_records,
         directories,
-        unreadable: existing.unreadable,
+        unreadable: scan.unreadable,
         kraft_version: levels.get(KRAFT_VERSION).copied().unwrap_or(0),
         voters: voters.map(|voters| build_voters_record(rules, &voters, listener_name)),
         bootstrap_file: rules.storage.bootstrap_file,
@@ -193,8 +193,8 @@ pub fn plan(
     })
 }
 
-/// Checks that the tool of the release has the given options.
-fn check_options(rules: &Rules, request: &FormatRequest) -> Result<(), Refusal> {
+/// Checks that the release's kafka-storage supports the requested options.
+fn check_options(rules: &Rules, request: &FormatRequest) -> Result<(), ValidationError> {
     let has_features = !request.features.is_empty();
     let (option, since) = match (rules.storage.format_options, &request.quorum) {
         (FormatOptions::FeaturesAndQuorum, _) => return Ok(()),
@@ -207,14 +207,14 @@ fn check_options(rules: &Rules, request: &FormatRequest) -> Result<(), Refusal> 
         }
         _ => return Ok(()),
     };
-    Err(Refusal::UnknownOption { option, since })
+    Err(ValidationError::UnknownOption { option, since })
 }
 
 fn check_log_dirs(
     rules: &Rules,
     config: &ServerConfig,
     version: &MetadataVersionInfo,
-) -> Result<(), Refusal> {
+) -> Result<(), ValidationError> {
     if rules.storage.several_log_dirs == SeveralLogDirs::Checked
         && config.has_role(ProcessRole::Broker)
         && config.log_dirs.len() > 1
@@ -222,7 +222,7 @@ fn check_log_dirs(
             .features
             .supports(version.version, Capability::DirectoryAssignment)
     {
-        return Err(Refusal::SeveralLogDirs {
+        return Err(ValidationError::SeveralLogDirs {
             found: version.name,
         });
     }
@@ -235,7 +235,7 @@ fn check_size(
     rules: &Rules,
     is_controller: bool,
     records: &[VersionedRecord],
-) -> Result<(), Refusal> {
+) -> Result<(), ValidationError> {
     let mut sizes = Vec::new();
     for record in records {
         let length = record
@@ -252,10 +252,10 @@ fn check_size(
         }
         BootstrapFile::ZeroCheckpoint | BootstrapFile::ZeroCheckpointAndLegacyDeleted => 0,
     };
-    let found = BATCH_OVERHEAD + records_bytes;
-    if found > MAX_BATCH_SIZE_BYTES {
-        return Err(Refusal::BatchTooLarge {
-            found,
+    let batch_bytes = BATCH_OVERHEAD + records_bytes;
+    if batch_bytes > MAX_BATCH_SIZE_BYTES {
+        return Err(ValidationError::BatchTooLarge {
+            found: batch_bytes,
             limit: MAX_BATCH_SIZE_BYTES,
         });
     }
@@ -266,8 +266,8 @@ fn voters(
     rules: &Rules,
     config: &ServerConfig,
     quorum: &QuorumFlag,
-    draws: &mut impl Draws,
-) -> Result<Option<DynamicVoters>, Refusal> {
+    value_source: &mut impl Draws,
+) -> Result<Option<DynamicVoters>, ValidationError> {
     let flag = match quorum {
         QuorumFlag::Standalone => Some("--standalone"),
         QuorumFlag::InitialControllers(_) => Some("--initial-controllers"),
@@ -276,7 +276,9 @@ fn voters(
     let is_static = !config.quorum_voters.is_empty();
     if let (true, Some(flag)) = (is_static, flag) {
         match rules.storage.static_voters_with_dynamic_flag {
-            StaticVotersWithDynamicFlag::Refused => return Err(Refusal::StaticVoters { flag }),
+            StaticVotersWithDynamicFlag::Refused => {
+                return Err(ValidationError::StaticVoters { flag });
+            }
             StaticVotersWithDynamicFlag::Accepted => {}
         }
     }
@@ -285,11 +287,11 @@ fn voters(
     match quorum {
         QuorumFlag::InitialControllers(list) => Ok(Some(list.parse()?)),
         QuorumFlag::Standalone if is_controller => {
-            Ok(Some(standalone_voter(rules, config, draws)?))
+            Ok(Some(standalone_voter(rules, config, value_source)?))
         }
-        QuorumFlag::Standalone => Err(Refusal::StandaloneBroker),
+        QuorumFlag::Standalone => Err(ValidationError::StandaloneBroker),
         QuorumFlag::None if is_controller && !is_static && flag_is_required => {
-            Err(Refusal::NoQuorumFlag)
+            Err(ValidationError::NoQuorumFlag)
         }
         QuorumFlag::None | QuorumFlag::NoInitialControllers => Ok(None),
     }
@@ -299,52 +301,53 @@ fn voters(
 fn standalone_voter(
     rules: &Rules,
     config: &ServerConfig,
-    draws: &mut impl Draws,
-) -> Result<DynamicVoters, Refusal> {
+    value_source: &mut impl Draws,
+) -> Result<DynamicVoters, ValidationError> {
     let listeners =
         config.effective_advertised_controller_listeners(rules.config.unadvertised_controller);
     let listener = listeners
         .first()
         .expect("a checked controller configuration has a controller listener");
     let host = listener.host.as_deref().unwrap_or("localhost");
-    let id = draws.directory_id(&config.metadata_log_dir);
+    let id = value_source.directory_id(&config.metadata_log_dir);
     // Kafka converts the voter to text, without brackets around an address, and then parses this text.
     let text = format!("{}@{host}:{}:{id}", config.node_id, listener.port);
-    text.parse().map_err(|_| Refusal::StandaloneAddress {
-        host: host.to_owned(),
-        port: listener.port,
-    })
+    text.parse()
+        .map_err(|_| ValidationError::StandaloneAddress {
+            host: host.to_owned(),
+            port: listener.port,
+        })
 }
 
 fn credentials(
     rules: &Rules,
     version: &MetadataVersionInfo,
     arguments: &[String],
-    draws: &mut impl Draws,
-) -> Result<Vec<VersionedRecord>, Refusal> {
+    value_source: &mut impl Draws,
+) -> Result<Vec<VersionedRecord>, ValidationError> {
     if !arguments.is_empty() && !rules.features.supports(version.version, Capability::Scram) {
-        return Err(Refusal::ScramTooOld {
+        return Err(ValidationError::ScramUnsupported {
             found: version.name,
         });
     }
     let mut records = Vec::new();
     for argument in arguments {
-        records.push(ScramArgument::parse(argument)?.to_record(|| draws.salt()));
+        records.push(ScramArgument::parse(argument)?.to_record(|| value_source.salt()));
     }
     Ok(records)
 }
 
-/// The unformatted directories with their ids, in the iteration order of Kafka's hash maps. Ids are drawn in
+/// The unformatted directories with their ids, in the iteration order of Kafka's hash maps. Ids are generated in
 /// ascending order of the paths.
 fn directories(
     config: &ServerConfig,
     request: &FormatRequest,
-    existing: &DirectoryScan,
+    scan: &DirectoryScan,
     voters: Option<&DynamicVoters>,
-    draws: &mut impl Draws,
+    value_source: &mut impl Draws,
 ) -> Vec<PlannedDirectory> {
     let mut planned = Vec::new();
-    for path in &existing.unformatted {
+    for path in &scan.unformatted {
         let local_voter = voters.and_then(|voters| voters.get(config.node_id));
         let kind = match (*path == config.metadata_log_dir, voters, local_voter) {
             (false, _, _) => DirectoryKind::Data,
@@ -354,7 +357,7 @@ fn directories(
         };
         let id = match (kind, local_voter) {
             (DirectoryKind::DynamicVoter, Some(voter)) => voter.directory_id,
-            _ => draws.directory_id(path),
+            _ => value_source.directory_id(path),
         };
         planned.push(PlannedDirectory {
             path: path.clone(),
@@ -362,19 +365,19 @@ fn directories(
             meta: MetaProperties::v1(request.cluster_id.as_str(), config.node_id, id),
         });
     }
-    in_hash_order(planned, existing)
+    in_hash_order(planned, scan)
 }
 
-/// Sorts like Kafka, which adds the new directories to a copy of the map of formatted ones. The new ones are then inserted into another
-/// map, which was created empty.
+/// Sorts the new directories into Kafka's write order. Kafka passes them through two Java hash maps: first a copy of the map of
+/// formatted directories, then an initially empty map.
 fn in_hash_order(
     mut planned: Vec<PlannedDirectory>,
-    existing: &DirectoryScan,
+    scan: &DirectoryScan,
 ) -> Vec<PlannedDirectory> {
-    let formatted = existing.formatted.iter().map(|(path, _)| path.clone());
+    let formatted = scan.formatted.iter().map(|(path, _)| path.clone());
     let new = planned.iter().map(|directory| directory.path.clone());
     let mut order: Vec<String> = formatted.chain(new).collect();
-    HashTable::copy_of_map(existing.formatted.len()).sort(&mut order, |path| hash_string(path));
+    HashTable::copy_of_map(scan.formatted.len()).sort(&mut order, |path| hash_string(path));
     order.retain(|path| planned.iter().any(|directory| directory.path == *path));
     HashTable::new().sort(&mut order, |path| hash_string(path));
     planned.sort_by_key(|directory| order.iter().position(|path| *path == directory.path));

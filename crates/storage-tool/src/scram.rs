@@ -25,9 +25,7 @@ const ITERATIONS: std::ops::RangeInclusive<i32> = 4096..=16_384;
 /// The hash function for the password.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ScramMechanism {
-    /// SCRAM-SHA-256
     Sha256,
-    /// SCRAM-SHA-512
     Sha512,
 }
 
@@ -80,7 +78,7 @@ impl std::fmt::Debug for ScramArgument {
 pub enum ScramError {
     /// The argument does not have the form `MECHANISM=[…]`.
     #[error("--add-scram: expected MECHANISM=[name=…,…], but {problem}")]
-    Shape { problem: &'static str },
+    Syntax { problem: &'static str },
     /// The mechanism does not exist.
     #[error("--add-scram: unknown mechanism `{found}`: expected SCRAM-SHA-256 or SCRAM-SHA-512")]
     Mechanism { found: String },
@@ -114,7 +112,7 @@ impl ScramArgument {
     /// Reads `SCRAM-SHA-256=[name=alice,password=…]`, with the optional parts `salt="…"` (base64) and `iterations=N`.
     /// `saltedpassword="…"` (base64) can replace the password.
     pub fn parse(text: &str) -> Result<Self, ScramError> {
-        let syntax_error = |problem| ScramError::Shape { problem };
+        let syntax_error = |problem| ScramError::Syntax { problem };
         let (mechanism, parts) = text
             .trim()
             .split_once('=')
@@ -208,7 +206,7 @@ fn split(parts: &str) -> Result<BTreeMap<String, String>, ScramError> {
     let mut values = BTreeMap::new();
     // Java's `split` removes empty parts at the end, but keeps all others.
     for part in parts.trim_end_matches(',').split(',') {
-        let (name, value) = part.split_once('=').ok_or(ScramError::Shape {
+        let (name, value) = part.split_once('=').ok_or(ScramError::Syntax {
             problem: "a part of it has no `=`",
         })?;
         let quoted = value
@@ -258,7 +256,7 @@ mod tests {
 
     fn record(argument: &str) -> UserScramCredentialRecord {
         let argument = ScramArgument::parse(argument).unwrap();
-        match argument.to_record(|| b"drawn".to_vec()).record {
+        match argument.to_record(|| b"random".to_vec()).record {
             MetadataRecord::UserScramCredential(record) => record,
             other => panic!("not a credential: {other:?}"),
         }
@@ -287,7 +285,7 @@ mod tests {
     #[test]
     fn missing_parts_are_generated_or_defaulted() {
         let record = record("SCRAM-SHA-512=[name=bob,password=p]");
-        assert_eq!(record.salt, &b"drawn"[..]);
+        assert_eq!(record.salt, &b"random"[..]);
         assert_eq!(
             (record.mechanism, record.iterations, record.stored_key.len()),
             (2, 4096, 64)
@@ -295,8 +293,8 @@ mod tests {
     }
 
     #[test]
-    fn refusals_name_the_part() {
-        let refusal = |text: &str| ScramArgument::parse(text).unwrap_err().to_string();
+    fn errors_name_the_invalid_part() {
+        let error = |text: &str| ScramArgument::parse(text).unwrap_err().to_string();
         for (text, expected) in [
             ("SCRAM-SHA-256", "there is no `=`"),
             ("SCRAM-SHA-1=[name=a,password=b]", "SCRAM-SHA-1"),
@@ -331,11 +329,7 @@ mod tests {
                 "an unknown part",
             ),
         ] {
-            assert!(
-                refusal(text).contains(expected),
-                "{text}: {}",
-                refusal(text)
-            );
+            assert!(error(text).contains(expected), "{text}: {}", error(text));
         }
     }
 

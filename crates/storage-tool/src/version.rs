@@ -7,7 +7,7 @@ use records::feature::{
 use releases::Rules;
 use releases::storage::{DefaultReleaseVersion, UnknownReleaseVersion};
 
-use crate::Refusal;
+use crate::ValidationError;
 
 /// The name of a version in this release.
 pub(crate) fn name_of(table: &'static FeatureTable, version: MetadataVersion) -> &'static str {
@@ -24,7 +24,7 @@ pub(crate) fn by_name(
     rules: &Rules,
     config: &ServerConfig,
     release_version: Option<&str>,
-) -> Result<Option<NamedVersion>, Refusal> {
+) -> Result<Option<NamedVersion>, ValidationError> {
     let configured = match rules.storage.default_release_version {
         DefaultReleaseVersion::InterBrokerProtocolOrNewest
         | DefaultReleaseVersion::InterBrokerProtocolOrProduction => {
@@ -48,44 +48,44 @@ pub(crate) fn choose(
     config: &ServerConfig,
     named_version: Option<NamedVersion>,
     feature_level: Option<i16>,
-) -> Result<&'static MetadataVersionInfo, Refusal> {
+) -> Result<&'static MetadataVersionInfo, ValidationError> {
     let table = rules.features;
     let unstable = config.unstable_feature_versions;
-    let is_lenient = rules.storage.default_release_version
+    let uses_legacy_defaults = rules.storage.default_release_version
         == DefaultReleaseVersion::InterBrokerProtocolOrProduction;
-    let named_version = named_version.filter(|_| !is_lenient || feature_level.is_none());
-    let chosen = match (named_version, feature_level) {
-        (Some((other, _)), Some(_)) => return Err(Refusal::TwoVersions { other }),
+    let named_version = named_version.filter(|_| !uses_legacy_defaults || feature_level.is_none());
+    let version_info = match (named_version, feature_level) {
+        (Some((other, _)), Some(_)) => return Err(ValidationError::ConflictingVersions { other }),
         (Some((_, version)), None) => version,
         (None, Some(level)) => table
             .metadata_version(MetadataVersion(level))
             .ok_or_else(|| {
                 let found = format!("level {level} (--feature metadata.version={level})");
-                Refusal::UnknownVersion {
+                ValidationError::UnknownVersion {
                     found,
                     expected: describe_supported(table),
                 }
             })?,
-        (None, None) if is_lenient => newest(table, UnstableFeatureVersions::Disabled),
+        (None, None) if uses_legacy_defaults => newest(table, UnstableFeatureVersions::Disabled),
         (None, None) => newest(table, unstable),
     };
-    if unstable == UnstableFeatureVersions::Disabled && !table.is_production(chosen.version) {
-        return Err(Refusal::UnstableVersion {
-            found: chosen.name,
+    if unstable == UnstableFeatureVersions::Disabled && !table.is_production(version_info.version) {
+        return Err(ValidationError::UnstableVersion {
+            found: version_info.name,
             newest: name_of(table, table.latest_production),
         });
     }
-    Ok(chosen)
+    Ok(version_info)
 }
 
 /// Checks that the version is not too old for bootstrap records.
 pub(crate) fn check_bootstrap(
     rules: &Rules,
     version: &'static MetadataVersionInfo,
-) -> Result<(), Refusal> {
+) -> Result<(), ValidationError> {
     let table = rules.features;
     if version.version < table.minimum_bootstrap {
-        return Err(Refusal::VersionTooOld {
+        return Err(ValidationError::VersionTooOld {
             found: version.name,
             minimum: name_of(table, table.minimum_bootstrap),
         });
@@ -98,10 +98,10 @@ fn parse(
     option: &str,
     name: &str,
     unstable: UnstableFeatureVersions,
-) -> Result<&'static MetadataVersionInfo, Refusal> {
+) -> Result<&'static MetadataVersionInfo, ValidationError> {
     let table = rules.features;
     let version = table.metadata_version_named(name);
-    let unknown_version = |expected| Refusal::UnknownVersion {
+    let unknown_version = |expected| ValidationError::UnknownVersion {
         found: format!("{name} ({option})"),
         expected,
     };

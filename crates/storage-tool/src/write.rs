@@ -1,4 +1,4 @@
-//! Carries out a plan with the same disk operations as Kafka.
+//! Writes the files of a [`FormatPlan`] with the same disk operations as Kafka.
 
 use config::{java_date, meta_properties};
 use disk::{Disk, DiskError, path};
@@ -14,7 +14,7 @@ use releases::storage::BootstrapFile;
 use crate::Draws;
 use crate::plan::{FormatPlan, PlannedDirectory};
 
-/// The assertion message for errors that the plan has excluded.
+/// The `expect` message for encoding errors, which planning has already ruled out.
 const PLAN_INVARIANT: &str = "the plan holds records that can be encoded and fit into a batch";
 
 impl FormatPlan {
@@ -23,9 +23,13 @@ impl FormatPlan {
     /// If the process crashes partway, earlier directories are formatted, and later ones are unchanged. The
     /// current directory may contain a bootstrap file but no `meta.properties`. It counts as unformatted, and
     /// formatting it again replaces the file. A `.tmp` or `.part` file may remain, but no reader uses it.
-    pub fn write(&self, disk: &mut impl Disk, draws: &mut impl Draws) -> Result<(), DiskError> {
+    pub fn write(
+        &self,
+        disk: &mut impl Disk,
+        value_source: &mut impl Draws,
+    ) -> Result<(), DiskError> {
         for directory in &self.directories {
-            self.write_directory(directory, disk, draws)?;
+            self.write_directory(directory, disk, value_source)?;
         }
         Ok(())
     }
@@ -34,17 +38,17 @@ impl FormatPlan {
         &self,
         directory: &PlannedDirectory,
         disk: &mut impl Disk,
-        draws: &mut impl Draws,
+        value_source: &mut impl Draws,
     ) -> Result<(), DiskError> {
         let dir = &directory.path;
         disk.create_dir_all(&path::normalize(dir))?;
         if self.writes_legacy_file() {
-            let content =
-                legacy::to_bytes(&self.bootstrap_records, || draws.now_ms()).expect(PLAN_INVARIANT);
+            let content = legacy::to_bytes(&self.bootstrap_records, || value_source.now_ms())
+                .expect(PLAN_INVARIANT);
             legacy::write(disk, dir, &content)?;
         }
         if self.writes_zero_checkpoint(directory) {
-            self.write_zero_checkpoint(dir, disk, draws)?;
+            self.write_zero_checkpoint(dir, disk, value_source)?;
         }
         match self.bootstrap_file {
             BootstrapFile::ZeroCheckpointAndLegacyDeleted => {
@@ -52,7 +56,7 @@ impl FormatPlan {
             }
             BootstrapFile::LegacyFile | BootstrapFile::ZeroCheckpoint => {}
         }
-        let date = java_date(draws.now_ms());
+        let date = java_date(value_source.now_ms());
         let meta = directory.meta.to_bytes(&date);
         let target = path::join(dir, meta_properties::FILE_NAME);
         file::replace(disk, &target, &meta, TempFileCleanup::Remove)
@@ -64,7 +68,7 @@ impl FormatPlan {
         &self,
         dir: &str,
         disk: &mut impl Disk,
-        draws: &mut impl Draws,
+        value_source: &mut impl Draws,
     ) -> Result<(), DiskError> {
         let quorum = match self.kraft_version {
             0 => KRaftRecords::Absent,
@@ -76,30 +80,30 @@ impl FormatPlan {
                 voters: self.voters.clone(),
             },
         };
-        let last_contained_log_timestamp = draws.now_ms();
+        let last_contained_log_timestamp = value_source.now_ms();
         let partition = path::join(dir, METADATA_LOG_DIR_NAME);
         let mut file = RawSnapshotWriter::create(
             disk,
             &partition,
             BOOTSTRAP_SNAPSHOT_ID,
-            draws.file_number(),
+            value_source.file_number(),
         )?;
         let mut writer = CheckpointWriter::new(
             BOOTSTRAP_SNAPSHOT_ID,
             last_contained_log_timestamp,
             quorum,
-            draws.now_ms(),
+            value_source.now_ms(),
         )
         .expect(PLAN_INVARIANT);
         let mut batches = Vec::new();
         if !self.writes_legacy_file() {
             batches.extend(
                 writer
-                    .append(&self.bootstrap_records, draws.now_ms())
+                    .append(&self.bootstrap_records, value_source.now_ms())
                     .expect(PLAN_INVARIANT),
             );
         }
-        batches.extend(writer.finish(draws.now_ms()).expect(PLAN_INVARIANT));
+        batches.extend(writer.finish(value_source.now_ms()).expect(PLAN_INVARIANT));
         for batch in batches {
             file.append(disk, batch.bytes())?;
         }

@@ -10,8 +10,8 @@ use raft_log::legacy;
 use releases::raft::VoterRecords;
 use releases::{Release, Rules};
 use storage_tool::{
-    AlreadyFormatted, DirectoryKind, FormatError, FormatRequest, QuorumFlag, Refusal, SeededDraws,
-    info, plan,
+    AlreadyFormatted, DirectoryKind, FormatError, FormatRequest, QuorumFlag, SeededDraws,
+    ValidationError, info, plan,
 };
 
 const CONFIG: &str = "process.roles=controller
@@ -44,18 +44,18 @@ fn ignore_formatted() -> FormatRequest {
     }
 }
 
-fn draws(seed: u64) -> SeededDraws {
+fn value_source(seed: u64) -> SeededDraws {
     SeededDraws::new(Rng::from_seed(seed), 1_764_000_000_000)
 }
 
 fn format(rules: &Rules, disk: &mut impl Disk, request: &FormatRequest) -> Result<(), FormatError> {
     // A retry uses another seed, so that its temporary file has a new name, as in a real second process.
-    let mut draws = draws(match request.already_formatted {
+    let mut value_source = value_source(match request.already_formatted {
         AlreadyFormatted::Refused => 7,
         AlreadyFormatted::Skipped => 8,
     });
-    let plan = plan(rules, &config(CONFIG), request, disk, &mut draws)?;
-    Ok(plan.write(disk, &mut draws)?)
+    let plan = plan(rules, &config(CONFIG), request, disk, &mut value_source)?;
+    Ok(plan.write(disk, &mut value_source)?)
 }
 
 /// A disk that crashes after `ops_left` mutating operations.
@@ -200,7 +200,7 @@ fn each_directory_has_its_own_kind_and_id() {
         &config(CONFIG),
         &standalone(),
         &mut disk,
-        &mut draws(7),
+        &mut value_source(7),
     )
     .unwrap();
     let mut kinds: Vec<_> = plan
@@ -237,7 +237,7 @@ fn a_second_call_is_refused_and_writes_nothing() {
     let error = format(&rules, &mut disk, &standalone()).unwrap_err();
     assert_eq!(
         error,
-        FormatError::Refused(Refusal::AlreadyFormatted {
+        FormatError::Refused(ValidationError::AlreadyFormatted {
             directory: "/k/a".to_owned()
         })
     );
@@ -266,13 +266,13 @@ fn an_unreadable_directory_is_left_alone_unless_it_is_the_only_one() {
         .unwrap();
     };
     corrupt(&mut disk, "/k/b");
-    let mut draws = draws(7);
+    let mut value_source = value_source(7);
     let plan = plan(
         &rules,
         &config(CONFIG),
         &standalone(),
         &mut disk,
-        &mut draws,
+        &mut value_source,
     )
     .unwrap();
     assert_eq!(plan.directories.len(), 1);
@@ -280,7 +280,10 @@ fn an_unreadable_directory_is_left_alone_unless_it_is_the_only_one() {
     corrupt(&mut disk, "/k/a");
     let error = format(&rules, &mut disk, &standalone()).unwrap_err();
     assert!(
-        matches!(error, FormatError::Refused(Refusal::NoDirectory { .. })),
+        matches!(
+            error,
+            FormatError::Refused(ValidationError::NoUsableDirectory { .. })
+        ),
         "{error}"
     );
 }
@@ -322,12 +325,12 @@ fn standalone_rejects_an_ipv6_listener() {
         &config,
         &request,
         &mut MemDisk::new(),
-        &mut draws(7),
+        &mut value_source(7),
     )
     .unwrap_err();
     assert_eq!(
         error,
-        FormatError::Refused(Refusal::StandaloneAddress {
+        FormatError::Refused(ValidationError::StandaloneAddress {
             host: "::1".to_owned(),
             port: 9093,
         })

@@ -7,7 +7,7 @@ use crate::scram::ScramError;
 
 /// Why formatting is refused. The release's kafka-storage refuses for the same reason. Nothing has been written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refusal {
+pub enum ValidationError {
     /// The configuration does not contain `process.roles`.
     #[error(
         "process.roles is not set: this is a configuration for ZooKeeper, and only nodes of a KRaft cluster are \
@@ -26,7 +26,7 @@ pub enum Refusal {
          or set controller.quorum.bootstrap.servers instead of controller.quorum.voters"
     )]
     StaticVoters { flag: &'static str },
-    /// This is a controller of a dynamic quorum, but there is no information about its voters.
+    /// The node is a controller of a dynamic quorum, but no option specifies the initial voters.
     #[error("{}", no_quorum_flag_message("know"))]
     NoQuorumFlag,
     /// A broker cannot be the only voter.
@@ -74,7 +74,7 @@ pub enum Refusal {
     #[error(
         "--feature metadata.version and {other} both name a metadata.version: keep one of them"
     )]
-    TwoVersions {
+    ConflictingVersions {
         /// The other option or key.
         other: &'static str,
     },
@@ -93,25 +93,25 @@ pub enum Refusal {
         expected: String,
     },
     /// The level requires another feature at a certain level.
-    #[error("{name}={level} needs {needed} at level {needed_level} or above, which is at {found}")]
+    #[error("{name}={level} needs {dependency} at level {min_level} or above, which is at {found}")]
     Dependency {
         name: String,
         level: i16,
-        needed: &'static str,
-        needed_level: i16,
+        dependency: &'static str,
+        min_level: i16,
         found: i16,
     },
     /// A dynamic quorum cannot have kraft.version 0.
     #[error("kraft.version 0 was requested, but {DYNAMIC_QUORUM_HINT}")]
-    KRaftVersionOfDynamicQuorum,
+    DynamicQuorumVersionMismatch,
     /// A quorum with static voters cannot have kraft.version 1.
     #[error("kraft.version {level} was requested, but {STATIC_QUORUM_HINT}")]
-    KRaftVersionOfStaticQuorum { level: i16 },
+    StaticQuorumVersionMismatch { level: i16 },
     /// The metadata.version does not support SCRAM credentials.
     #[error(
         "--add-scram: metadata.version {found} has no SCRAM credentials; choose 3.5-IV2 or a newer one"
     )]
-    ScramTooOld { found: &'static str },
+    ScramUnsupported { found: &'static str },
     /// The credential cannot be made.
     #[error(transparent)]
     Scram(#[from] ScramError),
@@ -134,7 +134,7 @@ pub enum Refusal {
     #[error(
         "{file}: expected {key} {expected}, found {found}: the directory belongs to another {owner}"
     )]
-    Foreign {
+    IdMismatch {
         file: String,
         /// `cluster.id` or `node.id`.
         key: &'static str,
@@ -172,7 +172,7 @@ pub enum Refusal {
     #[error(
         "none of the directories can be formatted: the meta.properties of every one is unreadable ({first})"
     )]
-    NoDirectory {
+    NoUsableDirectory {
         /// The problem of the first directory.
         first: String,
     },
@@ -183,7 +183,7 @@ pub enum Refusal {
 pub enum FormatError {
     /// The request was refused, as by the release's kafka-storage. Nothing has been written.
     #[error(transparent)]
-    Refused(#[from] Refusal),
+    Refused(#[from] ValidationError),
     /// The disk failed, or the process crashed during a disk operation. Some directories may be incomplete. A directory
     /// without `meta.properties` counts as unformatted.
     #[error(transparent)]
@@ -196,6 +196,7 @@ pub(crate) const STATIC_QUORUM_HINT: &str = "static voters need 0: leave --featu
     quorum dynamic by removing controller.quorum.voters and adding --standalone, --initial-controllers or \
     --no-initial-controllers";
 
+/// Builds the `NoQuorumFlag` message. `verb` is the only part that differs between the current and the legacy wording.
 pub(crate) fn no_quorum_flag_message(verb: &str) -> String {
     format!(
         "controller.quorum.voters is not set, so the quorum is dynamic and this controller must {verb} its first \

@@ -1,4 +1,4 @@
-//! [`Draws`]: the random values and the times that Kafka's formatter uses. A caller can set them in advance.
+//! Provides the random values and timestamps that formatting needs. A caller can preset them for reproducible output.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -6,11 +6,12 @@ use determinism::Rng;
 use records::Uuid;
 
 /// The source of ids, times and salts.
+#[deprecated = "RENAME ValueSource"]
 pub trait Draws {
     /// The id for a directory that is being formatted.
     fn directory_id(&mut self, directory: &str) -> Uuid;
     /// The current time in ms since 1970. It is read once for each timestamp that is written to a file: for each
-    /// batch of `bootstrap.checkpoint`; for the header and for each batch of the zero checkpoint;
+    /// batch of `bootstrap.checkpoint`; for the header and for each batch of the snapshot at offset 0;
     /// and for the date in `meta.properties`.
     fn now_ms(&mut self) -> i64;
     /// The salt for a SCRAM credential.
@@ -19,8 +20,9 @@ pub trait Draws {
     fn file_number(&mut self) -> u64;
 }
 
-/// Takes random values from one stream, and has a clock that does not advance. It is used for simulated directories.
+/// A deterministic source for simulations, with a seeded RNG and a fixed clock.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME SeededValues"]
 pub struct SeededDraws {
     rng: Rng,
     now_ms: i64,
@@ -57,8 +59,7 @@ impl Draws for SeededDraws {
     }
 }
 
-/// A salt in Kafka's format: a random number of 130 bits in base 36. The bits are the last ones of the 17 `random`
-/// bytes.
+/// A salt in Kafka's format: a random number of 130 bits in base 36. Uses the lowest 130 bits of `random`.
 pub fn salt_text(random: [u8; 17]) -> Vec<u8> {
     let mut number = random;
     number[0] &= 0b11;
@@ -154,26 +155,33 @@ mod tests {
     use super::*;
 
     #[test]
-    fn prescribed_values_come_first() {
+    fn preset_values_take_precedence() {
         let id = |byte: u8| Uuid::from_bytes([byte; 16]);
-        let mut draws = PresetValues::with_fallback(SeededDraws::new(Rng::from_seed(1), 7));
-        assert_eq!(draws.now_ms(), 7);
-        draws.set_directory_id("/b", id(2));
-        draws.push_directory_id(id(1));
-        draws.push_timestamp(10);
-        draws.push_timestamp(20);
+        let mut value_source = PresetValues::with_fallback(SeededDraws::new(Rng::from_seed(1), 7));
+        assert_eq!(value_source.now_ms(), 7);
+        value_source.set_directory_id("/b", id(2));
+        value_source.push_directory_id(id(1));
+        value_source.push_timestamp(10);
+        value_source.push_timestamp(20);
         assert_eq!(
-            (draws.directory_id("/a"), draws.directory_id("/b")),
+            (
+                value_source.directory_id("/a"),
+                value_source.directory_id("/b")
+            ),
             (id(1), id(2))
         );
-        assert!(![id(1), id(2)].contains(&draws.directory_id("/c")));
+        assert!(![id(1), id(2)].contains(&value_source.directory_id("/c")));
         assert_eq!(
-            [draws.now_ms(), draws.now_ms(), draws.now_ms()],
+            [
+                value_source.now_ms(),
+                value_source.now_ms(),
+                value_source.now_ms()
+            ],
             [10, 20, 20]
         );
-        draws.set_directory_id("/z", id(3));
+        value_source.set_directory_id("/z", id(3));
         assert_eq!(
-            draws.unused_ids().collect::<Vec<_>>(),
+            value_source.unused_ids().collect::<Vec<_>>(),
             [(Some("/z"), id(3))]
         );
     }

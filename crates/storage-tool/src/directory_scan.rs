@@ -7,7 +7,7 @@ use config::meta_properties::{self, MetaProperties};
 use disk::{Disk, DiskError};
 use records::{NodeId, Uuid};
 
-use crate::Refusal;
+use crate::ValidationError;
 
 /// The configured directories, grouped by the state of their `meta.properties`. Each list is sorted.
 #[derive(Clone, Debug, Default)]
@@ -40,7 +40,7 @@ impl DirectoryScan {
     }
 
     /// Checks that every readable file belongs to this cluster and node, and has its own directory id.
-    pub(crate) fn check(&self, cluster_id: &str, node_id: NodeId) -> Result<(), Refusal> {
+    pub(crate) fn check(&self, cluster_id: &str, node_id: NodeId) -> Result<(), ValidationError> {
         let mut seen: BTreeMap<Uuid, &str> = BTreeMap::new();
         for (directory, meta) in &self.formatted {
             let file = meta_properties_path(directory);
@@ -50,7 +50,7 @@ impl DirectoryScan {
                 .filter(|found| *found != cluster_id)
             {
                 let (expected, found) = (cluster_id.to_owned(), found.to_owned());
-                return Err(Refusal::Foreign {
+                return Err(ValidationError::IdMismatch {
                     file,
                     key: "cluster.id",
                     expected,
@@ -60,7 +60,7 @@ impl DirectoryScan {
             }
             if let Some(found) = meta.node_id.filter(|found| *found != node_id) {
                 let (expected, found) = (node_id.to_string(), found.to_string());
-                return Err(Refusal::Foreign {
+                return Err(ValidationError::IdMismatch {
                     file,
                     key: "node.id",
                     expected,
@@ -78,7 +78,7 @@ impl DirectoryScan {
                     .map(|other| format!("is that of {other} too: one of them is a copy"))
             };
             if let Some(problem) = problem {
-                return Err(Refusal::DirectoryId {
+                return Err(ValidationError::DirectoryId {
                     file,
                     found: id.to_string(),
                     problem,
@@ -89,10 +89,10 @@ impl DirectoryScan {
     }
 
     /// Fails if every directory has an unreadable `meta.properties`.
-    pub(crate) fn check_usable(&self) -> Result<(), Refusal> {
+    pub(crate) fn check_usable(&self) -> Result<(), ValidationError> {
         match self.unreadable.first() {
             Some((_, first)) if self.unformatted.is_empty() && self.formatted.is_empty() => {
-                Err(Refusal::NoDirectory {
+                Err(ValidationError::NoUsableDirectory {
                     first: first.clone(),
                 })
             }

@@ -8,7 +8,7 @@ use crate::{levels, version};
 
 /// Why a query fails.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum TableRefusal {
+pub enum FeatureQueryError {
     /// The tool of the release does not have this command.
     #[error("kafka-storage of {release} has no {command}: it came with 4.0")]
     NoSuchCommand {
@@ -63,7 +63,7 @@ pub struct VersionMapping {
 pub fn version_mapping(
     rules: &Rules,
     release_version: Option<&str>,
-) -> Result<VersionMapping, TableRefusal> {
+) -> Result<VersionMapping, FeatureQueryError> {
     require_command(rules, "version-mapping")?;
     let table = rules.features;
     let newest = version::name_of(table, table.latest_production);
@@ -74,7 +74,7 @@ pub fn version_mapping(
             .iter()
             .map(|info| info.name)
             .collect();
-        return Err(TableRefusal::UnknownVersion {
+        return Err(FeatureQueryError::UnknownVersion {
             found: requested.to_owned(),
             expected: names.join(", "),
         });
@@ -93,7 +93,8 @@ pub struct FeatureDependencies {
     pub level: i16,
     /// Name of the level, if the feature is metadata.version.
     pub metadata_version: Option<&'static str>,
-    /// The required features with their levels; for metadata.version also the name of the level.
+    /// The required features, as (name, minimum level, version name). Only metadata.version has a version name.
+    #[deprecated = "RENAME dependencies"]
     pub needs: Vec<(&'static str, i16, Option<&'static str>)>,
 }
 
@@ -101,9 +102,9 @@ pub struct FeatureDependencies {
 pub fn feature_dependencies(
     rules: &Rules,
     feature: &str,
-) -> Result<FeatureDependencies, TableRefusal> {
+) -> Result<FeatureDependencies, FeatureQueryError> {
     require_command(rules, "feature-dependencies")?;
-    let syntax_error = || TableRefusal::Syntax {
+    let syntax_error = || FeatureQueryError::Syntax {
         found: feature.to_owned(),
     };
     let (name, level) = feature.split_once('=').ok_or_else(syntax_error)?;
@@ -115,7 +116,7 @@ pub fn feature_dependencies(
     if name == METADATA_VERSION {
         let Some(info) = table.metadata_version(MetadataVersion(level)) else {
             let (lowest, highest) = (table.minimum_supported, table.latest_testing);
-            return Err(TableRefusal::UnknownLevel {
+            return Err(FeatureQueryError::UnknownLevel {
                 found: level,
                 lowest,
                 highest,
@@ -133,39 +134,39 @@ pub fn feature_dependencies(
         let mut names: Vec<&str> = table.features.iter().map(|feature| feature.name).collect();
         names.push(METADATA_VERSION);
         names.sort_unstable();
-        return Err(TableRefusal::UnknownFeature {
+        return Err(FeatureQueryError::UnknownFeature {
             found: name.to_owned(),
             expected: names.join(", "),
         });
     };
     let Some(level_info) = definition.level(level) else {
         let (lowest, highest) = (definition.minimum(), definition.latest_testing());
-        return Err(TableRefusal::UnknownFeatureLevel {
+        return Err(FeatureQueryError::UnknownFeatureLevel {
             name: definition.name,
             found: level,
             lowest,
             highest,
         });
     };
-    let needs = levels::dependencies(rules, definition, level_info)
+    let dependencies = levels::dependencies(rules, definition, level_info)
         .into_iter()
-        .map(|(needed, needed_level)| {
-            let version_name = (needed == METADATA_VERSION)
-                .then(|| version::name_of(table, MetadataVersion(needed_level)));
-            (needed, needed_level, version_name)
+        .map(|(dependency, min_level)| {
+            let version_name = (dependency == METADATA_VERSION)
+                .then(|| version::name_of(table, MetadataVersion(min_level)));
+            (dependency, min_level, version_name)
         });
     Ok(FeatureDependencies {
         name: name.to_owned(),
         level,
         metadata_version: None,
-        needs: needs.collect(),
+        needs: dependencies.collect(),
     })
 }
 
-fn require_command(rules: &Rules, command: &'static str) -> Result<(), TableRefusal> {
+fn require_command(rules: &Rules, command: &'static str) -> Result<(), FeatureQueryError> {
     match rules.storage.commands {
         ToolCommands::WithFeatureTables => Ok(()),
-        ToolCommands::Basic => Err(TableRefusal::NoSuchCommand {
+        ToolCommands::Basic => Err(FeatureQueryError::NoSuchCommand {
             release: rules.release.to_string(),
             command,
         }),
@@ -200,17 +201,17 @@ mod tests {
     }
 
     #[test]
-    fn early_patches_tie_kraft_version_1_to_a_metadata_version() {
-        let needs = |release: Release| {
+    fn kraft_version_1_depends_on_metadata_version_before_4_0_2() {
+        let dependencies = |release: Release| {
             feature_dependencies(&release.rules(), "kraft.version=1")
                 .unwrap()
                 .needs
         };
         assert_eq!(
-            needs(Release::V4_0_1),
+            dependencies(Release::V4_0_1),
             [(METADATA_VERSION, 21, Some("3.9-IV0"))]
         );
-        assert_eq!(needs(Release::V4_0_2), []);
+        assert_eq!(dependencies(Release::V4_0_2), []);
         let elr = feature_dependencies(
             &Release::V4_4_0.rules(),
             "eligible.leader.replicas.version=1",
@@ -222,15 +223,15 @@ mod tests {
     #[test]
     fn unknown_names_are_reported() {
         let rules = Release::V4_1_2.rules();
-        let refusal = |feature: &str| {
+        let error = |feature: &str| {
             feature_dependencies(&rules, feature)
                 .unwrap_err()
                 .to_string()
         };
-        assert!(refusal("foo=1").contains("unknown feature foo"));
-        assert!(refusal("foo").contains("NAME=LEVEL"));
-        assert!(refusal("group.version=9").contains("0 to 1"));
-        assert!(refusal("metadata.version=99").contains("7 to 29"));
+        assert!(error("foo=1").contains("unknown feature foo"));
+        assert!(error("foo").contains("NAME=LEVEL"));
+        assert!(error("group.version=9").contains("0 to 1"));
+        assert!(error("metadata.version=99").contains("7 to 29"));
         assert!(
             version_mapping(&rules, Some("nonsense"))
                 .unwrap_err()
