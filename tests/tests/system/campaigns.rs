@@ -96,14 +96,8 @@ fn a_shard_never_replaces_another_file() {
     fs::write(folder.path().join("notes"), "mine").unwrap();
     for name in ["1", "notes"] {
         let before = fs::read(folder.path().join(name)).unwrap();
-        assert_eq!(
-            run(
-                folder.path(),
-                &format!("{CAMPAIGN} --shard 2/3 --out @{name}")
-            )
-            .code,
-            2
-        );
+        let line = format!("{CAMPAIGN} --shard 2/3 --out @{name}");
+        assert_eq!(run(folder.path(), &line).code, 2);
         assert_eq!(fs::read(folder.path().join(name)).unwrap(), before);
     }
 }

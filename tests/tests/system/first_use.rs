@@ -3,7 +3,7 @@
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use serde_json::Value;
 
-use crate::support::assert_contains;
+use crate::support::{assert_contains, split_args};
 
 const SIMULATIONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../simulations");
 const PATH_FILE: &str = concat!(
@@ -32,19 +32,8 @@ fn written_examples_work_in_any_folder_and_overwrite_nothing() {
         assert!(!text.lines().any(reads_outside), "{example}");
     }
     let path = format!("{dir}/upgrades/restart.path");
-    assert_eq!(
-        run_cli(&[
-            "rehearse",
-            "--path",
-            &path,
-            "--seeds",
-            "1",
-            "--require",
-            "healthy"
-        ])
-        .code,
-        0
-    );
+    let args = split_args("rehearse --seeds 1 --require healthy --path", &[&path]);
+    assert_eq!(run_cli(&args).code, 0);
     let config = format!("{dir}/upgrades/three-controllers/node-1/server.properties");
     assert_contains(
         &run_cli(&["info", "-c", &config, "--on", "3.9.2"]).out,

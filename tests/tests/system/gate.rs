@@ -28,11 +28,8 @@ fn known_bugs_are_not_called_new() {
         "{report}"
     );
     assert!(!causes(&report).contains(&&json!([])), "{report}");
-    let two_bug_report = json_report("--profile all --seeds 29 --kafka 3.9.2");
-    assert_eq!(
-        causes(&two_bug_report),
-        [&json!(["KAFKA-18979", "KAFKA-19964"])]
-    );
+    let report = json_report("--profile all --seeds 29 --kafka 3.9.2");
+    assert_eq!(causes(&report), [&json!(["KAFKA-18979", "KAFKA-19964"])]);
     assert_eq!(
         explore("--profile all --seeds 769 --kafka 3.9.2 --new-only").code,
         0
@@ -153,13 +150,8 @@ fn the_default_output_fits_on_a_screen() {
     ] {
         assert!(explore(line).out.lines().count() <= 25, "{line}");
     }
-    assert!(
-        explore("--profile upgrade --seeds 40..44 --verbose")
-            .out
-            .lines()
-            .count()
-            > 25
-    );
+    let verbose_output = explore("--profile upgrade --seeds 40..44 --verbose");
+    assert!(verbose_output.out.lines().count() > 25);
 }
 
 fn violated_invariants(text: &str) -> Vec<&'static str> {

@@ -54,12 +54,12 @@ fn an_unpredicted_outcome_is_a_difference() {
         .iter()
         .find(|(_, verdict)| verdict.agrees())
         .unwrap();
-    let mut modified_outcome = verdict.real.clone();
-    modified_outcome.voters.push(NodeId(9));
-    modified_outcome.log.pop();
+    let mut outcome = verdict.real.clone();
+    outcome.voters.push(NodeId(9));
+    outcome.log.pop();
     assert_eq!(
         verdict.real.differences_from(&verdict.real),
         Vec::<String>::new()
     );
-    assert_eq!(verdict.real.differences_from(&modified_outcome).len(), 2);
+    assert_eq!(verdict.real.differences_from(&outcome).len(), 2);
 }

@@ -57,7 +57,7 @@ fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
         let output = run_cli(&args);
         assert_eq!(output.code, 1, "{name}: {output:?}");
         let report: Value = serde_json::from_str(&output.out).unwrap();
-        let mut procedures = report["ways_out"].as_array().unwrap().iter();
+        let mut procedures = report["procedures"].as_array().unwrap().iter();
         let procedure =
             procedures.find(|procedure| procedure["kind"] == recorded["procedure"]["kind"]);
         let procedure =

@@ -4,7 +4,7 @@ use bytes::{Bytes, BytesMut};
 use config::ServerConfig;
 use determinism::Time;
 use disk::{Disk as _, MemDisk};
-use kafka_protocol::messages::{self, ApiKey, RequestHeader, ResponseHeader};
+use kafka_protocol::messages::{self as kafka, ApiKey, RequestHeader, ResponseHeader};
 use kafka_protocol::protocol::{
     Decodable as _, Encodable as _, HeaderVersion as _, Request, StrBytes,
 };
@@ -138,22 +138,22 @@ fn text(text: &'static str) -> StrBytes {
     StrBytes::from_static_str(text)
 }
 
-fn api_versions() -> messages::ApiVersionsRequest {
-    messages::ApiVersionsRequest::default()
+fn api_versions() -> kafka::ApiVersionsRequest {
+    kafka::ApiVersionsRequest::default()
         .with_client_software_name(text("test"))
         .with_client_software_version(text("1"))
 }
 
-fn create_topic() -> messages::CreateTopicsRequest {
+fn create_topic() -> kafka::CreateTopicsRequest {
     let topic =
-        messages::create_topics_request::CreatableTopic::default().with_name(text("orders").into());
-    messages::CreateTopicsRequest::default().with_topics(vec![
+        kafka::create_topics_request::CreatableTopic::default().with_name(text("orders").into());
+    kafka::CreateTopicsRequest::default().with_topics(vec![
         topic.with_num_partitions(2).with_replication_factor(1),
     ])
 }
 
-fn envelope(inner: Bytes) -> messages::EnvelopeRequest {
-    messages::EnvelopeRequest::default()
+fn envelope(inner: Bytes) -> kafka::EnvelopeRequest {
+    kafka::EnvelopeRequest::default()
         .with_request_data(inner)
         .with_request_principal(Some(Bytes::from_static(b"\0\0\x05User\x02a\0\0")))
         .with_client_host_address(Bytes::from_static(&[127, 0, 0, 1]))
@@ -190,7 +190,7 @@ fn api_versions_lists_exactly_what_is_served() {
             .iter()
             .any(|feature| &*feature.name == "metadata.version")
     );
-    let has_kraft_version = |features: messages::ApiVersionsResponse| {
+    let has_kraft_version = |features: kafka::ApiVersionsResponse| {
         features
             .supported_features
             .iter()
@@ -204,7 +204,7 @@ fn api_versions_lists_exactly_what_is_served() {
         .clone()
         .exchange(Bytes::from_static(b"\0\x12\0\x63\0\0\0\x07\0\0\0"))
         .unwrap();
-    let too_new = decode_response::<messages::ApiVersionsRequest>(too_new, 0);
+    let too_new = decode_response::<kafka::ApiVersionsRequest>(too_new, 0);
     assert_eq!(
         (too_new.error_code, too_new.api_keys.len()),
         (UNSUPPORTED_VERSION, 1)
@@ -218,7 +218,7 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
         Harness::new("1@localhost:9093,2@localhost:9094,3@localhost:9095"),
     );
     let cluster = leader.send(
-        &messages::DescribeClusterRequest::default().with_endpoint_type(2),
+        &kafka::DescribeClusterRequest::default().with_endpoint_type(2),
         2,
     );
     assert_eq!(
@@ -231,14 +231,14 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
     );
     assert_eq!(
         leader
-            .send(&messages::DescribeClusterRequest::default(), 1)
+            .send(&kafka::DescribeClusterRequest::default(), 1)
             .error_code,
         MISMATCHED_ENDPOINT_TYPE
     );
     let forwarded = envelope(frame(&create_topic(), 7));
     let inner = leader.send(&forwarded, 0).response_data.unwrap();
     assert_eq!(
-        decode_response::<messages::CreateTopicsRequest>(inner, 7).topics[0].error_code,
+        decode_response::<kafka::CreateTopicsRequest>(inner, 7).topics[0].error_code,
         38,
         "there is no broker"
     );
@@ -250,7 +250,7 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
     assert_eq!(standby.send(&create_topic(), 7).topics[0].error_code, 41);
     for (inner, error) in [
         (
-            frame(&messages::BrokerHeartbeatRequest::default(), 0),
+            frame(&kafka::BrokerHeartbeatRequest::default(), 0),
             INVALID_REQUEST,
         ),
         (frame(&create_topic(), 7).slice(..14), UNSUPPORTED_VERSION),
@@ -265,12 +265,12 @@ fn a_broker_gets_the_results_of_its_requests() {
     let mut leader = Harness::leader();
     let advertised = leader.send(&api_versions(), 4).supported_features;
     let features = advertised.into_iter().map(|feature| {
-        messages::broker_registration_request::Feature::default()
+        kafka::broker_registration_request::Feature::default()
             .with_name(feature.name)
             .with_min_supported_version(feature.min_version)
             .with_max_supported_version(feature.max_version)
     });
-    let registration = messages::BrokerRegistrationRequest::default()
+    let registration = kafka::BrokerRegistrationRequest::default()
         .with_broker_id(11.into())
         .with_rack(None);
     let registration = registration
@@ -292,7 +292,7 @@ fn a_broker_gets_the_results_of_its_requests() {
         "racks are not modelled"
     );
     let epoch = leader.send(&registration, 4).broker_epoch;
-    let heartbeat = messages::BrokerHeartbeatRequest::default()
+    let heartbeat = kafka::BrokerHeartbeatRequest::default()
         .with_broker_id(11.into())
         .with_current_metadata_offset(epoch);
     assert_eq!(leader.send(&heartbeat, 1).error_code, 77, "a stale epoch");
@@ -317,11 +317,11 @@ fn a_broker_gets_the_results_of_its_requests() {
             .iter()
             .any(|config| &*config.name == "retention.ms" && config.config_source == 5)
     );
-    let ids = messages::AllocateProducerIdsRequest::default()
+    let ids = kafka::AllocateProducerIdsRequest::default()
         .with_broker_id(11.into())
         .with_broker_epoch(epoch);
     assert_eq!(leader.send(&ids, 0).producer_id_len, 1_000);
-    let delete = messages::DeleteTopicsRequest::default()
+    let delete = kafka::DeleteTopicsRequest::default()
         .with_topic_names(vec![text("orders").into(), text("absent").into()]);
     let mut errors: Vec<i16> = leader
         .send(&delete, 5)
@@ -336,7 +336,7 @@ fn a_broker_gets_the_results_of_its_requests() {
 /// A request of each API that kafka-protocol can encode with default values, in the newest version that both sides have.
 fn valid_frames() -> Vec<Bytes> {
     macro_rules! defaults {
-        ($($request:ident)*) => { vec![$(frame(&messages::$request::default(), <messages::$request as kafka_protocol::protocol::Message>::VERSIONS.max)),*] };
+        ($($request:ident)*) => { vec![$(frame(&kafka::$request::default(), <kafka::$request as kafka_protocol::protocol::Message>::VERSIONS.max)),*] };
     }
     let mut frames = defaults! {
         ApiVersionsRequest DescribeClusterRequest DeleteTopicsRequest CreateAclsRequest DeleteAclsRequest CreatePartitionsRequest

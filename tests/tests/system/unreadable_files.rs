@@ -223,17 +223,13 @@ fn an_inaccessible_path_is_not_reported_as_missing() {
         (!readable).then_some(outputs)
     });
     for output in outputs {
-        let Some([load_output, info]) = output else {
+        let Some([load, info]) = output else {
             return rerun_as_nobody(
                 "unreadable_files::an_inaccessible_path_is_not_reported_as_missing",
             );
         };
-        assert_eq!(
-            (load_output.code, info.code),
-            (2, 1),
-            "{load_output:?} {info:?}"
-        );
-        for printed in [load_output.err, info.out] {
+        assert_eq!((load.code, info.code), (2, 1), "{load:?} {info:?}");
+        for printed in [load.err, info.out] {
             assert_contains(&printed, "Permission denied");
             assert!(!printed.contains("not a directory"), "{printed}");
             assert!(!printed.contains("no such directory"), "{printed}");
@@ -461,10 +457,7 @@ fn inspect_and_load_refuse_a_decompression_bomb() {
         let output = run_with_timeout(&["inspect", bomb.to_str().unwrap()]);
         assert_eq!(output.code, 2, "{output:?}");
         let printed = format!("{}{}", output.out, output.err);
-        assert!(
-            printed.contains("unpacks to more than 268435456 bytes"),
-            "{output:?}"
-        );
+        assert_contains(&printed, "unpacks to more than 268435456 bytes");
         write_file(
             path_of("a.scenario"),
             "controllers 1\nload 1 from bomb.tar.gz\n",

@@ -79,11 +79,7 @@ fn an_incomplete_rolling_restart_is_reported_first() {
     let output = rehearse(&configs, &[&TO_4_4[..], &rollback_args].concat());
     assert_eq!(output.code, 1, "{}", output.out);
     let first = output.out.lines().next().unwrap();
-    assert!(
-        first.contains("a rolling restart stops halfway"),
-        "{}",
-        output.out
-    );
+    assert_contains(first, "a rolling restart stops halfway");
 }
 
 #[test]
@@ -281,22 +277,10 @@ fn a_report_has_a_case_for_each_phase() {
     assert!(junit.out.starts_with("<?xml"), "{}", junit.out);
     assert_eq!(junit.out.matches("<testcase ").count(), 4, "{}", junit.out);
     let markdown = rehearse(&configs, &[&quick_args[..], &["--markdown"]].concat());
-    assert_eq!(
-        markdown
-            .out
-            .lines()
-            .filter(|line| line.starts_with("| "))
-            .count(),
-        5
-    );
-    assert_eq!(
-        rehearse(
-            &configs,
-            &[&quick_args[..], &["--markdown", "--junit"]].concat()
-        )
-        .code,
-        2
-    );
+    let rows = markdown.out.lines().filter(|line| line.starts_with("| "));
+    assert_eq!(rows.count(), 5);
+    let conflicting_args = [&quick_args[..], &["--markdown", "--junit"]].concat();
+    assert_eq!(rehearse(&configs, &conflicting_args).code, 2);
 }
 
 #[test]

@@ -79,15 +79,12 @@ fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
             .check(&path)
             .unwrap()
             .hazards();
-        let other_hazards = hazards
+        let others = hazards
             .iter()
             .map(|hazard| hazard.name)
             .chain(["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"])
             .filter(|other| other != name);
-        let verdict = shrink(
-            &other_hazards.fold(Checker::strict(), Checker::accept),
-            &path,
-        );
+        let verdict = shrink(&others.fold(Checker::strict(), Checker::accept), &path);
         assert!(
             verdict.outcome() == Outcome::Failed && verdict.path.steps().len() <= 5,
             "{name}: {verdict}"
@@ -113,14 +110,8 @@ fn paths_cover_every_release_and_feature() {
     let paths: Vec<_> = (1..=1_000)
         .map(|seed| any_release_generator().generate(seed).unwrap())
         .collect();
-    assert_eq!(
-        paths
-            .iter()
-            .flat_map(UpgradePath::releases)
-            .collect::<BTreeSet<_>>()
-            .len(),
-        18
-    );
+    let releases: BTreeSet<_> = paths.iter().flat_map(UpgradePath::releases).collect();
+    assert_eq!(releases.len(), 18);
     let steps: Vec<Step> = paths.iter().flat_map(UpgradePath::steps).collect();
     let features = V4_4_0
         .rules()
@@ -242,17 +233,13 @@ fn a_rule_override_fails_the_same_paths_as_the_buggy_release() {
                     .unwrap(),
             )
         };
-        let triggers_bug = check(V4_0_0)
+        let is_hit = check(V4_0_0)
             .unwrap()
             .hazards()
             .iter()
             .any(|hazard| hazard.name == "KAFKA-19192");
-        assert_eq!(
-            check(modified_release).is_err(),
-            triggers_bug,
-            "seed {seed}"
-        );
-        hits += u32::from(triggers_bug);
+        assert_eq!(check(modified_release).is_err(), is_hit, "seed {seed}");
+        hits += u32::from(is_hit);
     }
     assert!(hits > 0);
 }

@@ -8,7 +8,7 @@ const DIAGNOSE: &str = "diagnose --on 3.9.2 --seeds 2";
 #[track_caller]
 fn assert_repaired_by(env: &TestEnv, kind: &str) {
     let document = env.json(DIAGNOSE);
-    let first = &document["ways_out"][0];
+    let first = &document["procedures"][0];
     assert!(
         first["kind"] == kind && first["lossless"] == true,
         "{}",
@@ -34,7 +34,7 @@ fn no_procedure_lets_an_empty_majority_start_alone() {
     env.shell("tar xf live-copies.tar.xz && mv live/node-* .");
     (1..=3).for_each(|id| env.add_configs(&format!("node-{id}")));
     env.shell("rm -r node-[23]/data/__cluster_metadata-0");
-    let procedures = &env.json("diagnose --on 4.4.0")["ways_out"];
+    let procedures = &env.json("diagnose --on 4.4.0")["procedures"];
     assert!(strings_at(procedures, "kind").contains(&"copy-log"));
     for procedure in list(procedures) {
         let first = list(&procedure["commands"])

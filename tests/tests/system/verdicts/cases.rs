@@ -5,7 +5,7 @@ use super::env::{TestEnv, VOTERS_KEY, assert_output, get_property, list, strings
 /// Applies the proposed recovery procedure at `index`, and asserts that `diagnose` then finds no problem.
 fn assert_repairs(case: &str, release: &str, index: usize) -> TestEnv {
     let (env, line) = (TestEnv::from_case(case), format!("diagnose --on {release}"));
-    env.apply_procedure(&env.json(&line)["ways_out"][index]);
+    env.apply_procedure(&env.json(&line)["procedures"][index]);
     env.check(&line, 0, &["no problem found", "not checked: "]);
     env
 }
@@ -13,7 +13,7 @@ fn assert_repairs(case: &str, release: &str, index: usize) -> TestEnv {
 #[test]
 fn moved_metadata_dir() {
     let procedures =
-        &TestEnv::from_case("moved-metadata-dir").json("diagnose --on 3.9.2")["ways_out"];
+        &TestEnv::from_case("moved-metadata-dir").json("diagnose --on 3.9.2")["procedures"];
     assert_eq!(
         strings_at(procedures, "kind"),
         ["change-config", "move-directory"]
@@ -33,7 +33,7 @@ fn moved_metadata_dir() {
 fn changed_node_id() {
     let env = TestEnv::from_case("changed-node-id");
     assert_eq!(
-        strings_at(&env.json("diagnose --on 3.9.2")["ways_out"], "kind"),
+        strings_at(&env.json("diagnose --on 3.9.2")["procedures"], "kind"),
         ["change-config"]
     );
     env.check("diagnose --on 3.9.2", 1, &["set node.id back to 1"]);
@@ -45,7 +45,7 @@ fn changed_node_id() {
 fn a_property_over_several_lines_is_replaced_whole() {
     let env = TestEnv::from_case("changed-node-id");
     env.set_config(0, VOTERS_KEY, "\\\n  2@127.0.0.1:17101");
-    env.apply_procedure(&env.json("diagnose --on 3.9.2")["ways_out"][0]);
+    env.apply_procedure(&env.json("diagnose --on 3.9.2")["procedures"][0]);
     assert_eq!(
         env.shell("grep @ 1.properties"),
         "controller.quorum.voters=1@127.0.0.1:17101\n"
@@ -150,7 +150,7 @@ fn a_procedure_must_not_crash_nodes() {
     for unexpected_text in ["are missing", "with --verbose"] {
         assert!(!output.out.contains(unexpected_text), "{}", output.out);
     }
-    let procedures = &env.json("diagnose --on 3.9.1")["ways_out"];
+    let procedures = &env.json("diagnose --on 3.9.1")["procedures"];
     assert!(
         list(procedures)
             .iter()

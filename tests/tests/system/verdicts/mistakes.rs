@@ -218,7 +218,7 @@ fn check(seed: u64) -> Vec<String> {
         .map(|config| get_property(config, "node.id").unwrap())
         .collect();
     let messages = || env.shell("find data-1/orders-0 -type f -exec cksum {} + | sort");
-    let (before, procedures) = (messages(), list(&diagnosis["ways_out"]));
+    let (before, procedures) = (messages(), list(&diagnosis["procedures"]));
     env.shell("mkdir .broken && cp -R ./* .broken");
     for procedure in procedures {
         assert_eq!(

@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use super::env::{TestEnv, VOTERS_KEY, assert_output, list, set_property, strings_at};
 
-const STALE_REGISTRATION: &str = "leftover-registration";
+// Problem kinds in the JSON report: a removed node is still registered, or a step made the quorum dynamic.
+const LEFTOVER: &str = "leftover-registration";
 const DYNAMIC: &str = "dynamic-quorum";
 const TO_4_4: &str = "on 4.1.2; roll 4.4.0; release-version 4.4";
 
@@ -149,7 +150,7 @@ fn requested_changes_are_not_reported_as_loss() {
 fn a_retired_observer_is_named_and_its_remedy_works() {
     let mut env = TestEnv::from_case("retired-controller");
     let diagnosis = env.json("diagnose --on 4.4.0");
-    assert_eq!(problems(&diagnosis), [STALE_REGISTRATION]);
+    assert_eq!(problems(&diagnosis), [LEFTOVER]);
     assert_eq!(diagnosis["verdict"]["status"], "warning");
     let remedy = [
         "controller 2",
@@ -159,11 +160,11 @@ fn a_retired_observer_is_named_and_its_remedy_works() {
     ];
     env.check("diagnose --on 4.4.0", 0, &remedy);
     assert_output(&run(&env, TO_4_4), 0, &remedy);
-    assert_problems(&env, TO_4_4, &[STALE_REGISTRATION, "refused"]);
+    assert_problems(&env, TO_4_4, &[LEFTOVER, "refused"]);
     assert_problems(
         &env,
         "on 4.4.0; unregister-controller 2",
-        &["refused", STALE_REGISTRATION],
+        &["refused", LEFTOVER],
     );
     add_controller(&mut env, 2);
     assert_problems(
@@ -177,15 +178,15 @@ fn a_retired_observer_is_named_and_its_remedy_works() {
 fn a_retired_voter_differs_from_a_voter_missing_from_the_input() {
     let mut env = three_controllers("4.1.2", "initial-controllers");
     let retirement_path = "on 4.1.2; remove-voter 3; stop 3; roll 4.4.0; release-version 4.4";
-    assert_problems(&env, retirement_path, &[STALE_REGISTRATION, "refused"]);
-    assert_problems(&env, "on 4.1.2; stop 3", &[STALE_REGISTRATION]);
+    assert_problems(&env, retirement_path, &[LEFTOVER, "refused"]);
+    assert_problems(&env, "on 4.1.2; stop 3", &[LEFTOVER]);
     env.configs.pop();
     assert_problems(&env, "on 4.1.2", &[]);
     assert_problems(&env, TO_4_4, &["voter-not-given", "refused"]);
     assert_problems(
         &env,
         "on 4.1.2; remove-voter 3; remove-voter 3",
-        &["refused", STALE_REGISTRATION],
+        &["refused", LEFTOVER],
     );
 }
 
@@ -225,15 +226,12 @@ fn a_controller_is_replaced_by_a_new_one() {
 fn a_decommissioned_broker_blocks_until_it_is_unregistered() {
     let env = with_brokers("stop 12");
     let upgrade = "roll to 4.4.0; upgrade-feature metadata.version 4.4";
-    assert_eq!(
-        problems(&env.json("diagnose --on 3.9.2")),
-        [STALE_REGISTRATION]
-    );
-    assert_problems(&env, &format!("on 3.9.2; {upgrade}"), &[STALE_REGISTRATION]);
+    assert_eq!(problems(&env.json("diagnose --on 3.9.2")), [LEFTOVER]);
+    assert_problems(&env, &format!("on 3.9.2; {upgrade}"), &[LEFTOVER]);
     assert_problems(
         &env,
         &format!("on 3.9.2; stop 12; {upgrade}"),
-        &[STALE_REGISTRATION, "refused"],
+        &[LEFTOVER, "refused"],
     );
     assert_problems(
         &env,
