@@ -16,7 +16,6 @@ pub struct SnapshotTriggers {
     pub max_interval: Option<Time>,
 }
 
-/// The reason for a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotReason {
     /// Enough bytes were published since the last snapshot.
@@ -25,7 +24,6 @@ pub enum SnapshotReason {
     Interval,
 }
 
-/// The decision about a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotDecision {
     NotDue,

@@ -310,7 +310,6 @@ fn check_resource(
     }
 }
 
-/// Checks the names and the values of topic configurations.
 fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Result<(), ApiError> {
     let release = view.rules.release;
     let invalid = |text: String| Err(ApiError::new(ErrorCode::InvalidConfig, text));

@@ -9,7 +9,6 @@ use crate::timeline::{Revert, Timeline, TimelineError};
 /// An invalid offset operation, which indicates a bug in the caller or a corrupt log.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OffsetError {
-    /// The controller was activated twice.
     #[error("the offsets are active already")]
     AlreadyActive,
     /// The controller was deactivated without being active.
@@ -17,7 +16,6 @@ pub enum OffsetError {
     NotActive,
     #[error("the next write offset {0} is negative")]
     NegativeNextWriteOffset(i64),
-    /// A snapshot begins while another one is being loaded.
     #[error("snapshot {new} begins while {current} is being read")]
     NestedSnapshot {
         new: OffsetAndEpoch,
@@ -30,7 +28,6 @@ pub enum OffsetError {
     /// A snapshot contains a transaction record.
     #[error("a {0} cannot stand in a snapshot")]
     TransactionInSnapshot(&'static str),
-    /// A transaction begins inside another transaction.
     #[error("a transaction begins at {offset} while the one at {open} is open")]
     NestedTransaction {
         offset: i64,

@@ -101,7 +101,6 @@ impl<'a> PartitionChange<'a> {
         self.context.is_elr_enabled = false;
     }
 
-    /// Sets the log directory of a replica.
     pub(crate) fn set_directory(&mut self, broker: i32, directory: Uuid) {
         self.directories.retain(|(id, _)| *id != broker);
         self.directories.push((broker, directory));

@@ -11,11 +11,9 @@ pub enum PeriodicTask {
     WriteNoOpRecord,
     /// Fences a broker whose session has expired.
     MaybeFenceStaleBroker,
-    /// Elects the preferred leaders again.
     ElectPreferred,
     /// Elects leaders for partitions without one, if the loss of data is allowed.
     ElectUnclean,
-    /// Removes expired delegation tokens.
     ExpireDelegationTokens,
     /// Logs statistics about event processing times.
     GeneratePeriodicPerformanceMessage,

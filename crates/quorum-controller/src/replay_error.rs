@@ -10,7 +10,6 @@ use crate::timeline::TimelineError;
 /// Why a record cannot be replayed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReplayError {
-    /// This node does not support the feature level.
     #[error(
         "feature {name} at level {level}, but this controller supports levels {min} to {max} only"
     )]
@@ -37,7 +36,6 @@ pub enum ReplayError {
     /// The record removes the same log directory of a broker twice.
     #[error("broker {broker} was registered with log directory {directory} twice")]
     DirectoryTwice { broker: NodeId, directory: Uuid },
-    /// The name of the topic is already in use.
     #[error("there is a topic `{name}` already")]
     DuplicateTopic { name: String },
     /// The record configures a node, but its name is not a number (4.0+).

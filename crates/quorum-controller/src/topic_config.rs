@@ -9,7 +9,6 @@ use crate::request::{ConfigSource, EffectiveConfig};
 use crate::result::WriteFailure;
 use crate::view::View;
 
-/// Maximum length of a topic name.
 const MAX_NAME_LENGTH: usize = 249;
 
 /// Checks whether a name is allowed for a topic (`4.4:clients/…/common/internals/Topic.java`).

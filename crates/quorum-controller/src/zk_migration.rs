@@ -40,7 +40,6 @@ pub(crate) fn initial_state(config: ZkMigrationConfig) -> (i8, &'static str) {
 pub(crate) struct MigrationContext {
     pub(crate) config: ZkMigrationConfig,
     pub(crate) features: &'static FeatureTable,
-    /// The current metadata.version.
     pub(crate) version: MetadataVersion,
     /// The state of the migration in the log.
     pub(crate) state: i8,

@@ -8,7 +8,6 @@ use crate::scram::ScramError;
 /// Why formatting is refused. The release's kafka-storage refuses for the same reason. Nothing has been written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ValidationError {
-    /// The configuration does not contain `process.roles`.
     #[error(
         "process.roles is not set: this is a configuration for ZooKeeper, and only nodes of a KRaft cluster are \
          formatted; set process.roles to broker, controller or both"
@@ -40,10 +39,8 @@ pub enum ValidationError {
          put into a voter by itself: advertise a host name, or name the voter with --initial-controllers"
     )]
     StandaloneAddress { host: String, port: i32 },
-    /// The list of voters cannot be read.
     #[error("--initial-controllers: {0}")]
     InitialControllers(#[from] DynamicVotersError),
-    /// The release does not know the version.
     #[error("unknown metadata.version {found}: expected {expected}")]
     UnknownVersion {
         /// The requested version, with its option or key.
@@ -51,7 +48,6 @@ pub enum ValidationError {
         /// The known versions.
         expected: String,
     },
-    /// The version is not a production version.
     #[error(
         "metadata.version {found} is not stable in this release, whose newest stable one is {newest}: choose that or an \
          older one, or set unstable.feature.versions.enable=true"
@@ -61,7 +57,6 @@ pub enum ValidationError {
         /// The newest production version.
         newest: &'static str,
     },
-    /// The version is too old for bootstrap records.
     #[error(
         "metadata.version {found} is too old to start a cluster with: choose {minimum} or a newer one"
     )]
@@ -70,7 +65,6 @@ pub enum ValidationError {
         /// The oldest allowed version.
         minimum: &'static str,
     },
-    /// Two options request a metadata.version.
     #[error(
         "--feature metadata.version and {other} both name a metadata.version: keep one of them"
     )]
@@ -78,10 +72,8 @@ pub enum ValidationError {
         /// The other option or key.
         other: &'static str,
     },
-    /// A `--feature` option cannot be read.
     #[error("--feature {found}: expected NAME=LEVEL with a number of 16 bits")]
     FeatureSyntax { found: String },
-    /// The release does not know the feature.
     #[error("--feature {name}: this release has no such feature; it has {known}")]
     UnknownFeature { name: String, known: String },
     /// The release does not know the level, or does not allow it yet.
@@ -107,15 +99,12 @@ pub enum ValidationError {
     /// A quorum with static voters cannot have kraft.version 1.
     #[error("kraft.version {level} was requested, but {STATIC_QUORUM_HINT}")]
     StaticQuorumVersionMismatch { level: i16 },
-    /// The metadata.version does not support SCRAM credentials.
     #[error(
         "--add-scram: metadata.version {found} has no SCRAM credentials; choose 3.5-IV2 or a newer one"
     )]
     ScramUnsupported { found: &'static str },
-    /// The credential cannot be made.
     #[error(transparent)]
     Scram(#[from] ScramError),
-    /// The bootstrap records do not fit into one batch.
     #[error(
         "the bootstrap records take {found} bytes, but must fit into one batch of {limit}: add fewer credentials"
     )]
@@ -152,7 +141,6 @@ pub enum ValidationError {
         found: String,
         problem: String,
     },
-    /// The release's kafka-storage does not have an option.
     #[error(
         "the kafka-storage of this release does not accept {option}: leave it out, or use Kafka {since} or later"
     )]
@@ -168,7 +156,6 @@ pub enum ValidationError {
     /// One directory cannot be read, and the release's kafka-storage does not skip it.
     #[error("a meta.properties is unreadable ({problem}): repair or remove it")]
     UnreadableDirectory { problem: String },
-    /// No directory can be read.
     #[error(
         "none of the directories can be formatted: the meta.properties of every one is unreadable ({first})"
     )]

@@ -9,13 +9,11 @@ use crate::{levels, version};
 /// Why a query fails.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FeatureQueryError {
-    /// The tool of the release does not have this command.
     #[error("kafka-storage of {release} has no {command}: it came with 4.0")]
     NoSuchCommand {
         release: String,
         command: &'static str,
     },
-    /// The release does not know the version.
     #[error("unknown release version {found}: expected one of {expected}")]
     UnknownVersion {
         found: String,
@@ -32,14 +30,12 @@ pub enum FeatureQueryError {
         lowest: MetadataVersion,
         highest: MetadataVersion,
     },
-    /// The release does not know the feature.
     #[error("unknown feature {found}: this release has {expected}")]
     UnknownFeature {
         found: String,
         /// The known features.
         expected: String,
     },
-    /// The release does not know this level of the feature.
     #[error("{name}={found}: the levels of this feature are {lowest} to {highest}")]
     UnknownFeatureLevel {
         name: &'static str,

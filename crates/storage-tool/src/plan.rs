@@ -128,7 +128,7 @@ pub fn plan(
     config: &ServerConfig,
     request: &FormatRequest,
     disk: &mut impl Disk,
-    value_source: &mut impl Draws,
+    values: &mut impl Draws,
 ) -> Result<FormatPlan, FormatError> {
     check_options(rules, request)?;
     if config.process_roles.is_empty() {
@@ -144,7 +144,7 @@ pub fn plan(
         Safeguard::Missing => &[],
     };
     let requested = levels::parse_requested(features)?;
-    let voters = voters(rules, config, &request.quorum, value_source)?;
+    let voters = voters(rules, config, &request.quorum, values)?;
     let level = requested.get(METADATA_VERSION).copied();
     let version = version::choose(rules, config, named_version, level)?;
     let levels = levels::effective_levels(rules, config, &request.quorum, version, &requested)?;
@@ -158,7 +158,7 @@ pub fn plan(
         bootstrap_records.reverse();
     }
     if rules.safeguards.scram_is_written.is_present() {
-        bootstrap_records.extend(credentials(rules, version, &request.scram, value_source)?);
+        bootstrap_records.extend(credentials(rules, version, &request.scram, values)?);
     }
     let is_controller = config.has_role(ProcessRole::Controller);
     check_size(rules, is_controller, &bootstrap_records)?;
@@ -179,7 +179,7 @@ pub fn plan(
         return Err(ValidationError::UnreadableDirectory { problem }.into());
     }
     scan.check_usable()?;
-    let directories = directories(config, request, &scan, voters.as_ref(), value_source);
+    let directories = directories(config, request, &scan, voters.as_ref(), values);
     let listener_name = &config.controller_listener_names[0];
     Ok(FormatPlan {
         version,
@@ -266,7 +266,7 @@ fn voters(
     rules: &Rules,
     config: &ServerConfig,
     quorum: &QuorumFlag,
-    value_source: &mut impl Draws,
+    values: &mut impl Draws,
 ) -> Result<Option<DynamicVoters>, ValidationError> {
     let flag = match quorum {
         QuorumFlag::Standalone => Some("--standalone"),
@@ -287,7 +287,7 @@ fn voters(
     match quorum {
         QuorumFlag::InitialControllers(list) => Ok(Some(list.parse()?)),
         QuorumFlag::Standalone if is_controller => {
-            Ok(Some(standalone_voter(rules, config, value_source)?))
+            Ok(Some(standalone_voter(rules, config, values)?))
         }
         QuorumFlag::Standalone => Err(ValidationError::StandaloneBroker),
         QuorumFlag::None if is_controller && !is_static && flag_is_required => {
@@ -301,7 +301,7 @@ fn voters(
 fn standalone_voter(
     rules: &Rules,
     config: &ServerConfig,
-    value_source: &mut impl Draws,
+    values: &mut impl Draws,
 ) -> Result<DynamicVoters, ValidationError> {
     let listeners =
         config.effective_advertised_controller_listeners(rules.config.unadvertised_controller);
@@ -309,7 +309,7 @@ fn standalone_voter(
         .first()
         .expect("a checked controller configuration has a controller listener");
     let host = listener.host.as_deref().unwrap_or("localhost");
-    let id = value_source.directory_id(&config.metadata_log_dir);
+    let id = values.directory_id(&config.metadata_log_dir);
     // Kafka converts the voter to text, without brackets around an address, and then parses this text.
     let text = format!("{}@{host}:{}:{id}", config.node_id, listener.port);
     text.parse()
@@ -323,7 +323,7 @@ fn credentials(
     rules: &Rules,
     version: &MetadataVersionInfo,
     arguments: &[String],
-    value_source: &mut impl Draws,
+    values: &mut impl Draws,
 ) -> Result<Vec<VersionedRecord>, ValidationError> {
     if !arguments.is_empty() && !rules.features.supports(version.version, Capability::Scram) {
         return Err(ValidationError::ScramUnsupported {
@@ -332,7 +332,7 @@ fn credentials(
     }
     let mut records = Vec::new();
     for argument in arguments {
-        records.push(ScramArgument::parse(argument)?.to_record(|| value_source.salt()));
+        records.push(ScramArgument::parse(argument)?.to_record(|| values.salt()));
     }
     Ok(records)
 }
@@ -344,7 +344,7 @@ fn directories(
     request: &FormatRequest,
     scan: &DirectoryScan,
     voters: Option<&DynamicVoters>,
-    value_source: &mut impl Draws,
+    values: &mut impl Draws,
 ) -> Vec<PlannedDirectory> {
     let mut planned = Vec::new();
     for path in &scan.unformatted {
@@ -357,7 +357,7 @@ fn directories(
         };
         let id = match (kind, local_voter) {
             (DirectoryKind::DynamicVoter, Some(voter)) => voter.directory_id,
-            _ => value_source.directory_id(path),
+            _ => values.directory_id(path),
         };
         planned.push(PlannedDirectory {
             path: path.clone(),

@@ -79,16 +79,13 @@ pub enum ScramError {
     /// The argument does not have the form `MECHANISM=[…]`.
     #[error("--add-scram: expected MECHANISM=[name=…,…], but {problem}")]
     Syntax { problem: &'static str },
-    /// The mechanism does not exist.
     #[error("--add-scram: unknown mechanism `{found}`: expected SCRAM-SHA-256 or SCRAM-SHA-512")]
     Mechanism { found: String },
-    /// A required part is missing.
     #[error("--add-scram: `{part}` is missing: {reason}")]
     Missing {
         part: &'static str,
         reason: &'static str,
     },
-    /// A part cannot be read.
     #[error("--add-scram: `{part}` is not {expected}")]
     Unreadable {
         part: &'static str,

@@ -23,13 +23,9 @@ impl FormatPlan {
     /// If the process crashes partway, earlier directories are formatted, and later ones are unchanged. The
     /// current directory may contain a bootstrap file but no `meta.properties`. It counts as unformatted, and
     /// formatting it again replaces the file. A `.tmp` or `.part` file may remain, but no reader uses it.
-    pub fn write(
-        &self,
-        disk: &mut impl Disk,
-        value_source: &mut impl Draws,
-    ) -> Result<(), DiskError> {
+    pub fn write(&self, disk: &mut impl Disk, values: &mut impl Draws) -> Result<(), DiskError> {
         for directory in &self.directories {
-            self.write_directory(directory, disk, value_source)?;
+            self.write_directory(directory, disk, values)?;
         }
         Ok(())
     }
@@ -38,17 +34,17 @@ impl FormatPlan {
         &self,
         directory: &PlannedDirectory,
         disk: &mut impl Disk,
-        value_source: &mut impl Draws,
+        values: &mut impl Draws,
     ) -> Result<(), DiskError> {
         let dir = &directory.path;
         disk.create_dir_all(&path::normalize(dir))?;
         if self.writes_legacy_file() {
-            let content = legacy::to_bytes(&self.bootstrap_records, || value_source.now_ms())
+            let content = legacy::to_bytes(&self.bootstrap_records, || values.now_ms())
                 .expect(PLAN_INVARIANT);
             legacy::write(disk, dir, &content)?;
         }
         if self.writes_zero_checkpoint(directory) {
-            self.write_zero_checkpoint(dir, disk, value_source)?;
+            self.write_zero_checkpoint(dir, disk, values)?;
         }
         match self.bootstrap_file {
             BootstrapFile::ZeroCheckpointAndLegacyDeleted => {
@@ -56,7 +52,7 @@ impl FormatPlan {
             }
             BootstrapFile::LegacyFile | BootstrapFile::ZeroCheckpoint => {}
         }
-        let date = java_date(value_source.now_ms());
+        let date = java_date(values.now_ms());
         let meta = directory.meta.to_bytes(&date);
         let target = path::join(dir, meta_properties::FILE_NAME);
         file::replace(disk, &target, &meta, TempFileCleanup::Remove)
@@ -68,7 +64,7 @@ impl FormatPlan {
         &self,
         dir: &str,
         disk: &mut impl Disk,
-        value_source: &mut impl Draws,
+        values: &mut impl Draws,
     ) -> Result<(), DiskError> {
         let quorum = match self.kraft_version {
             0 => KRaftRecords::Absent,
@@ -80,30 +76,30 @@ impl FormatPlan {
                 voters: self.voters.clone(),
             },
         };
-        let last_contained_log_timestamp = value_source.now_ms();
+        let last_contained_log_timestamp = values.now_ms();
         let partition = path::join(dir, METADATA_LOG_DIR_NAME);
         let mut file = RawSnapshotWriter::create(
             disk,
             &partition,
             BOOTSTRAP_SNAPSHOT_ID,
-            value_source.file_number(),
+            values.file_number(),
         )?;
         let mut writer = CheckpointWriter::new(
             BOOTSTRAP_SNAPSHOT_ID,
             last_contained_log_timestamp,
             quorum,
-            value_source.now_ms(),
+            values.now_ms(),
         )
         .expect(PLAN_INVARIANT);
         let mut batches = Vec::new();
         if !self.writes_legacy_file() {
             batches.extend(
                 writer
-                    .append(&self.bootstrap_records, value_source.now_ms())
+                    .append(&self.bootstrap_records, values.now_ms())
                     .expect(PLAN_INVARIANT),
             );
         }
-        batches.extend(writer.finish(value_source.now_ms()).expect(PLAN_INVARIANT));
+        batches.extend(writer.finish(values.now_ms()).expect(PLAN_INVARIANT));
         for batch in batches {
             file.append(disk, batch.bytes())?;
         }

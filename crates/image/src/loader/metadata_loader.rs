@@ -22,7 +22,6 @@ use crate::{Alignment, Dialect, MetadataImage, Provenance, ReplayCache};
 /// How long the loader waits before it checks again whether it has caught up, if there are new publishers.
 const NEW_PUBLISHER_RETRY: Time = Time::from_millis(100);
 
-/// The configuration of a metadata loader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LoaderConfig {
     pub listener: ListenerId,
