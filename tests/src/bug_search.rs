@@ -1,4 +1,5 @@
-//! Searches for a bug with random runs. The bug is either a known Kafka bug or a mutant (an artificial bug).
+//! Searches for a bug with random runs. The bug is either a known Kafka bug or a mutant (an artificial bug). A search is repeated
+//! in several disjoint seed ranges, to measure how many seeds it typically needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -19,7 +20,7 @@ use simulator::search::Failure;
 
 use crate::repository::root;
 
-/// The profiles that are searched.
+/// The workload and fault profiles of `kraftsim explore` that are searched.
 const PROFILES: [&str; 15] = [
     "setup",
     "admin",
@@ -40,13 +41,13 @@ const PROFILES: [&str; 15] = [
 
 const BROKERS_PROFILE: &str = "brokers";
 
-/// Commands that end a fault or start a process. A run without them fails for other reasons.
+/// Scenario commands that clear a fault or start a process. They are never removed, because the cluster could not recover.
 const RECOVERY_COMMANDS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];
 
 /// The first seeds of two ranges are this far apart.
 const SEED_RANGE_STRIDE: u64 = 100_000;
 
-/// A bug in a release. All other known bugs that random runs can trigger are removed, so that none of them is the reason for a failure.
+/// A bug to search for, and the release to run. Other known bugs are disabled, so that they cannot cause a failure.
 #[derive(Clone, Copy, Debug)]
 pub struct Bug {
     /// The name for `--with`.
@@ -85,7 +86,8 @@ pub struct Search {
     /// The maximum number of runs in each range.
     pub limit: u64,
     /// The scenario commands that every hit needs in order to fail.
-    pub needs: BTreeSet<String>,
+    #[serde(rename = "needs")]
+    pub required_commands: BTreeSet<String>,
     /// Hits that violate exactly one invariant, keyed by that invariant.
     #[serde(rename = "alone")]
     pub single_violations: BTreeMap<String, Hit>,
@@ -169,7 +171,7 @@ impl Bug {
         }
     }
 
-    /// The hits among `limit` runs. The next run is of the profile that had the fewest events so far.
+    /// Runs `limit` seeds and yields the hits. To share time evenly, each run uses the profile with the fewest events so far.
     fn hits(self, profiles: &[&str], range: usize, limit: u64) -> impl Iterator<Item = Hit> {
         let base_seed = range as u64 * SEED_RANGE_STRIDE;
         let mut profiles: Vec<_> = profiles
@@ -194,7 +196,7 @@ impl Bug {
         })
     }
 
-    /// Searches one profile in all ranges: the given one, or else the first one that finds the bug.
+    /// Finds a profile that triggers the bug, trying `profile` first, and then searches every seed range with that profile.
     pub fn search(self, profile: Option<&str>, ranges: usize, limit: u64) -> Search {
         let first_hit = |profiles: &[&str], range| self.hits(profiles, range, limit).next();
         let first = profile.and_then(|name| first_hit(&[name], 0));
@@ -204,9 +206,12 @@ impl Bug {
             hits.push(first);
         }
         hits.sort_by_key(|hit| (hit.seeds(), hit.seed));
-        let mut needs = None;
+        let mut common_commands = None;
         for hit in &hits {
-            needs = Some(required_commands(&self.scenario_of(hit), needs.as_ref()));
+            common_commands = Some(required_commands(
+                &self.scenario_of(hit),
+                common_commands.as_ref(),
+            ));
         }
         let single_violations = hits.iter().filter(|hit| hit.invariants.len() == 1);
         Search {
@@ -214,7 +219,7 @@ impl Bug {
             ranges_with_hit: hits.len(),
             ranges,
             limit,
-            needs: needs.unwrap_or_default(),
+            required_commands: common_commands.unwrap_or_default(),
             single_violations: single_violations
                 .map(|hit| (hit.invariants[0].clone(), hit.clone()))
                 .collect(),
@@ -243,7 +248,7 @@ fn timed_verb(line: &str) -> Option<&str> {
         .filter(|verb| !RECOVERY_COMMANDS.contains(verb))
 }
 
-/// The commands without which the run of a seed violates nothing. With `candidates`, only those are tried.
+/// The commands that `scenario` needs in order to violate an invariant. If `candidates` is set, no other command is tested.
 fn required_commands(
     scenario: &Scenario,
     candidates: Option<&BTreeSet<String>>,

@@ -18,16 +18,16 @@ pub struct GoldenDir {
 
 /// Unpacks a case of `tests/golden`.
 pub fn unpack_golden(id: &str) -> GoldenDir {
-    let cases = cases_in(&golden().join(id)).expect("the repository carries its cells");
+    let cases = cases_in(&golden().join(id)).expect("the golden case is readable");
     let case = cases
         .first()
-        .unwrap_or_else(|| panic!("there is no cell {id}"));
+        .unwrap_or_else(|| panic!("there is no case {id}"));
     let case = case.unpack().expect("a recorded case can be unpacked");
     GoldenDir { case }
 }
 
-/// Unpacks the controllers of a cluster history, as they were saved with this label, to a temporary folder. Returns the folder and the
-/// paths of the configurations.
+/// Unpacks the controller directories that a recorded cluster history saved under `label`. Returns the temporary folder and the
+/// path of each `server.properties`.
 pub fn unpack_history(case: &str, label: &str) -> (TempDir, Vec<String>) {
     unpack_saved(&root().join("tests/lived").join(case), label)
 }
@@ -39,14 +39,14 @@ pub fn unpack_saved(case: &Path, label: &str) -> (TempDir, Vec<String>) {
     for (name, content) in in_archive(&archive) {
         if let Some(name) = name.strip_prefix(&format!("{label}/")) {
             let path = work.path().join(name);
-            let folder = path.parent().expect("a file lies in a folder");
+            let folder = path.parent().expect("a file has a parent");
             fs::create_dir_all(folder).expect("a temporary folder can be written");
             fs::write(path, content).expect("a temporary folder can be written");
         }
     }
     let nodes = node_folders(work.path()).into_iter();
     let configs = nodes.map(|(_, node)| {
-        relocate_config(&node, work.path()).expect("a cell's configuration can be written")
+        relocate_config(&node, work.path()).expect("a case's configuration can be written")
     });
     let configs = configs.collect();
     (work, configs)
@@ -61,7 +61,7 @@ impl GoldenDir {
     pub fn config(&self, node: &str) -> String {
         let folder = self.path().join(node);
         let base = folder.parent().expect("a node's folder has a parent");
-        relocate_config(&folder, base).expect("a cell's configuration can be written")
+        relocate_config(&folder, base).expect("a case's configuration can be written")
     }
 
     /// Writes a file in the folder, and returns its path.

@@ -18,7 +18,7 @@ pub struct KafkaFile {
     /// Name without folders.
     pub name: String,
     pub content: Bytes,
-    /// Whether a recorder damaged the file, or may have done so.
+    /// Whether the file may have been corrupted on purpose.
     pub tampered: bool,
 }
 
@@ -38,13 +38,14 @@ pub fn distinct_files() -> Vec<KafkaFile> {
     for file in files_by_archive.into_iter().flatten() {
         let key = (file.name.clone(), file.content.clone());
         let entry = distinct.entry(key).or_insert_with(|| file.clone());
-        // A file that is also in an undamaged case is not damaged.
+        // A file that is also in an untampered case is intact.
         entry.tampered &= file.tampered;
     }
     distinct.into_values().collect()
 }
 
 /// The files of an archive in the repository, with their paths in the archive.
+#[deprecated = "RENAME read_archive"]
 pub fn in_archive(path: &Path) -> Vec<(String, Bytes)> {
     let contents = archive::open(path, &mut Budget::default(), &mut |_| ReadPolicy::Whole);
     let (_, contents) = contents
@@ -52,7 +53,7 @@ pub fn in_archive(path: &Path) -> Vec<(String, Bytes)> {
         .expect("an archive of the repository has a known format");
     let files = contents.into_complete_files();
     let files = files.unwrap_or_else(|error| panic!("{}: {error:?}", path.display()));
-    let content = |file: ReadFile| (file.path, file.content.expect("its content is wanted"));
+    let content = |file: ReadFile| (file.path, file.content.expect("whole files were read"));
     files.into_iter().map(content).collect()
 }
 

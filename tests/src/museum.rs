@@ -1,4 +1,4 @@
-//! Checks that the scenarios of the museum, the catalogue of Kafka's known bugs, reproduce them, and renders the table of these bugs.
+//! Checks that each known Kafka bug is reproduced by its scenario, and renders the table of known bugs.
 
 use std::fs;
 use std::path::Path;

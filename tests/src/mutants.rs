@@ -48,7 +48,7 @@ pub fn caught_only_by<'a>(invariant: &str, searches: &'a Searches) -> Option<(Mu
     })
 }
 
-/// For each invariant without a run that violates only it, searches `limit` runs of each mutant that violates it.
+/// Looks for runs that violate exactly one invariant, for the invariants that have no such run yet. Tries `limit` runs per mutant.
 pub fn search_single_violations(searches: &mut Searches, mutants: &[Mutant], limit: u64) {
     for id in tested_invariants() {
         for mutant in mutants {
@@ -91,7 +91,7 @@ violate other invariants too.
 |---|---|---|---|
 ";
 
-/// `docs/generated/mutants.md`.
+/// Renders `docs/generated/mutants.md`.
 pub fn page(searches: &Searches) -> String {
     let mut page = INTRODUCTION.to_owned();
 
@@ -105,12 +105,12 @@ pub fn page(searches: &Searches) -> String {
         "\nThere are {all} mutants. {searched_count} were searched, and {hit_count} of them were found. The others need an [upgrade path](../upgrade-properties.md).\n"
     )
     .expect("writing to a String cannot fail");
-    for damage in MutantCategory::ALL {
+    for category in MutantCategory::ALL {
         let rows = Mutant::ALL
             .iter()
-            .filter(|mutant| mutant.damage() == damage);
+            .filter(|mutant| mutant.damage() == category);
         let rows: String = rows.map(|mutant| row(*mutant, searches)).collect();
-        let title = damage.title();
+        let title = category.title();
         write!(page, "\n## {title}\n{TABLE_HEAD}{rows}").expect("writing to a String cannot fail");
     }
     page.push_str(SINGLE_VIOLATIONS_HEAD);
@@ -138,8 +138,13 @@ fn row(mutant: Mutant, searches: &Searches) -> String {
             let (invariants, tenths) = (hit.invariants.join(", "), hit.millis.div_ceil(100));
             let seconds = format!("{}.{}", tenths / 10, tenths % 10);
             let (hit_count, ranges) = (search.ranges_with_hit, search.ranges);
-            let needs = search.needs.iter().cloned().collect::<Vec<_>>().join(" ");
-            format!("{invariants} | {seeds} | {seconds} | {hit_count} of {ranges} | {needs}")
+            let commands = search
+                .required_commands
+                .iter()
+                .cloned()
+                .collect::<Vec<_>>()
+                .join(" ");
+            format!("{invariants} | {seeds} | {seconds} | {hit_count} of {ranges} | {commands}")
         }
     };
     format!("| {name} | {summary} | `{location}` | {result} |\n")

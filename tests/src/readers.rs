@@ -57,6 +57,7 @@ fn errors<T>(parsed: Result<T, Corrupt>) -> Vec<Corrupt> {
 }
 
 /// The reader with this name.
+#[deprecated = "RENAME by_name"]
 pub fn named(name: &str) -> Reader {
     let mut all = BATCH_READERS.iter().chain(TEXT_READERS);
     *all.find(|reader| reader.0 == name)
@@ -131,7 +132,7 @@ fn log(bytes: &Bytes) -> Vec<Corrupt> {
         Err(error) => panic!("a damaged segment gave {error}"),
         Ok(log) => {
             let reopened_log = MetadataLog::open(&mut disk, "d", LogConfig::default(), 0)
-                .expect("what recovery left can be opened");
+                .expect("a recovered log can be reopened");
             assert_eq!(
                 reopened_log.recovery(),
                 [],

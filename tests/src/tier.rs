@@ -1,9 +1,10 @@
 //! Selects the size of a test. `cargo test` runs a sample of the seeds or inputs, and `.ci/long` runs all of them.
 
-/// Returns `whole` if the environment variable `KRAFTSIM_LONG` is set, and `sample` otherwise.
-pub fn sample_or_whole<T>(sample: T, whole: T) -> T {
+/// Returns `full` if the environment variable `KRAFTSIM_LONG` is set, and `sample` otherwise.
+#[deprecated = "RENAME sample_or_full"]
+pub fn sample_or_whole<T>(sample: T, full: T) -> T {
     match std::env::var_os("KRAFTSIM_LONG") {
-        Some(_) => whole,
+        Some(_) => full,
         None => sample,
     }
 }

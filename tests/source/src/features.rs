@@ -1,4 +1,4 @@
-//! Checks that the usual cargo commands share one build. `tests/features` explains how.
+//! Checks that the usual cargo commands enable the same features in every dependency, so that they share one build.
 
 use std::collections::BTreeSet;
 

@@ -10,7 +10,7 @@ use crate::workspace::{files, read, root};
 
 const MAX_FILE_LINES: usize = 500;
 const MAX_FUNCTION_LINES: usize = 80;
-/// A table of test cases can be longer, because it is read line by line.
+/// Tests have a higher limit, because many contain a table of cases.
 const MAX_TEST_LINES: usize = 120;
 
 /// The relative path and the text of every Rust file.
@@ -236,7 +236,7 @@ struct UndocumentedItems(Vec<String>);
 impl UndocumentedItems {
     fn find_in(text: &str) -> Vec<String> {
         let mut visitor = UndocumentedItems::default();
-        visitor.visit_file(&syn::parse_file(text).expect("it is Rust"));
+        visitor.visit_file(&syn::parse_file(text).expect("valid Rust source"));
         visitor.0
     }
 

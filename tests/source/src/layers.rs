@@ -104,7 +104,10 @@ const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
 fn forbidden_dependencies(packages: &[Package]) -> Vec<String> {
     let layer = |name: &str| LAYERS.iter().position(|layer| layer.contains(&name));
     let mut violations = Vec::new();
-    for Package { name, uses, .. } in packages {
+    for Package {
+        name, dependencies, ..
+    } in packages
+    {
         if layer(name).is_none() {
             violations.push(format!("{name} has no layer"));
         }
@@ -117,7 +120,8 @@ fn forbidden_dependencies(packages: &[Package]) -> Vec<String> {
                 || FORBIDDEN.contains(&(name, dependency))
         };
         violations.extend(
-            uses.iter()
+            dependencies
+                .iter()
                 .filter(is_forbidden)
                 .map(|dependency| format!("{name} -> {dependency}")),
         );
@@ -135,7 +139,7 @@ fn a_forbidden_dependency_is_detected() {
     let raft = Package {
         name: "raft".to_owned(),
         full_name: "kraftsim-raft".to_owned(),
-        uses: ["bytes", "config", "image", "protocol"]
+        dependencies: ["bytes", "config", "image", "protocol"]
             .map(str::to_owned)
             .into(),
     };
@@ -149,10 +153,10 @@ fn a_forbidden_dependency_is_detected() {
 fn only_listed_crates_use_restricted_libraries() {
     for package in packages() {
         for (library, users) in RESTRICTED_LIBRARIES {
-            let uses = package.uses.contains(*library);
+            let uses_library = package.dependencies.contains(*library);
             assert!(
-                !uses || users.contains(&package.name.as_str()),
-                "{} uses {library}, which only {users:?} may know",
+                !uses_library || users.contains(&package.name.as_str()),
+                "{} uses {library}, which only {users:?} may use",
                 package.name
             );
         }

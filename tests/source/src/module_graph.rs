@@ -19,7 +19,7 @@ pub(crate) struct ModuleGraph {
 
 /// The paths that one module uses and re-exports.
 #[derive(Default)]
-struct Source {
+struct ModuleImports {
     /// The path of this module.
     current: Module,
     children: BTreeSet<String>,
@@ -51,12 +51,12 @@ impl ModuleGraph {
     }
 
     fn from_sources<'a>(files: impl IntoIterator<Item = (Module, &'a str)>) -> Self {
-        let sources: BTreeMap<Module, Source> = files
+        let sources: BTreeMap<Module, ModuleImports> = files
             .into_iter()
             .map(|(current, text)| {
                 let file = syn::parse_file(text);
                 let file = file.unwrap_or_else(|error| panic!("{}: {error}", current.join("::")));
-                let source = Source::from_file(&current, &file);
+                let source = ModuleImports::from_file(&current, &file);
                 (current, source)
             })
             .collect();
@@ -66,7 +66,10 @@ impl ModuleGraph {
             .iter()
             .filter(|(current, _)| !current.starts_with(&["compat".to_owned()]))
         {
-            let used = source.used.iter().map(|path| owner(&sources, path, 0));
+            let used = source
+                .used
+                .iter()
+                .map(|path| defining_module(&sources, path, 0));
             graph.uses.insert(
                 current.clone(),
                 used.filter(|used| used != current).collect(),
@@ -83,7 +86,7 @@ impl ModuleGraph {
     pub(crate) fn cycles(&self) -> Vec<Vec<String>> {
         let deepest = self.uses.keys().map(Vec::len).max().unwrap_or(0);
         let mut cycles = BTreeSet::new();
-        for graph in (1..=deepest).map(|depth| self.merged_below(depth)) {
+        for graph in (1..=deepest).map(|depth| self.collapsed_to_depth(depth)) {
             for current in graph.uses.keys() {
                 let reached = graph.reachable_from(current);
                 if reached.contains(current) {
@@ -97,7 +100,7 @@ impl ModuleGraph {
     }
 
     /// The graph in which each module at this depth includes the modules below it.
-    fn merged_below(&self, depth: usize) -> Self {
+    fn collapsed_to_depth(&self, depth: usize) -> Self {
         let merged = |module: &Module| -> Module { module.iter().take(depth).cloned().collect() };
         let mut graph = ModuleGraph::default();
         for (current, used) in &self.uses {
@@ -136,9 +139,12 @@ fn name(module: &Module) -> String {
     }
 }
 
-/// The module to which a path belongs. This is the longest part of the path that names a module. Re-exported names
-/// are resolved.
-fn owner(sources: &BTreeMap<Module, Source>, path: &Module, depth: usize) -> Module {
+/// The module that defines the item at `path`, following re-exports.
+fn defining_module(
+    sources: &BTreeMap<Module, ModuleImports>,
+    path: &Module,
+    depth: usize,
+) -> Module {
     let prefix_lengths = (0..=path.len()).rev();
     let module = prefix_lengths
         .map(|length| path[..length].to_vec())
@@ -150,28 +156,30 @@ fn owner(sources: &BTreeMap<Module, Source>, path: &Module, depth: usize) -> Mod
     });
     match re_exported {
         // Valid Rust has no cycles of re-exports. The depth only protects this recursion.
-        Some(target) if depth < 9 && *target != *path => owner(sources, target, depth + 1),
+        Some(target) if depth < 9 && *target != *path => {
+            defining_module(sources, target, depth + 1)
+        }
         _ => module,
     }
 }
 
-impl Source {
+impl ModuleImports {
     fn from_file(current: &Module, file: &File) -> Self {
         let children = file.items.iter().filter_map(|item| match item {
             Item::Mod(child) => Some(child.ident.to_string()),
             _ => None,
         });
-        let mut source = Source {
+        let mut source = ModuleImports {
             current: current.clone(),
             children: children.collect(),
-            ..Source::default()
+            ..ModuleImports::default()
         };
         source.visit_file(file);
         source
     }
 
     /// A path from the root of the crate; `None` for a path into another crate.
-    fn absolute(&self, segments: &[String]) -> Option<Module> {
+    fn absolute_path(&self, segments: &[String]) -> Option<Module> {
         let (first, mut rest) = segments.split_first()?;
         let mut base = match first.as_str() {
             "crate" => Vec::new(),
@@ -210,7 +218,7 @@ impl Source {
             UseTree::Rename(name) => {
                 self.add_import(&name.ident, &name.rename, prefix, is_re_exported);
             }
-            UseTree::Glob(_) => self.used.extend(self.absolute(prefix)),
+            UseTree::Glob(_) => self.used.extend(self.absolute_path(prefix)),
         }
     }
 
@@ -225,7 +233,7 @@ impl Source {
         if ident != "self" {
             segments.push(ident.to_string());
         }
-        let Some(path) = self.absolute(&segments) else {
+        let Some(path) = self.absolute_path(&segments) else {
             return;
         };
         if is_re_exported {
@@ -236,7 +244,6 @@ impl Source {
     }
 }
 
-/// Whether an item exists only in tests.
 fn is_for_tests(attributes: &[Attribute]) -> bool {
     attributes.iter().any(|attribute| {
         attribute.path().is_ident("cfg")
@@ -246,7 +253,7 @@ fn is_for_tests(attributes: &[Attribute]) -> bool {
     })
 }
 
-impl<'ast> Visit<'ast> for Source {
+impl<'ast> Visit<'ast> for ModuleImports {
     fn visit_item_mod(&mut self, module: &'ast ItemMod) {
         if !is_for_tests(&module.attrs) {
             visit::visit_item_mod(self, module);
@@ -263,7 +270,7 @@ impl<'ast> Visit<'ast> for Source {
     fn visit_path(&mut self, path: &'ast syn::Path) {
         let segments: Vec<String> = path.segments.iter().map(|s| s.ident.to_string()).collect();
         if segments.len() > 1 {
-            self.used.extend(self.absolute(&segments));
+            self.used.extend(self.absolute_path(&segments));
         }
         visit::visit_path(self, path);
     }

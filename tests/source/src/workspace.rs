@@ -49,7 +49,7 @@ pub(crate) struct Package {
     pub(crate) name: String,
     pub(crate) full_name: String,
     /// The short names of the package's dependencies, except dev-dependencies.
-    pub(crate) uses: BTreeSet<String>,
+    pub(crate) dependencies: BTreeSet<String>,
 }
 
 /// The packages that are published.
@@ -63,11 +63,11 @@ pub(crate) fn packages() -> Vec<Package> {
         .filter(|package| package["publish"].is_null())
         .map(|package| {
             let dependencies = package["dependencies"].as_array().unwrap().iter();
-            let uses = dependencies.filter(|dependency| dependency["kind"] != "dev");
+            let dependencies = dependencies.filter(|dependency| dependency["kind"] != "dev");
             Package {
                 name: name(package),
                 full_name: full_name(package),
-                uses: uses.map(name).collect(),
+                dependencies: dependencies.map(name).collect(),
             }
         })
         .collect()

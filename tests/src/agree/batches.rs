@@ -1,4 +1,4 @@
-//! Compares the batches of a log with those of real Kafka.
+//! Normalizes log batches so that a simulated log can be compared with one recorded from real Kafka.
 
 use serde_json::{Value, json};
 
@@ -9,14 +9,16 @@ use crate::recorded::{Batch, Record};
 pub(super) enum Strictness {
     /// There was one controller. Everything must agree, except periodic no-op batches.
     SingleController,
-    /// There were several controllers. Elections and linger times have random results: the epochs, the granting
-    /// voters, the order and the batches of registrations, the offsets after the first registration, and the steps in
-    /// which voters joined. Only the last voter set is compared.
+    /// There were several controllers, so values that depend on timing are ignored: epochs, granting voters, the order and batching
+    /// of registrations, offsets after the first registration, and all voter sets except the last.
     MultipleControllers,
 }
 
 /// The parts of a log that must agree, as JSON.
-pub(super) fn comparable(log: impl Iterator<Item = Batch>, strictness: Strictness) -> Vec<Value> {
+pub(super) fn normalize_log(
+    log: impl Iterator<Item = Batch>,
+    strictness: Strictness,
+) -> Vec<Value> {
     let batches = log
         .filter(|batch| !is_only_no_ops(batch))
         .map(|batch| Batch {
@@ -99,7 +101,7 @@ mod tests {
         after["noops_before"] = 1.into();
         let all = json!([batch(0, &json!([{ "type": "NO_OP_RECORD" }])), after]);
         assert_eq!(
-            comparable(log(all), Strictness::SingleController),
+            normalize_log(log(all), Strictness::SingleController),
             [normalized]
         );
     }
@@ -123,7 +125,7 @@ mod tests {
             json!({ "registrations": [registration(1), registration(2)] }),
         ];
         assert_eq!(
-            comparable(log(all), Strictness::MultipleControllers),
+            normalize_log(log(all), Strictness::MultipleControllers),
             expected
         );
     }

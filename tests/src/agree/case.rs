@@ -51,40 +51,39 @@ impl RecordedCase {
         &self.folder
     }
 
-    /// Reads the description and the result of the case. The directories are unpacked to a temporary folder, which is
-    /// removed together with the value.
+    /// Reads the case's specification and results, and unpacks its log directories to a temporary folder.
     pub fn unpack(&self) -> Result<UnpackedCase, ReadError> {
         let archive = self.folder.join("input.tar.gz");
         let io_error = |error| ReadError::Io {
             path: archive.clone(),
             error,
         };
-        let work = tempfile::tempdir().map_err(io_error)?;
+        let work_dir = tempfile::tempdir().map_err(io_error)?;
         let file = File::open(&archive).map_err(io_error)?;
         tar::Archive::new(GzDecoder::new(file))
-            .unpack(work.path())
+            .unpack(work_dir.path())
             .map_err(io_error)?;
         Ok(UnpackedCase {
             spec: recorded::read(&self.folder.join("spec.json"))?,
             outcome: recorded::read(&self.folder.join("result.json"))?,
-            work,
+            work_dir,
         })
     }
 }
 
-/// A case with its unpacked directories.
+/// A case with its unpacked log directories, which are deleted on drop.
 pub struct UnpackedCase {
     /// The steps of the case.
     pub spec: golden::Spec,
     /// The results of real Kafka.
     pub outcome: golden::Outcome,
-    work: TempDir,
+    work_dir: TempDir,
 }
 
 impl UnpackedCase {
     /// The folder with `phase-N/`, `final/` or `formatted/`.
     pub fn work_dir(&self) -> &Path {
-        self.work.path()
+        self.work_dir.path()
     }
 }
 

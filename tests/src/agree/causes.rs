@@ -12,7 +12,7 @@ use crate::recorded::golden::Phase;
 use crate::recorded::lived::{self, Operation, StartNodes};
 use crate::recorded::{self, ReadError};
 
-/// The number of seeds for the unchanged nodes, and for each recovery procedure.
+/// The number of seeds with which `diagnose` simulates the outage and each recovery procedure.
 const SEEDS: &str = "4";
 
 /// An outage with its diagnosis.
@@ -20,6 +20,7 @@ const SEEDS: &str = "4";
 pub struct DiagnosedOutage {
     pub case_id: String,
     /// When the outage occurred: `phase N` of a golden case, or the `end` of a cluster history.
+    #[deprecated = "RENAME stage"]
     pub moment: String,
     /// The outcome in real Kafka: `no leader`, `exited`, `node 3 exited`.
     pub outcome: String,
@@ -57,7 +58,7 @@ impl DiagnosedOutage {
     }
 }
 
-/// Diagnoses each outage in a case of `tests/golden` or `tests/lived`.
+/// Diagnoses each outage in a golden case or in a recorded cluster history.
 pub fn diagnose_outages(
     kraftsim: &Kraftsim,
     case: &RecordedCase,
@@ -78,7 +79,7 @@ pub fn diagnose_outages(
                 moment: format!("phase {}", index + 1),
                 outcome,
                 diagnosis: diagnose_phase(kraftsim, &unpacked, index, phase)?,
-                recovered_in_kafka: was_recovered(&unpacked, index),
+                recovered_in_kafka: recovered_after(&unpacked, index),
             })
         })
         .collect()
@@ -97,7 +98,7 @@ fn outage_of(phase: &Phase) -> Option<String> {
 }
 
 /// Whether a recovery procedure followed this phase, and resulted in a leader with all servers running.
-fn was_recovered(case: &UnpackedCase, index: usize) -> bool {
+fn recovered_after(case: &UnpackedCase, index: usize) -> bool {
     let next = case.outcome.phases.get(index + 1);
     case.spec.recovery_procedure.is_some() && next.is_some_and(|next| outage_of(next).is_none())
 }

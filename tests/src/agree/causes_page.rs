@@ -22,18 +22,18 @@ pub fn causes_page(outages: &[DiagnosedOutage]) -> String {
     let mut page = INTRODUCTION.to_owned();
     let count =
         |predicate: &dyn Fn(&&DiagnosedOutage) -> bool| outages.iter().filter(predicate).count();
-    let [with_finding, with_procedure, verified_count] = [
+    let [diagnosed_count, with_procedure, verified_count] = [
         count(&|outage| outage.has_cause()),
         count(&|outage| !outage.diagnosis.procedures.is_empty()),
         count(&|outage| outage.recovered_in_kafka),
     ];
     let total = outages.len();
     let line = format!(
-        "\n{with_finding} of {total} states have a cause, and {with_procedure} a recovery procedure; {verified_count} procedures were applied to real Kafka.\n\n\
+        "\n{diagnosed_count} of {total} states have a cause, and {with_procedure} a recovery procedure; {verified_count} procedures were applied to real Kafka.\n\n\
          | cause | meaning | states | with a procedure |\n|---|---|--:|--:|\n"
     );
     page.push_str(&line);
-    let groups = Cause::all().map(|cause| (cause, with_cause(outages, cause.name())));
+    let groups = Cause::all().map(|cause| (cause, outages_with_cause(outages, cause.name())));
     let groups: Vec<_> = groups.filter(|(_, group)| !group.is_empty()).collect();
     let groups = groups.iter();
     for (cause, group) in groups.clone() {
@@ -51,12 +51,12 @@ pub fn causes_page(outages: &[DiagnosedOutage]) -> String {
     for (cause, group) in groups {
         write_section(&mut page, cause.name(), group);
     }
-    write_section(&mut page, "no cause", &with_cause(outages, ""));
+    write_section(&mut page, "no cause", &outages_with_cause(outages, ""));
     page
 }
 
 /// The outages whose first finding has this cause. An empty name selects those without a finding.
-fn with_cause<'a>(outages: &'a [DiagnosedOutage], cause: &str) -> Vec<&'a DiagnosedOutage> {
+fn outages_with_cause<'a>(outages: &'a [DiagnosedOutage], cause: &str) -> Vec<&'a DiagnosedOutage> {
     let first_cause = |outage: &DiagnosedOutage| {
         let finding = outage.diagnosis.findings.first();
         finding.map_or_else(String::new, |finding| finding.cause.clone())
@@ -74,7 +74,7 @@ fn write_section(page: &mut String, title: &str, group: &[&DiagnosedOutage]) {
     let head =
         "| cases | Kafka | diagnosis | procedure | real Kafka after it |\n|---|---|---|---|---|\n";
     write!(page, "\n## {title}\n\n{head}").expect("writing to a String cannot fail");
-    // States with the same diagnosis share a row.
+    // Outages with the same diagnosis share a row.
     let mut rows: Vec<(Vec<String>, String)> = Vec::new();
     for outage in group {
         let finding = outage.diagnosis.findings.first();

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::placeholder;
-use crate::recorded::same::{Equivalence, RANDOM_FIELDS, is_empty, is_set};
+use crate::recorded::json_diff::{Equivalence, RANDOM_FIELDS, is_empty, is_set};
 use crate::recorded::unquoted;
 
 /// The equivalence for recorded cases: a placeholder matches any value, a number can be text, and default values can be missing.
@@ -47,7 +47,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::recorded::same::first_mismatch;
+    use crate::recorded::json_diff::first_mismatch;
 
     fn is_equivalent(expected: &Value, actual: &Value) -> bool {
         first_mismatch(&CaseEquivalence, "", expected, actual).is_none()

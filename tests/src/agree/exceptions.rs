@@ -1,4 +1,4 @@
-//! Compares the Java exceptions that the model names with those that real servers logged when they exited.
+//! Compares the Java exceptions that the simulator predicts with those that real servers logged when they exited.
 
 use std::fmt;
 use std::path::Path;
@@ -10,29 +10,27 @@ use simulator::rehearse::{Plan, PlannedNode, rehearse};
 
 use super::case::{node_folders, relocate_config};
 use super::phases::newest_record_time;
-use crate::recorded::golden::{LoggedError, Phase, SpecPhase};
+use crate::recorded::golden::{LoggedError, Phase, PhaseSpec};
 
-/// Counts the processes that exited both in Kafka and in the model.
+/// Counts the processes that exited both in Kafka and in the simulator, by whether the simulator predicted an exception.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ExitCounts {
-    /// The number of exits for which the model reports an exception.
-    pub compared: usize,
-    /// The number of exits for which the model reports no exception.
-    pub unnamed: usize,
+    pub with_exception: usize,
+    pub without_exception: usize,
 }
 
 impl ExitCounts {
-    /// Counts an exit. It is an error if the model's exception is the root cause of none of the recorded errors.
+    /// Counts an exit. Fails unless the simulated exception is the root cause of a recorded error.
     pub(crate) fn compare<'a>(
         &mut self,
         simulated: Option<&str>,
         recorded: impl IntoIterator<Item = &'a LoggedError>,
     ) -> Result<(), String> {
         let Some(simulated) = simulated else {
-            self.unnamed += 1;
+            self.without_exception += 1;
             return Ok(());
         };
-        self.compared += 1;
+        self.with_exception += 1;
         let recorded: Vec<&str> = recorded.into_iter().filter_map(root_cause).collect();
         if recorded.contains(&simulated) {
             return Ok(());
@@ -45,7 +43,7 @@ impl ExitCounts {
         &mut self,
         base: &Path,
         expected: &Phase,
-        spec: &SpecPhase,
+        spec: &PhaseSpec,
     ) -> Result<(), String> {
         if !expected.nodes.values().any(|node| node.exited) {
             return Ok(());
@@ -55,7 +53,7 @@ impl ExitCounts {
             let node = &expected.nodes[&id.to_string()];
             if node.exited && simulated_node.refusal.is_some() {
                 // Several threads can fail, and the first error may be only a symptom, so any fatal error may match.
-                let errors = node.errors.iter().filter(|error| error.ends_process());
+                let errors = node.errors.iter().filter(|error| error.is_fatal());
                 self.compare(simulated_node.exception, node.fatal.iter().chain(errors))
                     .map_err(|difference| format!("node {id}: {difference}"))?;
             }
@@ -67,18 +65,21 @@ impl ExitCounts {
 impl std::iter::Sum for ExitCounts {
     fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
         all.fold(ExitCounts::default(), |sum, exits| ExitCounts {
-            compared: sum.compared + exits.compared,
-            unnamed: sum.unnamed + exits.unnamed,
+            with_exception: sum.with_exception + exits.with_exception,
+            without_exception: sum.without_exception + exits.without_exception,
         })
     }
 }
 
 impl fmt::Display for ExitCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ExitCounts { compared, unnamed } = self;
+        let ExitCounts {
+            with_exception,
+            without_exception,
+        } = self;
         write!(
             f,
-            "exceptions of {compared} exits compared, {unnamed} exits name none"
+            "exceptions of {with_exception} exits compared, {without_exception} exits name none"
         )
     }
 }
@@ -89,7 +90,7 @@ fn root_cause(error: &LoggedError) -> Option<&str> {
     class.rsplit('.').next()
 }
 
-fn plan(base: &Path, expected: &Phase, spec: &SpecPhase) -> Result<Plan, String> {
+fn plan(base: &Path, expected: &Phase, spec: &PhaseSpec) -> Result<Plan, String> {
     let (mut config, mut releases) = (Vec::new(), Vec::new());
     for (id, folder) in node_folders(base) {
         let Some(node) = expected.nodes.get(&id) else {

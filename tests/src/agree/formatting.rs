@@ -11,17 +11,17 @@ use super::{CheckResult, Verdict, differ};
 use crate::recorded::golden::FormatInvocation;
 
 /// Formats with the same options as the case, in a folder next to the recorded one.
-pub(super) fn judge(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()> {
+pub(super) fn check(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()> {
     let steps = &case.spec.steps;
     if !steps.iter().all(|step| step.edits.is_empty()) {
         return Err(Verdict::Skip("edits between formats".to_owned()));
     }
-    let (recorded, fresh) = (
+    let (recorded, actual_dir) = (
         case.work_dir().join("formatted"),
         case.work_dir().join("fresh"),
     );
     let placeholders = PlaceholderValues::of(&case.outcome.volatile, &recorded);
-    prepare(&recorded, &fresh).or_else(|error| differ(error.to_string()))?;
+    create_node_folders(&recorded, &actual_dir).or_else(|error| differ(error.to_string()))?;
     let step_per_format = steps.iter().flat_map(|step| {
         let times = step.nodes.as_ref().map_or(case.spec.nodes, Vec::len);
         std::iter::repeat_n(step, times)
@@ -32,24 +32,24 @@ pub(super) fn judge(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()>
             .as_ref()
             .and_then(|format| format.cluster_id.as_ref());
         let cluster = step_cluster_id.unwrap_or(&case.outcome.cluster_id);
-        format_again(kraftsim, &fresh, format, cluster, &placeholders)?;
+        replay_format(kraftsim, &actual_dir, format, cluster, &placeholders)?;
     }
     for (id, node) in node_folders(&recorded) {
-        compare(&id, &node, &fresh.join(format!("node-{id}")))?;
+        compare_node_files(&id, &node, &actual_dir.join(format!("node-{id}")))?;
     }
     Ok(())
 }
 
 /// Creates a folder for every node, with its configuration and its empty directories.
-fn prepare(recorded: &Path, fresh: &Path) -> io::Result<()> {
+fn create_node_folders(recorded: &Path, actual_dir: &Path) -> io::Result<()> {
     for (id, node) in node_folders(recorded) {
-        let folder = fresh.join(format!("node-{id}"));
+        let folder = actual_dir.join(format!("node-{id}"));
         fs::create_dir_all(&folder)?;
         fs::copy(
             node.join("server.properties"),
             folder.join("server.properties"),
         )?;
-        let config = fs::read_to_string(relocate_config(&folder, fresh)?)?;
+        let config = fs::read_to_string(relocate_config(&folder, actual_dir)?)?;
         for line in config.lines() {
             if let Some(("log.dirs" | "metadata.log.dir", directories)) = line.split_once('=') {
                 for directory in directories.split(',') {
@@ -61,15 +61,15 @@ fn prepare(recorded: &Path, fresh: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn format_again(
+fn replay_format(
     kraftsim: &Kraftsim,
-    fresh: &Path,
+    actual_dir: &Path,
     format: &FormatInvocation,
     cluster: &str,
     placeholders: &PlaceholderValues,
 ) -> CheckResult<()> {
     let (node, release) = (format.node, format.version.as_str());
-    let config = format!("{}/node-{node}/server.properties", fresh.display());
+    let config = format!("{}/node-{node}/server.properties", actual_dir.display());
     let mut args: Vec<String> = ["format", "-c", &config, "-t", cluster, "--kafka", release]
         .map(str::to_owned)
         .to_vec();
@@ -87,7 +87,7 @@ fn format_again(
     ))
 }
 
-fn compare(id: &str, recorded: &Path, fresh: &Path) -> CheckResult<()> {
+fn compare_node_files(id: &str, recorded: &Path, actual_dir: &Path) -> CheckResult<()> {
     let read = |folder: &Path| -> Vec<(String, Vec<u8>)> {
         let files = files_below(folder).into_iter();
         let files = files.filter(|(name, _)| name.rsplit('/').next() != Some(".lock"));
@@ -95,7 +95,7 @@ fn compare(id: &str, recorded: &Path, fresh: &Path) -> CheckResult<()> {
             .map(|(name, path)| (name, fs::read(path).unwrap_or_default()))
             .collect()
     };
-    let (expected, actual) = (read(recorded), read(fresh));
+    let (expected, actual) = (read(recorded), read(actual_dir));
     let [expected_names, actual_names]: [Vec<_>; 2] =
         [&expected, &actual].map(|files| files.iter().map(|(name, _)| name).collect());
     if expected_names != actual_names {
@@ -124,8 +124,8 @@ fn compare(id: &str, recorded: &Path, fresh: &Path) -> CheckResult<()> {
     Ok(())
 }
 
-/// Directory ids are random, so an id is replaced by a placeholder of the same length, in text and in bytes. If a node has
-/// several ids, only the lines with these ids are replaced.
+/// Masks a node's random directory ids. A single id is masked in every file, in both its text and binary encoding. Multiple ids are
+/// masked only in `.properties` files.
 fn without_random_ids(mut files: Vec<(String, Vec<u8>)>) -> Vec<(String, Vec<u8>)> {
     let ids: BTreeSet<String> = files
         .iter()

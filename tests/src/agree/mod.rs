@@ -39,7 +39,7 @@ pub enum Verdict {
     Agree,
     /// The first difference.
     Differ(String),
-    /// The reason why the case is not judged.
+    /// The reason why the case is skipped.
     Skip(String),
 }
 
@@ -55,27 +55,29 @@ impl Verdict {
 }
 
 /// Compares kraftsim with one recorded case.
+#[deprecated = "RENAME compare_case"]
 pub fn judge(kraftsim: &Kraftsim, case: &RecordedCase) -> Verdict {
-    judge_and_count(kraftsim, case).0
+    compare_and_count_exits(kraftsim, case).0
 }
 
-/// Like [`judge`], but also counts the process exits whose exceptions were compared.
-pub fn judge_and_count(kraftsim: &Kraftsim, case: &RecordedCase) -> (Verdict, ExitCounts) {
+/// Compares kraftsim with one recorded case, and counts the process exits whose exceptions were compared.
+pub fn compare_and_count_exits(kraftsim: &Kraftsim, case: &RecordedCase) -> (Verdict, ExitCounts) {
     let mut exits = ExitCounts::default();
     let result = match case.unpack() {
         Err(error) => differ(error.to_string()),
-        Ok(case) if case.outcome.phases.is_empty() => formatting::judge(kraftsim, &case),
-        Ok(case) => phases::judge(kraftsim, &case, 0, &mut exits),
+        Ok(case) if case.outcome.phases.is_empty() => formatting::check(kraftsim, &case),
+        Ok(case) => phases::check(kraftsim, &case, 0, &mut exits),
     };
     (result.err().unwrap_or(Verdict::Agree), exits)
 }
 
-/// Judges the last phase of a case whose earlier phases ran a release that is not modelled.
+/// Compares only the last phase of a case whose earlier phases ran a release that is not modelled.
+#[deprecated = "RENAME compare_last_phase"]
 pub fn judge_last_phase(kraftsim: &Kraftsim, case: &UnpackedCase) -> Verdict {
     let Some(last_index) = case.outcome.phases.len().checked_sub(1) else {
         return Verdict::Skip("no server was started".to_owned());
     };
-    let result = phases::judge(kraftsim, case, last_index, &mut ExitCounts::default());
+    let result = phases::check(kraftsim, case, last_index, &mut ExitCounts::default());
     result.err().unwrap_or(Verdict::Agree)
 }
 

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use simulator::run::moment;
 
-use super::batches::{Strictness, comparable};
+use super::batches::{Strictness, normalize_log};
 use super::case::{UnpackedCase, files_below, node_folders, relocate_config};
 use super::equivalence::CaseEquivalence;
 use super::exceptions::ExitCounts;
@@ -18,14 +18,14 @@ use super::kraftsim::Kraftsim;
 use super::placeholder::PlaceholderValues;
 use super::{CheckResult, differ};
 use crate::recorded::Batch;
-use crate::recorded::golden::{Phase, Segment, Server, SpecPhase};
-use crate::recorded::same::first_mismatch;
+use crate::recorded::golden::{Phase, PhaseSpec, Segment, Server};
+use crate::recorded::json_diff::first_mismatch;
 
-/// Rehearses every phase after the first `skipped`, and compares the log after the last one.
-pub(super) fn judge(
+/// Simulates and compares each phase from index `first_phase` on. The logs are compared only after the last phase.
+pub(super) fn check(
     kraftsim: &Kraftsim,
     case: &UnpackedCase,
-    skipped: usize,
+    first_phase: usize,
     exits: &mut ExitCounts,
 ) -> CheckResult<()> {
     let phases = &case.outcome.phases;
@@ -33,7 +33,7 @@ pub(super) fn judge(
         .iter()
         .zip(&case.spec.phases)
         .enumerate()
-        .skip(skipped)
+        .skip(first_phase)
     {
         let number = index + 1;
         let base = case.work_dir().join(format!("phase-{number}"));
@@ -83,7 +83,7 @@ struct RehearsalOutput {
 pub(super) fn node_args(
     base: &Path,
     expected: &Phase,
-    spec: &SpecPhase,
+    spec: &PhaseSpec,
 ) -> Result<Vec<String>, String> {
     let mut args = Vec::new();
     for (id, folder) in node_folders(base) {
@@ -103,7 +103,7 @@ fn rehearse(
     kraftsim: &Kraftsim,
     base: &Path,
     expected: &Phase,
-    spec: &SpecPhase,
+    spec: &PhaseSpec,
 ) -> Result<RehearsedPhase, String> {
     let mut args = ["rehearse", "--seeds", "1"].map(str::to_owned).to_vec();
     args.extend(node_args(base, expected, spec)?);
@@ -125,7 +125,7 @@ fn rehearse(
             output.exit, output.stderr_tail
         )
     })?;
-    // Status 1 means a violated invariant. This can also happen in cases where Kafka itself violates it.
+    // Status 1 means a violated invariant. That is expected where real Kafka violates it too.
     if !matches!(output.exit, Some(0 | 1)) {
         return Err(format!("exit {:?}: {}", output.exit, output.stderr_tail));
     }
@@ -166,7 +166,7 @@ impl Comparison<'_> {
     fn compare(&self) -> CheckResult<()> {
         let (expected, actual, number) = (self.expected, self.actual, self.number);
         let has_multiple_nodes = self.strictness() == Strictness::MultipleControllers;
-        // If several nodes can win and the leader differs from Kafka's, the sources are compared as a set.
+        // If several nodes can win and the leader differs from Kafka's, the bootstrap sources are compared as a set.
         let leader_differs =
             has_multiple_nodes && expected.leader.is_some() && expected.leader != actual.leader;
         for (id, node) in &expected.nodes {
@@ -175,7 +175,7 @@ impl Comparison<'_> {
             };
             self.compare_exit(id, node, simulated)?;
             if !leader_differs {
-                self.compare_source(id, node, simulated)?;
+                self.compare_bootstrap_source(id, node, simulated)?;
             }
         }
         if leader_differs {
@@ -208,7 +208,7 @@ impl Comparison<'_> {
         Ok(())
     }
 
-    fn compare_source(
+    fn compare_bootstrap_source(
         &self,
         id: &str,
         node: &Server,
@@ -216,7 +216,7 @@ impl Comparison<'_> {
     ) -> CheckResult<()> {
         let number = self.number;
         let source = source_kind(node.bootstrap_source.as_deref());
-        // It is random whether an exiting process reaches its activation (tests/tests/system/chance.rs).
+        // Whether the controller activates before its process exits depends on timing.
         if node.exited && [source.as_str(), &simulated.bootstrap_source].contains(&"none") {
             return Ok(());
         }
@@ -274,10 +274,12 @@ impl Comparison<'_> {
                 continue;
             };
             let batches = segments.iter().flat_map(|segment| &segment.batches);
-            let mut expected =
-                comparable(batches.map(|batch| placeholders.batch(batch)), strictness);
+            let mut expected = normalize_log(
+                batches.map(|batch| placeholders.resolve_batch(batch)),
+                strictness,
+            );
             let actual = self.actual.log.get(id).into_iter().flatten().cloned();
-            let mut actual = comparable(actual, strictness);
+            let mut actual = normalize_log(actual, strictness);
             if strictness == Strictness::MultipleControllers && node.exited {
                 // How far a server replicated the log before it exited depends on timing.
                 let common_len = expected.len().min(actual.len()).saturating_sub(1);

@@ -41,7 +41,6 @@ pub(super) fn uuid_bytes(text: &str) -> Option<Vec<u8>> {
         .filter(|bytes| bytes.len() == 16)
 }
 
-/// Whether the text contains a placeholder.
 pub(super) fn has_placeholder(text: &str) -> bool {
     text.match_indices('<').any(|(index, _)| {
         let rest = &text[index + 1..];
@@ -77,11 +76,12 @@ pub struct PlaceholderValues {
 impl PlaceholderValues {
     /// Collects the recorded ports and the known directory ids. An id is known if a file below `folder` contains it, as
     /// text or as 16 bytes. All other ids were generated later, and can have any value.
-    pub fn of(volatile: &Placeholders, folder: &Path) -> PlaceholderValues {
+    #[deprecated = "RENAME collect"]
+    pub fn of(placeholders: &Placeholders, folder: &Path) -> PlaceholderValues {
         let mut values = BTreeMap::new();
         for (kind, ports) in [
-            ("port", &volatile.ports),
-            ("broker-port", &volatile.broker_ports),
+            ("port", &placeholders.ports),
+            ("broker-port", &placeholders.broker_ports),
         ] {
             for (node, port) in ports {
                 values.insert(format!("<{kind}-{node}>"), Value::from(*port));
@@ -91,7 +91,7 @@ impl PlaceholderValues {
             .iter()
             .map(|(_, path)| fs::read(path).unwrap_or_default())
             .collect();
-        for (name, id) in &volatile.directories {
+        for (name, id) in &placeholders.directories {
             let raw = uuid_bytes(id);
             let is_stored = contents.iter().any(|content| {
                 contains_bytes(content, id.as_bytes())
@@ -110,11 +110,12 @@ impl PlaceholderValues {
     }
 
     /// Replaces the known placeholders in the records of a batch.
-    pub fn batch(&self, batch: &Batch) -> Batch {
+    pub fn resolve_batch(&self, batch: &Batch) -> Batch {
         batch.map_fields(|value| self.resolve(value))
     }
 
     /// Replaces every known placeholder in a text.
+    #[deprecated = "RENAME resolve_text"]
     pub fn filled_in(&self, text: &str) -> String {
         let values = self.values.iter();
         values.fold(text.to_owned(), |text, (name, value)| {

@@ -29,7 +29,7 @@ impl Differences {
         self.reasons.get(id).map(String::as_str)
     }
 
-    /// Whether a verdict is accepted: the case agrees, its difference has a known reason, or it is not judged.
+    /// Fails if an unlisted case differs from Kafka, or if a listed case does not.
     pub fn check_verdict(&self, id: &str, verdict: &Verdict) -> Result<(), String> {
         match (verdict, self.reason(id)) {
             (Verdict::Agree | Verdict::Skip(_), None) | (Verdict::Differ(_), Some(_)) => Ok(()),
@@ -39,7 +39,7 @@ impl Differences {
     }
 }
 
-/// The meaning of the first word in the name of a case.
+/// The groups of cases, as (name prefix, description).
 const GROUPS: [(&str, &str); 13] = [
     (
         "a",
@@ -96,7 +96,7 @@ impl VerdictCounts {
     }
 }
 
-/// Makes the page from the verdicts of all cases.
+/// Renders the page from the verdicts of all cases.
 pub fn page(verdicts: &[(String, Verdict)], differences: &Differences) -> String {
     let mut groups: BTreeMap<&str, VerdictCounts> = BTreeMap::new();
     let mut all = VerdictCounts::default();
@@ -176,7 +176,7 @@ mod tests {
 
     #[test]
     fn exactly_the_listed_cases_may_differ() {
-        let differences = Differences::parse("cell\treason\na-1\tchance\n");
+        let differences = Differences::parse("case\treason\na-1\tchance\n");
         let differ = Verdict::Differ("x".to_owned());
         assert!(differences.check_verdict("a-1", &differ).is_ok());
         assert!(differences.check_verdict("a-1", &Verdict::Agree).is_err());
@@ -193,7 +193,7 @@ mod tests {
         ];
         let page = page(
             &verdicts,
-            &Differences::parse("cell\treason\na-1\tchance\n"),
+            &Differences::parse("case\treason\na-1\tchance\n"),
         );
         assert!(
             page.contains("static and standalone quorum | 2 | 1 | 1 | 0 |"),

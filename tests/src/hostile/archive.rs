@@ -21,7 +21,7 @@ static CORPUS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
     ];
     let decompress = |case: &&str| {
         let compressed = std::fs::read(golden().join(case).join("input.tar.gz"));
-        let compressed = compressed.expect("the repository carries its cells");
+        let compressed = compressed.expect("the golden case is readable");
         let mut tar = Vec::new();
         let read = MultiGzDecoder::new(compressed.as_slice()).read_to_end(&mut tar);
         read.expect("a recorded archive is valid");
@@ -30,7 +30,7 @@ static CORPUS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
     cases.iter().map(decompress).collect()
 });
 
-/// Fields in the header of a member: position, length, and possible new contents.
+/// The tar header fields name, size, typeflag, linkname and prefix, as (offset, length, replacement values).
 const FIELDS: [(usize, usize, &[&[u8]]); 5] = [
     (
         0,
@@ -73,7 +73,7 @@ const FIELDS: [(usize, usize, &[&[u8]]); 5] = [
     (345, 155, &[b"..", b"/", b"a/b/c", b"\x1b]0;x\x07"]),
 ];
 
-/// A changed archive, possibly compressed.
+/// Generates a mutated archive, possibly compressed.
 pub fn archive(sampler: &mut Sampler<'_>) -> Vec<u8> {
     let mut tar = sampler.pick(&CORPUS).clone();
     for _ in 0..sampler.below(6) {
@@ -118,7 +118,7 @@ fn mutate(sampler: &mut Sampler<'_>, tar: &mut Vec<u8>) {
     }
 }
 
-/// Changes one field in the header of some member. Usually the checksum is correct.
+/// Overwrites one field of a random tar header, and usually recomputes the header checksum.
 fn mutate_header(sampler: &mut Sampler<'_>, tar: &mut [u8]) {
     let is_header = |offset: &usize| tar.get(offset + 257..offset + 262) == Some(b"ustar");
     let headers: Vec<usize> = (0..tar.len())
@@ -136,7 +136,7 @@ fn mutate_header(sampler: &mut Sampler<'_>, tar: &mut [u8]) {
     let value = sampler.pick(values);
     header[*start..start + length].fill(0);
     header[*start..start + value.len()].copy_from_slice(value);
-    if !sampler.once_in(8) {
+    if !sampler.one_in(8) {
         header[148..156].fill(b' ');
         let sum: u32 = header.iter().map(|byte| u32::from(*byte)).sum();
         header[148..156].copy_from_slice(format!("{sum:06o}\0 ").as_bytes());

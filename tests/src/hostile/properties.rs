@@ -104,7 +104,7 @@ pub fn properties(sampler: &mut Sampler<'_>, directory: &str) -> Vec<u8> {
         let index = sampler.below(lines.len() + 1);
         lines.insert(index, format!("{key}{separator}{value}"));
     }
-    if sampler.once_in(4) {
+    if sampler.one_in(4) {
         let index = sampler.below(lines.len());
         lines.remove(index);
     }

@@ -28,11 +28,12 @@ impl<'a> Sampler<'a> {
     }
 
     /// True with a probability of 1 / `times`.
-    pub fn once_in(&mut self, times: usize) -> bool {
+    pub fn one_in(&mut self, times: usize) -> bool {
         self.below(times) == times - 1
     }
 
     /// Consumes up to `max_len` bytes of the fuzzer's input.
+    #[deprecated = "RENAME take_bytes"]
     pub fn raw(&mut self, max_len: usize) -> &'a [u8] {
         let length = self.below(max_len + 1).min(self.bytes.len());
         let (raw, rest) = self.bytes.split_at(length);

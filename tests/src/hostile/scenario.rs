@@ -58,7 +58,7 @@ const EDGE_CASE_TOKENS: [&str; 22] = [
 pub fn scenario(sampler: &mut Sampler<'_>) -> String {
     let (lines, words) = &*CORPUS;
     let mut text = String::new();
-    if !sampler.once_in(16) {
+    if !sampler.one_in(16) {
         text.push_str("controllers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\n");
         let setup: &&str = sampler.pick(&["", "format all\n", "format all\nstart all\nrun 1s\n"]);
         text.push_str(setup);

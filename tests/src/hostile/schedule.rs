@@ -53,7 +53,7 @@ fn edge_case_value(sampler: &mut Sampler<'_>) -> Value {
 
 /// Replaces, adds or removes one value at a random position.
 fn mutate(sampler: &mut Sampler<'_>, value: &mut Value) {
-    if sampler.once_in(3) {
+    if sampler.one_in(3) {
         *value = edge_case_value(sampler);
         return;
     }
@@ -61,7 +61,7 @@ fn mutate(sampler: &mut Sampler<'_>, value: &mut Value) {
         Value::Object(fields) if !fields.is_empty() => {
             let names: Vec<String> = fields.keys().cloned().collect();
             let name = sampler.pick(&names).clone();
-            if sampler.once_in(6) {
+            if sampler.one_in(6) {
                 fields.remove(&name);
             } else if let Some(field) = fields.get_mut(&name) {
                 mutate(sampler, field);
@@ -91,7 +91,7 @@ fn shorten(line: &mut Value) {
 pub fn schedule(sampler: &mut Sampler<'_>) -> Vec<String> {
     let (inits, others) = &*CORPUS;
     let mut lines = vec![sampler.pick(inits).clone()];
-    if sampler.once_in(4) {
+    if sampler.one_in(4) {
         mutate(sampler, &mut lines[0]);
     }
     lines.push(json!({"cmd": "run", "ms": 2000, "step": 50}));
@@ -104,7 +104,7 @@ pub fn schedule(sampler: &mut Sampler<'_>) -> Vec<String> {
         lines.push(line);
     }
     let mut lines: Vec<String> = lines.iter().map(Value::to_string).collect();
-    if sampler.once_in(4) {
+    if sampler.one_in(4) {
         let raw = String::from_utf8_lossy(sampler.raw(64)).into_owned();
         let index = sampler.below(lines.len());
         lines.insert(index, raw.replace(['\n', '\r'], " "));

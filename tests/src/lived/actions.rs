@@ -1,4 +1,4 @@
-//! Translates the recorded actions into commands of a scenario.
+//! Replays the operator actions recorded on a real Kafka cluster by translating them into scenario commands.
 
 use records::NodeId;
 
@@ -33,21 +33,21 @@ impl Player<'_, '_, '_> {
             Operation::InterruptActivation(_) => return self.interrupt_activation(entry),
             Operation::Tool(tool) => {
                 self.delay_pending_registrations(&pending)?;
-                self.tool(entry, tool, &mut pending)?;
+                self.replay_tool(entry, tool, &mut pending)?;
             }
-            Operation::Save(action) => self.save(&action.save)?,
+            Operation::Save(action) => self.await_saved_log_start(&action.save)?,
         }
         self.await_effects(&pending)?;
         self.await_quiet_period(&entry.action)
     }
 
-    /// Delays registrations that came later in the recording.
+    /// Blocks the controller registrations in `pending`, so that they can be released in the recorded order.
     pub(super) fn delay_pending_registrations(
         &mut self,
         pending: &[LogEffect<'_>],
     ) -> StepResult<()> {
-        for item in pending {
-            if let LogEffect::Generated(batch) = item {
+        for effect in pending {
+            if let LogEffect::Generated(batch) = effect {
                 for id in batch.registered_controllers() {
                     if self.session.node(id).is_some() {
                         self.delay_registration(id)?;
@@ -58,7 +58,7 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    /// Waits, because the recorder waited until nothing was appended to the log for some time.
+    /// Runs for the idle period that followed the action in the recording.
     fn await_quiet_period(&mut self, action: &Action) -> StepResult<()> {
         if !matches!(
             action.operation,
@@ -66,7 +66,7 @@ impl Player<'_, '_, '_> {
         ) {
             return Ok(());
         }
-        let millis = (action.quiet.unwrap_or(0.7) * 1000.0) as u64;
+        let millis = (action.idle_secs.unwrap_or(0.7) * 1000.0) as u64;
         self.execute(&format!("run {millis}ms")).map(|_| ())
     }
 
@@ -96,7 +96,7 @@ impl Player<'_, '_, '_> {
 
     fn wipe(&mut self, action: &WipeNodes) -> StepResult<()> {
         for id in self.nodes(&action.wipe) {
-            self.execute(&match action.what.as_deref() {
+            self.execute(&match action.scope.as_deref() {
                 Some("metadata") => format!("remove {id}:__cluster_metadata-0"),
                 _ => format!("wipe {id}"),
             })?;
@@ -140,22 +140,21 @@ impl Player<'_, '_, '_> {
     /// Assigns a placeholder, such as `<dir-1>`, to a node's current directory id.
     pub(super) fn register_directory_id(&mut self, id: NodeId) {
         if let Some(machine) = self.session.world().machine(id) {
-            self.names.add_machine(machine);
+            self.id_placeholders.add_machine(machine);
         }
     }
 
-    /// Whether the recorded process, started in action `number`, registered in a later action or was stopped before it
-    /// could. If it kept running and never registered, the model must reproduce that without a delay.
+    /// Whether node `id`, started in action `number`, registered only in a later action or was stopped before it could register.
     pub(super) fn should_delay_registration(&self, number: u64, id: NodeId) -> bool {
         let later = self.recording.actions().iter();
         let later = later.skip_while(|entry| entry.number <= number);
         for (index, entry) in later.enumerate() {
             if let Some(position) = log_effects(entry)
                 .iter()
-                .position(|item| registers(item, id))
+                .position(|effect| is_registration_of(effect, id))
             {
-                // A registration at the start of an immediately following wait was not late. Delaying it would let an
-                // auto-join overtake it.
+                // If the next action is a wait that begins with the registration, the node registered promptly. A delay would
+                // reorder the registration after an auto-join.
                 return (index, position) != (0, 0)
                     || !matches!(entry.action.operation, Operation::Wait(_));
             }
@@ -189,16 +188,16 @@ impl Player<'_, '_, '_> {
         self.execute(&command)?;
         for id in &stopped_nodes {
             self.register_directory_id(*id);
-            if !pending.iter().any(|item| registers(item, *id))
+            if !pending.iter().any(|effect| is_registration_of(effect, *id))
                 && self.should_delay_registration(number, *id)
             {
                 self.delay_registration(*id)?;
             }
         }
         let batches = pending.iter().filter(
-            |item| matches!(item, LogEffect::Generated(batch) if !batch.registered_controllers().is_empty()),
+            |effect| matches!(effect, LogEffect::Generated(batch) if !batch.registered_controllers().is_empty()),
         );
-        let epochs = pending.iter().filter(|item| item.is_election());
+        let epochs = pending.iter().filter(|effect| effect.is_election());
         if batches.count() > 1 || epochs.count() > 1 {
             // The recorded nodes registered one after the other, in separate batches or after another election.
             for id in &stopped_nodes {
@@ -285,7 +284,7 @@ impl Player<'_, '_, '_> {
         }
     }
 
-    /// Nodes clean their logs at different times. Waits until these nodes have deleted their first segments.
+    /// Waits until `nodes` have deleted their first log segment.
     pub(super) fn await_log_cleanup(&mut self, nodes: &[NodeId]) -> StepResult<()> {
         for &id in nodes {
             let first = format!("{PARTITION}/{:020}.log", 0);
@@ -301,8 +300,8 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    /// Waits for the logs that were already cleaned when the recorder saved the directories.
-    fn save(&mut self, label: &str) -> StepResult<()> {
+    /// Waits for log cleanup on each node whose recorded directory, saved under `label`, lacks its first segment.
+    fn await_saved_log_start(&mut self, label: &str) -> StepResult<()> {
         let mut cleaned = Vec::new();
         let saved = self.recording.outcome.directories.get(label);
         for (node, files) in saved.into_iter().flatten() {
@@ -343,14 +342,14 @@ impl Player<'_, '_, '_> {
 
     /// Waits for the effects of an action one after the other.
     pub(super) fn await_effects(&mut self, pending: &[LogEffect<'_>]) -> StepResult<()> {
-        for item in pending {
-            match item {
+        for effect in pending {
+            match effect {
                 LogEffect::NewLeader(candidate, batch) => {
                     self.elect(*candidate)?;
                     self.await_commit(batch.end())?;
                 }
                 LogEffect::Injected(action, from, to) => {
-                    self.write(&format!("{action}/{from}-{to}"), "")?;
+                    self.inject_batches(&format!("{action}/{from}-{to}"), "")?;
                 }
                 LogEffect::Generated(batch) => {
                     let nodes = batch.registered_controllers();
@@ -366,7 +365,7 @@ impl Player<'_, '_, '_> {
     }
 
     /// Injects the recorded batches at `path` through the active controller.
-    pub(super) fn write(&mut self, path: &str, options: &str) -> StepResult<()> {
+    pub(super) fn inject_batches(&mut self, path: &str, options: &str) -> StepResult<()> {
         let id = self.recording.id();
         // Batches that stay uncommitted are written by an isolated leader.
         let state = if options.is_empty() {
@@ -385,6 +384,6 @@ impl Player<'_, '_, '_> {
     }
 }
 
-pub(super) fn registers(item: &LogEffect<'_>, id: NodeId) -> bool {
-    matches!(item, LogEffect::Generated(batch) if batch.registered_controllers().contains(&id))
+pub(super) fn is_registration_of(effect: &LogEffect<'_>, id: NodeId) -> bool {
+    matches!(effect, LogEffect::Generated(batch) if batch.registered_controllers().contains(&id))
 }

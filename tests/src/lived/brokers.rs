@@ -90,6 +90,7 @@ fn state(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> S
 }
 
 /// Replays a history. `None` if it has no brokers, or if it interrupts a controller in the middle of a write.
+#[deprecated = "RENAME compare_brokers"]
 pub fn judge_brokers(recording: &Recording) -> Option<BrokerVerdict> {
     let interrupts = |entry: &RecordedAction| {
         matches!(
@@ -112,7 +113,7 @@ pub fn judge_brokers(recording: &Recording) -> Option<BrokerVerdict> {
             session,
             file: &file,
             last_stopped: Vec::new(),
-            reconfigured: Vec::new(),
+            reconfigured_brokers: Vec::new(),
         };
         replay.run(&mut verdict)
     });
@@ -163,15 +164,15 @@ struct Replay<'r, 'l, 's> {
     session: Session<'l, 's>,
     file: &'r RefCell<Value>,
     last_stopped: Vec<NodeId>,
-    /// Brokers that have lost a log directory. Which replicas were in it is not reproduced.
-    reconfigured: Vec<NodeId>,
+    /// Brokers whose `log.dirs` changed. Their partitions are not compared, because replica placement on disks is not reproduced.
+    reconfigured_brokers: Vec<NodeId>,
 }
 
 impl Replay<'_, '_, '_> {
     /// Replays every action, and returns the first difference.
     fn run(&mut self, verdict: &mut BrokerVerdict) -> StepResult<Option<String>> {
         let dialect = Dialect::of(&Release::V4_4_0.rules());
-        let (mut theirs, mut ours) = (MetadataImage::empty(), MetadataImage::empty());
+        let (mut recorded, mut simulated) = (MetadataImage::empty(), MetadataImage::empty());
         let mut is_paused = false;
         for entry in self.recording.actions() {
             if let Operation::Signal(signal) = &entry.action.operation {
@@ -179,19 +180,19 @@ impl Replay<'_, '_, '_> {
             }
             let mut records = entry.records.iter().flat_map(|batch| &batch.records);
             is_paused &= !records.any(is_broker_record);
-            let before = theirs.clone();
+            let before = recorded.clone();
             for batch in entry.records.iter().filter(|batch| !batch.control) {
-                for record in &self.recording.outcome.volatile.batch(batch).records {
-                    apply_record(&mut theirs, record, &dialect)
+                for record in &self.recording.outcome.volatile.resolve_batch(batch).records {
+                    apply_record(&mut recorded, record, &dialect)
                         .expect("real Kafka has replayed it");
                 }
             }
-            self.adopt_epochs(entry);
+            self.patch_broker_epochs(entry);
             let mut difference = self.replay_action(entry, &mut verdict.generated)?;
-            let expected = state(&theirs, &before, &self.reconfigured);
+            let expected = state(&recorded, &before, &self.reconfigured_brokers);
             // Skip the comparison while a paused broker is not yet fenced: a simulated leader would still add it to an ISR.
             if difference.is_none() && entry.leader.is_some() && !is_paused {
-                difference = self.await_state(&expected, &mut ours)?;
+                difference = self.await_state(&expected, &mut simulated)?;
             }
             let violation = self.session.violations().first().map(ToString::to_string);
             if let Some(description) = difference.or(violation) {
@@ -205,8 +206,8 @@ impl Replay<'_, '_, '_> {
         Ok(None)
     }
 
-    /// A recorded unregistration must name the epoch that the broker has in the simulation.
-    fn adopt_epochs(&self, entry: &RecordedAction) {
+    /// Rewrites the recorded broker unregistrations to use the simulated broker epochs.
+    fn patch_broker_epochs(&self, entry: &RecordedAction) {
         let mut file = self.file.borrow_mut();
         let batches = file["actions"][entry.number as usize - 1]["records"]
             .as_array_mut()
@@ -240,17 +241,17 @@ impl Replay<'_, '_, '_> {
     ) -> StepResult<Option<String>> {
         let current_state = |run: &Run| {
             run.active_node()
-                .map(|node| state(node.image(), before, &self.reconfigured))
+                .map(|node| state(node.image(), before, &self.reconfigured_brokers))
         };
-        let mut trial = self.session.run().clone();
+        let mut lookahead = self.session.run().clone();
         let mut last_hash = None;
-        let is_reached = trial.run_until(STATE_TIMEOUT, |run| {
+        let is_reached = lookahead.run_until(STATE_TIMEOUT, |run| {
             let hash = run.active_node().map(|node| node.image().hash());
             std::mem::replace(&mut last_hash, hash) != hash
                 && current_state(run).as_ref() == Some(expected)
         });
         if !is_reached {
-            let actual = current_state(&trial).unwrap_or_default();
+            let actual = current_state(&lookahead).unwrap_or_default();
             let name = expected
                 .keys()
                 .chain(actual.keys())
@@ -266,10 +267,10 @@ impl Replay<'_, '_, '_> {
                 name.map_or("no controller is active".to_owned(), describe),
             ));
         }
-        *before = trial
+        *before = lookahead
             .active_node()
             .map_or_else(MetadataImage::empty, |node| node.image().clone());
-        let micros = (trial.now() - self.session.run().now()).as_micros();
+        let micros = (lookahead.now() - self.session.run().now()).as_micros();
         self.execute(&format!("run {}ms", micros / 1000 + 1))?;
         Ok(None)
     }
@@ -328,7 +329,7 @@ impl Replay<'_, '_, '_> {
             ))?,
             Operation::Configure(action) => {
                 for id in self.nodes(&action.configure) {
-                    self.reconfigured
+                    self.reconfigured_brokers
                         .extend(action.config.contains_key("log.dirs").then_some(id));
                     action
                         .config
@@ -405,7 +406,7 @@ impl Replay<'_, '_, '_> {
         let Some(command) = features::command(&args).filter(|_| is_sent) else {
             return Ok(None);
         };
-        let answer_index = self.session.responses().len();
+        let response_index = self.session.responses().len();
         // The tool took seconds to start, in which restarted controllers registered.
         for line in ["run 2s", &command, "run until answered within 40s"] {
             self.execute(line)?;
@@ -413,8 +414,10 @@ impl Replay<'_, '_, '_> {
         let actual = self
             .session
             .responses()
-            .get(answer_index)
-            .map_or("nothing".to_owned(), |(_, answer)| tools::code_of(answer));
+            .get(response_index)
+            .map_or("nothing".to_owned(), |(_, response)| {
+                tools::simulated_code(response)
+            });
         let expected = tools::recorded_code(entry);
         Ok(
             (actual != expected)
@@ -437,7 +440,7 @@ fn changes_partition(record: &Record) -> bool {
     record.kind == "PARTITION_CHANGE_RECORD"
 }
 
-/// The batches that a tool has caused itself. Of the partition changes in an election or a reassignment, that is only the first batch.
+/// The batches that an admin tool caused directly. For an election or a reassignment, only the first partition change batch counts.
 fn tool_batches(entry: &RecordedAction) -> Vec<&Batch> {
     let Operation::Tool(Tool { tool, .. }) = &entry.action.operation else {
         return Vec::new();

@@ -30,7 +30,6 @@ pub(super) struct CheckpointsVerdict {
     pub shifted_count: usize,
     /// The equal checkpoints, by node and offset.
     pub matched: BTreeSet<(NodeId, i64)>,
-    /// Descriptions of the differences.
     pub differences: Vec<String>,
 }
 
@@ -46,8 +45,7 @@ impl Checkpoints {
             };
             for file in machine.disk().files_in(PARTITION) {
                 if file.name.ends_with(".checkpoint") {
-                    // A new disk may contain another checkpoint with the same name. As in the recording, the last one
-                    // counts.
+                    // After a wipe, a name can be reused. Keep the latest file, as the recording does.
                     let key = (*id, file.name.to_owned());
                     self.files.insert(key, file.content());
                 }
@@ -59,13 +57,13 @@ impl Checkpoints {
     pub(super) fn compare(
         &self,
         recording: &Recording,
-        names: &IdPlaceholders,
-        theirs: &Log,
-        ours: &Log,
+        id_placeholders: &IdPlaceholders,
+        recorded: &Log,
+        simulated: &Log,
     ) -> CheckpointsVerdict {
         let (expected, actual) = (
-            recorded_checkpoints(recording, theirs),
-            self.simulated_records(names, ours),
+            recorded_checkpoints(recording, recorded),
+            self.simulated_records(id_placeholders, simulated),
         );
         let mut verdict = CheckpointsVerdict::default();
         let mut previous_offsets: BTreeMap<NodeId, i64> = BTreeMap::new();
@@ -73,16 +71,15 @@ impl Checkpoints {
             let (node, offset, _) = key;
             let since = previous_offsets.insert(*node, *offset).unwrap_or(0);
             match actual.get(key) {
-                Some(ours) if ours == records => {
+                Some(simulated) if simulated == records => {
                     verdict.equal_count += 1;
                     verdict.matched.insert((*node, *offset));
                 }
-                Some(ours) => verdict.differences.push(format!(
+                Some(simulated) => verdict.differences.push(format!(
                     "node {node}: the checkpoint of offset {offset} holds something else: {}",
-                    first_mismatch(records, ours)
+                    first_mismatch(records, simulated)
                 )),
-                // Offsets can differ: Kafka counts bytes from its first publication, and publishes several batches at
-                // once.
+                // Snapshot offsets can differ, because Kafka's metadata loader may publish several batches at once.
                 None if replay::is_snapshot_due(recording, since, *offset) => {
                     verdict.shifted_count += 1;
                 }
@@ -105,13 +102,18 @@ impl Checkpoints {
         verdict
     }
 
-    fn simulated_records(&self, names: &IdPlaceholders, ours: &Log) -> CheckpointRecords {
+    fn simulated_records(
+        &self,
+        id_placeholders: &IdPlaceholders,
+        simulated: &Log,
+    ) -> CheckpointRecords {
         let checkpoints = self.files.iter().filter_map(|((node, name), bytes)| {
             let (offset, epoch) = parse_snapshot_id(name)?;
-            let epoch_rank = ours.epoch_rank(epoch).unwrap_or(0);
-            let offset = ours.normalized_offset(offset);
+            let epoch_rank = simulated.epoch_rank(epoch).unwrap_or(0);
+            let offset = simulated.normalized_offset(offset);
             let batches = read_batches(name, bytes, 0).map_while(Result::ok);
-            let batch_records = batches.flat_map(|batch| simulated_batch(names, &batch).records);
+            let batch_records =
+                batches.flat_map(|batch| simulated_batch(id_placeholders, &batch).records);
             Some(((*node, offset, epoch_rank), records(batch_records)))
         });
         checkpoints.collect()
@@ -127,18 +129,22 @@ fn content_differences(recording: &Recording) -> Vec<String> {
         let Some((offset, _)) = parse_snapshot_id(name).filter(|(offset, _)| *offset > 0) else {
             continue;
         };
-        let theirs = decoded_records(recording, &checkpoint.decoded, &recording.outcome.volatile);
-        let ours = replayed_by_offset.entry(offset).or_insert_with(|| {
+        let recorded = decoded_records(
+            recording,
+            &checkpoint.content_key,
+            &recording.outcome.volatile,
+        );
+        let simulated = replayed_by_offset.entry(offset).or_insert_with(|| {
             Some(records(
-                replay::checkpoint_of(recording, offset)?.into_iter(),
+                replay::checkpoint_records(recording, offset)?.into_iter(),
             ))
         });
-        match ours {
-            Some(ours) if *ours == theirs => {}
-            Some(ours) => differences.push(format!(
+        match simulated {
+            Some(simulated) if *simulated == recorded => {}
+            Some(simulated) => differences.push(format!(
                 "{name} of node {} does not hold the log up to there: {}",
                 checkpoint.node,
-                first_mismatch(&theirs, ours)
+                first_mismatch(&recorded, simulated)
             )),
             None => differences.push(format!("{name}: the log up to there cannot be folded")),
         }
@@ -146,11 +152,10 @@ fn content_differences(recording: &Recording) -> Vec<String> {
     differences
 }
 
-/// The records of a decoded checkpoint.
-fn decoded_records(recording: &Recording, label: &str, volatile: &Placeholders) -> Vec<Value> {
+fn decoded_records(recording: &Recording, label: &str, placeholders: &Placeholders) -> Vec<Value> {
     let decoded = recording.outcome.checkpoints.get(label).into_iter();
     let batches = decoded.flat_map(|decoded| &decoded.batches);
-    records(batches.flat_map(|batch| volatile.batch(batch).records))
+    records(batches.flat_map(|batch| placeholders.resolve_batch(batch).records))
 }
 
 fn first_mismatch(expected: &[Value], actual: &[Value]) -> String {
@@ -161,7 +166,7 @@ fn first_mismatch(expected: &[Value], actual: &[Value]) -> String {
     }
 }
 
-fn recorded_checkpoints(recording: &Recording, theirs: &Log) -> CheckpointRecords {
+fn recorded_checkpoints(recording: &Recording, recorded: &Log) -> CheckpointRecords {
     let placeholders = shared_placeholders(recording);
     let checkpoints = recording
         .outcome
@@ -169,21 +174,21 @@ fn recorded_checkpoints(recording: &Recording, theirs: &Log) -> CheckpointRecord
         .iter()
         .filter_map(|checkpoint| {
             let (offset, epoch) = parse_snapshot_id(&checkpoint.name)?;
-            let epoch_rank = theirs.epoch_rank(epoch).unwrap_or(0);
+            let epoch_rank = recorded.epoch_rank(epoch).unwrap_or(0);
             let key = (
                 NodeId(checkpoint.node),
-                theirs.normalized_offset(offset),
+                recorded.normalized_offset(offset),
                 epoch_rank,
             );
             Some((
                 key,
-                decoded_records(recording, &checkpoint.decoded, &placeholders),
+                decoded_records(recording, &checkpoint.content_key, &placeholders),
             ))
         });
     checkpoints.collect()
 }
 
-/// The records of a checkpoint in a comparable form. Incarnation ids are random, so only their presence counts. Kafka
+/// The records of a checkpoint in a comparable form. Incarnation ids are random, so they are removed. Kafka
 /// iterates over maps whose order depends on identity hashes, so metadata records are sorted.
 fn records(all: impl Iterator<Item = Record>) -> Vec<Value> {
     let records = all.map(|mut record| {

@@ -14,9 +14,9 @@ use crate::recorded::lived::SavedFile;
 
 /// The parts of a directory that must agree.
 #[derive(Debug, Default)]
-struct Files {
+struct DirectorySummary {
     /// The contents of small files by name.
-    small_contents: BTreeMap<String, String>,
+    small_files: BTreeMap<String, String>,
     /// The base offsets of the segments.
     segments: BTreeSet<i64>,
     /// The offsets and epochs of the checkpoints.
@@ -27,7 +27,7 @@ struct Files {
     start: i64,
 }
 
-impl Files {
+impl DirectorySummary {
     /// Removes everything before an offset.
     fn truncate_before(&mut self, start: i64) {
         self.segments.retain(|base| *base > start || start == 0);
@@ -42,7 +42,7 @@ impl Files {
 
     /// All parts as text, by name.
     fn describe(&self) -> BTreeMap<String, String> {
-        let mut parts = self.small_contents.clone();
+        let mut parts = self.small_files.clone();
         for base in &self.segments {
             parts.insert(format!("segment from {base}"), String::new());
         }
@@ -66,7 +66,7 @@ impl Files {
 #[derive(Debug, Default)]
 pub(super) struct SavedDirectories {
     label: String,
-    nodes: BTreeMap<NodeId, Files>,
+    nodes: BTreeMap<NodeId, DirectorySummary>,
 }
 
 impl Player<'_, '_, '_> {
@@ -96,61 +96,69 @@ impl Player<'_, '_, '_> {
         let recorded_nodes = recording.outcome.directories.get(label).into_iter();
         for (node, files) in recorded_nodes.flatten() {
             let id = NodeId(node.parse().unwrap_or(-1));
-            let Some(ours) = saved.nodes.get_mut(&id) else {
+            let Some(simulated) = saved.nodes.get_mut(&id) else {
                 continue;
             };
-            let mut theirs = recorded_files(files, &self.theirs);
+            let mut recorded = recorded_files(files, &self.recorded);
             // Each node cleans its log at its own time, so only the common part is compared.
-            let start = theirs.start.max(ours.start);
+            let start = recorded.start.max(simulated.start);
             let is_common_start = |start: i64| start == 0 || matched.contains(&(id, start));
-            let comparable = is_common_start(theirs.start) && is_common_start(ours.start);
-            for files in [&mut theirs, ours] {
+            let has_comparable_segments =
+                is_common_start(recorded.start) && is_common_start(simulated.start);
+            for files in [&mut recorded, simulated] {
                 files.truncate_before(start);
                 files
                     .checkpoints
                     .retain(|(offset, _)| matched.contains(&(id, *offset)));
-                if !comparable {
-                    // After a fetched checkpoint, a new segment begins. This checkpoint has another offset in the simulation.
+                if !has_comparable_segments {
+                    // A fetched snapshot starts a new segment, so different snapshot offsets lead to different segments.
                     files.segments.clear();
                 }
             }
-            for mismatch in mismatches(&theirs.describe(), &ours.describe()) {
+            for mismatch in mismatches(&recorded.describe(), &simulated.describe()) {
                 differences.push(format!("{label}, node {node}: {mismatch}"));
             }
         }
         differences
     }
 
-    fn simulated_files(&self, disk: &SimDisk) -> Files {
-        let mut files = Files::default();
+    fn simulated_files(&self, disk: &SimDisk) -> DirectorySummary {
+        let mut files = DirectorySummary::default();
         for file in disk.files_in("/data") {
             let text = String::from_utf8_lossy(&file.content()).into_owned();
-            let text = self.names.replace_in_text(&text);
+            let text = self.id_placeholders.replace_in_text(&text);
             let lines: Vec<String> = text.lines().map(str::to_owned).collect();
-            add_file(&mut files, file.name, &lines, &self.ours);
+            add_file(&mut files, file.name, &lines, &self.simulated);
         }
         files
     }
 }
 
 /// The differences between two directories, including missing parts.
-fn mismatches(theirs: &BTreeMap<String, String>, ours: &BTreeMap<String, String>) -> Vec<String> {
-    let names: BTreeSet<&String> = theirs.keys().chain(ours.keys()).collect();
-    let mismatch = |name: &String| match (theirs.get(name), ours.get(name)) {
-        (Some(theirs), Some(ours)) if theirs == ours => None,
+fn mismatches(
+    recorded: &BTreeMap<String, String>,
+    simulated: &BTreeMap<String, String>,
+) -> Vec<String> {
+    let names: BTreeSet<&String> = recorded.keys().chain(simulated.keys()).collect();
+    let mismatch = |name: &String| match (recorded.get(name), simulated.get(name)) {
+        (Some(recorded), Some(simulated)) if recorded == simulated => None,
         // Whether there was an election without a winner depends on timing.
-        (Some(theirs), Some(ours)) if theirs.contains(NO_LEADER) || ours.contains(NO_LEADER) => {
+        (Some(recorded), Some(simulated))
+            if recorded.contains(NO_LEADER) || simulated.contains(NO_LEADER) =>
+        {
             None
         }
-        (Some(theirs), Some(ours)) => Some(format!("{name} says {theirs} there, {ours} here")),
+        (Some(recorded), Some(simulated)) => {
+            Some(format!("{name} says {recorded} there, {simulated} here"))
+        }
         (Some(_), None) => Some(format!("no {name} here")),
         (None, _) => Some(format!("{name} only here")),
     };
     names.into_iter().filter_map(mismatch).collect()
 }
 
-fn recorded_files(files: &[SavedFile], log: &Log) -> Files {
-    let mut directory = Files::default();
+fn recorded_files(files: &[SavedFile], log: &Log) -> DirectorySummary {
+    let mut directory = DirectorySummary::default();
     for file in files {
         let name = file.name.strip_prefix("data/").unwrap_or(&file.name);
         add_file(&mut directory, name, &file.text, log);
@@ -162,7 +170,7 @@ const NO_LEADER: &str = "an epoch without a leader";
 
 /// Adds the comparable parts of a file. Files that are being deleted, indexes and the marker of a clean shutdown do
 /// not count. Segments are compared by name, and checkpoints by offset and epoch.
-fn add_file(files: &mut Files, name: &str, lines: &[String], log: &Log) {
+fn add_file(files: &mut DirectorySummary, name: &str, lines: &[String], log: &Log) {
     let file = name.rsplit('/').next().unwrap_or(name);
     let content = match file {
         "quorum-state" => quorum_state(lines, log),
@@ -186,10 +194,10 @@ fn add_file(files: &mut Files, name: &str, lines: &[String], log: &Log) {
             return;
         }
     };
-    files.small_contents.insert(file.to_owned(), content);
+    files.small_files.insert(file.to_owned(), content);
 }
 
-/// The number of an epoch among the epochs that began in the log.
+/// Labels an epoch by its rank in the log, because absolute epoch numbers depend on timing.
 fn epoch_label(log: &Log, epoch: i64) -> String {
     match log.epoch_rank(epoch) {
         Some(epoch_rank) => format!("epoch no. {epoch_rank}"),
@@ -198,7 +206,7 @@ fn epoch_label(log: &Log, epoch: i64) -> String {
     }
 }
 
-/// The comparable part of `quorum-state`. Votes are random.
+/// The comparable part of `quorum-state`. The vote depends on timing, so it is masked.
 fn quorum_state(lines: &[String], log: &Log) -> String {
     let Ok(mut state) = serde_json::from_str::<Value>(&lines.join("")) else {
         return "no JSON".to_owned();

@@ -3,7 +3,7 @@
 use records::NodeId;
 use simulator::observer::JournalEvent;
 
-use super::actions::registers;
+use super::actions::is_registration_of;
 use super::header::ids;
 use super::player::{Player, StepResult, has_active_controller};
 use super::recording::{LogEffect, log_effects};
@@ -39,7 +39,7 @@ impl Player<'_, '_, '_> {
             // Only a follower with the longest log can win the next election.
             self.await_catch_up()?;
             self.execute(&format!("isolate {killed}"))?;
-            self.write(
+            self.inject_batches(
                 &format!("{number}/truncated/{first}-{last}"),
                 " uncommitted",
             )?;
@@ -52,7 +52,9 @@ impl Player<'_, '_, '_> {
             self.favour_candidate(*candidate)?;
             self.await_new_epoch(*candidate, batch)?;
             self.heal()?;
-            let registration_index = rest.iter().position(|item| registers(item, killed));
+            let registration_index = rest
+                .iter()
+                .position(|effect| is_registration_of(effect, killed));
             let (rest, last) = rest.split_at(registration_index.unwrap_or(rest.len()));
             self.await_effects(rest)?;
             self.restart_killed(
@@ -96,7 +98,7 @@ impl Player<'_, '_, '_> {
     /// Replays an interrupted activation: data batches are not replicated until one process becomes active for the second time.
     pub(super) fn interrupt_activation(&mut self, entry: &RecordedAction) -> StepResult<()> {
         let effects = log_effects(entry);
-        let leaders = effects.iter().take_while(|item| item.is_election());
+        let leaders = effects.iter().take_while(|effect| effect.is_election());
         let count = leaders.count();
         self.execute("drop data-fetch-response")?;
         let all = self.recording.voters();
@@ -105,12 +107,11 @@ impl Player<'_, '_, '_> {
             self.register_directory_id(*id);
         }
         self.delay_pending_registrations(&effects)?;
-        for (index, item) in effects[..count].iter().enumerate() {
-            let LogEffect::NewLeader(candidate, batch) = item else {
+        for (index, effect) in effects[..count].iter().enumerate() {
+            let LogEffect::NewLeader(candidate, batch) = effect else {
                 continue;
             };
-            // A leader began an epoch that no node followed, and then began again. The other nodes received none of
-            // its batches.
+            // If a leader is re-elected without having written data, no follower replicated its first epoch.
             let is_reelected = matches!(effects.get(index + 1), Some(LogEffect::NewLeader(next, _)) if next == candidate);
             let is_unreplicated = is_reelected && !has_data_in_epoch(entry, batch);
             if is_unreplicated {

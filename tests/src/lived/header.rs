@@ -67,8 +67,7 @@ pub(crate) fn header(recording: &Recording) -> String {
         }
     }
     for id in recording.controllers() {
-        // If there were proxies between the controllers, a controller has the address of its proxy. Here the
-        // simulated network replaces the proxies.
+        // If the recorded controller was behind a proxy, the simulated controller listens on the proxy's port.
         if let Some(port) = port_of(recording, id) {
             let _ = writeln!(text, "set {id} listeners CONTROLLER://127.0.0.1:{port}");
         }

@@ -1,4 +1,4 @@
-//! Replays a recorded cluster history, and compares the simulation (`ours`) with real Kafka (`theirs`).
+//! Replays a recorded cluster history, and compares the simulation with real Kafka.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use kraftsim::recorded;
 use simulator::scenario::run::{Files, Options, Session, run};
 use simulator::scenario::{VERSION, parse};
 
-use super::align::{Step, align, entries_match};
+use super::align::{DiffOp, align, entries_match};
 use super::brokers::{BrokerVerdict, judge_brokers};
 use super::header::header;
 use super::log::{Entry, Log};
@@ -29,6 +29,7 @@ pub struct ActionVerdict {
 
 /// The result for one cluster history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[deprecated = "RENAME HistoryVerdict"]
 pub struct LivedVerdict {
     pub title: String,
     pub actions: Vec<ActionVerdict>,
@@ -38,8 +39,7 @@ pub struct LivedVerdict {
     pub injected: usize,
     /// Number of records that the simulated cluster made itself, including registrations.
     pub generated: usize,
-    /// Number of recorded checkpoints that were also written by the simulation, with the same offset and content; and number of those
-    /// at another offset.
+    /// The number of recorded checkpoints that the simulation wrote (identically, at another offset).
     pub checkpoints: (usize, usize),
     pub exits: ExitCounts,
     /// The second replay, with simulated brokers. Its difference is also in `global_differences`.
@@ -50,12 +50,11 @@ pub struct LivedVerdict {
 
 impl LivedVerdict {
     /// Number of actions without differences.
-    pub fn agreeing(&self) -> usize {
+    pub fn matching_action_count(&self) -> usize {
         let agrees = |action: &&ActionVerdict| action.differences.is_empty();
         self.actions.iter().filter(agrees).count()
     }
 
-    /// All differences.
     pub fn differences(&self) -> Vec<String> {
         let actions = self.actions.iter().flat_map(|action| {
             let differences = action.differences.iter();
@@ -66,13 +65,13 @@ impl LivedVerdict {
             .collect()
     }
 
-    /// Whether there are no differences.
     pub fn agrees(&self) -> bool {
-        self.agreeing() == self.actions.len() && self.global_differences.is_empty()
+        self.matching_action_count() == self.actions.len() && self.global_differences.is_empty()
     }
 }
 
 /// Repeats a recorded history, and compares the results.
+#[deprecated = "RENAME compare_history"]
 pub fn judge(recording: &Recording) -> LivedVerdict {
     let mut verdict = judge_against(recording, recording);
     let mut load = |path: &str| load_batches(recording, path);
@@ -101,6 +100,7 @@ pub fn judge(recording: &Recording) -> LivedVerdict {
 }
 
 /// Repeats a recorded history, and compares the results with another recording of the same actions.
+#[deprecated = "RENAME compare_against"]
 pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
     let mut load = |path: &str| load_batches(recording, path);
     let session = match Session::begin(&header(recording), &mut load) {
@@ -117,7 +117,7 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
     let mut global_differences = Vec::new();
     let mut action_ends = Vec::new();
     let mut saved = Vec::new();
-    for (entry, recorded) in recording.actions().iter().zip(other.actions()) {
+    for (entry, expected_action) in recording.actions().iter().zip(other.actions()) {
         let number = entry.number;
         let description = &entry.action.description;
         player
@@ -126,12 +126,12 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
         if let Err(problem) = player.replay_action(entry) {
             player.report_difference(format!("cannot be said: {problem}"));
         }
-        player.collect_committed(&recorded.records);
+        player.collect_committed(&expected_action.records);
         player.compare_voters();
         if let Operation::Save(save) = &entry.action.operation {
             saved.push(player.capture_directories(&save.save));
         }
-        action_ends.push(player.theirs.entries.len());
+        action_ends.push(player.recorded.entries.len());
         verdicts.push(ActionVerdict {
             number,
             differences: std::mem::take(&mut player.differences),
@@ -145,17 +145,19 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
         &mut global_differences,
     );
     saved.push(player.capture_directories("final"));
-    let checkpoints =
-        player
-            .checkpoints
-            .compare(other, &player.names, &player.theirs, &player.ours);
+    let checkpoints = player.checkpoints.compare(
+        other,
+        &player.id_placeholders,
+        &player.recorded,
+        &player.simulated,
+    );
     for saved in saved {
         global_differences.extend(player.compare_directories(other, saved, &checkpoints.matched));
     }
     global_differences.extend(checkpoints.differences);
     global_differences.extend(processes::differences(
-        &processes::recorded(other),
-        &processes::simulated(player.session.journal()),
+        &processes::recorded_processes(other),
+        &processes::simulated_processes(player.session.journal()),
     ));
     let injected = recording.actions().iter().flat_map(|entry| {
         let updates = updates_features(entry);
@@ -164,22 +166,21 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
         injected.flat_map(|batch| &batch.records)
     });
     let injected = injected.filter(|record| !record.is_registration()).count();
-    let registrations: usize = player.ours.registrations.values().map(Vec::len).sum();
+    let registrations: usize = player.simulated.registrations.values().map(Vec::len).sum();
     LivedVerdict {
         title: recording.spec.title.clone(),
         actions: verdicts,
         exits: player.exceptions.compare(other, &mut global_differences),
         global_differences,
         injected,
-        generated: (player.ours.entries.len() + registrations).saturating_sub(injected),
+        generated: (player.simulated.entries.len() + registrations).saturating_sub(injected),
         checkpoints: (checkpoints.equal_count, checkpoints.shifted_count),
         brokers: None,
         scenario: player.session.text().to_owned(),
     }
 }
 
-/// A violated invariant is accepted only if the recording also shows the violation because of a known bug. The
-/// scenario lists the expected violations.
+/// Adds an `expect violation` line for each violated invariant. Returns the violations that no recorded Kafka bug explains.
 fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
     let violated = player.session.violations().iter();
     let ids: BTreeSet<&'static str> = violated.map(|violation| violation.id).collect();
@@ -221,7 +222,11 @@ fn compare_logs(
     verdicts: &mut [ActionVerdict],
     global_differences: &mut Vec<String>,
 ) {
-    let Player { theirs, ours, .. } = player;
+    let Player {
+        recorded,
+        simulated,
+        ..
+    } = player;
     let mut report = |index: usize, difference: String| {
         let action = action_ends.iter().position(|end| index < *end);
         match action.and_then(|action| verdicts.get_mut(action)) {
@@ -229,13 +234,13 @@ fn compare_logs(
             None => global_differences.push(difference),
         }
     };
-    // The difference of the offsets, and the part of it that additional records of one side explain.
+    // Drift is the offset difference between matching records. Records that only one log has explain part of the drift.
     let (mut reported_drift, mut explained_drift) = (0, 0);
-    let (mut only_theirs, mut only_ours) = (Vec::new(), Vec::new());
-    for step in align(&theirs.entries, &ours.entries) {
+    let (mut only_recorded, mut only_simulated) = (Vec::new(), Vec::new());
+    for step in align(&recorded.entries, &simulated.entries) {
         match step {
-            Step::Both(index, actual) => {
-                let (expected, actual) = (&theirs.entries[index], &ours.entries[actual]);
+            DiffOp::Both(index, actual) => {
+                let (expected, actual) = (&recorded.entries[index], &simulated.entries[actual]);
                 if !entries_match(expected, actual) {
                     report(
                         index,
@@ -248,30 +253,30 @@ fn compare_logs(
                     reported_drift = drift;
                 }
             }
-            Step::OnlyRecorded(index) => {
+            DiffOp::OnlyRecorded(index) => {
                 explained_drift -= 1;
-                let entry = &theirs.entries[index];
-                only_theirs.push(entry.raw_offset);
+                let entry = &recorded.entries[index];
+                only_recorded.push(entry.raw_offset);
                 report(index, format!("only there: {}", describe(entry)));
             }
-            Step::OnlySimulated(index, actual) => {
+            DiffOp::OnlySimulated(index, actual) => {
                 explained_drift += 1;
-                let entry = &ours.entries[actual];
-                only_ours.push(entry.raw_offset);
+                let entry = &simulated.entries[actual];
+                only_simulated.push(entry.raw_offset);
                 report(index, format!("only here: {}", describe(entry)));
             }
         }
     }
-    // A record that only one side has is reported once. It must cause no other difference.
-    for offset in only_theirs {
-        theirs.exclude_offset(offset);
+    // Exclude the unmatched records, which are already reported, so that they do not shift later comparisons.
+    for offset in only_recorded {
+        recorded.exclude_offset(offset);
     }
-    for offset in only_ours {
-        ours.exclude_offset(offset);
+    for offset in only_simulated {
+        simulated.exclude_offset(offset);
     }
-    compare_registrations(theirs, ours, global_differences);
+    compare_registrations(recorded, simulated, global_differences);
     if reported_drift == 0 && explained_drift == 0 {
-        compare_sizes(theirs, ours, global_differences);
+        compare_sizes(recorded, simulated, global_differences);
     }
 }
 
@@ -280,15 +285,18 @@ fn describe(entry: &Entry) -> String {
 }
 
 /// Checks that the processes of each controller registered equally often, with the same endpoints and features.
-fn compare_registrations(theirs: &Log, ours: &Log, global_differences: &mut Vec<String>) {
-    let names = theirs.registrations.keys().chain(ours.registrations.keys());
+fn compare_registrations(recorded: &Log, simulated: &Log, global_differences: &mut Vec<String>) {
+    let names = recorded
+        .registrations
+        .keys()
+        .chain(simulated.registrations.keys());
     let names: BTreeSet<&String> = names.collect();
     for name in names {
         let records_of = |log: &Log| -> Vec<Record> {
             let registrations = log.registrations.get(name).into_iter().flatten();
             registrations.map(|(_, record)| record.clone()).collect()
         };
-        let (expected, actual) = (records_of(theirs), records_of(ours));
+        let (expected, actual) = (records_of(recorded), records_of(simulated));
         if expected.len() != actual.len() {
             global_differences.push(format!(
                 "controller {name} registers {} times there, {} here",
@@ -306,9 +314,9 @@ fn compare_registrations(theirs: &Log, ours: &Log, global_differences: &mut Vec<
 }
 
 /// Compares the sizes of the batches that contain no random values.
-fn compare_sizes(theirs: &Log, ours: &Log, global_differences: &mut Vec<String>) {
-    for (offset, size) in &theirs.sizes {
-        match ours.sizes.get(offset) {
+fn compare_sizes(recorded: &Log, simulated: &Log, global_differences: &mut Vec<String>) {
+    for (offset, size) in &recorded.sizes {
+        match simulated.sizes.get(offset) {
             Some(actual) if actual != size => {
                 global_differences.push(format!(
                     "the batch of offset {offset} has {size} bytes there, {actual} here"

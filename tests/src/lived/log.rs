@@ -9,21 +9,21 @@ use simulator::SimDisk;
 
 use super::names::IdPlaceholders;
 use super::recording::Recording;
+use crate::recorded::json_diff::{RANDOM_FIELDS, is_empty, is_set};
 use crate::recorded::lived::Placeholders;
-use crate::recorded::same::{RANDOM_FIELDS, is_empty, is_set};
 use crate::recorded::{Batch as RecordedBatch, Record};
 
 /// The directory of the metadata partition on every simulated node.
 pub(crate) const PARTITION: &str = "/data/__cluster_metadata-0";
 
-/// One record that must agree.
+/// A normalized record.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Entry {
     /// The actual offset.
     pub raw_offset: i64,
-    /// The offset without repeated registrations.
+    /// The normalized offset, which does not count retried controller registrations.
     pub offset: i64,
-    /// The number of the epoch among the epochs that begin in this log.
+    /// The rank of the record's epoch in this log, counted from 1.
     pub epoch: usize,
     /// Type, version and fields, with placeholders instead of ids.
     pub record: Value,
@@ -71,9 +71,8 @@ impl Log {
         }
     }
 
-    /// Adds a registration. Each process of a controller generates a random incarnation id, so only the change of the id counts. If
-    /// the leader fails before it responds, a process registers again. This is random, so such a record does not
-    /// count.
+    /// Adds a controller registration, with a sequence number in place of its random incarnation id. A retried registration is
+    /// skipped, because retries depend on timing.
     fn register(&mut self, offset: i64, record: &Record) {
         let controller = record.field("controllerId").to_string();
         let known = self.incarnations.entry(controller.clone()).or_default();
@@ -105,7 +104,7 @@ impl Log {
         last.is_some_and(|(_, registration)| *registration.field("features") == normalize(features))
     }
 
-    /// The offset without repeated registrations.
+    /// Converts a log offset to one that does not count the excluded records.
     pub(crate) fn normalized_offset(&self, offset: i64) -> i64 {
         let before = self
             .excluded_offsets
@@ -192,7 +191,7 @@ pub fn batches_on(disk: &SimDisk) -> Vec<Batch> {
 }
 
 /// A batch of a simulated log or checkpoint in the format of the recorder, with placeholders instead of ids.
-pub(crate) fn simulated_batch(names: &IdPlaceholders, batch: &Batch) -> RecordedBatch {
-    let as_json = names.replace_in_value(&json::batch(batch, Secrets::Shown));
+pub(crate) fn simulated_batch(id_placeholders: &IdPlaceholders, batch: &Batch) -> RecordedBatch {
+    let as_json = id_placeholders.replace_in_value(&json::batch(batch, Secrets::Shown));
     serde_json::from_value(as_json).expect("kraftsim writes batches in the recorder's form")
 }

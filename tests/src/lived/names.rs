@@ -8,11 +8,11 @@ use simulator::{Machine, SimDisk};
 
 use crate::recorded::replace_strings;
 
-/// Replaces the ids of the simulated cluster by the names that the recording uses. For example, `<dir-3.2>` is the
+/// Replaces the ids of the simulated cluster by the placeholders that the recording uses. For example, `<dir-3.2>` is the
 /// second directory id of node 3.
 #[derive(Clone, Debug, Default)]
 pub struct IdPlaceholders {
-    names_by_id: BTreeMap<String, String>,
+    placeholders_by_id: BTreeMap<String, String>,
     counts: BTreeMap<NodeId, usize>,
 }
 
@@ -33,30 +33,33 @@ impl IdPlaceholders {
         }
     }
 
-    /// Adds a directory id of a node. Each further id gets a new name.
+    /// Adds a directory id of a node. Each further id gets a new placeholder.
     pub fn add_directory(&mut self, node: NodeId, id: &str) {
-        if id.is_empty() || self.names_by_id.contains_key(id) {
+        if id.is_empty() || self.placeholders_by_id.contains_key(id) {
             return;
         }
         let count = self.counts.entry(node).or_default();
         *count += 1;
-        let name = match *count {
+        let placeholder = match *count {
             1 => format!("<dir-{node}>"),
             number => format!("<dir-{node}.{number}>"),
         };
-        self.names_by_id.insert(id.to_owned(), name);
+        self.placeholders_by_id.insert(id.to_owned(), placeholder);
     }
 
-    /// Replaces all known ids in a text by their names.
+    /// Replaces all known ids in a text by their placeholders.
     pub fn replace_in_text(&self, text: &str) -> String {
-        let substitute = |text: String, (id, name): (&String, &String)| text.replace(id, name);
-        self.names_by_id.iter().fold(text.to_owned(), substitute)
+        let substitute =
+            |text: String, (id, placeholder): (&String, &String)| text.replace(id, placeholder);
+        self.placeholders_by_id
+            .iter()
+            .fold(text.to_owned(), substitute)
     }
 
-    /// Replaces all known ids in a JSON value by their names.
+    /// Replaces all known ids in a JSON value by their placeholders.
     pub fn replace_in_value(&self, value: &Value) -> Value {
-        let name_of = |id: &str| self.names_by_id.get(id).cloned().map(Value::String);
-        replace_strings(value, &name_of)
+        let placeholder_of = |id: &str| self.placeholders_by_id.get(id).cloned().map(Value::String);
+        replace_strings(value, &placeholder_of)
     }
 }
 
@@ -68,15 +71,18 @@ mod tests {
 
     #[test]
     fn each_new_id_gets_a_numbered_placeholder() {
-        let mut names = IdPlaceholders::default();
+        let mut placeholders = IdPlaceholders::default();
         for id in ["a1", "a1", "b2", ""] {
-            names.add_directory(NodeId(3), id);
+            placeholders.add_directory(NodeId(3), id);
         }
-        names.add_directory(NodeId(4), "c3");
-        assert_eq!(names.replace_in_text("x b2 c3"), "x <dir-3.2> <dir-4>");
+        placeholders.add_directory(NodeId(4), "c3");
+        assert_eq!(
+            placeholders.replace_in_text("x b2 c3"),
+            "x <dir-3.2> <dir-4>"
+        );
         let value = json!({"k": ["a1", "z"], "n": 1});
         assert_eq!(
-            names.replace_in_value(&value),
+            placeholders.replace_in_value(&value),
             json!({"k": ["<dir-3>", "z"], "n": 1})
         );
     }

@@ -17,17 +17,15 @@ use super::processes::Exceptions;
 use super::recording::Recording;
 use crate::recorded::Batch;
 
-/// The simulated cluster together with its recording. It executes commands, and stores the committed records of both
-/// sides.
+/// Replays a recording on a simulated cluster, and collects the committed records of both.
 pub(super) struct Player<'r, 'l, 's> {
     pub recording: &'r Recording,
     pub(super) session: Session<'l, 's>,
-    /// The names for the ids of the simulated cluster.
-    pub names: IdPlaceholders,
+    pub id_placeholders: IdPlaceholders,
     /// The records that real Kafka has committed so far.
-    pub theirs: Log,
+    pub recorded: Log,
     /// The records that the simulated cluster has committed so far.
-    pub ours: Log,
+    pub simulated: Log,
     pub(super) ends: EndOffsets,
     /// The checkpoints that were on the simulated disks.
     pub checkpoints: Checkpoints,
@@ -41,15 +39,13 @@ pub(super) struct Player<'r, 'l, 's> {
     pub(super) differences: Vec<String>,
 }
 
-/// The end offsets of two logs.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct EndOffsets {
-    /// End offset of the recorded log.
-    pub theirs: i64,
-    pub ours: i64,
+    pub recorded: i64,
+    pub simulated: i64,
 }
 
-/// An error that ends a step early: the command is unknown or impossible. This means a bug in the translation.
+/// The result of a replay step. An error means that the replay generated an invalid scenario command.
 pub(super) type StepResult<T> = Result<T, Problem>;
 
 impl<'r, 'l, 's> Player<'r, 'l, 's> {
@@ -57,9 +53,9 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Player {
             recording,
             session,
-            names: IdPlaceholders::default(),
-            theirs: Log::default(),
-            ours: Log::default(),
+            id_placeholders: IdPlaceholders::default(),
+            recorded: Log::default(),
+            simulated: Log::default(),
             ends: EndOffsets::default(),
             checkpoints: Checkpoints::default(),
             delayed_nodes: BTreeSet::new(),
@@ -70,12 +66,12 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     pub(super) fn execute(&mut self, command: &str) -> StepResult<Vec<String>> {
-        let printed = self.session.execute(command)?;
+        let output = self.session.execute(command)?;
         self.checkpoints
             .observe(self.session.world(), &self.recording.controllers());
         self.exceptions
             .observe(self.session.world(), self.session.journal());
-        Ok(printed)
+        Ok(output)
     }
 
     pub(super) fn report_difference(&mut self, difference: impl Into<String>) {
@@ -87,10 +83,10 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         &mut self,
         condition: &str,
         seconds: u64,
-        holds: impl Fn(&World) -> bool,
+        predicate: impl Fn(&World) -> bool,
     ) -> StepResult<bool> {
-        let mut trial = self.session.run().clone();
-        if trial.run_until(Time::from_secs(seconds), |run| holds(run.world())) {
+        let mut lookahead = self.session.run().clone();
+        if lookahead.run_until(Time::from_secs(seconds), |run| predicate(run.world())) {
             self.execute(&format!("run until {condition} within {seconds}s"))?;
             return Ok(true);
         }
@@ -98,7 +94,6 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Ok(false)
     }
 
-    /// The running controllers.
     pub(super) fn running(&self) -> Vec<NodeId> {
         let all = self.recording.controllers();
         all.into_iter()
@@ -161,7 +156,6 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         self.heal()
     }
 
-    /// Delays the registration of a controller.
     pub(super) fn delay_registration(&mut self, id: NodeId) -> StepResult<()> {
         self.delayed_nodes.insert(id);
         self.drop_registrations(id)
@@ -214,9 +208,9 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Ok(())
     }
 
-    /// Waits until our committed log contains as many records as the recorded log up to `their_end`.
-    pub(super) fn await_commit(&mut self, their_end: i64) -> StepResult<bool> {
-        let end = their_end - self.ends.theirs + self.ends.ours;
+    /// Waits until the simulated committed log contains as many records as the recorded log up to `recorded_end`.
+    pub(super) fn await_commit(&mut self, recorded_end: i64) -> StepResult<bool> {
+        let end = recorded_end - self.ends.recorded + self.ends.simulated;
         self.run_until(&format!("committed at-least {end}"), 40, move |world| {
             leader(world).and_then(|id| world.machine(id)?.node()?.replica().high_watermark())
                 >= Some(end)
@@ -224,25 +218,28 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Adds the newly committed records.
-    pub(super) fn collect_committed(&mut self, recorded: &[Batch]) {
+    pub(super) fn collect_committed(&mut self, batches: &[Batch]) {
         let placeholders = shared_placeholders(self.recording);
-        for batch in recorded {
-            if batch.offset < self.ends.theirs {
+        for batch in batches {
+            if batch.offset < self.ends.recorded {
                 continue;
             }
-            self.ends.theirs = batch.end();
-            self.theirs.push(&placeholders.batch(batch));
+            self.ends.recorded = batch.end();
+            self.recorded.push(&placeholders.resolve_batch(batch));
         }
         let Some((machine, end)) = self.committed_log() else {
             return;
         };
         let new_batches: Vec<_> = batches_on(machine.disk())
             .into_iter()
-            .filter(|batch| batch.base_offset() >= self.ends.ours && batch.next_offset() <= end)
+            .filter(|batch| {
+                batch.base_offset() >= self.ends.simulated && batch.next_offset() <= end
+            })
             .collect();
         for batch in new_batches {
-            self.ends.ours = batch.next_offset();
-            self.ours.push(&simulated_batch(&self.names, &batch));
+            self.ends.simulated = batch.next_offset();
+            self.simulated
+                .push(&simulated_batch(&self.id_placeholders, &batch));
         }
     }
 
@@ -251,11 +248,11 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         let Some(node) = self.session.leader().and_then(|id| self.session.node(id)) else {
             return;
         };
-        let mut entries = self.theirs.entries.iter();
+        let mut entries = self.recorded.entries.iter();
         let Some(entry) = entries.rfind(|entry| entry.record["type"] == "KRaftVoters") else {
             return;
         };
-        let mut theirs: Vec<String> = entry.record["data"]["voters"]
+        let mut recorded: Vec<String> = entry.record["data"]["voters"]
             .as_array()
             .into_iter()
             .flatten()
@@ -264,19 +261,23 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
                 format!("{}@{directory}", voter["voterId"])
             })
             .collect();
-        let mut ours: Vec<String> = node
+        let mut simulated: Vec<String> = node
             .replica()
             .voters()
             .voter_keys()
             .map(|key| {
                 let directory = key.directory_id_or_zero().to_string();
-                format!("{}@{}", key.id, self.names.replace_in_text(&directory))
+                format!(
+                    "{}@{}",
+                    key.id,
+                    self.id_placeholders.replace_in_text(&directory)
+                )
             })
             .collect();
-        theirs.sort();
-        ours.sort();
-        if theirs != ours {
-            self.report_difference(format!("voters {theirs:?} there, {ours:?} here"));
+        recorded.sort();
+        simulated.sort();
+        if recorded != simulated {
+            self.report_difference(format!("voters {recorded:?} there, {simulated:?} here"));
         }
     }
 

@@ -13,15 +13,14 @@ use crate::agree::{ExitCounts, bootstrap_records, source_kind};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Process {
     /// The exit reason, if the process exited on its own.
-    pub fault: Option<String>,
+    pub exit_reason: Option<String>,
     /// The activations that wrote bootstrap records, with the number of these records and their source.
     pub bootstraps: Vec<(u64, String)>,
 }
 
 type Processes = BTreeMap<NodeId, Vec<Process>>;
 
-/// The processes of the recorded controllers.
-pub(super) fn recorded(recording: &Recording) -> Processes {
+pub(super) fn recorded_processes(recording: &Recording) -> Processes {
     let controllers = recording.controllers();
     let mut processes = Processes::new();
     for server in &recording.outcome.servers {
@@ -29,9 +28,10 @@ pub(super) fn recorded(recording: &Recording) -> Processes {
         if !controllers.contains(&id) {
             continue;
         }
-        let fault = server.fatal.as_ref();
-        let fault = fault.map(|fatal| fatal.exceptions.first().unwrap_or(&fatal.message));
-        let fault = fault.map_or("?", String::as_str);
+        let exit_reason = server.fatal.as_ref();
+        let exit_reason =
+            exit_reason.map(|fatal| fatal.exceptions.first().unwrap_or(&fatal.message));
+        let exit_reason = exit_reason.map_or("?", String::as_str);
         let bootstraps = server.activation.iter().filter_map(|line| {
             let source = line.split_once("bootstrap source ").map(|(_, rest)| rest);
             let source = source.map(|source| source.trim_end_matches('.'));
@@ -39,15 +39,14 @@ pub(super) fn recorded(recording: &Recording) -> Processes {
             Some((bootstrap_records(line)?, source))
         });
         processes.entry(id).or_default().push(Process {
-            fault: (server.ended_by == "itself").then(|| fault.to_owned()),
+            exit_reason: (server.ended_by == "itself").then(|| exit_reason.to_owned()),
             bootstraps: bootstraps.collect(),
         });
     }
     processes
 }
 
-/// The processes of the simulated controllers.
-pub(super) fn simulated(journal: &[JournalEntry]) -> Processes {
+pub(super) fn simulated_processes(journal: &[JournalEntry]) -> Processes {
     let mut processes = Processes::new();
     for entry in journal {
         let Some(node) = entry.node else { continue };
@@ -55,12 +54,12 @@ pub(super) fn simulated(journal: &[JournalEntry]) -> Processes {
         match &entry.what {
             JournalEvent::Started(_) => node_processes.push(Process::default()),
             JournalEvent::Refused(reason) => node_processes.push(Process {
-                fault: Some(reason.clone()),
+                exit_reason: Some(reason.clone()),
                 ..Process::default()
             }),
             JournalEvent::Ended(reason) if reason != "killed" && reason != "stopped" => {
                 if let Some(process) = node_processes.last_mut() {
-                    process.fault = Some(reason.clone());
+                    process.exit_reason = Some(reason.clone());
                 }
             }
             JournalEvent::Active(_, text) => {
@@ -86,7 +85,9 @@ impl Exceptions {
                 .down_reason()
                 .is_some_and(simulator::DownReason::is_error_exit)
             {
-                let number = simulated(journal).get(&machine.id()).map_or(0, Vec::len);
+                let number = simulated_processes(journal)
+                    .get(&machine.id())
+                    .map_or(0, Vec::len);
                 self.0
                     .insert((machine.id(), number), machine.exit_exception());
             }
@@ -100,12 +101,12 @@ impl Exceptions {
         differences: &mut Vec<String>,
     ) -> ExitCounts {
         let mut exits = ExitCounts::default();
-        for (&(id, number), &ours) in &self.0 {
+        for (&(id, number), &simulated) in &self.0 {
             let servers = recording.outcome.servers.iter();
             let mut numbered_servers = (1..).zip(servers.filter(|server| server.node == id.0));
             if let Some((_, server)) = numbered_servers.find(|(position, _)| *position == number)
                 && server.ended_by == "itself"
-                && let Err(difference) = exits.compare(ours, &server.fatal)
+                && let Err(difference) = exits.compare(simulated, &server.fatal)
             {
                 differences.push(format!("process {number} of node {id}: {difference}"));
             }
@@ -131,11 +132,11 @@ fn parse_bootstrap(text: &str) -> Option<(u64, String)> {
 }
 
 /// The differences between the processes of both sides.
-pub(super) fn differences(theirs: &Processes, ours: &Processes) -> Vec<String> {
+pub(super) fn differences(recorded: &Processes, simulated: &Processes) -> Vec<String> {
     let mut differences = Vec::new();
-    for (id, expected) in theirs {
+    for (id, expected) in recorded {
         let empty = Vec::new();
-        let actual = ours.get(id).unwrap_or(&empty);
+        let actual = simulated.get(id).unwrap_or(&empty);
         if expected.len() != actual.len() {
             differences.push(format!(
                 "node {id}: {} processes there, {} here",
@@ -144,11 +145,11 @@ pub(super) fn differences(theirs: &Processes, ours: &Processes) -> Vec<String> {
             ));
         }
         for (number, (expected, actual)) in (1..).zip(expected.iter().zip(actual)) {
-            let describe_exit = |process: &Process| match &process.fault {
+            let describe_exit = |process: &Process| match &process.exit_reason {
                 Some(reason) => format!("ended by itself ({reason})"),
                 None => "did not end by itself".to_owned(),
             };
-            if expected.fault.is_some() != actual.fault.is_some() {
+            if expected.exit_reason.is_some() != actual.exit_reason.is_some() {
                 let (recorded, simulated) = (describe_exit(expected), describe_exit(actual));
                 differences.push(format!(
                     "process {number} of node {id}: {recorded} there, {simulated} here"
@@ -181,8 +182,8 @@ mod tests {
 
     #[test]
     fn an_exit_on_only_one_side_is_a_difference() {
-        let process = |fault: Option<&str>| Process {
-            fault: fault.map(str::to_owned),
+        let process = |exit_reason: Option<&str>| Process {
+            exit_reason: exit_reason.map(str::to_owned),
             bootstraps: Vec::new(),
         };
         let processes = |process: Process| Processes::from([(NodeId(1), vec![process])]);

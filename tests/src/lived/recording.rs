@@ -88,7 +88,7 @@ impl Recording {
         &self.spec.version
     }
 
-    /// A port in the recording.
+    /// The value of a port placeholder, such as `<port-1>`.
     pub fn port(&self, name: &str) -> Option<u16> {
         self.outcome.volatile.ports.get(name).copied()
     }
@@ -195,8 +195,7 @@ pub(super) fn is_injected(batch: &Batch, updates_features: bool) -> bool {
     let others: Vec<&str> = others.map(|record| record.kind.as_str()).collect();
     let is_generated = match others.first() {
         None => return false,
-        // A feature level can come with other records: eligible leader replicas need a `min.insync.replicas` for the
-        // cluster.
+        // A feature update can write other records too: enabling ELR sets the cluster-wide `min.insync.replicas`.
         Some(_) if updates_features && others.contains(&"FEATURE_LEVEL_RECORD") => true,
         Some(&"FEATURE_LEVEL_RECORD") => others
             .iter()

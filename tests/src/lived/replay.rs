@@ -15,7 +15,7 @@ const BYTES_BETWEEN_SNAPSHOTS: u64 = 20 * 1024 * 1024;
 
 /// Replays the recorded log up to an offset with the original ids, and returns the records of a checkpoint. `None` if
 /// the log cannot be replayed.
-pub(super) fn checkpoint_of(recording: &Recording, offset: i64) -> Option<Vec<Record>> {
+pub(super) fn checkpoint_records(recording: &Recording, offset: i64) -> Option<Vec<Record>> {
     let release: Release = recording.version().parse().ok()?;
     let dialect = Dialect::of(&release.rules());
     let mut image = MetadataImage::empty();
@@ -75,7 +75,7 @@ pub(super) fn apply_record(
 fn recorded_records(recording: &Recording) -> impl Iterator<Item = (i64, Record)> + '_ {
     let batches = recording.actions().iter().flat_map(|entry| &entry.records);
     batches.flat_map(move |batch| {
-        let resolved_batch = recording.outcome.volatile.batch(batch);
+        let resolved_batch = recording.outcome.volatile.resolve_batch(batch);
         (batch.offset..).zip(resolved_batch.records)
     })
 }

@@ -20,6 +20,7 @@ impl KnownDifferences {
     }
 
     /// The accepted differences in this repository.
+    #[deprecated = "RENAME load"]
     pub fn of_repository() -> Self {
         Self::parse(include_str!("../../lived-differences.tsv"))
     }
@@ -29,7 +30,7 @@ impl KnownDifferences {
         self.reasons.get(id).map(String::as_str)
     }
 
-    /// Whether a verdict is accepted: the case agrees, or its difference has a known reason.
+    /// Fails if an unlisted case differs from Kafka, or if a listed case does not.
     pub fn check_verdict(&self, id: &str, verdict: &LivedVerdict) -> Result<(), String> {
         match (verdict.agrees(), self.reason(id)) {
             (true, None) | (false, Some(_)) => Ok(()),
@@ -41,7 +42,7 @@ impl KnownDifferences {
     }
 }
 
-/// Makes the page `docs/generated/agreement-lived.md` from the verdicts.
+/// Renders `docs/generated/agreement-lived.md` from the verdicts.
 pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> String {
     let mut text = String::from(INTRODUCTION);
     text.push_str("\n| case | subject | actions | agree | generated records | injected records | checkpoints: same / at another offset | differences |\n");
@@ -54,7 +55,7 @@ pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> St
             "| {id} | {} | {} | {} | {} | {} | {equal_count} / {shifted_count} | {differences} |",
             verdict.title,
             verdict.actions.len(),
-            verdict.agreeing(),
+            verdict.matching_action_count(),
             verdict.generated,
             verdict.injected,
         );
@@ -68,7 +69,7 @@ pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> St
         verdicts.len(),
         total(|verdict| usize::from(verdict.agrees())),
         total(|verdict| verdict.actions.len()),
-        total(LivedVerdict::agreeing),
+        total(LivedVerdict::matching_action_count),
         total(|verdict| verdict.generated),
         total(|verdict| verdict.injected),
         total(|verdict| verdict.checkpoints.0),

@@ -10,7 +10,7 @@ use super::player::{Player, StepResult};
 use super::recording::LogEffect;
 use crate::recorded::lived::{Placeholders, RecordedAction, Tool};
 
-/// A replica in the description of the quorum: id, name of its directory, and other values.
+/// A replica in `kafka-metadata-quorum describe` output: (node id, directory id placeholder, remaining columns).
 type Row = (i32, String, Vec<String>);
 
 /// A voter or observer in the status of the quorum.
@@ -24,7 +24,7 @@ struct ReplicaDescription {
 
 impl Player<'_, '_, '_> {
     /// Sends the same request as a tool.
-    pub(super) fn tool(
+    pub(super) fn replay_tool(
         &mut self,
         entry: &RecordedAction,
         tool: &Tool,
@@ -67,15 +67,14 @@ impl Player<'_, '_, '_> {
         }
     }
 
-    /// Replays the records that the leader appended while a read-only tool ran, as far as the recorded answer
-    /// mentions them.
+    /// Replays the pending effects up to the log end offset that a `describe` command printed.
     fn await_described_effects(
         &mut self,
         entry: &RecordedAction,
         pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
         let end = described_end(entry).unwrap_or(i64::MAX);
-        let later = pending.iter().position(|item| match item {
+        let later = pending.iter().position(|effect| match effect {
             LogEffect::NewLeader(_, batch) | LogEffect::Generated(batch) => batch.end() > end,
             LogEffect::Injected(_, _, to) => *to >= end,
         });
@@ -85,7 +84,7 @@ impl Player<'_, '_, '_> {
         if !pending.is_empty() {
             return Ok(());
         }
-        // The description may be older than the end of the action. It shows the state at the time of the request.
+        // The output covers every record of this action, so update the end offsets before comparing.
         self.collect_committed(&entry.records);
         Ok(())
     }
@@ -112,7 +111,7 @@ impl Player<'_, '_, '_> {
         Some(format!("remove-voter {id} directory {directory}"))
     }
 
-    /// Sends a request, controls the election that it causes, and compares whether it was successful.
+    /// Sends an admin request and compares the error code. If the request caused an election, forces the recorded winner.
     pub(super) fn send_request(
         &mut self,
         entry: &RecordedAction,
@@ -122,7 +121,7 @@ impl Player<'_, '_, '_> {
         let next = pending
             .iter()
             .enumerate()
-            .find_map(|(index, item)| match *item {
+            .find_map(|(index, effect)| match *effect {
                 LogEffect::NewLeader(candidate, batch) => Some((index, candidate, batch)),
                 _ => None,
             });
@@ -133,7 +132,7 @@ impl Player<'_, '_, '_> {
         self.execute(command)?;
         self.run_until("answered", 40, |world| world.pending_admin_requests() == 0)?;
         let code = match self.session.responses().get(response_index) {
-            Some((_, admin_response)) => code_of(admin_response),
+            Some((_, admin_response)) => simulated_code(admin_response),
             None => "no answer".to_owned(),
         };
         let expected = recorded_code(entry);
@@ -182,7 +181,7 @@ impl Player<'_, '_, '_> {
     }
 
     fn compare_status(&mut self, entry: &RecordedAction, quorum: &DescribeQuorumResponse) {
-        let Some(ours) = &quorum.partition else {
+        let Some(simulated) = &quorum.partition else {
             return;
         };
         let printed = |name: &str| {
@@ -192,27 +191,30 @@ impl Player<'_, '_, '_> {
                 .filter_map(|line| line.strip_prefix(name));
             lines.next().unwrap_or_default().trim().to_owned()
         };
-        let leader = ours.current_voters.iter().chain(&ours.observers);
-        let mut leader = leader.filter(|state| state.replica.id.0 == ours.leader_id);
+        let leader = simulated.current_voters.iter().chain(&simulated.observers);
+        let mut leader = leader.filter(|state| state.replica.id.0 == simulated.leader_id);
         let end = leader.next().map_or(-1, |state| state.log_end_offset);
-        let min_end = ours
+        let min_end = simulated
             .current_voters
             .iter()
             .map(|state| state.log_end_offset)
             .min();
         let lag = end - min_end.unwrap_or(end);
-        let shift = self.ends.theirs - self.ends.ours;
+        let shift = self.ends.recorded - self.ends.simulated;
         // If the leader has never heard from a voter, the voter's offset is −1. Its lag is then the leader's end
         // offset plus one.
         let lag = lag + if min_end == Some(-1) { shift } else { 0 };
-        for (name, ours) in [
-            ("LeaderId:", ours.leader_id.to_string()),
-            ("HighWatermark:", (ours.high_watermark + shift).to_string()),
+        for (name, simulated) in [
+            ("LeaderId:", simulated.leader_id.to_string()),
+            (
+                "HighWatermark:",
+                (simulated.high_watermark + shift).to_string(),
+            ),
             ("MaxFollowerLag:", lag.to_string()),
         ] {
-            let theirs = printed(name);
-            if theirs != ours {
-                self.report_difference(format!("{name} {theirs} there, {ours} here"));
+            let recorded = printed(name);
+            if recorded != simulated {
+                self.report_difference(format!("{name} {recorded} there, {simulated} here"));
             }
         }
         let controllers = self.recording.controllers();
@@ -241,31 +243,31 @@ impl Player<'_, '_, '_> {
             sorted(states.iter().map(row))
         };
         let placeholders = super::log::shared_placeholders(self.recording);
-        for (role, label, ours) in [
-            ("voters", "CurrentVoters:", rows(&ours.current_voters)),
-            ("observers", "CurrentObservers:", rows(&ours.observers)),
+        for (role, label, simulated) in [
+            ("voters", "CurrentVoters:", rows(&simulated.current_voters)),
+            ("observers", "CurrentObservers:", rows(&simulated.observers)),
         ] {
-            let theirs = parse_rows(&with_ports(&printed(label), &placeholders));
-            if theirs != ours {
-                self.report_difference(format!("{role} {theirs:?} there, {ours:?} here"));
+            let recorded = parse_rows(&with_ports(&printed(label), &placeholders));
+            if recorded != simulated {
+                self.report_difference(format!("{role} {recorded:?} there, {simulated:?} here"));
             }
         }
     }
 
     fn compare_replication(&mut self, entry: &RecordedAction, quorum: &DescribeQuorumResponse) {
-        let Some(ours) = &quorum.partition else {
+        let Some(simulated) = &quorum.partition else {
             return;
         };
         let controllers = self.recording.controllers();
-        let shift = self.ends.theirs - self.ends.ours;
-        let leader_end = ours.current_voters.iter().chain(&ours.observers);
-        let leader_end = leader_end.filter(|state| state.replica.id.0 == ours.leader_id);
+        let shift = self.ends.recorded - self.ends.simulated;
+        let leader_end = simulated.current_voters.iter().chain(&simulated.observers);
+        let leader_end = leader_end.filter(|state| state.replica.id.0 == simulated.leader_id);
         let leader_end = leader_end
             .map(|state| state.log_end_offset)
             .max()
             .unwrap_or(-1);
         let row = |state: &ReplicaStateInfo, status: &str| {
-            let status = if state.replica.id.0 == ours.leader_id {
+            let status = if state.replica.id.0 == simulated.leader_id {
                 "Leader"
             } else {
                 status
@@ -279,11 +281,14 @@ impl Player<'_, '_, '_> {
             ];
             (state.replica.id.0, self.directory(state), columns.to_vec())
         };
-        let voters = ours
+        let voters = simulated
             .current_voters
             .iter()
             .map(|state| row(state, "Follower"));
-        let observers = ours.observers.iter().map(|state| row(state, "Observer"));
+        let observers = simulated
+            .observers
+            .iter()
+            .map(|state| row(state, "Observer"));
         let actual = sorted(voters.chain(observers));
         let rows = entry.output.iter().skip(1).filter_map(|line| {
             let fields: Vec<&str> = line.split('\t').map(str::trim).collect();
@@ -304,7 +309,7 @@ impl Player<'_, '_, '_> {
     fn directory(&self, state: &ReplicaStateInfo) -> String {
         let id = state.replica.directory_id.filter(|id| !id.is_reserved());
         id.map_or_else(String::new, |id| {
-            self.names.replace_in_text(&id.to_string())
+            self.id_placeholders.replace_in_text(&id.to_string())
         })
     }
 }
@@ -359,7 +364,7 @@ pub(crate) fn field<'a>(line: &'a str, label: &str) -> Option<&'a str> {
     rest.split_whitespace().next()
 }
 
-pub(super) fn code_of(admin_response: &AdminResponse) -> String {
+pub(super) fn simulated_code(admin_response: &AdminResponse) -> String {
     let code = match admin_response {
         AdminResponse::Raft(response) => match response {
             Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed) => {

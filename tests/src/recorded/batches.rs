@@ -23,7 +23,7 @@ pub struct Batch {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub noops_before: Option<u64>,
     pub records: Vec<Record>,
-    /// The action during which the recorder found the batch, if another action wrote it.
+    /// In a recorded sequence of operator actions, the number of the action that lists this batch, if an earlier action wrote it.
     #[serde(skip)]
     pub found_in_action: Option<u64>,
 }

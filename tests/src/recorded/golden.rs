@@ -1,4 +1,4 @@
-//! The cases of `tests/golden`: the steps that changed directories, and the results of servers and tools.
+//! The JSON format of the golden cases (`tests/golden`), which record how real Kafka servers and tools handle prepared directories.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ pub struct Spec {
     pub steps: Vec<Step>,
     /// The phases in which servers run.
     #[serde(default)]
-    pub phases: Vec<SpecPhase>,
+    pub phases: Vec<PhaseSpec>,
     /// The recovery procedure that was applied before the last phase, as `kraftsim diagnose` describes it.
     #[serde(rename = "way_out")]
     pub recovery_procedure: Option<String>,
@@ -50,7 +50,7 @@ pub struct Format {
 
 /// A phase in which servers run.
 #[derive(Clone, Debug, Deserialize)]
-pub struct SpecPhase {
+pub struct PhaseSpec {
     pub version: Releases,
     /// The steps before the phase.
     #[serde(default)]
@@ -89,7 +89,8 @@ pub struct Outcome {
     /// The final log of each node.
     #[serde(default)]
     pub log: BTreeMap<String, Vec<Segment>>,
-    /// The values of the placeholders.
+    #[serde(rename = "volatile")]
+    #[deprecated = "RENAME placeholders"]
     pub volatile: Placeholders,
 }
 
@@ -129,12 +130,12 @@ pub struct Server {
     pub version: Option<String>,
     pub exited: bool,
     pub fatal: Option<LoggedError>,
-    /// The errors in its log.
+    /// The errors in the server's log.
     #[serde(default)]
     pub errors: Vec<LoggedError>,
-    /// The source of its bootstrap records, as its log describes it.
+    /// The source of the bootstrap records, as the server's log describes it.
     pub bootstrap_source: Option<String>,
-    /// The lines of its log about activations.
+    /// The lines of the server's log about activations.
     #[serde(default)]
     pub activation: Vec<String>,
 }
@@ -150,7 +151,7 @@ pub struct LoggedError {
 
 impl LoggedError {
     /// Whether the process exits because of this error.
-    pub fn ends_process(&self) -> bool {
+    pub fn is_fatal(&self) -> bool {
         ["Encountered fatal fault", "Exiting Kafka"]
             .iter()
             .any(|start| self.message.starts_with(start))
@@ -163,7 +164,7 @@ pub struct Segment {
     pub batches: Vec<Batch>,
 }
 
-/// The values of the placeholders in the recorded run.
+/// The random ids and ports of the recorded run, which the results replace with placeholders such as `<dir-1>`.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct Placeholders {
     /// The ports of the controllers, by node.

@@ -58,7 +58,7 @@ pub struct Outcome {
     pub actions: Vec<RecordedAction>,
     /// Checkpoint files, in the order in which they were first found.
     #[serde(default)]
-    pub checkpoints_seen: Vec<SeenCheckpoint>,
+    pub checkpoints_seen: Vec<CheckpointFile>,
     /// The contents of checkpoint files, by label.
     #[serde(default)]
     pub checkpoints: BTreeMap<String, DecodedCheckpoint>,
@@ -67,7 +67,8 @@ pub struct Outcome {
     pub directories: BTreeMap<String, BTreeMap<String, Vec<SavedFile>>>,
     #[serde(default)]
     pub servers: Vec<Process>,
-    /// The values of the placeholders.
+    #[serde(rename = "volatile")]
+    #[deprecated = "RENAME placeholders"]
     pub volatile: Placeholders,
 }
 
@@ -98,8 +99,8 @@ pub struct RecordedAction {
 pub struct Action {
     /// The kind of action with its parameters.
     pub operation: Operation,
-    /// How many seconds without any append the recorder waited for afterwards.
-    pub quiet: Option<f64>,
+    /// After the action, the recorder waited until the log had been idle for this many seconds.
+    pub idle_secs: Option<f64>,
     /// Description of the action on one line.
     pub description: String,
 }
@@ -168,14 +169,14 @@ operations! {
         version: Option<String>,
         /// Whether a server is allowed to exit.
         #[serde(default)] may_fail: bool,
-        /// How many seconds a leader was waited for.
+        /// How long to wait for a leader, in seconds.
         timeout: Option<u64>,
     }
     /// `{"stop": NODES, …}`
     StopNodes {
         stop: Nodes,
         /// `term` or `kill9`.
-        how: Option<String>,
+        #[serde(rename = "how")] signal: Option<String>,
         /// The nodes that were stopped.
         #[serde(default)] stopped: Vec<i32>,
         /// Whether another leader is then elected.
@@ -191,7 +192,7 @@ operations! {
     WipeNodes {
         wipe: Nodes,
         /// `metadata` deletes only the metadata partition; the default is all files.
-        what: Option<String>,
+        #[serde(rename = "what")] scope: Option<String>,
     }
     /// `{"configure": NODES, …}`
     ConfigureNodes {
@@ -212,13 +213,12 @@ operations! {
         after_bytes: Option<u64>,
         /// The leader that was killed.
         killed: Option<i32>,
-        /// The next leader.
-        then_led: Option<i32>,
+        #[serde(rename = "then_led")] next_leader: Option<i32>,
     }
     /// `{"interrupt_activation": …}`
     InterruptActivation {
         interrupt_activation: Map<String, Value>,
-        /// The width of the time window.
+        /// The maximum number of output characters to record.
         width: Option<u64>,
     }
     /// `{"tool": WORD, …}`
@@ -232,7 +232,7 @@ operations! {
         /// Files to which the arguments refer.
         #[serde(default)] files: BTreeMap<String, String>,
         /// Parts of the output that are kept for later arguments.
-        #[serde(default)] remember: BTreeMap<String, String>,
+        #[serde(default, rename = "remember")] captures: BTreeMap<String, String>,
     }
     /// `{"save": LABEL}`
     Save {
@@ -242,7 +242,7 @@ operations! {
 
 impl StopNodes {
     pub(crate) fn scenario_verb(&self) -> &'static str {
-        let is_graceful = self.how.as_deref() == Some("term");
+        let is_graceful = self.signal.as_deref() == Some("term");
         if is_graceful { "stop" } else { "crash" }
     }
 }
@@ -259,16 +259,15 @@ impl SignalNodes {
 #[serde(untagged)]
 pub enum Wait {
     Seconds(f64),
-    /// Nodes that have the whole log of the leader.
+    /// Nodes have caught up with the leader.
     CaughtUp {
-        /// The nodes, or the start of the measurement.
         caught_up: Value,
     },
-    /// A log whose first segments were deleted.
+    /// The first segments of the log have been deleted.
     LogStart {
         log_start: bool,
     },
-    /// A number of checkpoints.
+    /// This many snapshots have been written.
     Snapshots {
         snapshots: u64,
         /// Maximum number of seconds.
@@ -282,12 +281,12 @@ impl<'de> Deserialize<'de> for Action {
         let mut fields = Map::deserialize(deserializer)?;
         let description = describe(&fields);
         fields.remove("note");
-        let quiet = fields.remove("quiet").and_then(|seconds| seconds.as_f64());
+        let idle_secs = fields.remove("quiet").and_then(|seconds| seconds.as_f64());
         let kind = Operation::deserialize(Value::Object(fields))
             .map_err(|error| D::Error::custom(format!("{description}: {error}")))?;
         Ok(Action {
             operation: kind,
-            quiet,
+            idle_secs,
             description,
         })
     }
@@ -310,11 +309,12 @@ fn describe(action: &Map<String, Value>) -> String {
 
 /// A checkpoint file on the disk of a controller.
 #[derive(Clone, Debug, Deserialize)]
-pub struct SeenCheckpoint {
+pub struct CheckpointFile {
     pub node: i32,
     pub name: String,
     /// The key of the content in [`Outcome::checkpoints`].
-    pub decoded: String,
+    #[serde(rename = "decoded")]
+    pub content_key: String,
 }
 
 /// The content of a checkpoint file.
@@ -341,12 +341,12 @@ pub struct Process {
     pub ended_by: String,
     /// The reason, if it exited.
     pub fatal: Option<LoggedError>,
-    /// The lines of its log about activations.
+    /// The log lines about controller activation.
     #[serde(default)]
     pub activation: Vec<String>,
 }
 
-/// The values of the placeholders in the recorded run.
+/// The random ids and ports of the recorded run, which the results replace with placeholders such as `<dir-1>`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Placeholders {
     /// Ids and other random values.
@@ -356,7 +356,7 @@ pub struct Placeholders {
 
 impl Placeholders {
     /// Replaces the placeholders in a batch by ids and ports.
-    pub fn batch(&self, batch: &Batch) -> Batch {
+    pub fn resolve_batch(&self, batch: &Batch) -> Batch {
         let placeholders = serde_json::json!(self);
         let resolve =
             |value: &Value| kraftsim::recorded::resolve_placeholders(value, &placeholders);

@@ -2,14 +2,14 @@
 //! of kraftsim in the same format is read with the same types.
 //!
 //! Reading order: [`batches`] (batches and records, which are the same in all recordings), [`golden`]
-//! (`tests/golden`), [`lived`] (`tests/lived`), [`driven`] (responses of `kafka-oracle drive` and `kraftsim drive`),
-//! [`same`] (compares two values).
+//! (`tests/golden`), [`lived`] (`tests/lived`), [`driver`] (responses of `kafka-oracle drive` and `kraftsim drive`),
+//! [`json_diff`] (compares two values).
 
 pub mod batches;
-pub mod driven;
+pub mod driver;
 pub mod golden;
+pub mod json_diff;
 pub mod lived;
-pub mod same;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -6,14 +6,14 @@ use super::Generator;
 use super::brokers::BROKERS;
 
 /// A key, its usual values, and unusual ones.
-type Key = (
+type ConfigKey = (
     &'static str,
     &'static [&'static str],
     &'static [&'static str],
 );
 
 #[rustfmt::skip]
-const TOPIC_KEYS: [Key; 13] = [
+const TOPIC_KEYS: [ConfigKey; 13] = [
     ("cleanup.policy", &["compact", "delete", "compact,delete"], &["", "keep", "delete,delete", "compact,", ",", " compact", ",delete"]),
     ("cleanup.policy", &["compact", "delete"], &["compact, delete"]),
     ("leader.replication.throttled.replicas", &["0:11", "0:11,1:12", "1:12"], &["*", "", "x", "0:11,,2:13"]),
@@ -30,7 +30,7 @@ const TOPIC_KEYS: [Key; 13] = [
 ];
 
 #[rustfmt::skip]
-const BROKER_KEYS: [Key; 10] = [
+const BROKER_KEYS: [ConfigKey; 10] = [
     ("log.cleanup.policy", &["compact", "delete"], &["", "a,,b", "x,"]),
     ("metric.reporters", &["a.B", "a.B,c.D"], &[","]),
     ("ssl.cipher.suites", &["A", "B,A"], &[" A"]),
@@ -64,7 +64,7 @@ const HOSTS: [&str; 14] = [
 impl Generator {
     /// Sends a few requests, usually to the active controller.
     pub(super) fn send_admin_requests(&mut self) {
-        if self.view.active().is_empty() && !self.rng.chance(1, 5) {
+        if self.view.active_controllers().is_empty() && !self.rng.chance(1, 5) {
             return self.execute(
                 json!({ "cmd": "run", "ms": 4000, "step": 100, "until": { "active": true } }),
             );
@@ -170,7 +170,7 @@ impl Generator {
         }
     }
 
-    fn config(&mut self, keys: &[Key]) -> Value {
+    fn config(&mut self, keys: &[ConfigKey]) -> Value {
         let (name, usual, unusual) = self.one_of(keys);
         let value = self.pick_biased(usual, unusual);
         match self.rng.below(60) {
@@ -253,7 +253,7 @@ impl Generator {
     }
 
     /// Picks an enum code, usually one of `valid`.
-    fn code(&mut self, valid: &[i8]) -> i8 {
+    fn enum_code(&mut self, valid: &[i8]) -> i8 {
         if self.rng.chance(1, 50) {
             self.one_of(&[0, 0, 1, 2, 99, -1])
         } else {
@@ -268,25 +268,25 @@ impl Generator {
             self.one_of(&["*", "10.0.0.1"])
         };
         json!({
-            "resourceType": self.code(&[2, 2, 2, 3, 4, 7]),
+            "resourceType": self.enum_code(&[2, 2, 2, 3, 4, 7]),
             "resourceName": self.pick_biased(&["a", "ab", "b", "*"], &["", "kafka-cluster"]),
-            "resourcePatternType": self.code(&[3, 3, 4]),
+            "resourcePatternType": self.enum_code(&[3, 3, 4]),
             "principal": self.pick_biased(&["User:alice", "User:bob"], &["alice", "", ":", "User:*"]),
             "host": host,
-            "operation": self.code(&[2, 3, 3, 3, 4, 14, 15]),
-            "permissionType": self.code(&[3, 3, 3, 2]),
+            "operation": self.enum_code(&[2, 3, 3, 3, 4, 14, 15]),
+            "permissionType": self.enum_code(&[3, 3, 3, 2]),
         })
     }
 
     fn acl_filter(&mut self) -> Value {
         json!({
-            "resourceTypeFilter": self.code(&[1, 1, 2]),
+            "resourceTypeFilter": self.enum_code(&[1, 1, 2]),
             "resourceNameFilter": self.one_of(&[None, None, Some("a"), Some("abc"), Some("*")]),
-            "patternTypeFilter": self.code(&[1, 1, 2, 2, 3, 4]),
+            "patternTypeFilter": self.enum_code(&[1, 1, 2, 2, 3, 4]),
             "principalFilter": self.one_of(&[None, None, Some("User:alice")]),
             "hostFilter": self.pick_biased(&[None], &[Some("*"), Some("10.0.0.1")]),
-            "operation": self.code(&[1, 1, 1, 1, 3, 2, 15]),
-            "permissionType": self.code(&[1, 1, 1, 3, 2]),
+            "operation": self.enum_code(&[1, 1, 1, 1, 3, 2, 15]),
+            "permissionType": self.enum_code(&[1, 1, 1, 3, 2]),
         })
     }
 

@@ -16,7 +16,7 @@ impl Generator {
             }
             let (epoch, noops) = (self.view.state(node).epoch, 1 + self.rng.below(4));
             if !self.profile.has_controllers && self.rng.chance(1, 3) {
-                return self.append_any(node, epoch);
+                return self.append_random_records(node, epoch);
             }
             self.execute(json!({ "cmd": "append", "node": node, "epoch": epoch, "noops": noops }));
         }
@@ -71,9 +71,8 @@ impl Generator {
         self.execute(command);
     }
 
-    /// Appends records with strings that are too long, alone or together with others. Then appends normal records,
-    /// whose timestamps show the batch to which they belong.
-    pub(super) fn append_unwritable(&mut self) {
+    /// Tries to append a record with an oversized string. A valid append follows, to expose any state that the failure left behind.
+    pub(super) fn append_oversized_record(&mut self) {
         if self.profile.has_controllers && self.rng.chance(4, 5) {
             let Some(node) = self.pick_controller() else {
                 return;
@@ -119,7 +118,7 @@ impl Generator {
 
     /// Creates a snapshot at the default offset, or sometimes at a random offset.
     pub(super) fn snapshot(&mut self) {
-        if let Some(node) = self.pick(&self.view.with_high_watermark()) {
+        if let Some(node) = self.pick(&self.view.nodes_with_high_watermark()) {
             let epoch = self.view.last_epoch(node);
             let mut command =
                 json!({ "cmd": "snapshot", "node": node, "epoch": epoch, "noops": 2 });
@@ -131,28 +130,28 @@ impl Generator {
         }
     }
 
-    /// Creates checkpoints with any offset and epoch, deletes the start of a log, or removes its end.
+    /// Creates a snapshot, advances the clock to trigger log cleanup, or restarts a node with a truncated or wiped log.
     pub(super) fn snapshot_or_truncate(&mut self) {
         match self.rng.below(10) {
-            0..5 => self.snapshot_of_any_offset(),
+            0..5 => self.snapshot_at_random_offset(),
             5..7 => self.move_clock(60_000),
             7..9 => {
-                if let Some(node) = self.pick(&self.view.up()) {
+                if let Some(node) = self.pick(&self.view.running_nodes()) {
                     let end = self.view.state(node).log_end.max(0) as u64;
                     let keep = self.rng.below(end + 2);
                     self.execute(json!({ "cmd": "restart", "node": node, "keep_below": keep }));
                 }
             }
             _ => {
-                if let Some(node) = self.pick(&self.view.up()) {
+                if let Some(node) = self.pick(&self.view.running_nodes()) {
                     self.execute(json!({ "cmd": "restart", "node": node, "wipe": true }));
                 }
             }
         }
     }
 
-    fn snapshot_of_any_offset(&mut self) {
-        let Some(node) = self.pick(&self.view.up()) else {
+    fn snapshot_at_random_offset(&mut self) {
+        let Some(node) = self.pick(&self.view.running_nodes()) else {
             return;
         };
         let state = self.view.state(node);

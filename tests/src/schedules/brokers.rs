@@ -10,7 +10,7 @@ const TOPICS: [&str; 5] = ["a", "b", "c.d", "c_d", "e"];
 impl Generator {
     /// Sends one request, usually to the active controller.
     pub(super) fn send_broker_request(&mut self) {
-        if self.view.active().is_empty() && !self.rng.chance(1, 20) {
+        if self.view.active_controllers().is_empty() && !self.rng.chance(1, 20) {
             return;
         }
         let Some(node) = self.pick_controller() else {
@@ -29,7 +29,7 @@ impl Generator {
             89..95 => self.reassignment(),
             95..98 => self.directory_assignment(),
             _ => {
-                let all = self.profile.all();
+                let all = self.profile.all_nodes();
                 json!({ "op": "registerController", "id": self.pick(&all) })
             }
         };

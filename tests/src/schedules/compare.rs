@@ -1,11 +1,11 @@
-//! Compares the responses of kraftsim (`ours`) and of real Kafka to the same commands.
+//! Compares the responses of kraftsim and of real Kafka to the same commands.
 
 use std::fmt;
 
 use serde_json::{Map, Value};
 
 use super::kafka::reports_infinite_loop;
-use crate::recorded::same::{Equivalence, Mismatch, first_mismatch};
+use crate::recorded::json_diff::{Equivalence, Mismatch, first_mismatch};
 
 /// The first difference between two lists of responses.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,23 +28,23 @@ impl fmt::Display for Difference {
 }
 
 /// Compares the responses one by one.
-pub fn first_difference(kafka: &[Value], ours: &[Value]) -> Option<Difference> {
-    let mut pairs = kafka.iter().zip(ours).enumerate();
-    let difference = pairs.find_map(|(index, (kafka, ours))| {
+pub fn first_difference(kafka: &[Value], simulated: &[Value]) -> Option<Difference> {
+    let mut pairs = kafka.iter().zip(simulated).enumerate();
+    let difference = pairs.find_map(|(index, (kafka, simulated))| {
         // If a command loops forever on both sides, the responses hold only an error, so there is nothing to compare.
-        if reports_infinite_loop(kafka) && reports_infinite_loop(ours) {
+        if reports_infinite_loop(kafka) && reports_infinite_loop(simulated) {
             return None;
         }
-        let mismatch = first_mismatch(&ResponseEquivalence, "", kafka, ours)?;
+        let mismatch = first_mismatch(&ResponseEquivalence, "", kafka, simulated)?;
         Some(Difference { index, mismatch })
     });
     difference.or_else(|| {
-        (kafka.len() != ours.len()).then(|| Difference {
-            index: kafka.len().min(ours.len()),
+        (kafka.len() != simulated.len()).then(|| Difference {
+            index: kafka.len().min(simulated.len()),
             mismatch: Mismatch {
                 path: "the number of answers".to_owned(),
                 expected: kafka.len().into(),
-                actual: ours.len().into(),
+                actual: simulated.len().into(),
             },
         })
     })
@@ -58,24 +58,24 @@ const IGNORED_FIELDS: [&str; 3] = ["errorMessage", "kafka", "clientSoftwareVersi
 struct ResponseEquivalence;
 
 impl Equivalence for ResponseEquivalence {
-    fn compare_whole(&self, path: &str, kafka: &Value, ours: &Value) -> Option<bool> {
-        let (kafka, ours) = (kafka.as_str()?, ours.as_str()?);
+    fn compare_whole(&self, path: &str, kafka: &Value, simulated: &Value) -> Option<bool> {
+        let (kafka, simulated) = (kafka.as_str()?, simulated.as_str()?);
         let prefix_before =
             |end: char, text: &str| text.split(end).next().unwrap_or_default().to_owned();
         let is_error = path.rsplit('.').next() == Some("error");
         if path == ".error" {
-            return Some(prefix_before(':', kafka) == prefix_before(':', ours));
+            return Some(prefix_before(':', kafka) == prefix_before(':', simulated));
         }
         if is_error {
             // Errors inside a response are compared if both begin with the name of a class.
-            let (kafka, ours) = (prefix_before(':', kafka), prefix_before(':', ours));
+            let (kafka, simulated) = (prefix_before(':', kafka), prefix_before(':', simulated));
             let are_classes =
-                kafka.starts_with("org.apache.kafka.common.errors.") && ours.contains('.');
-            return Some(!are_classes || kafka == ours);
+                kafka.starts_with("org.apache.kafka.common.errors.") && simulated.contains('.');
+            return Some(!are_classes || kafka == simulated);
         }
         kafka
             .starts_with("ApiError(")
-            .then(|| prefix_before(',', kafka) == prefix_before(',', ours))
+            .then(|| prefix_before(',', kafka) == prefix_before(',', simulated))
     }
 
     fn is_compared(&self, path: &str, kafka: &Map<String, Value>, field: &str) -> bool {
@@ -98,8 +98,8 @@ impl Equivalence for ResponseEquivalence {
         kafka.is_null()
     }
 
-    fn may_be_added(&self, ours: &Value) -> bool {
-        ours.is_null()
+    fn may_be_added(&self, simulated: &Value) -> bool {
+        simulated.is_null()
     }
 }
 
@@ -109,8 +109,8 @@ mod tests {
 
     use super::*;
 
-    fn mismatch_path(kafka: Value, ours: Value) -> Option<String> {
-        first_difference(&[kafka], &[ours]).map(|difference| difference.mismatch.path)
+    fn mismatch_path(kafka: Value, simulated: Value) -> Option<String> {
+        first_difference(&[kafka], &[simulated]).map(|difference| difference.mismatch.path)
     }
 
     #[test]

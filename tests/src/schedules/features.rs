@@ -23,7 +23,7 @@ impl Generator {
             return;
         };
         if self.rng.chance(1, 2) {
-            for id in self.profile.all() {
+            for id in self.profile.all_nodes() {
                 if self.rng.chance(9, 10) {
                     self.send_to_controller(node, json!({ "op": "registerController", "id": id }));
                 }
@@ -75,7 +75,7 @@ impl Generator {
             return;
         };
         if self.rng.chance(1, 4) {
-            let id = self.any_node();
+            let id = self.random_node();
             self.send_to_controller(node, json!({ "op": "registerController", "id": id }));
         }
         let mut levels = Map::new();

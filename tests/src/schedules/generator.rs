@@ -6,35 +6,32 @@ use releases::{Release, Rules};
 use serde_json::{Value, json};
 
 use super::late::LateMessages;
-use super::profile::{Family, Pace, Profile};
-use super::view::{InFlight, View};
+use super::profile::{EventKind, Profile, StepMode};
+use super::view::{ClusterView, InFlight};
 
 /// The default cluster id.
 const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
-/// Makes a schedule from a seed, depending on the responses of kraftsim. If real Kafka gives another response to a
-/// command, the comparison finds this before any later command depends on it.
+/// Generates a schedule from a seed. Each command runs on kraftsim at once, so that the next one can suit the cluster's state.
 pub struct Generator {
     pub(super) profile: Profile,
     pub(super) rng: Rng,
     pub(super) rules: Rules,
     pub(super) cluster_id: String,
     session: ScheduleSession,
-    pub(super) view: View,
+    pub(super) view: ClusterView,
     pub(super) late: LateMessages,
     /// Nodes that are unreachable for a while.
     isolated: Vec<i32>,
-    /// Whether the current period has a low rate of faults and message loss.
-    pub(super) calm: bool,
+    pub(super) has_low_fault_rate: bool,
     /// Whether controllers delay some work, such as writing no-op records when idle.
     has_deferred_events: bool,
     schedule: Vec<Value>,
-    answers: Vec<Value>,
+    responses: Vec<Value>,
 }
 
 impl Generator {
-    /// The schedule of a seed, and the responses of kraftsim. `profile` describes the cluster, like the result of
-    /// [`Profile::from_seed`] for this seed.
+    /// Generates a schedule for the cluster that `profile` describes. Returns (commands, kraftsim's responses).
     pub fn schedule(
         release: Release,
         profile: Profile,
@@ -49,40 +46,40 @@ impl Generator {
             rng,
             cluster_id: init["cluster_id"].as_str().unwrap_or(CLUSTER_ID).to_owned(),
             session: ScheduleSession::new(rules.clone()),
-            view: View::default(),
+            view: ClusterView::default(),
             late: LateMessages::default(),
             isolated: Vec::new(),
-            calm: true,
+            has_low_fault_rate: true,
             has_deferred_events: init["props"]["metadata.max.idle.interval.ms"] != "0",
             rules,
             schedule: Vec::new(),
-            answers: Vec::new(),
+            responses: Vec::new(),
         };
-        generator.begin(init);
+        generator.initialize(init);
         for step in 0..steps {
             if step % 40 == 39 {
                 generator.change_connectivity();
             }
             generator.step();
         }
-        for node in generator.profile.all() {
+        for node in generator.profile.all_nodes() {
             generator.execute(json!({ "cmd": "log", "node": node, "hex": node % 2 == 1 }));
         }
-        for node in generator.profile.all() {
+        for node in generator.profile.all_nodes() {
             generator.execute(json!({ "cmd": "state", "node": node }));
         }
-        (generator.schedule, generator.answers)
+        (generator.schedule, generator.responses)
     }
 
-    fn begin(&mut self, init: Value) {
+    fn initialize(&mut self, init: Value) {
         let starts_nodes = init["start"] != false;
         self.execute(init);
         if !starts_nodes {
-            for node in self.profile.all() {
+            for node in self.profile.all_nodes() {
                 self.execute(json!({ "cmd": "restart", "node": node }));
             }
         }
-        if self.profile.pace == Pace::Runs {
+        if self.profile.step_mode == StepMode::Runs {
             let until = if self.profile.has_controllers {
                 json!({ "active": true })
             } else {
@@ -96,7 +93,8 @@ impl Generator {
     pub(super) fn execute(&mut self, command: Value) {
         self.send(command);
         // After a fatal fault, a real controller would run its deferred events by the wall clock, so crash the node.
-        while let (true, Some(node)) = (self.has_deferred_events, self.view.failed().first()) {
+        while let (true, Some(node)) = (self.has_deferred_events, self.view.failed_nodes().first())
+        {
             self.send(json!({ "cmd": "crash", "node": node }));
         }
     }
@@ -106,7 +104,7 @@ impl Generator {
         let parsed = self.view.observe(&command, &response);
         self.late.observe(&parsed);
         self.schedule.push(command);
-        self.answers.push(response);
+        self.responses.push(response);
     }
 
     pub(super) fn pick<T: Copy>(&mut self, items: &[T]) -> Option<T> {
@@ -119,15 +117,15 @@ impl Generator {
         items[index]
     }
 
-    pub(super) fn any_node(&mut self) -> i32 {
-        self.one_of(&self.profile.all())
+    pub(super) fn random_node(&mut self) -> i32 {
+        self.one_of(&self.profile.all_nodes())
     }
 
     fn change_connectivity(&mut self) {
-        self.calm = self.rng.chance(7, 10);
+        self.has_low_fault_rate = self.rng.chance(7, 10);
         self.isolated = Vec::new();
         if self.rng.chance(4, 10) {
-            let all = self.profile.all();
+            let all = self.profile.all_nodes();
             let count = 1 + usize::from(all.len() > 4 && self.rng.chance(1, 2));
             for _ in 0..count {
                 let node = self.one_of(&all);
@@ -137,55 +135,55 @@ impl Generator {
     }
 
     fn step(&mut self) {
-        let percent = if self.calm { 20 } else { 30 };
+        let percent = if self.has_low_fault_rate { 20 } else { 30 };
         if self.rng.chance(percent, 100) {
             return self.inject_event();
         }
-        if self.profile.pace == Pace::Runs && self.rng.chance(1, 2) {
+        if self.profile.step_mode == StepMode::Runs && self.rng.chance(1, 2) {
             self.run_briefly();
         } else {
-            self.take_single_steps();
+            self.take_single_step();
         }
     }
 
     fn inject_event(&mut self) {
-        let families = self.profile.families.clone();
-        let Some(family) = self.pick(&families) else {
+        let event_kinds = self.profile.event_kinds.clone();
+        let Some(kind) = self.pick(&event_kinds) else {
             return self.inject_generic_event();
         };
         if self.rng.chance(1, 6) {
             return self.inject_generic_event();
         }
-        match family {
-            Family::LateMessages => self.delay_or_repeat(),
-            Family::Voters => self.change_voters_quickly(),
-            Family::Snapshots => self.snapshot_or_truncate(),
-            Family::KraftVersion => self.upgrade_kraft_version(),
-            Family::Features => self.update_several_features(),
-            Family::Brokers => {
+        match kind {
+            EventKind::LateMessages => self.deliver_late_or_duplicate(),
+            EventKind::Voters => self.change_voters_quickly(),
+            EventKind::Snapshots => self.snapshot_or_truncate(),
+            EventKind::KraftVersion => self.upgrade_kraft_version(),
+            EventKind::Features => self.update_several_features(),
+            EventKind::Brokers => {
                 for _ in 0..=self.rng.below(3) {
                     self.send_broker_request();
                 }
             }
-            Family::Admin => self.send_admin_requests(),
-            Family::Clock => self.jump_clock(),
-            Family::LargeBatches => self.append_large_batch(),
-            Family::OversizedRecords => self.append_unwritable(),
-            Family::RareCommands => self.send_rare_command(),
-            Family::Crashes => self.crash_any(),
+            EventKind::Admin => self.send_admin_requests(),
+            EventKind::Clock => self.jump_clock(),
+            EventKind::LargeBatches => self.append_large_batch(),
+            EventKind::OversizedRecords => self.append_oversized_record(),
+            EventKind::RareCommands => self.send_rare_command(),
+            EventKind::Crashes => self.crash_random_node(),
         }
     }
 
-    fn take_single_steps(&mut self) {
+    fn take_single_step(&mut self) {
         let roll = self.rng.below(100);
-        let busy = self.view.busy();
+        let busy = self.view.busy_nodes();
         if !self.view.in_flight.is_empty() && roll < 52 {
             self.handle_message();
         } else if !busy.is_empty() && roll < 88 {
             let node = self.one_of(&busy);
             self.execute(json!({ "cmd": "poll", "node": node }));
         } else if roll < 92 {
-            if let Some(node) = self.pick(&self.view.up()) {
+            if let Some(node) = self.pick(&self.view.running_nodes()) {
                 self.execute(json!({ "cmd": "poll", "node": node }));
             }
         } else {
@@ -219,10 +217,14 @@ impl Generator {
         let Some(id) = self.pick(&candidates) else {
             return;
         };
-        let InFlight { from, to, request } = self.view.in_flight[&id];
+        let InFlight {
+            from,
+            to,
+            request_version,
+        } = self.view.in_flight[&id];
         let is_partitioned =
             from != to && (self.isolated.contains(&from) || self.isolated.contains(&to));
-        let reliability = if self.calm { 97 } else { 80 };
+        let reliability = if self.has_low_fault_rate { 97 } else { 80 };
         let verb = if is_partitioned {
             self.one_of(&["fail", "drop", "drop"])
         } else if self.rng.chance(reliability, 100) {
@@ -230,11 +232,11 @@ impl Generator {
         } else {
             self.one_of(&["fail", "drop"])
         };
-        if self.profile.has(Family::LateMessages) && self.rng.chance(1, 8) {
+        if self.profile.has(EventKind::LateMessages) && self.rng.chance(1, 8) {
             return self.late.delay(id);
         }
         let mut command = json!({ "cmd": verb, "id": id });
-        match (verb, request) {
+        match (verb, request_version) {
             ("deliver", Some(latest)) if self.rng.chance(4, 100) => {
                 command["version"] = (latest - self.rng.below(3) as i16).max(0).into();
             }
@@ -253,11 +255,11 @@ impl Generator {
 
     fn advance(&mut self) {
         let mut choices = vec![1, 5, 10, 25, 50, 100, 250, 500];
-        if self.profile.has(Family::Brokers) {
+        if self.profile.has(EventKind::Brokers) {
             // These times make sessions expire and periodic tasks run.
             choices.extend([190, 700, 1130, 1510]);
         }
-        let waits = self.view.waits();
+        let waits = self.view.poll_delays();
         if let Some(soonest) = waits.iter().min() {
             choices.extend([*soonest; 5]);
             choices.extend(self.pick(&waits));
@@ -270,7 +272,7 @@ impl Generator {
     pub(super) fn move_clock(&mut self, ms: i64) {
         self.execute(json!({ "cmd": "advance", "ms": ms }));
         if self.rng.chance(9, 10) {
-            for node in self.view.up() {
+            for node in self.view.running_nodes() {
                 self.execute(json!({ "cmd": "poll", "node": node }));
             }
         }
@@ -282,11 +284,11 @@ impl Generator {
             0..30 => self.append(),
             30..36 => self.send_to_leader("resign"),
             36..46 => self.snapshot(),
-            46..60 => self.crash_any(),
+            46..60 => self.crash_random_node(),
             60..70 => self.start_stopped_node(),
             70..80 => self.change_voters(),
             80..90 => self.send_controller_request(),
-            90..94 => self.hold_or_release(),
+            90..94 => self.pause_or_resume_controller(),
             94..95 => self.shut_down(),
             _ => self.send_rare_command(),
         }
@@ -311,7 +313,7 @@ impl Generator {
         match self.rng.below(10) {
             0..4 => {
                 command["op"] = "registerController".into();
-                command["id"] = self.any_node().into();
+                command["id"] = self.random_node().into();
             }
             4..7 => command["op"] = "registerBroker".into(),
             7 => command["op"] = "unregisterBroker".into(),
@@ -327,27 +329,30 @@ impl Generator {
 
     /// Picks an active controller. Occasionally, or if none is active, picks any running node.
     pub(super) fn pick_controller(&mut self) -> Option<i32> {
-        let active = self.view.active();
+        let active = self.view.active_controllers();
         let candidates = if active.is_empty() || self.rng.chance(1, 20) {
-            self.view.up()
+            self.view.running_nodes()
         } else {
             active
         };
         self.pick(&candidates)
     }
 
-    fn hold_or_release(&mut self) {
-        let held = self.view.running_where(|state| {
+    fn pause_or_resume_controller(&mut self) {
+        let paused_nodes = self.view.running_where(|state| {
             state
                 .controller
                 .as_ref()
-                .is_some_and(|controller| controller.held)
+                .is_some_and(|controller| controller.is_paused)
         });
-        if let Some(node) = self.pick(&held) {
+        if let Some(node) = self.pick(&paused_nodes) {
             self.execute(json!({ "cmd": "release", "node": node }));
             return;
         }
-        if let (true, Some(node)) = (self.profile.has_controllers, self.pick(&self.view.up())) {
+        if let (true, Some(node)) = (
+            self.profile.has_controllers,
+            self.pick(&self.view.running_nodes()),
+        ) {
             self.execute(json!({ "cmd": "hold", "node": node }));
         }
     }

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::repository;
 
-/// The driver of real Kafka classes. One JVM runs many schedules (`tests/step-by-step/many.py`). If a JVM ends in
+/// The driver of real Kafka classes. One JVM runs many schedules (`tests/step-by-step/many.py`). If a JVM exits in
 /// the middle of a schedule, a new one is started.
 #[derive(Debug)]
 pub struct Kafka {
@@ -19,10 +19,10 @@ pub struct Kafka {
 
 /// The responses of real Kafka, and whether there is one for every command.
 #[derive(Clone, Debug)]
-pub struct Responses {
-    /// The responses to the first commands, or to all of them.
-    pub answers: Vec<Value>,
-    pub end: Termination,
+pub struct ScheduleOutput {
+    /// One response for each command that ran.
+    pub responses: Vec<Value>,
+    pub termination: Termination,
 }
 
 /// How a schedule ended.
@@ -45,11 +45,11 @@ pub enum KafkaError {
     /// A response is not JSON.
     #[error("the driver of Kafka's classes answered {0}")]
     Json(String),
-    /// The JVM ended without any response.
+    /// The JVM exited without any response.
     #[error(
         "the driver of Kafka's classes ended before its first answer (KAFKA_ORACLE_LOG=FILE keeps its log)"
     )]
-    Ended,
+    JvmExited,
 }
 
 impl Kafka {
@@ -67,26 +67,26 @@ impl Kafka {
     }
 
     /// Runs a schedule and returns the responses.
-    pub fn run(&mut self, schedule: &[Value]) -> Result<Responses, KafkaError> {
+    pub fn run(&mut self, schedule: &[Value]) -> Result<ScheduleOutput, KafkaError> {
         let mut jvm = match self.jvm.take() {
             Some(jvm) => jvm,
             None => Jvm::start(&self.version)?,
         };
-        let responses = jvm.run(schedule)?;
-        if responses.end == Termination::Completed && jvm.is_alive {
+        let output = jvm.run(schedule)?;
+        if output.termination == Termination::Completed && jvm.is_alive {
             self.jvm = Some(jvm);
         }
-        if responses.answers.is_empty() {
-            return Err(KafkaError::Ended);
+        if output.responses.is_empty() {
+            return Err(KafkaError::JvmExited);
         }
-        Ok(responses)
+        Ok(output)
     }
 }
 
 #[derive(Debug)]
 struct Jvm {
     child: Child,
-    answers: BufReader<ChildStdout>,
+    stdout: BufReader<ChildStdout>,
     /// Whether the process waits for the next schedule.
     is_alive: bool,
 }
@@ -101,32 +101,35 @@ impl Jvm {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;
-        let answers = child.stdout.take().ok_or(KafkaError::Ended)?;
+        let stdout = child.stdout.take().ok_or(KafkaError::JvmExited)?;
         Ok(Jvm {
             child,
-            answers: BufReader::new(answers),
+            stdout: BufReader::new(stdout),
             is_alive: true,
         })
     }
 
-    fn run(&mut self, schedule: &[Value]) -> Result<Responses, KafkaError> {
-        let stdin = self.child.stdin.as_mut().ok_or(KafkaError::Ended)?;
-        let (answers, is_alive) = (&mut self.answers, &mut self.is_alive);
+    fn run(&mut self, schedule: &[Value]) -> Result<ScheduleOutput, KafkaError> {
+        let stdin = self.child.stdin.as_mut().ok_or(KafkaError::JvmExited)?;
+        let (stdout, is_alive) = (&mut self.stdout, &mut self.is_alive);
         thread::scope(|scope| {
             // The responses are read while the schedule is written, because a pipe cannot hold a whole schedule.
             let writer = scope.spawn(move || write(stdin, schedule));
-            let answers = read(answers, schedule.len(), is_alive);
-            let written = writer.join().map_err(|_| KafkaError::Ended)?;
-            let answers = answers?;
-            let end = match answers.last() {
+            let responses = read(stdout, schedule.len(), is_alive);
+            let written = writer.join().map_err(|_| KafkaError::JvmExited)?;
+            let responses = responses?;
+            let termination = match responses.last() {
                 Some(last) if reports_infinite_loop(last) => Termination::InfiniteLoop,
-                _ if answers.len() < schedule.len() => Termination::Died,
+                _ if responses.len() < schedule.len() => Termination::Died,
                 _ => Termination::Completed,
             };
-            if end == Termination::Completed && *is_alive {
+            if termination == Termination::Completed && *is_alive {
                 written?;
             }
-            Ok(Responses { answers, end })
+            Ok(ScheduleOutput {
+                responses,
+                termination,
+            })
         })
     }
 }
@@ -147,14 +150,14 @@ fn write(stdin: &mut ChildStdin, schedule: &[Value]) -> Result<(), KafkaError> {
 }
 
 fn read(
-    answers: &mut BufReader<ChildStdout>,
+    stdout: &mut BufReader<ChildStdout>,
     count: usize,
     is_alive: &mut bool,
 ) -> Result<Vec<Value>, KafkaError> {
     let mut parsed_responses = Vec::with_capacity(count);
     loop {
         let mut line = String::new();
-        if answers.read_line(&mut line)? == 0 {
+        if stdout.read_line(&mut line)? == 0 {
             *is_alive = false;
             return Ok(parsed_responses);
         }

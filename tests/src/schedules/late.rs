@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use super::Generator;
-use crate::recorded::driven::{DriverResponse, MessageKind, SentMessage};
+use crate::recorded::driver::{DriverResponse, MessageKind, SentMessage};
 
-/// Number of requests that are remembered.
 const MAX_REQUESTS: usize = 60;
 
 /// The messages to deliver late, and the requests that can be duplicated.
@@ -40,7 +39,7 @@ impl LateMessages {
 }
 
 impl Generator {
-    pub(super) fn delay_or_repeat(&mut self) {
+    pub(super) fn deliver_late_or_duplicate(&mut self) {
         let in_flight = &self.view.in_flight;
         self.late.delayed.retain(|id| in_flight.contains_key(id));
         let delayed: Vec<u64> = self.late.delayed.iter().copied().collect();
@@ -48,11 +47,11 @@ impl Generator {
             self.late.delayed.remove(&id);
             return self.execute(json!({ "cmd": "deliver", "id": id }));
         }
-        self.send_again();
+        self.send_duplicate();
     }
 
     /// Sends a request to the same node again, as if a client had sent it. The response is ignored.
-    fn send_again(&mut self) {
+    fn send_duplicate(&mut self) {
         let count = self.late.requests.len();
         let recent = if self.rng.chance(1, 2) { 8 } else { count };
         let requests = &self.late.requests[count.saturating_sub(recent)..];
@@ -63,7 +62,7 @@ impl Generator {
             "cmd": "request", "node": sent.to, "api": sent.api, "version": sent.version, "body": sent.body,
         });
         if self.rng.chance(1, 12) {
-            command["node"] = self.any_node().into();
+            command["node"] = self.random_node().into();
         }
         if self.rng.chance(1, 3) {
             self.execute(command.clone());

@@ -27,9 +27,9 @@ mod view;
 
 pub use compare::{Difference, first_difference};
 pub use generator::Generator;
-pub use kafka::{Kafka, KafkaError, Responses, Termination, reports_infinite_loop};
+pub use kafka::{Kafka, KafkaError, ScheduleOutput, Termination, reports_infinite_loop};
 use kraftsim::drive::ScheduleSession;
-pub use profile::{Family, Pace, Profile, Setting};
+pub use profile::{ConfigKind, EventKind, Profile, StepMode};
 pub use recording::Recording;
 pub(crate) use recording::read_json_lines;
 use releases::Release;

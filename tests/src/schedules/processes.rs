@@ -7,9 +7,9 @@ use super::Generator;
 use super::request_builder::directory_id;
 
 impl Generator {
-    pub(super) fn crash_any(&mut self) {
-        let up = self.view.up();
-        let all = self.profile.all();
+    pub(super) fn crash_random_node(&mut self) {
+        let up = self.view.running_nodes();
+        let all = self.profile.all_nodes();
         if up.len() < all.len() && self.rng.chance(1, 2) {
             return self.start_stopped_node();
         }
@@ -42,7 +42,7 @@ impl Generator {
     }
 
     pub(super) fn start_stopped_node(&mut self) {
-        let mut down = self.profile.all();
+        let mut down = self.profile.all_nodes();
         down.retain(|node| !self.view.is_up(*node));
         if let Some(node) = self.pick(&down) {
             let mut command = json!({ "cmd": "restart", "node": node });
@@ -54,7 +54,10 @@ impl Generator {
     }
 
     pub(super) fn shut_down(&mut self) {
-        if let (false, Some(node)) = (self.calm, self.pick(&self.view.up())) {
+        if let (false, Some(node)) = (
+            self.has_low_fault_rate,
+            self.pick(&self.view.running_nodes()),
+        ) {
             let mut command = json!({ "cmd": "shutdown", "node": node });
             if self.rng.chance(1, 3) {
                 command["timeout"] = self.one_of(&[0, 100, 60_000]).into();
@@ -66,7 +69,7 @@ impl Generator {
     /// Sends an `AddRaftVoter`, `RemoveRaftVoter` or `DescribeQuorum` request.
     pub(super) fn change_voters(&mut self) {
         let recipients = match (self.rng.chance(1, 10), self.view.leaders()) {
-            (true, _) => self.view.up(),
+            (true, _) => self.view.running_nodes(),
             (false, leaders) => leaders,
         };
         let Some(node) = self.pick(&recipients) else {
@@ -104,19 +107,19 @@ impl Generator {
         json!({ "clusterId": self.cluster_id, "voterId": voter, "voterDirectoryId": directory_id(voter) })
     }
 
-    /// Chooses a voter or a non-voter. Usually the result is of the requested kind.
+    /// Picks a voter if `is_voter` is set, and a non-voter otherwise. One time in ten, picks among all nodes.
     fn pick_by_membership(&mut self, is_voter: bool) -> i32 {
         let leaders = self.view.leaders();
         let voters = leaders.first().map(|node| self.view.state(*node).voters);
         let voters = voters.unwrap_or_default();
         let voter_ids: Vec<i32> = voters.split(' ').filter_map(|id| id.parse().ok()).collect();
-        let mut all = self.profile.all();
+        let mut all = self.profile.all_nodes();
         if self.rng.chance(9, 10) {
             all.retain(|node| voter_ids.contains(node) == is_voter);
         }
         match self.pick(&all) {
             Some(node) => node,
-            None => self.any_node(),
+            None => self.random_node(),
         }
     }
 
@@ -131,7 +134,7 @@ impl Generator {
                     }
                 }
                 1 => {
-                    if let Some(node) = self.pick(&self.view.up()) {
+                    if let Some(node) = self.pick(&self.view.running_nodes()) {
                         self.kill(node);
                     }
                 }

@@ -10,25 +10,23 @@ use super::settings;
 #[derive(Clone, Debug)]
 pub struct Profile {
     pub nodes: Vec<i32>,
-    /// The controllers that are not voters.
+    /// The nodes that are not voters.
     pub observers: Vec<i32>,
     /// Whether the voters can change.
     pub is_dynamic: bool,
-    /// Whether the nodes have controllers.
+    /// Whether each node runs a `QuorumController` on top of its Raft client.
     pub has_controllers: bool,
     /// Whether observers add themselves to the voters.
     pub auto_join: bool,
-    /// Whether the cluster has unusual settings.
-    pub setting: Setting,
+    pub config_kind: ConfigKind,
     /// The kinds of events, besides elections and the handling of messages.
-    pub families: Vec<Family>,
-    /// Whether the schedule consists of single steps or of runs.
-    pub pace: Pace,
+    pub event_kinds: Vec<EventKind>,
+    pub step_mode: StepMode,
 }
 
 /// Whether a cluster has unusual settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Setting {
+pub enum ConfigKind {
     /// Almost all settings are defaults.
     Plain,
     /// Random properties, features and ids; nodes may start one by one.
@@ -37,7 +35,7 @@ pub enum Setting {
 
 /// How a schedule advances.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Pace {
+pub enum StepMode {
     /// With single steps: a message, a poll, the clock.
     Steps,
     /// With `run` commands, and single steps between them.
@@ -46,7 +44,7 @@ pub enum Pace {
 
 /// A kind of event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Family {
+pub enum EventKind {
     /// Messages arrive late, and requests are repeated.
     LateMessages,
     /// Voters change quickly, with crashes in between.
@@ -73,50 +71,50 @@ pub enum Family {
     Admin,
 }
 
-impl Family {
+impl EventKind {
     /// The kinds of events that a seed chooses from. An addition would change the schedule of every seed.
-    pub const ALL: [Family; 11] = [
-        Family::LateMessages,
-        Family::Voters,
-        Family::Snapshots,
-        Family::KraftVersion,
-        Family::Features,
-        Family::Brokers,
-        Family::Clock,
-        Family::LargeBatches,
-        Family::OversizedRecords,
-        Family::RareCommands,
-        Family::Crashes,
+    pub const ALL: [EventKind; 11] = [
+        EventKind::LateMessages,
+        EventKind::Voters,
+        EventKind::Snapshots,
+        EventKind::KraftVersion,
+        EventKind::Features,
+        EventKind::Brokers,
+        EventKind::Clock,
+        EventKind::LargeBatches,
+        EventKind::OversizedRecords,
+        EventKind::RareCommands,
+        EventKind::Crashes,
     ];
 
-    /// The family with this name on the command line.
-    pub fn named(name: &str) -> Option<Family> {
-        let mut all = Family::ALL.into_iter().chain([Family::Admin]);
-        all.find(|family| family.name() == name)
+    /// The event kind with this name on the command line.
+    pub fn from_name(name: &str) -> Option<EventKind> {
+        let mut all = EventKind::ALL.into_iter().chain([EventKind::Admin]);
+        all.find(|kind| kind.name() == name)
     }
 
     /// The name on the command line.
     pub fn name(self) -> &'static str {
         match self {
-            Family::LateMessages => "late",
-            Family::Voters => "voters",
-            Family::Snapshots => "snapshots",
-            Family::KraftVersion => "kraft-version",
-            Family::Features => "features",
-            Family::Brokers => "brokers",
-            Family::Clock => "clock",
-            Family::LargeBatches => "large",
-            Family::OversizedRecords => "refused",
-            Family::RareCommands => "odd",
-            Family::Crashes => "crashes",
-            Family::Admin => "admin",
+            EventKind::LateMessages => "late",
+            EventKind::Voters => "voters",
+            EventKind::Snapshots => "snapshots",
+            EventKind::KraftVersion => "kraft-version",
+            EventKind::Features => "features",
+            EventKind::Brokers => "brokers",
+            EventKind::Clock => "clock",
+            EventKind::LargeBatches => "large",
+            EventKind::OversizedRecords => "refused",
+            EventKind::RareCommands => "odd",
+            EventKind::Crashes => "crashes",
+            EventKind::Admin => "admin",
         }
     }
 
-    fn wants_controllers(self) -> bool {
+    fn needs_controllers(self) -> bool {
         matches!(
             self,
-            Family::Brokers | Family::Admin | Family::KraftVersion | Family::Features
+            EventKind::Brokers | EventKind::Admin | EventKind::KraftVersion | EventKind::Features
         )
     }
 }
@@ -124,18 +122,18 @@ impl Family {
 impl Profile {
     /// The profile of a seed. If `only` is not empty, the cluster suits these kinds of events, and there are no
     /// others.
-    pub fn from_seed(seed: u64, only: &[Family]) -> Self {
+    pub fn from_seed(seed: u64, only: &[EventKind]) -> Self {
         let mut rng = Rng::from_seed(seed).fork("profile");
-        let families = if only.is_empty() {
-            random_families(&mut rng)
+        let event_kinds = if only.is_empty() {
+            random_event_kinds(&mut rng)
         } else {
             only.to_vec()
         };
-        let includes = |family: Family| families.contains(&family);
-        let has_brokers = includes(Family::Brokers) || includes(Family::Admin);
-        let upgrades = includes(Family::KraftVersion);
+        let includes = |kind: EventKind| event_kinds.contains(&kind);
+        let has_brokers = includes(EventKind::Brokers) || includes(EventKind::Admin);
+        let upgrades = includes(EventKind::KraftVersion);
         let is_dynamic =
-            !upgrades && (includes(Family::Voters) || rng.chance(1, 2)) || rng.chance(1, 20);
+            !upgrades && (includes(EventKind::Voters) || rng.chance(1, 2)) || rng.chance(1, 20);
         let counts: &[i32] = match (has_brokers, rng.chance(1, 4)) {
             // Brokers need a controller that stays active.
             (true, false) => &[1, 1, 2, 3, 3],
@@ -150,24 +148,24 @@ impl Profile {
             &[0, 0, 0, 1]
         };
         let observers = *rng.pick(observers).unwrap_or(&0);
-        let wants_controllers = families.iter().any(|family| family.wants_controllers());
+        let needs_controllers = event_kinds.iter().any(|kind| kind.needs_controllers());
         Profile {
             nodes: (1..=count).collect(),
             observers: (count + 1..=count + observers).collect(),
             is_dynamic,
-            has_controllers: wants_controllers || rng.chance(1, 2),
+            has_controllers: needs_controllers || rng.chance(1, 2),
             auto_join: is_dynamic && rng.chance(1, 4),
-            setting: if rng.chance(1, 3) {
-                Setting::Unusual
+            config_kind: if rng.chance(1, 3) {
+                ConfigKind::Unusual
             } else {
-                Setting::Plain
+                ConfigKind::Plain
             },
-            pace: if count > 5 || has_brokers || rng.chance(1, 3) {
-                Pace::Runs
+            step_mode: if count > 5 || has_brokers || rng.chance(1, 3) {
+                StepMode::Runs
             } else {
-                Pace::Steps
+                StepMode::Steps
             },
-            families,
+            event_kinds,
         }
     }
 
@@ -181,16 +179,16 @@ impl Profile {
     }
 
     /// Voters and observers.
-    pub fn all(&self) -> Vec<i32> {
+    pub fn all_nodes(&self) -> Vec<i32> {
         [self.nodes.as_slice(), &self.observers].concat()
     }
 
     /// Whether this kind of event happens.
-    pub fn has(&self, family: Family) -> bool {
-        self.families.contains(&family)
+    pub fn has(&self, kind: EventKind) -> bool {
+        self.event_kinds.contains(&kind)
     }
 
-    /// The first command.
+    /// The `init` command that creates the cluster.
     pub fn init(&self, line: Line, seed: u64, rng: &mut Rng) -> Value {
         let mut init = json!({
             "cmd": "init",
@@ -215,11 +213,11 @@ impl Profile {
             let preset_random = |id: &i32| (id.to_string(), json!([i64::from(*id - 1) * 300]));
             init["draws"] = self.nodes.iter().map(preset_random).collect();
         }
-        let has_brokers = self.has(Family::Brokers) || self.has(Family::Admin);
+        let has_brokers = self.has(EventKind::Brokers) || self.has(EventKind::Admin);
         if has_brokers && line >= Line::V4_0 && rng.chance(1, 2) {
             init["features"] = json!({ "eligible.leader.replicas.version": 1 });
         }
-        if self.setting == Setting::Unusual {
+        if self.config_kind == ConfigKind::Unusual {
             settings::add_unusual(self, line, &mut init, rng);
         }
         init
@@ -227,16 +225,16 @@ impl Profile {
 }
 
 /// One to five kinds of events; sometimes all of them.
-fn random_families(rng: &mut Rng) -> Vec<Family> {
-    let mut all = Family::ALL.to_vec();
+fn random_event_kinds(rng: &mut Rng) -> Vec<EventKind> {
+    let mut all = EventKind::ALL.to_vec();
     if rng.chance(1, 20) {
         return all;
     }
     rng.shuffle(&mut all);
     all.truncate(1 + rng.below(4) as usize);
     // In most clusters, some processes must crash.
-    if rng.chance(1, 2) && !all.contains(&Family::Crashes) {
-        all.push(Family::Crashes);
+    if rng.chance(1, 2) && !all.contains(&EventKind::Crashes) {
+        all.push(EventKind::Crashes);
     }
     all
 }
@@ -246,14 +244,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn seeds_cover_every_family_and_quorum_size() {
+    fn seeds_cover_every_event_kind_and_quorum_size() {
         let profiles: Vec<Profile> = (0..300).map(|seed| Profile::from_seed(seed, &[])).collect();
-        for family in Family::ALL {
-            let count = profiles
-                .iter()
-                .filter(|profile| profile.has(family))
-                .count();
-            assert!(count > 30, "{} in {count} of 300", family.name());
+        for kind in EventKind::ALL {
+            let count = profiles.iter().filter(|profile| profile.has(kind)).count();
+            assert!(count > 30, "{} in {count} of 300", kind.name());
         }
         for size in 1..=9 {
             assert!(profiles.iter().any(|profile| profile.nodes.len() == size));

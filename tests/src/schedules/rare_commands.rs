@@ -9,17 +9,17 @@ impl Generator {
     pub(super) fn send_rare_command(&mut self) {
         match self.rng.below(100) {
             0..35 => self.send_synthetic_request(),
-            35..50 => self.run(),
+            35..50 => self.send_run_command(),
             50..60 => self.preset_random_values(),
             60..75 if self.profile.has_controllers => self.update_several_features(),
             75..80 => self.inspect(),
             80..90 => self.send_invalid_command(),
-            _ => self.snapshot_with_any_records(),
+            _ => self.snapshot_with_random_records(),
         }
     }
 
     fn send_synthetic_request(&mut self) {
-        let up = self.view.up();
+        let up = self.view.running_nodes();
         let leaders = self.view.leaders();
         let candidates = if self.rng.chance(1, 2) && !leaders.is_empty() {
             leaders
@@ -29,7 +29,7 @@ impl Generator {
         let Some(node) = self.pick(&candidates) else {
             return;
         };
-        let nodes = self.profile.all();
+        let nodes = self.profile.all_nodes();
         let mut builder = RequestBuilder {
             rng: &mut self.rng,
             view: &self.view,
@@ -41,9 +41,9 @@ impl Generator {
         self.execute(request);
     }
 
-    fn run(&mut self) {
+    fn send_run_command(&mut self) {
         let mut command = json!({ "cmd": "run", "ms": self.pick(&[0, 10, 50, 200]) });
-        let all = self.profile.all();
+        let all = self.profile.all_nodes();
         if self.rng.chance(1, 4) {
             command["step"] = json!(self.pick(&[1, 5, 50]));
         }
@@ -76,7 +76,7 @@ impl Generator {
     }
 
     fn preset_random_values(&mut self) {
-        let all = self.profile.all();
+        let all = self.profile.all_nodes();
         let count = 1 + self.rng.below(3);
         let values: Vec<i64> = (0..count)
             .map(|_| self.rng.below(2000) as i64 - 200)
@@ -86,19 +86,19 @@ impl Generator {
     }
 
     fn inspect(&mut self) {
-        let node = self.pick(&self.profile.all());
+        let node = self.pick(&self.profile.all_nodes());
         let commands = [
             json!({ "cmd": "log", "node": node, "hex": true }),
             json!({ "cmd": "state", "node": node }),
             json!({ "cmd": "state" }),
         ];
-        let inspect = self.rng.pick(&commands).cloned().unwrap_or_default();
-        self.execute(inspect);
+        let command = self.rng.pick(&commands).cloned().unwrap_or_default();
+        self.execute(command);
     }
 
-    /// Commands that are refused or have no effect.
+    /// Sends a command that is rejected or has no effect.
     fn send_invalid_command(&mut self) {
-        let node = self.pick(&self.profile.all()).unwrap_or(1);
+        let node = self.pick(&self.profile.all_nodes()).unwrap_or(1);
         let epoch = self.view.state(node).epoch;
         let in_flight: Vec<u64> = self.view.in_flight.keys().copied().collect();
         let message_id = self.pick(&in_flight).unwrap_or(0);
@@ -140,13 +140,13 @@ impl Generator {
     }
 
     /// Appends records of random types. Use this only without controllers, which would fail to replay them.
-    pub(super) fn append_any(&mut self, node: i32, epoch: i32) {
+    pub(super) fn append_random_records(&mut self, node: i32, epoch: i32) {
         let records = self.records();
         self.execute(json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }));
     }
 
-    fn snapshot_with_any_records(&mut self) {
-        if let Some(node) = self.pick(&self.view.with_high_watermark()) {
+    fn snapshot_with_random_records(&mut self) {
+        if let Some(node) = self.pick(&self.view.nodes_with_high_watermark()) {
             let epoch = self.view.last_epoch(node);
             let mut command = json!({ "cmd": "snapshot", "node": node, "epoch": epoch });
             if !self.profile.has_controllers && self.rng.chance(2, 3) {

@@ -11,7 +11,7 @@ use releases::Release;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::recorded::driven::DriverResponse;
+use crate::recorded::driver::DriverResponse;
 
 /// A schedule with the responses of one release of real Kafka. The file consists of lines
 /// `{"c": command, "a": response}`. If its name ends in `.gz`, it is compressed with gzip. A file can contain several
@@ -22,6 +22,7 @@ pub struct Recording {
     pub release: Release,
     pub schedule: Vec<Value>,
     /// One response for each command.
+    #[deprecated = "RENAME responses"]
     pub answers: Vec<Value>,
 }
 
@@ -39,8 +40,8 @@ pub enum RecordingError {
     #[error("{0} recordings in one file")]
     NotExactlyOne(usize),
     /// The number of responses does not match the number of commands.
-    #[error("{commands} commands, {answers} answers")]
-    Count { commands: usize, answers: usize },
+    #[error("{commands} commands, {responses} answers")]
+    Count { commands: usize, responses: usize },
 }
 
 impl Recording {
@@ -65,32 +66,37 @@ impl Recording {
     }
 
     fn parse(text: &str, path: &Path) -> Result<Self, RecordingError> {
-        let (mut schedule, mut answers) = (Vec::new(), Vec::new());
+        let (mut schedule, mut responses) = (Vec::new(), Vec::new());
         for line in text.lines() {
             let line: Line = serde_json::from_str(line)?;
             schedule.push(line.command);
-            answers.push(line.response);
+            responses.push(line.response);
         }
-        Self::new(schedule, answers, path)
+        Self::new(schedule, responses, path)
     }
 
     /// Combines a schedule of `oracle/schedules` with a file of its responses.
-    pub fn of_files(schedule: &Path, answers: &Path) -> Result<Self, RecordingError> {
+    #[deprecated = "RENAME from_files"]
+    pub fn of_files(schedule: &Path, responses: &Path) -> Result<Self, RecordingError> {
         Self::new(
             read_json_lines(schedule)?,
-            read_json_lines(answers)?,
-            answers,
+            read_json_lines(responses)?,
+            responses,
         )
     }
 
-    fn new(schedule: Vec<Value>, answers: Vec<Value>, path: &Path) -> Result<Self, RecordingError> {
-        if schedule.len() != answers.len() || answers.is_empty() {
+    fn new(
+        schedule: Vec<Value>,
+        responses: Vec<Value>,
+        path: &Path,
+    ) -> Result<Self, RecordingError> {
+        if schedule.len() != responses.len() || responses.is_empty() {
             return Err(RecordingError::Count {
                 commands: schedule.len(),
-                answers: answers.len(),
+                responses: responses.len(),
             });
         }
-        let reported_release = DriverResponse::deserialize(&answers[0])?.kafka;
+        let reported_release = DriverResponse::deserialize(&responses[0])?.kafka;
         let release_name = reported_release
             .or_else(|| release_in_name(path))
             .unwrap_or_default();
@@ -99,7 +105,7 @@ impl Recording {
                 .parse()
                 .map_err(|_| RecordingError::Release(release_name))?,
             schedule,
-            answers,
+            answers: responses,
         })
     }
 
@@ -121,7 +127,6 @@ fn release_in_name(path: &Path) -> Option<String> {
     Some(release.strip_suffix(".jsonl")?.to_owned())
 }
 
-/// A line of a recording.
 #[derive(Deserialize)]
 struct Line {
     #[serde(rename = "c")]

@@ -6,12 +6,12 @@ use records::feature::Line;
 use releases::Rules;
 use serde_json::{Value, json};
 
-use super::view::View;
+use super::view::ClusterView;
 
 /// Makes requests for a node, based on its current state.
 pub(super) struct RequestBuilder<'a> {
     pub rng: &'a mut Rng,
-    pub view: &'a View,
+    pub view: &'a ClusterView,
     pub rules: &'a Rules,
     pub nodes: &'a [i32],
     pub cluster_id: &'a str,
@@ -30,7 +30,6 @@ pub(super) fn directory_id(node: i32) -> String {
 }
 
 impl RequestBuilder<'_> {
-    /// A request to a node.
     pub(super) fn request(&mut self, node: i32) -> Value {
         let api = *self
             .rng
@@ -78,7 +77,7 @@ impl RequestBuilder<'_> {
         json!({ "cmd": "request", "node": node, "api": api.name(), "version": version, "body": body })
     }
 
-    fn cluster(&mut self) -> Value {
+    fn random_cluster_id(&mut self) -> Value {
         match self.rng.below(12) {
             0 => Value::Null,
             1 => "d3JvbmctY2x1c3Rlci1pZA".into(),
@@ -86,7 +85,7 @@ impl RequestBuilder<'_> {
         }
     }
 
-    fn any_node_id(&mut self) -> i32 {
+    fn random_node_id(&mut self) -> i32 {
         match self.rng.below(12) {
             0 => -1,
             1 => 99,
@@ -94,7 +93,7 @@ impl RequestBuilder<'_> {
         }
     }
 
-    fn directory(&mut self, node_id: i32) -> String {
+    fn random_directory_id(&mut self, node_id: i32) -> String {
         match self.rng.below(8) {
             0 => "AAAAAAAAAAAAAAAAAAAAAA".to_owned(),
             1 => directory_id(node_id + 50),
@@ -111,7 +110,7 @@ impl RequestBuilder<'_> {
         }
     }
 
-    fn epoch(&mut self, node: i32) -> i64 {
+    fn random_epoch(&mut self, node: i32) -> i64 {
         let epoch = i64::from(self.view.state(node).epoch);
         self.perturb(epoch)
     }
@@ -144,9 +143,9 @@ impl RequestBuilder<'_> {
             "replica"
         };
         let (candidate, receiver) = (
-            self.any_node_id(),
+            self.random_node_id(),
             if self.rng.chance(1, 8) {
-                self.any_node_id()
+                self.random_node_id()
             } else {
                 node
             },
@@ -157,13 +156,13 @@ impl RequestBuilder<'_> {
             "lastOffsetEpoch": self.perturb(last_epoch),
             "lastOffset": self.perturb(log_end),
         });
-        let epoch = self.epoch(node) + i64::from(self.rng.chance(1, 2));
+        let epoch = self.random_epoch(node) + i64::from(self.rng.chance(1, 2));
         partition[format!("{prefix}Epoch")] = epoch.into();
         partition[format!("{prefix}Id")] = candidate.into();
-        let mut body = json!({ "clusterId": self.cluster() });
+        let mut body = json!({ "clusterId": self.random_cluster_id() });
         if version >= 1 {
-            partition[format!("{prefix}DirectoryId")] = self.directory(candidate).into();
-            partition["voterDirectoryId"] = self.directory(receiver).into();
+            partition[format!("{prefix}DirectoryId")] = self.random_directory_id(candidate).into();
+            partition["voterDirectoryId"] = self.random_directory_id(receiver).into();
             body["voterId"] = receiver.into();
         }
         if version >= 2 {
@@ -176,22 +175,21 @@ impl RequestBuilder<'_> {
         body
     }
 
-    fn leader_of(&mut self, node: i32) -> i32 {
+    fn random_leader_id(&mut self, node: i32) -> i32 {
         let leader = self.view.state(node).leader;
         if leader >= 0 && self.rng.chance(7, 10) {
             leader
         } else {
-            self.any_node_id()
+            self.random_node_id()
         }
     }
 
     fn begin_quorum_epoch(&mut self, node: i32, version: i16) -> Value {
-        let leader = self.leader_of(node);
-        let mut partition =
-            json!({ "partitionIndex": 0, "leaderId": leader, "leaderEpoch": self.epoch(node) });
-        let mut body = json!({ "clusterId": self.cluster() });
+        let leader = self.random_leader_id(node);
+        let mut partition = json!({ "partitionIndex": 0, "leaderId": leader, "leaderEpoch": self.random_epoch(node) });
+        let mut body = json!({ "clusterId": self.random_cluster_id() });
         if version >= 1 {
-            partition["voterDirectoryId"] = self.directory(node).into();
+            partition["voterDirectoryId"] = self.random_directory_id(node).into();
             body["voterId"] = node.into();
             body["leaderEndpoints"] = self.endpoints(leader);
         }
@@ -200,15 +198,14 @@ impl RequestBuilder<'_> {
     }
 
     fn end_quorum_epoch(&mut self, node: i32, version: i16) -> Value {
-        let leader = self.leader_of(node);
-        let mut partition =
-            json!({ "partitionIndex": 0, "leaderId": leader, "leaderEpoch": self.epoch(node) });
-        let mut body = json!({ "clusterId": self.cluster() });
+        let leader = self.random_leader_id(node);
+        let mut partition = json!({ "partitionIndex": 0, "leaderId": leader, "leaderEpoch": self.random_epoch(node) });
+        let mut body = json!({ "clusterId": self.random_cluster_id() });
         let mut nodes = self.nodes.to_vec();
         self.rng.shuffle(&mut nodes);
         if version >= 1 {
             let candidates = nodes.iter().map(
-                |id| json!({ "candidateId": id, "candidateDirectoryId": self.directory(*id) }),
+                |id| json!({ "candidateId": id, "candidateDirectoryId": self.random_directory_id(*id) }),
             );
             partition["preferredCandidates"] = candidates.collect();
             body["leaderEndpoints"] = self.endpoints(leader);
@@ -220,19 +217,19 @@ impl RequestBuilder<'_> {
     }
 
     fn fetch(&mut self, node: i32, version: i16) -> Value {
-        let replica = self.any_node_id();
+        let replica = self.random_node_id();
         let (log_end, last_epoch) = (self.view.state(node).log_end, self.view.last_epoch(node));
         let lag = self.rng.below(4) as i64;
         let mut partition = json!({
             "partition": 0,
-            "currentLeaderEpoch": self.epoch(node),
+            "currentLeaderEpoch": self.random_epoch(node),
             "fetchOffset": if self.rng.chance(1, 4) { self.rng.below(4) as i64 } else { log_end - lag },
             "lastFetchedEpoch": self.perturb(last_epoch),
             "logStartOffset": -1,
             "partitionMaxBytes": 0,
         });
         if version >= 17 && self.rng.chance(3, 4) {
-            partition["replicaDirectoryId"] = self.directory(replica).into();
+            partition["replicaDirectoryId"] = self.random_directory_id(replica).into();
         }
         if version >= 18 && self.rng.chance(3, 4) {
             let high_watermark = self.view.state(node).high_watermark;
@@ -251,7 +248,7 @@ impl RequestBuilder<'_> {
             "forgottenTopicsData": [], "rackId": "",
         });
         if self.rng.chance(9, 10) {
-            body["clusterId"] = self.cluster();
+            body["clusterId"] = self.random_cluster_id();
         }
         if version >= 15 {
             body["replicaState"] = json!({ "replicaId": replica, "replicaEpoch": -1 });
@@ -262,7 +259,7 @@ impl RequestBuilder<'_> {
     }
 
     fn fetch_snapshot(&mut self, node: i32, version: i16) -> Value {
-        let replica = self.any_node_id();
+        let replica = self.random_node_id();
         let snapshot_id = self.view.state(node).snapshot;
         let (offset, epoch) = snapshot_id
             .as_deref()
@@ -272,28 +269,28 @@ impl RequestBuilder<'_> {
         let (offset, epoch) = (number(offset), number(epoch));
         let mut partition = json!({
             "partition": 0,
-            "currentLeaderEpoch": self.epoch(node),
+            "currentLeaderEpoch": self.random_epoch(node),
             "snapshotId": { "endOffset": self.perturb(offset), "epoch": epoch },
             "position": *self.rng.pick(&[0, 0, 5, 100, -1, 100_000]).unwrap_or(&0),
         });
         if version >= 1 && self.rng.chance(3, 4) {
-            partition["replicaDirectoryId"] = self.directory(replica).into();
+            partition["replicaDirectoryId"] = self.random_directory_id(replica).into();
         }
         let mut body = json!({
             "replicaId": replica, "maxBytes": *self.rng.pick(&[0, 50, 10_000]).unwrap_or(&0),
             "topics": [{ "name": TOPIC, "partitions": [partition] }],
         });
         if self.rng.chance(9, 10) {
-            body["clusterId"] = self.cluster();
+            body["clusterId"] = self.random_cluster_id();
         }
         body
     }
 
     fn add_voter(&mut self, version: i16) -> Value {
-        let voter = self.any_node_id();
+        let voter = self.random_node_id();
         let mut body = json!({
-            "clusterId": self.cluster(), "timeoutMs": *self.rng.pick(&[0, 100, 1000]).unwrap_or(&0),
-            "voterId": voter, "voterDirectoryId": self.directory(voter), "listeners": self.endpoints(voter),
+            "clusterId": self.random_cluster_id(), "timeoutMs": *self.rng.pick(&[0, 100, 1000]).unwrap_or(&0),
+            "voterId": voter, "voterDirectoryId": self.random_directory_id(voter), "listeners": self.endpoints(voter),
         });
         if version >= 1 {
             body["ackWhenCommitted"] = self.rng.chance(1, 2).into();
@@ -302,19 +299,19 @@ impl RequestBuilder<'_> {
     }
 
     fn remove_voter(&mut self) -> Value {
-        let voter = self.any_node_id();
-        json!({ "clusterId": self.cluster(), "voterId": voter, "voterDirectoryId": self.directory(voter) })
+        let voter = self.random_node_id();
+        json!({ "clusterId": self.random_cluster_id(), "voterId": voter, "voterDirectoryId": self.random_directory_id(voter) })
     }
 
     fn update_voter(&mut self, node: i32) -> Value {
-        let voter = self.any_node_id();
+        let voter = self.random_node_id();
         let (min, max) = *self
             .rng
             .pick(&[(0, 1), (0, 1), (0, 0), (1, 1), (2, 3)])
             .unwrap_or(&(0, 1));
         json!({
-            "clusterId": self.cluster(), "currentLeaderEpoch": self.epoch(node), "voterId": voter,
-            "voterDirectoryId": self.directory(voter), "listeners": self.endpoints(voter),
+            "clusterId": self.random_cluster_id(), "currentLeaderEpoch": self.random_epoch(node), "voterId": voter,
+            "voterDirectoryId": self.random_directory_id(voter), "listeners": self.endpoints(voter),
             "kRaftVersionFeature": { "minSupportedVersion": min, "maxSupportedVersion": max },
         })
     }

@@ -1,10 +1,10 @@
-//! Properties and features of the clusters in schedules.
+//! Chooses random server properties and feature levels for a generated test cluster.
 
 use determinism::Rng;
 use records::feature::Line;
 use serde_json::{Value, json};
 
-use super::profile::{Family, Profile};
+use super::profile::{EventKind, Profile};
 
 /// The properties of an ordinary cluster.
 pub(super) fn base_properties(profile: &Profile, rng: &mut Rng) -> Value {
@@ -18,7 +18,7 @@ pub(super) fn base_properties(profile: &Profile, rng: &mut Rng) -> Value {
     let linger = "controller.quorum.append.linger.ms";
     set(1, 5, linger, &["0", "5", "100"], rng);
     set(1, 6, "controller.quorum.fetch.timeout.ms", &["600"], rng);
-    if profile.has(Family::Brokers) {
+    if profile.has(EventKind::Brokers) {
         let timeouts = ["1500", "1501", "3001", "9000", "9001"];
         set(1, 1, "broker.session.timeout.ms", &timeouts, rng);
         let seconds = "leader.imbalance.check.interval.seconds";
@@ -26,7 +26,7 @@ pub(super) fn base_properties(profile: &Profile, rng: &mut Rng) -> Value {
         set(1, 5, "min.insync.replicas", &["2"], rng);
         set(1, 6, "unclean.leader.election.enable", &["true"], rng);
     }
-    if profile.has(Family::Snapshots) {
+    if profile.has(EventKind::Snapshots) {
         set(1, 2, "metadata.max.retention.bytes", &["100", "1500"], rng);
         set(1, 3, "metadata.max.retention.ms", &["100", "60000"], rng);
     }

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use crate::recorded::driven::{DriverResponse, MessageKind, NodeState, OperationResult};
+use crate::recorded::driver::{DriverResponse, MessageKind, NodeState, OperationResult};
 
 /// The generator's knowledge of a run: the last state of every node, and the undelivered messages.
 #[derive(Clone, Debug, Default)]
-pub(super) struct View {
+pub(super) struct ClusterView {
     pub states: BTreeMap<i32, NodeState>,
     pub in_flight: BTreeMap<u64, InFlight>,
     /// The epoch of the last successful registration of each broker.
@@ -25,10 +25,10 @@ pub(super) struct InFlight {
     pub from: i32,
     pub to: i32,
     /// The API version if the message is a request; `None` for a response.
-    pub request: Option<i16>,
+    pub request_version: Option<i16>,
 }
 
-impl View {
+impl ClusterView {
     /// Updates the view from the response to `command`.
     pub(super) fn observe(&mut self, command: &Value, response: &Value) -> DriverResponse {
         let response =
@@ -47,7 +47,7 @@ impl View {
             let message = InFlight {
                 from: sent.from,
                 to: sent.to,
-                request: (sent.kind == MessageKind::Request).then_some(sent.version),
+                request_version: (sent.kind == MessageKind::Request).then_some(sent.version),
             };
             self.in_flight.insert(sent.id, message);
         }
@@ -103,7 +103,7 @@ impl View {
         self.states.get(&node).is_some_and(|state| state.up)
     }
 
-    pub(super) fn up(&self) -> Vec<i32> {
+    pub(super) fn running_nodes(&self) -> Vec<i32> {
         self.running_where(|_| true)
     }
 
@@ -111,8 +111,7 @@ impl View {
         self.running_where(|state| state.role.as_deref() == Some("Leader"))
     }
 
-    /// The nodes with active controllers.
-    pub(super) fn active(&self) -> Vec<i32> {
+    pub(super) fn active_controllers(&self) -> Vec<i32> {
         self.running_where(|state| {
             state
                 .controller
@@ -121,20 +120,19 @@ impl View {
         })
     }
 
-    /// The nodes that know a high watermark.
-    pub(super) fn with_high_watermark(&self) -> Vec<i32> {
+    pub(super) fn nodes_with_high_watermark(&self) -> Vec<i32> {
         self.running_where(|state| state.high_watermark > 0)
     }
 
     /// The nodes that had a fatal fault and have not received a `crash` command yet.
-    pub(super) fn failed(&self) -> Vec<i32> {
+    pub(super) fn failed_nodes(&self) -> Vec<i32> {
         let has_failed = |state: &NodeState| !state.up && state.role.is_some();
         let failed = self.states.iter().filter(|(_, state)| has_failed(state));
         failed.map(|(node, _)| *node).collect()
     }
 
     /// The nodes with work to do.
-    pub(super) fn busy(&self) -> Vec<i32> {
+    pub(super) fn busy_nodes(&self) -> Vec<i32> {
         self.running_where(|state| state.woken || !state.inbox.is_empty())
     }
 
@@ -145,7 +143,7 @@ impl View {
     }
 
     /// The times until the next poll of each running node in ms, if positive and below one minute.
-    pub(super) fn waits(&self) -> Vec<i64> {
+    pub(super) fn poll_delays(&self) -> Vec<i64> {
         let up = self.states.values().filter(|state| state.up);
         up.map(|state| state.next_poll_within)
             .filter(|wait| (1..60_000).contains(wait))

@@ -21,8 +21,8 @@ pub const RELEASES: [Release; 6] = [
 pub(super) const CONTROLLERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const MAX_STEPS: usize = 3;
 
-/// The path of a seed: one to three steps with three voters, and one `kill -9`, possibly within a roll. Half of the paths may contain
-/// one unsupported operation. Real servers cannot be crashed at a chosen disk operation.
+/// Generates one to three steps (`Path::legs`) for three voters, plus one `kill -9`. Half of the paths may contain an unsupported
+/// operation. No fault (`trouble`) is injected, because real servers cannot be crashed at a chosen disk operation.
 pub fn generate_path(seed: u64) -> Path {
     let mut rng = Rng::from_seed(seed).fork("path of real servers");
     let scope = if rng.chance(1, 2) {
@@ -121,5 +121,5 @@ fn recorded_release(release: Release) -> Release {
     let same_line = RELEASES
         .into_iter()
         .find(|candidate| line(*candidate) == line(release));
-    same_line.expect("every line has one")
+    same_line.expect("every release line is in RELEASES")
 }

@@ -24,6 +24,7 @@ const PHASE_LIMIT: Time = Time::from_secs(40);
 pub struct PathVerdict {
     pub path: Path,
     /// The outcome on real Kafka.
+    #[deprecated = "RENAME recorded_outcome"]
     pub real: PathOutcome,
     /// The first timing with the same outcome.
     pub predicted_by: Option<Timing>,
@@ -67,10 +68,11 @@ impl PathVerdict {
 /// # Errors
 ///
 /// If the recorded actions do not form a path, or the nodes cannot be created.
+#[deprecated = "RENAME compare_path"]
 pub fn judge(recording: &Recording, max_seed: u64) -> Result<PathVerdict, String> {
     let invalid_path = || format!("{}: its actions are no path", recording.id());
     let (path, phases) = path_of(recording).ok_or_else(invalid_path)?;
-    let (mut plan, names) = plan(&path, recording)?;
+    let (mut plan, id_placeholders) = plan(&path, recording)?;
     let mut verdict = PathVerdict {
         path,
         real: PathOutcome::from_recording(recording, &phases),
@@ -83,7 +85,7 @@ pub fn judge(recording: &Recording, max_seed: u64) -> Result<PathVerdict, String
         }
         for seed in 1..=max_seed {
             plan.seed = seed;
-            let predicted = PathOutcome::from_rehearsal(&rehearse(&plan), &names);
+            let predicted = PathOutcome::from_rehearsal(&rehearse(&plan), &id_placeholders);
             let differences = verdict.real.differences_from(&predicted);
             if differences.is_empty() {
                 verdict.differences.clear();
@@ -116,9 +118,9 @@ fn plan(path: &Path, recording: &Recording) -> Result<(Plan, IdPlaceholders), St
         Ok(machines.collect::<Vec<Machine>>())
     });
     let machines = formatted.map_err(|problem| problem.to_string())?;
-    let mut names = IdPlaceholders::default();
+    let mut id_placeholders = IdPlaceholders::default();
     let nodes = machines.iter().map(|machine| {
-        names.add_machine(machine);
+        id_placeholders.add_machine(machine);
         PlannedNode {
             config: machine.config().clone(),
             disk: machine.disk().clone(),
@@ -128,5 +130,5 @@ fn plan(path: &Path, recording: &Recording) -> Result<(Plan, IdPlaceholders), St
     let mut plan = Plan::new(nodes.collect());
     plan.phase_limit = PHASE_LIMIT;
     plan.steps = path.legs.iter().map(|entry| entry.step.clone()).collect();
-    Ok((plan, names))
+    Ok((plan, id_placeholders))
 }

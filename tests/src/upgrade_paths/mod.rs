@@ -1,7 +1,7 @@
 //! Checks that rehearsals (simulated upgrades) predict the outcome of random upgrade paths on real servers.
 //!
 //! [`generate_path`] generates a path, [`spec`](spec()) converts it to the recorder's format, [`PathOutcome`] is the recorded or
-//! simulated result, [`judge`](judge()) compares the results, and `page` renders docs/generated/agreement-paths.md.
+//! simulated result, [`compare_path`] compares the results, and `page` renders docs/generated/agreement-paths.md.
 
 mod generator;
 mod judge;

@@ -28,7 +28,7 @@ pub struct PathOutcome {
     pub log: Vec<String>,
 }
 
-/// A voter in what `kafka-metadata-quorum describe --status` prints.
+/// A voter in the output of `kafka-metadata-quorum describe --status`.
 #[derive(Deserialize)]
 struct Voter {
     id: i32,
@@ -38,7 +38,7 @@ impl PathOutcome {
     /// The recorded outcome. `phases` has the actions of each step, followed by the final queries.
     pub fn from_recording(recording: &Recording, phases: &[&[RecordedAction]]) -> Self {
         let (steps, queries) = phases.split_at(phases.len().saturating_sub(1));
-        let last_of_each = steps.iter().filter_map(|phase| phase.last());
+        let last_actions = steps.iter().filter_map(|phase| phase.last());
         let mut output = queries
             .iter()
             .copied()
@@ -57,10 +57,10 @@ impl PathOutcome {
         let exited_nodes = servers.filter(|server| server.ended_by == "itself");
         let (placeholders, mut log) = (shared_placeholders(recording), Log::default());
         for batch in recording.actions().iter().flat_map(|entry| &entry.records) {
-            log.push(&placeholders.batch(batch));
+            log.push(&placeholders.resolve_batch(batch));
         }
         PathOutcome {
-            phases: last_of_each.map(recorded_phase).collect(),
+            phases: last_actions.map(recorded_phase).collect(),
             exited_nodes: exited_nodes.map(|server| NodeId(server.node)).collect(),
             features: comparable_levels(levels),
             voters: voters.iter().map(|voter| NodeId(voter.id)).collect(),
@@ -68,12 +68,12 @@ impl PathOutcome {
         }
     }
 
-    /// The simulated outcome. `names` has the placeholders of the initial directory ids.
-    pub fn from_rehearsal(rehearsal: &Rehearsal, names: &IdPlaceholders) -> Self {
+    /// The simulated outcome. `id_placeholders` has the placeholders of the initial directory ids.
+    pub fn from_rehearsal(rehearsal: &Rehearsal, id_placeholders: &IdPlaceholders) -> Self {
         let phases = &rehearsal.phases;
-        let mut names = names.clone();
+        let mut id_placeholders = id_placeholders.clone();
         for (id, node) in phases.iter().flat_map(|phase| &phase.nodes) {
-            names.add_disk(*id, &node.disk);
+            id_placeholders.add_disk(*id, &node.disk);
         }
         let nodes = phases.iter().flat_map(|phase| &phase.nodes);
         let exited_nodes = nodes.filter(|(_, node)| node.refusal.is_some());
@@ -89,7 +89,7 @@ impl PathOutcome {
         let mut log = Log::default();
         let disk = last.and_then(reference_disk);
         for batch in disk.into_iter().flat_map(batches_on) {
-            log.push(&simulated_batch(&names, &batch));
+            log.push(&simulated_batch(&id_placeholders, &batch));
         }
         PathOutcome {
             phases: phases.iter().map(rehearsed_phase).collect(),
@@ -146,16 +146,16 @@ fn recorded_phase(last: &RecordedAction) -> String {
 }
 
 fn rehearsed_phase(outcome: &PhaseOutcome) -> String {
-    let granted = outcome.answers.last();
+    let response = outcome.answers.last();
     phase(
         outcome.leader.is_some(),
-        granted.map(|(_, answer)| answer == "NONE"),
+        response.map(|(_, error_code)| error_code == "NONE"),
     )
 }
 
-/// Summarizes a phase. `granted` is whether the phase's admin request succeeded; `None` if there was no request.
-fn phase(is_active: bool, granted: Option<bool>) -> String {
-    let text = match (is_active, granted) {
+/// Summarizes a phase. `succeeded` is whether the phase's admin request succeeded; `None` if there was no request.
+fn phase(is_active: bool, succeeded: Option<bool>) -> String {
+    let text = match (is_active, succeeded) {
         (true, Some(false)) => "active, refused",
         (true, Some(true)) => "active, granted",
         (true, None) => "active",

@@ -41,7 +41,7 @@ pub fn spec(id: &str, path: &Path) -> Value {
         format["release_version"] = level_name(METADATA_VERSION, version.0).into();
     }
     let mut actions = vec![format, start("controllers", Some(path.start.release))];
-    let mut directories = Directories::default();
+    let mut directories = DirectoryGenerations::default();
     for entry in &path.legs {
         actions.extend(actions_of(&entry.step, path.quorum, &mut directories));
     }
@@ -62,17 +62,21 @@ pub fn spec(id: &str, path: &Path) -> Value {
     })
 }
 
-/// For each node: (number of its newest directory id, number of the directory id in the voter set, if any), counted from 1.
+/// Each format gives a node a new directory id. Maps a node to the (current, voter set's) generation of that id, counted from 1.
 #[derive(Default)]
-struct Directories(BTreeMap<NodeId, (u32, Option<u32>)>);
+struct DirectoryGenerations(BTreeMap<NodeId, (u32, Option<u32>)>);
 
-impl Directories {
+impl DirectoryGenerations {
     fn entry(&mut self, id: NodeId) -> &mut (u32, Option<u32>) {
         self.0.entry(id).or_insert((1, Some(1)))
     }
 }
 
-fn actions_of(step: &Step, quorum: QuorumKind, directories: &mut Directories) -> Vec<Value> {
+fn actions_of(
+    step: &Step,
+    quorum: QuorumKind,
+    directories: &mut DirectoryGenerations,
+) -> Vec<Value> {
     match step {
         Step::Restart(changes, _) => vec![
             json!({"stop": "controllers", "how": "term", "elect": false}),

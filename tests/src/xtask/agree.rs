@@ -9,7 +9,7 @@ use rayon::prelude::*;
 use super::TaskResult;
 use crate::agree::{
     DiagnosedOutage, Differences, ExitCounts, Invocation, Kraftsim, RecordedCase, Verdict,
-    cases_in, causes_page, diagnose_outages, judge_and_count, page,
+    cases_in, causes_page, compare_and_count_exits, diagnose_outages, page,
 };
 use crate::lived::{self, KnownDifferences, LivedVerdict, Recording};
 use crate::recorded::ReadError;
@@ -79,7 +79,7 @@ pub(super) fn run(args: &Args) -> TaskResult {
     let (verdicts, exits): (Vec<(String, Verdict)>, Vec<ExitCounts>) = cases
         .par_iter()
         .map(|case| {
-            let (verdict, exits) = judge_and_count(&kraftsim, case);
+            let (verdict, exits) = compare_and_count_exits(&kraftsim, case);
             ((case.id(), verdict), exits)
         })
         .unzip();
@@ -91,7 +91,6 @@ pub(super) fn run(args: &Args) -> TaskResult {
     Ok(all_agree)
 }
 
-/// Diagnoses each outage.
 fn run_diagnoses(args: &Args, kraftsim: &Kraftsim, cases: &[RecordedCase]) -> TaskResult {
     let outages: Result<Vec<_>, String> = cases
         .par_iter()
@@ -139,7 +138,6 @@ fn report_causes(args: &Args, outages: &[DiagnosedOutage]) -> io::Result<()> {
     )
 }
 
-/// Replays each cluster history.
 fn run_histories(args: &Args, cases: &[RecordedCase]) -> TaskResult {
     let results: Result<Vec<_>, ReadError> = cases
         .par_iter()
@@ -158,22 +156,26 @@ fn run_histories(args: &Args, cases: &[RecordedCase]) -> TaskResult {
             .map_err(|error| format!("{}: {error}", path.display()))?;
     }
     // Ignore write errors, such as a closed pipe.
-    let _ = report_lived(args, &verdicts);
+    let _ = report_histories(args, &verdicts);
     let known = KnownDifferences::of_repository();
     let is_accepted =
         |(id, verdict): &(String, LivedVerdict)| known.check_verdict(id, verdict).is_ok();
     Ok(verdicts.iter().all(is_accepted))
 }
 
-fn report_lived(args: &Args, verdicts: &[(String, LivedVerdict)]) -> io::Result<()> {
+fn report_histories(args: &Args, verdicts: &[(String, LivedVerdict)]) -> io::Result<()> {
     let mut out = io::stdout().lock();
     if args.table {
         return out.write_all(lived::page(verdicts, &KnownDifferences::of_repository()).as_bytes());
     }
     for (id, verdict) in verdicts {
-        let (actions, agreeing) = (verdict.actions.len(), verdict.agreeing());
+        let (actions, matching_action_count) =
+            (verdict.actions.len(), verdict.matching_action_count());
         if !verdict.agrees() || args.verbose {
-            writeln!(out, "{id}: {agreeing} of {actions} actions agree")?;
+            writeln!(
+                out,
+                "{id}: {matching_action_count} of {actions} actions agree"
+            )?;
         }
         for difference in verdict.differences() {
             writeln!(out, "  {difference}")?;
@@ -186,10 +188,13 @@ fn report_lived(args: &Args, verdicts: &[(String, LivedVerdict)]) -> io::Result<
         .iter()
         .map(|(_, verdict)| verdict.actions.len())
         .sum();
-    let agreeing: usize = verdicts.iter().map(|(_, verdict)| verdict.agreeing()).sum();
+    let matching_action_count: usize = verdicts
+        .iter()
+        .map(|(_, verdict)| verdict.matching_action_count())
+        .sum();
     writeln!(
         out,
-        "{} of {} clusters agree in everything, {agreeing} of {actions} actions",
+        "{} of {} clusters agree in everything, {matching_action_count} of {actions} actions",
         agree.count(),
         verdicts.len()
     )

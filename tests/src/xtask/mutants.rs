@@ -18,9 +18,9 @@ pub(super) struct Args {
     /// Search only the mutants whose name contains this
     #[arg(long, value_name = "NAME")]
     only: Vec<String>,
-    /// Then search for each invariant a run that violates no other one, in N runs of each mutant
-    #[arg(long, value_name = "N")]
-    alone: Option<u64>,
+    /// Then try N runs per mutant to find runs that violate exactly one invariant
+    #[arg(long = "alone", value_name = "N")]
+    single_violation_runs: Option<u64>,
 }
 
 pub(super) fn run(args: &Args) -> TaskResult {
@@ -37,7 +37,7 @@ pub(super) fn run(args: &Args) -> TaskResult {
         search_all(RESULTS, &bugs, args.ranges.max(1), seeds)?;
     }
     let mut searches = read_searches(RESULTS)?;
-    if let Some(limit) = args.alone {
+    if let Some(limit) = args.single_violation_runs {
         search_single_violations(&mut searches, &selected, limit);
         write_searches(RESULTS, &searches)?;
     }

@@ -1,4 +1,4 @@
-//! `paths` checks that rehearsals predict random upgrades of real servers. Recording new ones needs Java and `oracle/`.
+//! `paths` checks that the simulator predicts random upgrades of real servers. Recording an upgrade needs Java and `oracle/`.
 
 use std::error::Error;
 use std::fs;
@@ -19,13 +19,13 @@ use crate::upgrade_paths::{
     PathVerdict, describe_path, generate_path, judge, known_differences, page, spec,
 };
 
-/// Rehearses recorded upgrade paths, and prints what real Kafka did that no seed predicts
+/// Simulates recorded upgrade paths, and prints the outcomes that no seed predicts
 #[derive(clap::Args)]
 pub(super) struct Args {
     /// Only the paths with these numbers. Real servers first run those that are not in DIR, in one to two minutes each: this
     /// needs Java, and oracle/ with the releases 3.9.2 4.0.2 4.1.2 4.2.1 4.3.1 4.4.0 fetched
-    #[arg(long, value_name = "A..B")]
-    draw: Option<Seeds>,
+    #[arg(long = "draw", value_name = "A..B")]
+    path_seeds: Option<Seeds>,
     /// Rehearse each path with at most N seeds, and with as many in which the first leaders are cut off
     #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..))]
     timings: u64,
@@ -87,7 +87,7 @@ fn relevant_fields(mut result: Value) -> Value {
 }
 
 fn verdicts(args: &Args) -> Result<Vec<(String, PathVerdict)>, Box<dyn Error>> {
-    let numbers = args.draw.map_or(0..0, |range| range.from..range.to);
+    let numbers = args.path_seeds.map_or(0..0, |range| range.from..range.to);
     for number in numbers.clone() {
         record_path(number, &args.folder)?;
     }

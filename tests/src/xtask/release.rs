@@ -12,11 +12,11 @@ use super::TaskResult;
 use crate::agree::{Kraftsim, Verdict, cases_in, judge};
 use crate::repository;
 use crate::schedules::{
-    Family, Generator, Kafka, Profile, Recording, Termination, first_difference,
+    EventKind, Generator, Kafka, Profile, Recording, Termination, first_difference,
     reports_infinite_loop,
 };
 
-type Failure = Box<dyn std::error::Error>;
+type BoxError = Box<dyn std::error::Error>;
 
 /// Records a release (property definitions, golden cases, random schedules), and lists its differences from kraftsim
 #[derive(clap::Args)]
@@ -25,8 +25,8 @@ pub(super) struct Args {
     #[arg(value_name = "RELEASE", value_parser = version)]
     version: String,
     /// Compare with the model of this release; by default the nearest modelled release
-    #[arg(long, value_name = "RELEASE")]
-    like: Option<Release>,
+    #[arg(long = "like", value_name = "RELEASE")]
+    model: Option<Release>,
     /// Record only N golden cases, from all groups; by default all that apply, at about ten seconds each
     #[arg(long, value_name = "N")]
     cases: Option<usize>,
@@ -57,7 +57,7 @@ fn version(text: &str) -> Result<String, &'static str> {
 }
 
 /// The modelled release in the nearest line with the nearest patch number. Ties go to the older release.
-fn nearest(version: &str) -> Option<Release> {
+fn nearest_release(version: &str) -> Option<Release> {
     let [major, minor, patch] = version_parts(version)?;
     let distances = Release::ALL.into_iter().filter_map(|release| {
         let [model_major, model_minor, model_patch] = version_parts(release.name())?;
@@ -76,8 +76,8 @@ fn nearest(version: &str) -> Option<Release> {
 pub(super) fn run(args: &Args) -> TaskResult {
     let version = &args.version;
     let model = args
-        .like
-        .or_else(|| nearest(version))
+        .model
+        .or_else(|| nearest_release(version))
         .ok_or("no release is near")?;
     let default = || repository::root().join("target/releases").join(version);
     let out = args.out.clone().unwrap_or_else(default);
@@ -89,10 +89,10 @@ pub(super) fn run(args: &Args) -> TaskResult {
 }
 
 /// Fetches the release, prints the differences of its tables, and records the golden cases.
-fn record(args: &Args, out: &Path) -> Result<(), Failure> {
+fn record(args: &Args, out: &Path) -> Result<(), BoxError> {
     let mut oracle = Command::new(repository::root().join("oracle/kafka-oracle"));
     oracle.arg("release").arg(&args.version).arg(out);
-    oracle.args(args.like.map(|model| format!("--like={model}")));
+    oracle.args(args.model.map(|model| format!("--like={model}")));
     oracle.args(args.cases.map(|cases| format!("--cases={cases}")));
     oracle.args(args.case.iter().map(|id| format!("--case={id}")));
     let status = oracle
@@ -104,7 +104,7 @@ fn record(args: &Args, out: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Judges copies of the cases in which `model` takes the place of `version`.
+/// Compares the cases recorded from release `version` with the simulation of release `model`.
 fn compare_cases(version: &str, model: Release, folder: &Path) -> TaskResult {
     let scratch = tempfile::tempdir()?;
     let (mut agreed, mut differed, mut skipped) = (0, 0, 0);
@@ -141,8 +141,8 @@ fn profile(seed: u64, model: Release) -> Profile {
     if model.rules().raft.voter_records == VoterRecords::Unsupported {
         (profile.is_dynamic, profile.auto_join) = (false, false);
         profile.observers.clear();
-        let families = &mut profile.families;
-        families.retain(|family| ![Family::Voters, Family::KraftVersion].contains(family));
+        let event_kinds = &mut profile.event_kinds;
+        event_kinds.retain(|kind| ![EventKind::Voters, EventKind::KraftVersion].contains(kind));
     }
     profile
 }
@@ -151,48 +151,49 @@ fn compare_schedules(args: &Args, model: Release, folder: &Path) -> TaskResult {
     fs::create_dir_all(folder)?;
     let version = &args.version;
     let mut kafka = None;
-    let (mut agreed, mut differed, mut refused, mut truncated, mut commands) = (0, 0, 0, 0, 0);
+    let (mut agreed, mut differed, mut format_failures, mut truncated, mut commands) =
+        (0, 0, 0, 0, 0);
     for seed in args.seeds.from..args.seeds.to {
-        let (mut schedule, mut ours) =
+        let (mut schedule, mut simulated) =
             Generator::schedule(model, profile(seed, model), seed, args.steps);
         // Waiting for Kafka's own endless loops would take minutes each.
-        if let Some(loop_index) = ours.iter().position(reports_infinite_loop) {
+        if let Some(loop_index) = simulated.iter().position(reports_infinite_loop) {
             truncated += 1;
             schedule.truncate(loop_index);
-            ours.truncate(loop_index);
+            simulated.truncate(loop_index);
         }
         let path = folder.join(format!("{seed}@{version}.jsonl.gz"));
         let cached = Recording::read(&path).ok();
-        let answers = if let Some(cached) = cached.filter(|cached| cached.schedule == schedule) {
+        let responses = if let Some(cached) = cached.filter(|cached| cached.schedule == schedule) {
             cached.answers
         } else {
             let kafka = match &mut kafka {
                 Some(kafka) => kafka,
                 None => kafka.insert(Kafka::start_version(version)?),
             };
-            let responses = kafka.run(&schedule)?;
-            if responses.end != Termination::Completed {
+            let output = kafka.run(&schedule)?;
+            if output.termination != Termination::Completed {
                 println!("seed {seed}: real Kafka did not get to the end");
             }
             let recording = Recording {
                 release: model,
                 schedule: schedule.clone(),
-                answers: responses.answers,
+                answers: output.responses,
             };
             recording.write(&path)?;
             recording.answers
         };
-        commands += answers.len();
-        let Some(difference) = first_difference(&answers, &ours) else {
+        commands += responses.len();
+        let Some(difference) = first_difference(&responses, &simulated) else {
             agreed += 1;
             continue;
         };
         // After a failed format, Kafka's driver keeps some of its nodes, and kraftsim none.
-        if [&answers, &ours]
+        if [&responses, &simulated]
             .iter()
             .all(|all| all.first().is_some_and(|init| init["ok"] == false))
         {
-            refused += 1;
+            format_failures += 1;
             continue;
         }
         differed += 1;
@@ -203,7 +204,7 @@ fn compare_schedules(args: &Args, model: Release, folder: &Path) -> TaskResult {
         );
     }
     println!(
-        "{version} against the model of {model}: {agreed} schedules agree, {differed} differ, {refused} only agree that the format fails; {commands} commands; \
+        "{version} against the model of {model}: {agreed} schedules agree, {differed} differ, {format_failures} only agree that the format fails; {commands} commands; \
          {truncated} schedules end before an endless loop"
     );
     Ok(differed == 0)
@@ -222,7 +223,7 @@ mod tests {
             ("3.8.0", Release::V3_8_1),
             ("3.6.2", Release::V3_7_2),
         ] {
-            assert_eq!(nearest(version), Some(model), "{version}");
+            assert_eq!(nearest_release(version), Some(model), "{version}");
         }
         assert!(version("4.2").is_err() && version("../4.2.2").is_err());
     }

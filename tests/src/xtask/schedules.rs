@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::TaskResult;
 use crate::repository::{self, files};
 use crate::schedules::{
-    Difference, Family, Generator, Kafka, Profile, Recording, Termination, first_difference,
+    Difference, EventKind, Generator, Kafka, Profile, Recording, Termination, first_difference,
     read_json_lines, reports_infinite_loop, shrink, simulate_schedule,
 };
 
@@ -36,8 +36,8 @@ pub(super) struct Args {
     #[arg(long, value_name = "N")]
     voters: Option<i32>,
     /// Only these kinds of events: late, voters, snapshots, kraft-version, features, brokers, clock, large, refused, odd, crashes, admin
-    #[arg(long = "family", value_name = "NAME", value_parser = family)]
-    families: Vec<Family>,
+    #[arg(long = "family", value_name = "NAME", value_parser = parse_event_kind)]
+    event_kinds: Vec<EventKind>,
     /// Run this schedule or recording instead, or all of a folder
     #[arg(long, value_name = "PATH")]
     replay: Option<PathBuf>,
@@ -52,11 +52,11 @@ pub(super) struct Args {
     differing: Option<PathBuf>,
     /// Remove commands from a differing schedule in up to N tries
     #[arg(long = "shrink", value_name = "N", default_value_t = 0)]
-    tries: usize,
+    shrink_attempts: usize,
 }
 
-fn family(name: &str) -> Result<Family, &'static str> {
-    Family::named(name).ok_or("there is no such family")
+fn parse_event_kind(name: &str) -> Result<EventKind, &'static str> {
+    EventKind::from_name(name).ok_or("there is no such family")
 }
 
 /// The commands of a file. Its lines contain only commands, or commands with their responses.
@@ -94,16 +94,16 @@ impl Comparison<'_> {
         schedule: &[Value],
     ) -> Result<(Option<Difference>, Termination), String> {
         let mut simulated = simulate_schedule(self.release, schedule);
-        let responses = self.kafka.run(schedule);
-        let responses = responses.map_err(|error| format!("{name}: {error}"))?;
-        let (answers, end) = (responses.answers, responses.end);
-        simulated.truncate(answers.len());
-        let difference = first_difference(&answers, &simulated);
-        let schedule = &schedule[..answers.len()];
+        let output = self.kafka.run(schedule);
+        let output = output.map_err(|error| format!("{name}: {error}"))?;
+        let (responses, end) = (output.responses, output.termination);
+        simulated.truncate(responses.len());
+        let difference = first_difference(&responses, &simulated);
+        let schedule = &schedule[..responses.len()];
         let recording = Recording {
             release: self.release,
             schedule: schedule.to_vec(),
-            answers,
+            answers: responses,
         };
         save_recording(self.args.record.as_ref(), name, &recording)?;
         if difference.is_some() {
@@ -115,17 +115,17 @@ impl Comparison<'_> {
     fn minimize(&mut self, schedule: &[Value], difference: &Difference) -> Vec<Value> {
         let end = (difference.index + 1).min(schedule.len());
         let (release, kafka) = (self.release, &mut self.kafka);
-        shrink(&schedule[..end], self.args.tries, |candidate| {
+        shrink(&schedule[..end], self.args.shrink_attempts, |candidate| {
             let simulated = simulate_schedule(release, candidate);
-            kafka.run(candidate).is_ok_and(|responses| {
-                let answers = &responses.answers;
-                first_difference(answers, &simulated[..answers.len()]).is_some()
+            kafka.run(candidate).is_ok_and(|output| {
+                let responses = &output.responses;
+                first_difference(responses, &simulated[..responses.len()]).is_some()
             })
         })
     }
 }
 
-fn compare_live(args: &Args, out: &mut impl io::Write) -> TaskResult {
+fn compare_with_jvm(args: &Args, out: &mut impl io::Write) -> TaskResult {
     let mut all_agree = true;
     for release in &args.releases {
         let kafka = Kafka::start(*release)?;
@@ -148,7 +148,7 @@ fn compare_live(args: &Args, out: &mut impl io::Write) -> TaskResult {
             let schedule = if let Some(path) = replay_files.get(seed as usize) {
                 commands(path)?
             } else {
-                let profile = Profile::from_seed(seed, &args.families);
+                let profile = Profile::from_seed(seed, &args.event_kinds);
                 let profile = match args.voters {
                     Some(count) => profile.with_voters(count),
                     None => profile,
@@ -171,7 +171,7 @@ fn compare_live(args: &Args, out: &mut impl io::Write) -> TaskResult {
             count.differed += 1;
             let command = shortened(schedule.get(difference.index).unwrap_or(&Value::Null));
             writeln!(out, "{release} seed {seed}: {command}\n{difference}")?;
-            if args.tries > 0 {
+            if args.shrink_attempts > 0 {
                 let shrunk = comparison.minimize(&schedule, &difference);
                 writeln!(out, "  {} commands are enough:", shrunk.len())?;
                 for command in &shrunk {
@@ -254,6 +254,6 @@ fn shortened(command: &Value) -> String {
 pub(super) fn run(args: &Args) -> TaskResult {
     match &args.recorded {
         Some(folder) => compare_recorded(folder, args.differing.as_ref(), &mut io::stdout()),
-        None => compare_live(args, &mut io::stdout()),
+        None => compare_with_jvm(args, &mut io::stdout()),
     }
 }

@@ -1,5 +1,4 @@
-//! The responses of `kraftsim drive` and of the driver of real Kafka classes, with the fields that the generator of
-//! schedules needs.
+//! The JSON responses of the two step-by-step drivers: `kraftsim drive`, and its Java counterpart that runs real Kafka classes.
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -7,7 +6,6 @@ use serde_json::Value;
 /// The response to a command.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct DriverResponse {
-    /// Whether the command was successful.
     #[serde(default)]
     pub ok: bool,
     pub error: Option<String>,
@@ -62,22 +60,20 @@ pub struct NodeState {
     /// The messages that wait for a poll.
     #[serde(default)]
     pub inbox: Vec<u64>,
-    /// The state of the controller, if there is one.
     pub controller: Option<ControllerState>,
     /// The results of operations since the last response.
     #[serde(default)]
     pub ops: Vec<OperationResult>,
 }
 
-/// The state of a controller.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct ControllerState {
     pub active: bool,
     /// Whether the controller's event thread is paused.
-    pub held: bool,
+    #[serde(rename = "held")]
+    pub is_paused: bool,
 }
 
-/// The result of an operation.
 #[derive(Clone, Debug, Deserialize)]
 pub struct OperationResult {
     pub op: u64,
@@ -86,7 +82,6 @@ pub struct OperationResult {
     pub result: Value,
 }
 
-/// A message that was sent.
 #[derive(Clone, Debug, Deserialize)]
 pub struct SentMessage {
     pub id: u64,
