@@ -6,9 +6,7 @@ use records::OffsetAndEpoch;
 /// A component that registers with the raft client as a `RaftClient.Listener`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Listener {
-    /// The metadata loader.
     Loader,
-    /// The quorum controller.
     Controller,
     /// A listener that records its events and never writes.
     Recorder,

@@ -1,27 +1,20 @@
 //! Aliases that keep code written for earlier kraftsim releases compiling.
 
-use crate::AddressMatch;
-use crate::Broker;
-use crate::BrokerState;
-use crate::NodeConfig;
-use determinism::Time;
-use quorum_controller::ControllerResponse;
-use quorum_controller::RequestError;
+use std::sync::Arc;
+
+use determinism::{Digest, Time};
+use quorum_controller::{ControllerResponse, ControllerRng, RequestError};
 use raft::Address;
 use records::Uuid;
 use records::feature::FeatureTable;
 use records::metadata::RegisterBrokerRecord;
-use std::sync::Arc;
-
-use determinism::Digest;
-use quorum_controller::ControllerRng;
 use releases::Rules;
 
+use crate::{AddressMatch, Broker, BrokerState, Node, NodeConfig, NodeRng, NodeView};
 pub use crate::{
     Callback as Heard, FinalizedFeatures as ToldFeatures, Listener as Hearer,
     RaftObserver as SeamWatcher,
 };
-use crate::{Node, NodeRng, NodeView};
 
 #[deprecated = "use `NodeRng`"]
 pub type NodeChance = NodeRng;

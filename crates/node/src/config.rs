@@ -61,14 +61,13 @@ impl NodeConfig {
         }
     }
 
-    /// The same configuration with another rule for advertised addresses.
+    /// Sets which advertised addresses are reachable.
     #[must_use]
     pub fn with_advertised(self, advertised: AdvertisedRouting) -> Self {
         NodeConfig { advertised, ..self }
     }
 
-    /// The same configuration, but the controller appends a transaction in parts of this many records, and each append has
-    /// its own batch. Kafka does this only with more than 10,000 records.
+    /// Makes the controller split a transaction into batches of this many records. Kafka splits only above 10,000 records.
     #[must_use]
     pub fn with_small_appends(self, small_appends: Option<u32>) -> Self {
         NodeConfig {
@@ -77,12 +76,13 @@ impl NodeConfig {
         }
     }
 
-    /// The number of records in [`Self::with_small_appends`].
+    /// The batch size set by [`Self::with_small_appends`]; `None` for Kafka's behaviour.
     pub fn small_appends(&self) -> Option<u32> {
         self.small_appends
     }
 
-    /// The configuration as a release with these `rules` reads it.
+    /// Parses the configuration again, as the release with these `rules` would.
+    #[deprecated = "RENAME reparse_with"]
     pub fn read_by(&self, rules: &Rules) -> Result<NodeConfig, ConfigError> {
         let server = self.server.reparse_with(rules)?;
         let config = NodeConfig::new(server).with_advertised(self.advertised);
@@ -145,7 +145,7 @@ impl NodeConfig {
     }
 }
 
-/// A listener without a host advertises the host name of its machine. All simulated machines have this name.
+/// The host name of every simulated machine, which a listener without a host advertises.
 pub(crate) const DEFAULT_HOST: &str = "localhost";
 
 fn address_of(listener: &Listener) -> Address {
@@ -170,7 +170,7 @@ pub(crate) fn endpoint_of(listener: Listener) -> quorum_controller::Endpoint {
     }
 }
 
-/// 4.4:clients/…/common/security/auth/SecurityProtocol.java
+/// The wire id of a security protocol (`4.4:clients/…/common/security/auth/SecurityProtocol.java`).
 fn security_protocol_id(name: &str) -> i16 {
     match name {
         "SSL" => 1,

@@ -35,7 +35,7 @@ pub(crate) fn for_directories(refusal: &DirectoryRefusal) -> Exception {
 
 pub(crate) fn for_raft_at_start(fault: &RaftFault) -> Exception {
     match fault {
-        // A stored vote for itself restores the candidate state directly, so that constructor checks the voters first
+        // A node that had voted for itself restarts as a candidate. The constructor of that state throws if the node is not a voter
         // (`4.4:raft/…/CandidateState.java`).
         RaftFault::Assertion(Assertion::IsVoter, _) => ILLEGAL_ARGUMENT,
         _ => for_raft(fault),
@@ -161,7 +161,7 @@ pub(crate) fn for_controller(fault: &FatalFault, rules: &Rules) -> Exception {
     }
 }
 
-/// The controller has its own checks, so the same record can raise another exception than in the loader.
+/// The controller has its own checks, so the same record can raise a different exception than in the loader.
 fn for_replay(error: &ReplayError, rules: &Rules) -> Exception {
     let is_unknown = |level| {
         rules

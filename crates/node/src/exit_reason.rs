@@ -71,7 +71,7 @@ impl ExitReason {
         }
     }
 
-    /// The value of `exit` in the JSON of `explore`, and in shard files. Unlike [`Self::name`], it identifies the assertion.
+    /// The camel-case name in saved `kraftsim explore` results. Unlike [`Self::name`], it includes the assertion or Java method.
     pub fn stored_name(self) -> String {
         let capitalised = |word: &str| word[..1].to_uppercase() + &word[1..];
         let camel_case = |name: &str| name.split('-').map(capitalised).collect::<String>();

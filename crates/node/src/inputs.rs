@@ -9,7 +9,7 @@ use crate::requester::{ControllerRequester, Requester};
 use crate::{Destination, Node, Payload, RequestId, Sender, Versions};
 
 impl Node {
-    /// Delivers a message.
+    /// Passes an incoming message to the component that handles it.
     pub fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
         let (node, connection) = (sender.node, sender.connection);
         let requester = |request| ControllerRequester::new(node, connection, request);
@@ -49,7 +49,7 @@ impl Node {
                 self.outbox
                     .push_back((Destination::Answer { node, connection }, response));
             }
-            // Only administrators send these requests, so no process expects the replies.
+            // Only admin clients expect these responses, so a server ignores them.
             Payload::UpdateFeaturesReply { .. } | Payload::Features { .. } => {}
             Payload::ControllerReply { number, outcome } => {
                 if let Some(broker) = self.broker_mut() {

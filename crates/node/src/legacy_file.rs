@@ -1,5 +1,5 @@
-//! Handling of `bootstrap.checkpoint` that only custom rule sets enable: deleting it, rejecting it if the zero checkpoint has
-//! records, or requiring it.
+//! Supports the user-selected behaviours that delete, reject or require the legacy `bootstrap.checkpoint` file. Its successor is
+//! the zero checkpoint, the snapshot at offset 0.
 
 use config::ServerConfig;
 use disk::{Disk, DiskError, path};
@@ -61,8 +61,8 @@ impl Deletion {
     }
 }
 
-/// Whether a segment begins with a valid batch, or a snapshot follows the zero checkpoint. This must be known before raft opens the log,
-/// because a sole voter appends to it at once.
+/// Whether the metadata log has records: a segment that begins with a valid batch, or a snapshot other than the zero checkpoint.
+/// Must be called before raft opens the log, because a sole voter appends immediately.
 pub(crate) fn has_log(metadata_dir: &str, disk: &mut dyn Disk) -> Result<bool, DiskError> {
     let mut entries = disk.list(metadata_dir)?.into_iter();
     if entries.all(|entry| entry.name != METADATA_LOG_DIR_NAME) {

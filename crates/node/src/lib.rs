@@ -61,23 +61,22 @@ mod any_node;
 mod broker;
 mod callback;
 mod compat;
+mod components;
 mod config;
 mod controller_channel;
 mod directories;
 #[cfg(test)]
 mod directories_tests;
-mod ended;
 mod exception;
 mod exit_reason;
 #[doc(hidden)]
 pub mod external;
-mod handled;
+mod handled_request;
 mod inputs;
 mod legacy_file;
 mod metadata;
 mod node;
 mod node_view;
-mod parts;
 mod process;
 mod raft_observer;
 mod registrar;
@@ -85,6 +84,7 @@ mod requester;
 mod rng;
 mod snapshots;
 mod start;
+mod termination;
 mod thread;
 mod view;
 
@@ -95,14 +95,13 @@ pub use callback::{Callback, Listener};
 #[doc(hidden)]
 #[allow(deprecated, reason = "a released path")]
 pub use compat::{Heard, Hearer, NodeChance, SeamWatcher, ToldFeatures};
+pub use components::Components;
 pub use config::{AddressMatch, AdvertisedRouting, NodeConfig};
 pub use directories::DirectoryRefusal;
-pub use ended::Termination;
 pub use exit_reason::ExitReason;
-pub use handled::HandledRequest;
+pub use handled_request::HandledRequest;
 pub use node::{Lifecycle, Node, RaftEvent};
 pub use node_view::{LoaderView, NodeView};
-pub use parts::Components;
 pub use process::Process;
 pub use protocol::payload::{
     Connection, Destination, FinalizedFeatures, Payload, RequestId, Sender, Versions, error_code,
@@ -113,6 +112,7 @@ pub use rng::NodeRng;
 pub use start::{
     NodeStart, StartError, StartRefusal, bootstrap_metadata, controller_config, raft_config,
 };
+pub use termination::Termination;
 pub use thread::Thread;
 
 // Aliases for backward compatibility.

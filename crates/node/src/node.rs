@@ -10,10 +10,10 @@ use raft::{MessageQueue, Replica, Role};
 use records::NodeId;
 use releases::Rules;
 
+use crate::components::{Components, Listeners};
 use crate::exit_reason::Exit;
-use crate::handled::{HandledRequest, LastHandledRequest};
+use crate::handled_request::{HandledRequest, LastHandledRequest};
 use crate::metadata::Metadata;
-use crate::parts::{Components, Listeners};
 use crate::raft_observer::{ObservedClient, RaftObserver};
 use crate::registrar::Registrar;
 use crate::requester::{ControllerRequester, Requester};
@@ -55,10 +55,10 @@ pub struct Node {
     pub(crate) outbox: VecDeque<(Destination, Payload)>,
     /// Requests of raft that wait for a response, with their receivers and APIs.
     pub(crate) in_flight: BTreeMap<i32, (raft::message::Node, ApiKey)>,
-    /// Received requests that wait for a response of raft, by token.
+    /// Received requests that wait for a response from raft, by token.
     pub(crate) raft_requesters: BTreeMap<u64, Requester>,
     pub(crate) next_token: u64,
-    /// Received requests that wait for a reply of the controller.
+    /// Received requests that wait for a response from the controller.
     pub(crate) controller_requesters: BTreeMap<quorum_controller::RequestId, ControllerRequester>,
     /// The listener events of the last call of `run`, for an observer.
     pub(crate) callbacks: Vec<(Listener, Callback)>,
@@ -118,7 +118,7 @@ impl Node {
         self.replica.set_clock(now, clock);
     }
 
-    /// Resumes after a pause, which does not count against the controller's activation deadline (rule CB-3 of the listener contract).
+    /// Resumes after a pause. The pause does not count against the time within which a new leader's controller must become active.
     pub fn resume(&mut self, now: Time) {
         for (_, id) in self.listeners.registered() {
             if let Some(contract) = self.replica.contract_mut(id) {
@@ -150,7 +150,7 @@ impl Node {
         metadata.and_then(next_at).unwrap_or(Time::MAX)
     }
 
-    /// Runs one event of a thread; `event` sets how far the raft thread runs. `observer` sees the calls between raft
+    /// Runs one event of a thread; `event` selects the raft thread's unit of work. `observer` sees the calls between raft
     /// and its listeners; use `&mut ()` if it is not needed. After an error, the process has terminated.
     pub fn run(
         &mut self,
@@ -173,7 +173,7 @@ impl Node {
                     RaftEvent::BetweenWaits => self.replica.run(now, disk, inbox),
                     RaftEvent::Iteration => self.replica.poll(now, disk, inbox),
                 };
-                // A whole iteration can change the role before it takes the request.
+                // Only `BetweenWaits` records the request, because an `Iteration` can change the role before dequeuing it.
                 let is_handled = matches!((event, &outcome), (RaftEvent::BetweenWaits, Ok(())));
                 self.handled.0 = next.filter(|_| is_handled && self.inbound.len() < queue_length);
                 self.notify_listeners(now, observer);
@@ -241,7 +241,7 @@ impl Node {
         result
     }
 
-    /// The random numbers of the controller, so that the caller can set or read them.
+    /// The controller's random number generator; `None` if the process has no controller.
     pub fn controller_rng_mut(&mut self) -> Option<&mut ControllerRng> {
         let controller = self.listeners.controller.as_mut();
         controller.map(Controller::rng_mut)
@@ -315,11 +315,11 @@ impl Node {
         if let Some(event) = event {
             observer.ran(event);
         }
-        self.collect_controller_replies();
+        self.collect_controller_responses();
         Ok(())
     }
 
-    /// If the process was asked to stop and raft has shut down, this closes the log.
+    /// Closes the log once a requested shutdown of raft is complete.
     fn finish_stop(&mut self, disk: &mut impl Disk) -> Result<(), raft::RaftFault> {
         if self.lifecycle == Lifecycle::Stopping && !self.replica.is_running() {
             self.lifecycle = Lifecycle::Stopped;
@@ -376,13 +376,13 @@ impl Node {
         self.listeners.metadata.as_mut()?.broker.as_deref_mut()
     }
 
-    fn collect_controller_replies(&mut self) {
+    fn collect_controller_responses(&mut self) {
         let Some(controller) = &mut self.listeners.controller else {
             return;
         };
-        while let Some(reply) = controller.poll_reply() {
-            if let Some(requester) = self.controller_requesters.remove(&reply.id) {
-                self.outbox.extend(requester.respond(reply.outcome));
+        while let Some(response) = controller.poll_reply() {
+            if let Some(requester) = self.controller_requesters.remove(&response.id) {
+                self.outbox.extend(requester.respond(response.outcome));
             }
         }
     }

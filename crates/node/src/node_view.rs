@@ -34,7 +34,7 @@ pub struct LoaderView<'a> {
     pub is_catching_up: bool,
     /// The leader in the loader's last leader change event.
     pub leader: LeaderAndEpoch,
-    /// False if the loader has skipped a record, or if an external one could not report all of its image.
+    /// False if the loader has skipped a record, or if an external process could not report all of its image.
     pub is_complete: bool,
 }
 
@@ -65,59 +65,59 @@ getters! {
     /// The rules of the process's release. For real jars, they describe the expected behaviour.
     rules -> &'a Rules { node => node.rules(), &node.rules }
     lifecycle -> Lifecycle { node => node.lifecycle(), node.lifecycle }
-    role -> Role { node => node.replica().role(), node.observed.state.role }
+    role -> Role { node => node.replica().role(), node.reported.state.role }
     /// The leader and the epoch that raft knows.
-    leader_and_epoch -> LeaderAndEpoch { node => node.leader_and_epoch(), node.observed.state.leader }
-    /// The replica that received the vote of this epoch, if the role remembers it.
-    voted_key -> Option<ReplicaKey> { node => node.replica().voted_key(), node.observed.state.voted }
-    directory_id -> Uuid { node => node.replica().config().directory_id, node.observed.state.directory_id }
+    leader_and_epoch -> LeaderAndEpoch { node => node.leader_and_epoch(), node.reported.state.leader }
+    /// The replica that this node voted for in the current epoch, if its raft state stores a vote.
+    voted_key -> Option<ReplicaKey> { node => node.replica().voted_key(), node.reported.state.voted }
+    directory_id -> Uuid { node => node.replica().config().directory_id, node.reported.state.directory_id }
     /// The cluster id in `meta.properties` at the start.
-    cluster_id -> &'a str { node => &node.replica().config().cluster_id, &node.traffic.cluster_id }
+    cluster_id -> &'a str { node => &node.replica().config().cluster_id, &node.bridge.cluster_id }
     /// The newest snapshot that the log knows.
-    latest_snapshot -> Option<OffsetAndEpoch> { node => node.replica().log().latest_snapshot_id(), node.observed.state.snapshot }
-    high_watermark -> Option<i64> { node => node.replica().high_watermark(), node.observed.state.high_watermark }
-    log_start_offset -> i64 { node => node.replica().log().start_offset(), node.observed.state.log_start }
-    log_end_offset -> i64 { node => node.replica().log_end_offset(), node.observed.state.log_end }
+    latest_snapshot -> Option<OffsetAndEpoch> { node => node.replica().log().latest_snapshot_id(), node.reported.state.snapshot }
+    high_watermark -> Option<i64> { node => node.replica().high_watermark(), node.reported.state.high_watermark }
+    log_start_offset -> i64 { node => node.replica().log().start_offset(), node.reported.state.log_start }
+    log_end_offset -> i64 { node => node.replica().log_end_offset(), node.reported.state.log_end }
     /// Whether the raft thread polls without waiting.
-    is_spinning -> bool { node => node.replica().is_spinning(), node.observed.state.idle_polls >= SPIN_THRESHOLD_POLLS }
+    is_spinning -> bool { node => node.replica().is_spinning(), node.reported.state.idle_polls >= SPIN_THRESHOLD_POLLS }
     /// Whether a fetch waits for new records.
-    has_waiting_fetch -> bool { node => node.replica().has_waiting_fetch(), node.observed.state.waiting_fetches > 0 }
+    has_waiting_fetch -> bool { node => node.replica().has_waiting_fetch(), node.reported.state.waiting_fetches > 0 }
     /// The newest voter set, committed or not.
-    voters -> &'a VoterSet { node => node.replica().voters(), &node.observed.voters }
+    voters -> &'a VoterSet { node => node.replica().voters(), &node.reported.voters }
     /// The offset of the newest voter set; `None` for static voters.
-    voters_offset -> Option<i64> { node => node.replica().voters_offset(), node.observed.state.voters_offset }
+    voters_offset -> Option<i64> { node => node.replica().voters_offset(), node.reported.state.voters_offset }
     /// The kraft.version, including an upgrade that the leader has accepted but not yet written.
-    kraft_version -> i16 { node => node.replica().kraft_version(), node.observed.state.kraft_version }
+    kraft_version -> i16 { node => node.replica().kraft_version(), node.reported.state.kraft_version }
     /// The newest kraft.version of the log, committed or not.
-    log_kraft_version -> i16 { node => node.replica().log_kraft_version(), node.observed.state.log_kraft_version }
+    log_kraft_version -> i16 { node => node.replica().log_kraft_version(), node.reported.state.log_kraft_version }
     /// The last snapshot that the process has fetched from a leader.
-    fetched_snapshot -> Option<OffsetAndEpoch> { node => node.replica().fetched_snapshot(), node.observed.fetched_snapshot }
+    fetched_snapshot -> Option<OffsetAndEpoch> { node => node.replica().fetched_snapshot(), node.reported.fetched_snapshot }
     /// The metadata of the loader; the empty image if the process has no loader.
-    image -> &'a MetadataImage { node => node.image(), &node.observed.image }
+    image -> &'a MetadataImage { node => node.image(), &node.reported.image }
     /// The epoch in which the controller has claimed the leadership, unless it has renounced.
-    claim_epoch -> Option<i32> { node => node.controller()?.claim_epoch(), node.observed.state.claim_epoch }
+    claim_epoch -> Option<i32> { node => node.controller()?.claim_epoch(), node.reported.state.claim_epoch }
     /// The offset of the next record of an active controller.
-    next_write_offset -> Option<i64> { node => node.controller()?.offsets().next_write_offset(), node.observed.state.next_write_offset }
+    next_write_offset -> Option<i64> { node => node.controller()?.offsets().next_write_offset(), node.reported.state.next_write_offset }
     /// The last offset at which a periodic task of an external controller has changed the metadata.
-    last_periodic_change -> Option<i64> { _node => None, _node.observed.state.last_periodic_change }
-    /// The decisions of all activations in this process, in order.
-    activations -> &'a [Activation] { node => node.activations(), &node.observed.activations }
+    last_periodic_change -> Option<i64> { _node => None, _node.reported.state.last_periodic_change }
+    /// The activations of this process's controller, oldest first.
+    activations -> &'a [Activation] { node => node.activations(), &node.reported.activations }
     /// The warnings that the controller has logged; for an external process, every fault.
-    warnings -> &'a [String] { node => node.controller().map_or(&[], Controller::warnings), &node.observed.warnings }
+    warnings -> &'a [String] { node => node.controller().map_or(&[], Controller::warnings), &node.reported.warnings }
     /// The controller's last non-fatal fault.
     controller_fault -> Option<&'a str> {
-        node => Some(&node.controller()?.faults().last()?.text), node.observed.controller_fault.as_deref()
+        node => Some(&node.controller()?.faults().last()?.text), node.reported.controller_fault.as_deref()
     }
-    /// The listener events of the last call of `run`, in order.
-    callbacks -> &'a [(Listener, Callback)] { node => node.callbacks(), &node.observed.callbacks }
-    /// The request that raft has handled in the last call of `run`.
-    handled_request -> Option<&'a HandledRequest> { node => node.handled_request(), node.traffic.handled.as_ref() }
-    /// The versions in which raft requests have reached this process, each once.
-    request_versions -> &'a [(ApiKey, i16)] { node => node.request_versions(), &node.traffic.request_versions }
+    /// The listener callbacks made during the last event, in order.
+    callbacks -> &'a [(Listener, Callback)] { node => node.callbacks(), &node.reported.callbacks }
+    /// The request that raft handled during the last event.
+    handled_request -> Option<&'a HandledRequest> { node => node.handled_request(), node.bridge.handled.as_ref() }
+    /// The distinct APIs and versions of the raft requests received.
+    request_versions -> &'a [(ApiKey, i16)] { node => node.request_versions(), &node.bridge.request_versions }
     /// The kind of the first fatal fault.
-    exit_reason -> Option<ExitReason> { node => node.exit_reason(), Some(node.observed.exit?.0) }
+    exit_reason -> Option<ExitReason> { node => node.exit_reason(), Some(node.reported.exit?.0) }
     /// The simple class name of the root cause of the first fatal fault, if it is known.
-    exit_exception -> Option<&'static str> { node => node.exit_exception(), node.observed.exit?.1 }
+    exit_exception -> Option<&'static str> { node => node.exit_exception(), node.reported.exit?.1 }
 }
 
 impl<'a> From<&'a Node> for NodeView<'a> {
@@ -132,7 +132,10 @@ impl<'a> NodeView<'a> {
     pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {
         match self {
             NodeView::Model(_) => None,
-            NodeView::External(node) => node.stable.offset.zip(node.stable.image.as_ref()),
+            NodeView::External(node) => node
+                .stable_state
+                .offset
+                .zip(node.stable_state.image.as_ref()),
         }
     }
 
@@ -201,11 +204,11 @@ impl<'a> NodeView<'a> {
                 }
             }
             NodeView::External(node) => LoaderView {
-                image: &node.observed.image,
-                offset: node.observed.state.loaded_offset,
-                is_catching_up: node.observed.state.is_catching_up,
-                leader: node.observed.state.loader_leader,
-                is_complete: node.observed.is_image_complete,
+                image: &node.reported.image,
+                offset: node.reported.state.loaded_offset,
+                is_catching_up: node.reported.state.is_catching_up,
+                leader: node.reported.state.loader_leader,
+                is_complete: node.reported.is_image_complete,
             },
         })
     }
@@ -223,10 +226,10 @@ impl<'a> NodeView<'a> {
         match self {
             NodeView::Model(node) => node.controller().map(Controller::image),
             NodeView::External(node) => {
-                let observed = &node.observed;
-                (observed.is_image_complete
-                    && observed.state.loaded_offset >= observed.state.last_change)
-                    .then_some(&observed.image)
+                let reported = &node.reported;
+                (reported.is_image_complete
+                    && reported.state.loaded_offset >= reported.state.last_change)
+                    .then_some(&reported.image)
             }
         }
     }
@@ -236,7 +239,7 @@ impl<'a> NodeView<'a> {
         match self {
             NodeView::Model(node) => node.replica().log().epochs().epoch_at(offset),
             NodeView::External(node) => {
-                let mut epochs = node.observed.epochs.iter();
+                let mut epochs = node.reported.epochs.iter();
                 epochs
                     .rfind(|(_, start)| *start <= offset)
                     .map(|(epoch, _)| *epoch)
@@ -249,7 +252,7 @@ impl<'a> NodeView<'a> {
         match self {
             NodeView::Model(node) => node.replica().log().end().ok(),
             NodeView::External(node) => {
-                let state = &node.observed.state;
+                let state = &node.reported.state;
                 let epoch = self.cached_epoch_at(state.log_end - 1);
                 let epoch = epoch.or(state.snapshot.map(|id| id.epoch));
                 Some(OffsetAndEpoch::new(state.log_end, epoch.unwrap_or(0)))
@@ -269,7 +272,7 @@ impl<'a> NodeView<'a> {
                 let is_too_old = version.is_some_and(|version| {
                     !features.supports(version, Capability::ControllerRegistration)
                 });
-                if node.observed.state.is_registered || is_too_old || self.voters().is_empty() {
+                if node.reported.state.is_registered || is_too_old || self.voters().is_empty() {
                     RegistrationState::Settled
                 } else {
                     RegistrationState::Pending
@@ -287,13 +290,13 @@ impl<'a> NodeView<'a> {
                 .is_voter(ReplicaKey::new(self.id(), self.directory_id()))
     }
 
-    /// Adds the part of the state that no-op records, fetches and timers do not change.
+    /// Hashes the part of the state that no-op records, fetches and timers do not change.
     pub fn digest_stable_state(self, digest: &mut Digest) {
         match self {
             NodeView::Model(node) => node.digest_stable_state(digest),
             NodeView::External(node) => {
                 let leader = self.leader().map_or(-1, |leader| leader.0);
-                let is_registered = node.observed.state.is_registered;
+                let is_registered = node.reported.state.is_registered;
                 for value in [
                     self.epoch(),
                     leader,
@@ -313,7 +316,7 @@ impl<'a> NodeView<'a> {
         match self {
             NodeView::Model(node) => node.digest(digest),
             NodeView::External(node) => {
-                let state = &node.observed.state;
+                let state = &node.reported.state;
                 let (epoch, high_watermark) =
                     (self.epoch().into(), state.high_watermark.unwrap_or(-1));
                 for value in [

@@ -14,10 +14,10 @@ use crate::Listener;
 
 /// Observes the calls between raft and its listeners while a thread runs. `()` ignores all of them.
 pub trait RaftObserver {
-    /// Called when a listener receives an event. The listener's thread handles the event later.
+    /// Called when raft has told a listener about an event. The listener's thread handles the event later.
     fn told(&mut self, _listener: Listener, _event: &Event) {}
 
-    /// Called when the controller calls raft.
+    /// Called when the controller has asked raft to append, resign or upgrade.
     fn asked(&mut self, _call: RaftCall<'_>) {}
 
     /// Called after the controller has run an event from its queue.

@@ -77,7 +77,7 @@ impl Registrar {
         }
     }
 
-    /// Handles the reply to the registration with this number; `None` means a lost connection.
+    /// Handles the response to the registration with this number; `None` means a lost connection.
     pub(crate) fn on_response(
         &mut self,
         now: Time,

@@ -4,7 +4,7 @@ use records::NodeId;
 
 use crate::{Connection, Destination, Payload, RequestId};
 
-/// The sender of a request that raft will answer.
+/// The sender of a pending raft request.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Requester {
     pub(crate) node: NodeId,
@@ -23,7 +23,7 @@ impl Requester {
     }
 }
 
-/// The sender of a request that the controller will answer, and the type of this request.
+/// The sender of a pending controller request, and the id of the request.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ControllerRequester {
     node: NodeId,
@@ -40,7 +40,7 @@ impl ControllerRequester {
         }
     }
 
-    /// Builds the response; `None` for a raft request, which raft answers itself.
+    /// Builds the response; `None` for a raft request, which the controller does not handle.
     pub(crate) fn respond(
         self,
         outcome: Result<ControllerResponse, RequestError>,

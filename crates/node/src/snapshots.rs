@@ -11,7 +11,7 @@ use releases::{Mutants, Rules, Safeguard, mutant};
 /// Number of records that are passed to the writer at a time (`4.4:metadata/…/image/publisher/SnapshotEmitter.java`).
 const RECORDS_PER_APPEND: usize = 1024;
 
-/// The thread of a process that writes checkpoints of its metadata.
+/// The thread of a process that writes snapshots of its metadata.
 #[derive(Clone, Debug)]
 pub(crate) struct Snapshots {
     generator: SnapshotGenerator,
@@ -25,13 +25,13 @@ pub(crate) struct Snapshots {
     cached_version: Option<MetadataVersion>,
     /// The publication that must be written, and the time at which it was scheduled.
     pending: Option<(Time, Box<Publication>)>,
-    /// The number of checkpoints that this process has written.
+    /// The number of snapshots that this process has written.
     pub(crate) written: u64,
-    /// Reasons why checkpoints were not written. The process continues after such an error.
+    /// Reasons why snapshots were not written. The process continues after such an error.
     pub(crate) faults: Vec<String>,
 }
 
-/// Why a checkpoint was not written.
+/// Why a snapshot was not written.
 #[derive(Debug, thiserror::Error)]
 enum SnapshotFault {
     #[error(transparent)]
@@ -86,7 +86,7 @@ impl Snapshots {
         self.pending.as_ref().map(|(scheduled_at, _)| *scheduled_at)
     }
 
-    /// Writes the waiting checkpoint. Only a crash of the disk is returned as an error. As in Kafka, all other errors
+    /// Writes the pending snapshot. Only a crash of the disk is returned as an error. As in Kafka, all other errors
     /// are recorded, and the process continues.
     pub(crate) fn run(
         &mut self,

@@ -18,11 +18,11 @@ use records::control::ControlRecord;
 use releases::Rules;
 use releases::bootstrap::{BothFiles, LegacyControlRecords, MissingFile};
 
+use crate::components::{Components, Listeners};
 use crate::config::endpoint_of;
 use crate::directories::{self, DirectoriesError, DirectoryRefusal};
 use crate::legacy_file::{Deletion, has_log, zero_checkpoint_has_records};
 use crate::metadata::{Metadata, PublishedFeatures};
-use crate::parts::{Components, Listeners};
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
 use crate::{Broker, ExitReason, Node, NodeConfig, NodeRng, exception};
@@ -203,7 +203,7 @@ fn start_loader(
     let is_controller = config.server().has_role(ProcessRole::Controller);
     let loader = LoaderConfig {
         listener,
-        // A broker only logs such a fault (`4.4:core/…/server/SharedServer.scala`), as the controllers with KAFKA-14275 did.
+        // A broker only logs a loader fault (`4.4:core/…/server/SharedServer.scala`), as the controllers with KAFKA-14275 did.
         fault_policy: if is_controller && rules.safeguards.standby_ends_at_bad_record.is_present() {
             FaultPolicy::EndsProcess
         } else {
@@ -238,7 +238,7 @@ fn reparse_for_release(
     Ok(Arc::new(config))
 }
 
-/// The bootstrap records of a process at its start, as its release reads them.
+/// Reads the bootstrap records at startup, as the release with these `rules` does.
 pub fn bootstrap_metadata(
     config: &NodeConfig,
     rules: &Rules,
@@ -282,8 +282,11 @@ pub fn bootstrap_metadata(
     {
         return Err(StartRefusal::Bootstrap(BootstrapRefusal::MissingFile).into());
     }
-    let configured = server.inter_broker_protocol_version.as_deref();
-    Ok(BootstrapMetadata::at_start(rules, legacy, configured).map_err(StartRefusal::Bootstrap)?)
+    let configured_version = server.inter_broker_protocol_version.as_deref();
+    Ok(
+        BootstrapMetadata::at_start(rules, legacy, configured_version)
+            .map_err(StartRefusal::Bootstrap)?,
+    )
 }
 
 fn is_allowed_in_legacy_file(record: &ControlRecord, rules: &Rules) -> bool {
@@ -348,9 +351,9 @@ pub fn controller_config(config: &NodeConfig, listener: ListenerId) -> Controlle
     let server = config.server();
     let voters = server.quorum_voters.iter().map(|(id, _)| *id).collect();
     let session_timeout_ms = server.quorum.broker_session_timeout_ms.max(0);
-    let idle = server.metadata_log.max_idle_interval_ms;
+    let idle_ms = server.metadata_log.max_idle_interval_ms;
     ControllerConfig {
-        max_idle_interval: (idle > 0).then(|| Time::from_millis(idle.unsigned_abs().into())),
+        max_idle_interval: (idle_ms > 0).then(|| Time::from_millis(idle_ms.unsigned_abs().into())),
         small_appends: config.small_appends().map(|size| size as usize),
         min_insync_replicas: server.min_insync_replicas.unsigned_abs(),
         unstable_feature_versions: config.server().unstable_feature_versions,

@@ -23,7 +23,7 @@ impl Node {
         self.config.node_id()
     }
 
-    /// Whether this process has deleted `bootstrap.checkpoint`, as only some rule sets do.
+    /// Whether this process has deleted `bootstrap.checkpoint`. No published Kafka release does so.
     pub fn has_deleted_legacy_file(&self) -> bool {
         self.listeners
             .metadata
@@ -85,22 +85,22 @@ impl Node {
         }
     }
 
-    /// Number of messages that wait for raft.
+    /// The number of messages in raft's inbound queue.
     pub fn inbox_length(&self) -> usize {
         self.inbound.len()
     }
 
-    /// The versions in which raft requests have reached this process, each once, in the order of their first arrival.
+    /// The distinct APIs and versions of the raft requests received, in the order of their first arrival.
     pub fn request_versions(&self) -> &[(ApiKey, i16)] {
         &self.request_versions
     }
 
-    /// The listener events of the last call of `run`, in order.
+    /// The listener callbacks made during the last event, in order.
     pub fn callbacks(&self) -> &[(Listener, Callback)] {
         &self.callbacks
     }
 
-    /// The request that raft has handled in the last call of `run`.
+    /// The request that raft handled during the last event.
     pub fn handled_request(&self) -> Option<&crate::HandledRequest> {
         self.handled.0.as_ref().map(|(_, request)| request)
     }
@@ -124,7 +124,7 @@ impl Node {
         self.leader_and_epoch().epoch
     }
 
-    /// The decisions of all activations in this process, in order.
+    /// The activations of this process's controller, oldest first.
     pub fn activations(&self) -> &[Activation] {
         self.controller().map_or(&[], Controller::activations)
     }
@@ -169,7 +169,7 @@ impl Node {
         digest.write_i64(self.replica.high_watermark().unwrap_or(-1));
     }
 
-    /// Adds the part of the state that no-op records, fetches and timers do not change.
+    /// Hashes the part of the state that no-op records, fetches and timers do not change.
     pub fn digest_stable_state(&self, digest: &mut Digest) {
         let LeaderAndEpoch { leader, epoch } = self.leader_and_epoch();
         digest.write_i64(i64::from(epoch) << 32 | i64::from(leader.map_or(-1, |leader| leader.0)));

@@ -34,7 +34,7 @@ pub struct AdminRules {
 }
 
 impl AdminRules {
-    /// The rules of `release`, which can differ from those of other patch releases.
+    /// Returns the rules of `release`. Patch releases of the same minor version can differ.
     pub fn of(release: Release) -> Self {
         let (release, line) = (release.base(), release.rule_set().line());
         AdminRules {

@@ -1,4 +1,4 @@
-//! [`RuleChange`]: an override of one rule, chosen by name.
+//! [`RuleChange`]: an override of a rule, which is a Kafka behaviour that varies by release.
 
 use std::fmt;
 
@@ -6,7 +6,7 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub struct RuleChange {
-    /// The name of the component, such as `controller`.
+    /// The component that the rule belongs to, such as `controller`.
     pub room: &'static str,
     pub name: &'static str,
     pub behaviour: &'static str,

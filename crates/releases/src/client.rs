@@ -1,4 +1,4 @@
-//! Differences between release lines in the requests to a controller and its responses.
+//! Differences between release lines (minor versions, such as 4.1) in the controller's requests and responses.
 
 use records::feature::Line;
 
@@ -18,7 +18,7 @@ pub struct ClientFormats {
     /// Whether a reassignment request can forbid a change of the replication factor (`ALTER_PARTITION_REASSIGNMENTS`
     /// version 1).
     pub fixed_replication_factor: FixedReplicationFactor,
-    /// The text format of the replies to brokers.
+    /// The `toString` format of reply objects such as `BrokerHeartbeatReply`.
     pub broker_replies: ReplyText,
     /// How `kafka-features describe` prints a feature (`tools/…/FeatureCommand.java`).
     pub feature_table: FeatureTableFormat,

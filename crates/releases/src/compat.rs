@@ -1,11 +1,8 @@
 //! Aliases that keep code written for earlier kraftsim releases compiling.
 
-use crate::ActiveRule;
-use crate::Release;
-use crate::RuleError;
-use crate::UnknownRelease;
 use crate::definitions::Comparison;
-use crate::{KnownBug, Rules};
+use crate::mutant::MutantCategory;
+use crate::{ActiveRule, KnownBug, Mutant, Release, RuleError, Rules, UnknownRelease};
 
 pub mod quirk {
     pub use crate::known_bugs::{
@@ -55,5 +52,16 @@ impl Rules {
     #[deprecated = "use `active_rules`"]
     pub fn in_force(&self) -> Vec<ActiveRule> {
         self.active_rules()
+    }
+}
+
+#[doc(hidden)]
+impl Mutant {
+    pub fn place(self) -> &'static str {
+        self.source_file()
+    }
+
+    pub fn damage(self) -> MutantCategory {
+        self.category()
     }
 }

@@ -1,4 +1,4 @@
-//! The combinations of rules that the model cannot run.
+//! Rejects incompatible combinations of rules. A rule is a Kafka behaviour that varies by release, and that users can override.
 
 use std::sync::LazyLock;
 
@@ -84,7 +84,7 @@ impl RuleChange {
 }
 
 impl Rules {
-    /// Checks that the changes of a [custom release](crate::Release::Custom) fit its other rules.
+    /// Checks that the changes of a [custom release](crate::Release::Custom) are compatible with its other rules.
     pub fn check(&self) -> Result<(), RuleError> {
         let overrides = self.release.changes();
         for row in DEPENDENCIES.iter() {
@@ -98,8 +98,8 @@ impl Rules {
             if let Some(change) = overrides.iter().find(is_involved)
                 && let Some(unmet) = dependents
                     .iter()
-                    .find(|dependent| dependent.is_in_force(self))
-                && !prerequisites.iter().any(|choice| choice.is_in_force(self))
+                    .find(|dependent| dependent.is_active_in(self))
+                && !prerequisites.iter().any(|choice| choice.is_active_in(self))
             {
                 let mut choices: Vec<String> =
                     prerequisites.iter().map(ToString::to_string).collect();

@@ -1,4 +1,4 @@
-//! The writes and refusals of the quorum controller.
+//! Differences between releases in the behaviour of the quorum controller.
 
 use crate::rule::{behaviours, rules};
 

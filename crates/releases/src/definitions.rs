@@ -70,11 +70,10 @@ pub enum Default {
 pub enum Validator {
     /// All values of the type.
     Any,
-    /// Integers in a range, and possibly one more number.
+    /// An integer in `min..=max`, or equal to `also`.
     Whole {
         min: i64,
         max: i64,
-        /// An additional allowed number.
         also: Option<i64>,
     },
     /// Decimal numbers in a range.
@@ -89,7 +88,7 @@ pub enum Validator {
     OneOfAnyCase(Vec<&'static str>),
     /// A list of these words.
     ListOf(Vec<&'static str>),
-    /// A list without empty items. If `words` is not empty, the items must be from it. Equal items count once.
+    /// A list without empty items. Duplicates are ignored.
     Distinct {
         /// The allowed words; empty for any word.
         words: Vec<&'static str>,
@@ -120,9 +119,9 @@ pub enum Comparison {
     AtLeast,
     AtMost,
     Below,
-    /// The left list has this number of items.
+    /// The length of the left list equals the right value.
     Counts,
-    /// Every item of the left list is one of these names, or looks like the name of a class.
+    /// Every item of the left list is one of the names on the right, or looks like the name of a class.
     Names,
 }
 
@@ -140,7 +139,7 @@ impl Comparison {
 }
 
 impl Definitions {
-    /// The definitions of `release`. Draft releases have the same definitions as 4.4.0.
+    /// The definitions of `release`. The KIP-1170 draft has the same definitions as 4.4.0.
     pub fn of(release: Release) -> &'static Definitions {
         static TABLES: [OnceLock<Definitions>; Release::ALL.len()] =
             [const { OnceLock::new() }; Release::ALL.len()];
@@ -184,8 +183,8 @@ impl Definitions {
             |side: &str| side.parse::<i64>().is_ok() || index_of(&by_key, side).is_some();
         let relations: Vec<Relation> = parse_relations(release)
             .filter(|relation| {
-                let names = relation.is == Comparison::Names;
-                is_known(relation.left) && (names || is_known(relation.right))
+                let lists_names = relation.is == Comparison::Names;
+                is_known(relation.left) && (lists_names || is_known(relation.right))
             })
             .collect();
         let mut relations_by_key: BTreeMap<_, Vec<usize>> = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! Bugs of releases before 3.9.1. A few simulated releases have some of them, and they can be injected into any release.
+//! Bugs that Kafka fixed in 3.9.1 or earlier. Most affect no simulated release, but each can be injected into any release.
 
 use crate::{KnownBug, Release, Rules, Safeguard};
 
@@ -15,7 +15,7 @@ macro_rules! missing_safeguard {
     ($id:literal, $safeguard:ident, $summary:literal, $source:literal) => {
         missing_safeguard!($id, $safeguard, $summary, $source, "")
     };
-    // `$suffix` selects the scenario that shows the bug, if the unsuffixed one shows the correct behaviour.
+    // `$suffix` is appended to the scenario's file name. A `-planted` scenario is the variant with the bug injected.
     ($id:literal, $safeguard:ident, $summary:literal, $source:literal, $suffix:literal) => {
         KnownBug {
             id: $id,

@@ -1,4 +1,4 @@
-//! Known bugs: deviations of some releases, which can also be added to any other release.
+//! Looks up known Kafka bugs, and enables or disables them in the [`Rules`] of a release.
 
 mod patches;
 
@@ -34,7 +34,7 @@ pub struct UnknownBug {
 }
 
 impl UnknownBug {
-    /// A hint if the name looks like a mutant, but this build has none.
+    /// A hint if the name looks like a mutant (an artificial bug), but this build has no mutants.
     pub fn hint(&self) -> Option<&'static str> {
         (!mutant::ENABLED && self.given.to_uppercase().starts_with("MUTANT-"))
             .then_some("this build has no mutants; build kraftsim with the feature `mutants`")
@@ -69,26 +69,23 @@ impl UnknownBug {
 
 const DELAY_ONLY_BUGS: [&str; 3] = ["KAFKA-14145", "KAFKA-19354", "SILENT-LEADER"];
 
-/// Bugs that need faults that random runs do not inject (they are outside the fault model).
 const OUTSIDE_FAULT_MODEL: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNSYNCED-TAIL"];
 
-/// Bugs that only the pedantic checks report.
 const PEDANTIC_BUGS: [&str; 4] = ["KAFKA-20895", "KAFKA-20914", "KAFKA-21252", "KAFKA-21657"];
 
 impl KnownBug {
-    /// Whether the bug fails only a run that declares `pedantic`. Other searches leave the bug active, so that seeds reproduce their runs.
+    /// Whether the bug is reported only in a scenario that declares `pedantic`.
     pub fn is_pedantic(&self) -> bool {
         PEDANTIC_BUGS.contains(&self.id)
     }
 
-    /// Whether the bug affects only runs that exceed the fault model. Searches do not try removing such a bug: its fix
-    /// changes the timing of many runs, so a failure would mostly disappear by chance.
+    /// Whether the bug needs faults that random runs do not inject. A search for the cause of a failure skips such a bug,
+    /// because disabling it changes the timing and could hide the failure by chance.
     pub fn is_outside_fault_model(&self) -> bool {
         OUTSIDE_FAULT_MODEL.contains(&self.id)
     }
 
-    /// Whether the bug only delays something. Without it, every later event happens at another time. If a run then ends
-    /// differently, this does not show that the bug was the cause.
+    /// Whether the bug only causes a delay. Disabling it shifts all later events, so a changed outcome does not implicate the bug.
     pub fn only_delays(&self) -> bool {
         DELAY_ONLY_BUGS.contains(&self.id)
     }
@@ -105,10 +102,10 @@ impl KnownBug {
         })
     }
 
-    /// Whether a release itself has the bug.
+    /// Whether `release` has the bug without it being injected.
     pub fn is_in(&self, release: Release) -> bool {
         let replaces = |change: &RuleChange| {
-            change.targets(self.field) && !change.is_in_force(&release.base().rules())
+            change.targets(self.field) && !change.is_active_in(&release.base().rules())
         };
         self.affects.contains(&release.base()) && !release.changes().iter().any(replaces)
     }
@@ -120,7 +117,7 @@ impl Release {
         Rules::of(self)
     }
 
-    /// Whether the published jars have the fix of KAFKA-20247. The models all have it, so that stored scenarios keep their results.
+    /// Whether the published jars have the fix of KAFKA-20247. Every modelled release has the fix, to keep saved scenarios valid.
     #[doc(hidden)]
     pub fn retries_registration(self) -> bool {
         self.base() > Release::V4_2_0

@@ -28,13 +28,13 @@ pub enum MutantCategory {
     Transactions,
     /// The files after a power loss.
     PowerLoss,
-    /// Checkpoints, their download, and the start of the log.
+    /// Snapshots, their download, and the start of the log.
     Checkpoints,
     /// Responses to admin requests.
     Answers,
     /// A leader that must resign.
     Resignation,
-    /// Pre-votes, which protect a leader that works.
+    /// Pre-votes, which keep a healthy leader from being disrupted.
     PreVote,
     /// The metadata that nodes build from records.
     Images,
@@ -47,7 +47,7 @@ pub enum MutantCategory {
 }
 
 impl MutantCategory {
-    /// All kinds, in the order of `mutants.md`.
+    /// All categories, in the order of `mutants.md`.
     pub const ALL: [MutantCategory; 11] = [
         MutantCategory::Memory,
         MutantCategory::Transactions,
@@ -100,7 +100,7 @@ macro_rules! mutants {
             }
 
             /// The file with the bug, relative to `crates`.
-            pub fn place(self) -> &'static str {
+            pub fn source_file(self) -> &'static str {
                 match self {
                     $($(Mutant::$variant => $file,)*)*
                 }
@@ -114,7 +114,7 @@ macro_rules! mutants {
             }
 
             /// The category of the mutant.
-            pub fn damage(self) -> MutantCategory {
+            pub fn category(self) -> MutantCategory {
                 match self {
                     $($(Mutant::$variant => MutantCategory::$category,)*)*
                 }
@@ -390,9 +390,11 @@ mod tests {
 
     #[test]
     fn every_category_has_a_mutant() {
-        for damage in MutantCategory::ALL {
-            let has_mutant = Mutant::ALL.iter().any(|mutant| mutant.damage() == damage);
-            assert!(has_mutant, "{damage:?}");
+        for category in MutantCategory::ALL {
+            let has_mutant = Mutant::ALL
+                .iter()
+                .any(|mutant| mutant.category() == category);
+            assert!(has_mutant, "{category:?}");
         }
     }
 }

@@ -63,7 +63,7 @@ impl RuleRow {
         format!("{}.{}", self.room, self.name)
     }
 
-    /// The rule with the behaviour that applies.
+    /// The change that sets this rule to its current behaviour.
     pub fn as_change(&self) -> RuleChange {
         RuleChange {
             room: self.room,
@@ -76,7 +76,7 @@ impl RuleRow {
 impl RuleChange {
     /// Looks up a rule and a behaviour. The `component.` prefix of `rule` is optional if the name is unique.
     pub fn named(rule: &str, behaviour: &str) -> Result<Self, RuleError> {
-        let given = rule.to_owned();
+        let input = rule.to_owned();
         let row = match RULES_BY_NAME.get(&normalized(rule)).map(Vec::as_slice) {
             Some([row]) => row,
             None => {
@@ -86,11 +86,17 @@ impl RuleChange {
                 rows.sort_by_key(|row| row.name != closest);
                 let same_component = rows.iter().filter(|row| row.room == rows[0].room);
                 let choices = same_component.take(8).map(RuleRow::full_name).collect();
-                return Err(RuleError::UnknownRule { given, choices });
+                return Err(RuleError::UnknownRule {
+                    given: input,
+                    choices,
+                });
             }
             Some(candidates) => {
                 let choices = candidates.iter().map(RuleRow::full_name).collect();
-                return Err(RuleError::AmbiguousRule { given, choices });
+                return Err(RuleError::AmbiguousRule {
+                    given: input,
+                    choices,
+                });
             }
         };
         let names = || row.behaviours.iter().map(|behaviour| behaviour.name);
@@ -107,7 +113,7 @@ impl RuleChange {
         })
     }
 
-    pub(crate) fn is_in_force(self, rules: &Rules) -> bool {
+    pub(crate) fn is_active_in(self, rules: &Rules) -> bool {
         rules.rows().iter().any(|row| row.as_change() == self)
     }
 }
@@ -124,7 +130,7 @@ impl FromStr for RuleChange {
 }
 
 impl Release {
-    /// This release with other behaviours for some rules. They replace earlier changes of the same rules.
+    /// Returns a custom release with `changes` applied. They replace any earlier changes to the same rules.
     ///
     /// ```
     /// use releases::Release;
@@ -182,7 +188,7 @@ impl fmt::Display for UnknownRelease {
             return error.fmt(f);
         }
         match self.not_modelled() {
-            Some(why) => write!(f, "{why}.")?,
+            Some(reason) => write!(f, "{reason}.")?,
             None => write!(
                 f,
                 "unknown release `{}`: did you mean {}?",
@@ -224,7 +230,7 @@ mod tests {
                     };
                     assert_eq!(custom.name().parse(), Ok(custom));
                     let rules = custom.rules();
-                    assert!(change.is_in_force(&rules), "{custom}");
+                    assert!(change.is_active_in(&rules), "{custom}");
                     let mut others = rules
                         .rows()
                         .into_iter()

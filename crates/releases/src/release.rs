@@ -43,7 +43,7 @@ impl RuleSet {
         RuleSet::Kip1170,
     ];
 
-    /// The line with the schemas and feature levels of this rule set. For the drafts, this is 4.4.
+    /// The release line with the schemas and feature levels of this rule set. For KIP-1170, the line is 4.4.
     pub fn line(self) -> Line {
         match self {
             RuleSet::V3_7 => Line::V3_7,
@@ -102,7 +102,7 @@ macro_rules! releases {
                 }
             }
 
-            /// The rules of this release without its known bugs.
+            /// The rule set that this release belongs to.
             pub fn rule_set(self) -> RuleSet {
                 [$(RuleSet::$rule_set),+][self.index()]
             }
@@ -181,7 +181,7 @@ impl Release {
         }
     }
 
-    /// This release, or the published release on which the drafts or a custom one are based.
+    /// This release, or the published release on which KIP-1170 or a custom release is based.
     #[must_use]
     pub fn published(self) -> Release {
         match self.base() {

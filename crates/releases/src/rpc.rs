@@ -11,7 +11,7 @@ use crate::rule::value_at;
 /// are not included.
 struct Row {
     api_key: i16,
-    /// Before KIP-853; `None` if the API does not exist.
+    /// The version range before KIP-853; `None` if the API did not exist then.
     static_voters: Option<(i16, i16)>,
     ranges: [(i16, i16); 5],
 }
@@ -55,7 +55,7 @@ const fn row(api_key: i16, static_voters: Option<(i16, i16)>, ranges: [(i16, i16
 }
 
 impl RaftApiVersions {
-    /// The versions of an API with this number; `None` if these releases lack the API, or if it is not in the table.
+    /// The supported versions of `api_key`; `None` if the API is unsupported or not in the table.
     pub fn versions(self, api_key: i16) -> Option<RangeInclusive<i16>> {
         let row = ROWS.iter().find(|row| row.api_key == api_key)?;
         let (min, max) = match self {
@@ -74,7 +74,7 @@ impl RaftApiVersions {
     }
 }
 
-/// The versions of a controller RPC that a release line serves; `None` if it lacks the RPC. The source is the same as for raft's RPCs.
+/// The versions of a controller RPC that a release line serves; `None` if it lacks the RPC.
 #[expect(clippy::match_same_arms, reason = "a row for each RPC")]
 pub fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {
     Some(match api_key {

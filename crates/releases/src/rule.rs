@@ -1,4 +1,4 @@
-//! The structure of a rule: a field, its possible behaviours, and the release since which each of them applies.
+//! Types and macros for declaring rules. A rule is an aspect of Kafka that varies by release, with an enum of its behaviours.
 
 /// One possible behaviour for a rule, as `kraftsim explain` shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,7 +107,7 @@ macro_rules! rules {
                 )+ }
             }
 
-            /// Gives another behaviour to each rule for which `is_varied` accepts the component, the name and the behaviour.
+            /// Switches each rule to a different behaviour if `is_varied([component, name, behaviour])` is true.
             pub(crate) fn vary(&mut self, is_varied: &dyn Fn([&'static str; 3]) -> bool, choice: u64) {
                 use $crate::rule::Behaviours as _;
                 $( if is_varied([$component, stringify!($field), self.$field.behaviour().name]) {
@@ -151,7 +151,7 @@ mod tests {
     use crate::RuleSet;
 
     #[test]
-    fn the_last_change_up_to_a_rule_set_is_in_force() {
+    fn the_last_change_up_to_a_rule_set_applies() {
         let changes = [(RuleSet::V4_0, 'b'), (RuleSet::V4_4, 'c')];
         let values: String = RuleSet::ALL
             .iter()

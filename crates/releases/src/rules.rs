@@ -11,14 +11,13 @@ use crate::{
     RaftRules, Release, ReplicationRules, RuleChange, RuleRow, SafeguardRules, StorageRules,
 };
 
-/// The behaviour of a release, grouped by component. A process reads these rules at its start, and they do not change
-/// during its life.
+/// The behaviour of a release, grouped by component. A process reads these rules once, at startup.
 #[derive(Clone, Debug)]
 pub struct Rules {
     pub release: Release,
     /// The levels of metadata.version and of other features that the release knows.
     pub features: &'static FeatureTable,
-    /// Reading of configurations.
+    /// The parsing of `server.properties`.
     pub config: ConfigRules,
     pub storage: StorageRules,
     /// The source of bootstrap records.

@@ -1,4 +1,4 @@
-//! Varies rules to find out which of them affect a run.
+//! Switches rules (Kafka behaviours that vary by release) and known bugs, to find out which of them affect a simulation run.
 
 use std::fmt;
 
@@ -37,7 +37,7 @@ pub struct Variation {
 }
 
 impl Rules {
-    /// The active known bugs, and all rules that none of them sets and that have another possible behaviour.
+    /// The active known bugs, and every rule that has several behaviours and is not set by an active bug.
     pub fn active_rules(&self) -> Vec<ActiveRule> {
         let can_vary = |row: &RuleRow| {
             let field = Some((row.room, row.name));

@@ -11,10 +11,10 @@ use releases::Rules;
 
 use super::command::Command;
 use super::document::{ExpectedOutcome, Scenario, Statement, statements};
-use super::known;
 use super::limits::{MAX_COMMANDS, MAX_NODES};
-use super::verbs::judging::Assertion;
-use super::verbs::looking::Inspection;
+use super::names;
+use super::verbs::assertion::Assertion;
+use super::verbs::inspection::Inspection;
 use super::verbs::time::{ElseInvariant, Timing};
 use crate::action::{
     Action, ClientAction, ClockChange, Declaration, DiskAction, FileRef, MachineAction,
@@ -27,7 +27,7 @@ use crate::{Problem, Span, Spanned, VersionDefault, duration, feature_level};
 const MAX_CLOCK_DRIFT: Time = Time::from_millis(500);
 
 /// Checks that the scenario has controllers and uses only declared nodes and known bugs. Commands that describe
-/// the world must come before all others. Only commands that take no time can follow `at` and `when`.
+/// the cluster must come before all others. Only commands that take no time can follow `at` and `when`.
 pub fn check(scenario: &Scenario) -> Result<(), Problem> {
     let mut checker = Checker::default();
     checker.check_part(scenario)?;
@@ -55,8 +55,8 @@ fn check_command_count(scenario: &Scenario) -> CheckResult {
 }
 
 fn check_prefix(statement: &Statement) -> CheckResult {
-    let (command, demand) = (&statement.command.value, &statement.demand);
-    let message = match demand.value {
+    let (command, prefix) = (&statement.command.value, &statement.demand);
+    let message = match prefix.value {
         ExpectedOutcome::Any if !command.can_lack_effect() => {
             "`try` is only for commands that change or configure something"
         }
@@ -65,7 +65,7 @@ fn check_prefix(statement: &Statement) -> CheckResult {
         }
         _ => return Ok(()),
     };
-    Err(Problem::new(demand.span.clone(), message).with_suggestion("remove this word"))
+    Err(Problem::new(prefix.span.clone(), message).with_suggestion("remove this word"))
 }
 
 fn command_count(statement: &Statement) -> u64 {
@@ -91,8 +91,7 @@ pub struct Checker {
     needs_quantifiers: bool,
     copies: Vec<String>,
     backups: Vec<String>,
-    /// The kinds of declarations so far.
-    declared: Vec<Discriminant<Declaration>>,
+    seen_declarations: Vec<Discriminant<Declaration>>,
 }
 
 type CheckResult = Result<(), Problem>;
@@ -102,7 +101,7 @@ fn reject(span: &Span, message: impl Into<String>, hint: &str) -> CheckResult {
 }
 
 impl Checker {
-    /// Checks the next commands of a scenario.
+    /// Checks `scenario` as a continuation of the parts checked so far.
     pub fn check_part(&mut self, scenario: &Scenario) -> CheckResult {
         self.needs_quantifiers |= scenario.has_default(VersionDefault::Quantifiers);
         for statement in scenario.all_statements() {
@@ -134,7 +133,7 @@ impl Checker {
                     }
                     Assertion::Never(condition) => self.check_condition(condition),
                     Assertion::Audit => Ok(()),
-                    Assertion::Violation(id) => known::check_violation(id),
+                    Assertion::Violation(id) => names::check_violation(id),
                 }
             }
         }
@@ -165,7 +164,7 @@ impl Checker {
                 | ProcessAction::Ignore(_, point) = process
                     && let Some((_, file)) = &point.what
                 {
-                    known::check_pattern(file, span)?;
+                    names::check_pattern(file, span)?;
                 }
                 self.check_nodes(process.clone().nodes_mut())
             }
@@ -215,7 +214,7 @@ impl Checker {
                 if let Some(node) = node {
                     self.check_node_id(node)?;
                 }
-                known::check_property(key)?;
+                names::check_property(key)?;
             }
             _ => {}
         }
@@ -239,12 +238,12 @@ impl Checker {
         let kind = std::mem::discriminant(declaration);
         let must_be_unique = is_header_only && !matches!(declaration, Declaration::Observers(_));
         if (must_be_unique || matches!(declaration, Declaration::Title(_)))
-            && self.declared.contains(&kind)
+            && self.seen_declarations.contains(&kind)
         {
             let message = "an earlier line already sets this";
             return reject(span, message, "keep one of them");
         }
-        self.declared.push(kind);
+        self.seen_declarations.push(kind);
         if is_header_only && self.is_header_complete {
             let message = "this describes the cluster, which exists already";
             let hint = "move it above the first command that does something";

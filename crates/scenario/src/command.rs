@@ -6,11 +6,11 @@ use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
 use super::grammar::{Input, ParseResult, abort, keyword};
+use super::verbs::assertion::{Assertion, assertion};
 use super::verbs::client::client;
 use super::verbs::declaration::declaration;
 use super::verbs::disk::disk;
-use super::verbs::judging::{Assertion, assertion};
-use super::verbs::looking::inspection;
+use super::verbs::inspection::inspection;
 use super::verbs::machine::machine;
 use super::verbs::network::network;
 use super::verbs::process::process;
@@ -45,7 +45,8 @@ impl Command {
         }
     }
 
-    /// Whether the command can be ineffective, so that `try` may precede it.
+    /// Whether the command may have no effect, so that `try` may precede it.
+    #[deprecated = "RENAME allows_try"]
     pub fn can_lack_effect(&self) -> bool {
         use Declaration::{Release, Set, Unset, With, Without};
         match self {
@@ -100,8 +101,10 @@ impl Command {
 }
 
 /// Parses the optional `try` or `refused` prefix, which sets the command's expected outcome.
-pub(crate) fn demand(input: &mut Input<'_>) -> ParseResult<Option<(ExpectedOutcome, crate::Span)>> {
-    let word = |word, demand| keyword(word).map(move |span| (demand, span));
+pub(crate) fn outcome_prefix(
+    input: &mut Input<'_>,
+) -> ParseResult<Option<(ExpectedOutcome, crate::Span)>> {
+    let word = |word, outcome| keyword(word).map(move |span| (outcome, span));
     opt(alt((
         word("try", ExpectedOutcome::Any),
         word("refused", ExpectedOutcome::Refusal),
@@ -110,7 +113,7 @@ pub(crate) fn demand(input: &mut Input<'_>) -> ParseResult<Option<(ExpectedOutco
 }
 
 pub(crate) fn command(input: &mut Input<'_>) -> ParseResult<Command> {
-    if let Some((_, span)) = demand(input)? {
+    if let Some((_, span)) = outcome_prefix(input)? {
         let problem = Problem::new(span, "this word is not allowed here");
         let hint = "write one `try` or `refused` at the beginning of the line";
         return abort(input, problem.with_suggestion(hint));

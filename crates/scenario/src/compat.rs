@@ -1,20 +1,13 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
-use crate::Command;
-use crate::LineColumn;
-use crate::Problem;
-use crate::Scenario;
-use crate::Spanned;
-use crate::Statement;
-use crate::action::FormatVoters;
-use crate::action::Nodes;
-use crate::check::Checker;
-use crate::condition::Count;
 use determinism::Time;
 use records::NodeId;
 use releases::Release;
 
-use crate::limits;
+use crate::action::{FormatVoters, Nodes};
+use crate::check::Checker;
+use crate::condition::Count;
+use crate::{Command, LineColumn, Problem, Scenario, Spanned, Statement, limits};
 
 #[deprecated = "use `MAX_NODES`"]
 pub const MOST_NODES: usize = limits::MAX_NODES;

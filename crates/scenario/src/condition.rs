@@ -1,4 +1,4 @@
-//! [`Condition`]: a state of the world that a run can wait for or check.
+//! [`Condition`]: a state of the simulated cluster that a run can wait for or check.
 
 use protocol::controller::{AclBinding, ConfigResource};
 use raft_log::SourceKind;
@@ -177,7 +177,7 @@ pub enum Fact {
     LeaderUnchanged,
     /// These brokers are unfenced, and in the ISR of each of their partitions that has a leader.
     InIsr(Nodes),
-    /// The committed metadata, by default those of the active controller, contain this entity.
+    /// The committed metadata, by default that of the active controller, contains this entity.
     Exists(Box<Entity>, OnNode),
     /// A fact about a group of nodes, with `any of` or `all of` before them.
     Quantified(Quantifier, Box<Fact>),

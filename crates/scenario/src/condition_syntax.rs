@@ -7,12 +7,12 @@ use winnow::combinator::{alt, cut_err, empty, opt, peek, preceded, separated};
 use winnow::prelude::*;
 
 use super::file_ref::file_ref;
-use super::furthest::CONDITION;
+use super::furthest_failure::CONDITION;
 use super::grammar::{
     Input, ParseResult, after, after_either, keyword, known_name, node_number, number, one_of,
     quoted_text, record_expected,
 };
-use super::known;
+use super::names;
 use super::nodes::{node, nodes};
 use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
@@ -29,9 +29,12 @@ pub(crate) fn condition(input: &mut Input<'_>) -> ParseResult<Condition> {
 }
 
 fn clause(input: &mut Input<'_>) -> ParseResult<Clause> {
-    let sense = opt(keyword("no")).map(|no| no.map_or(Polarity::Holds, |_| Polarity::HoldsNot));
-    (sense, fact)
-        .map(|(sense, fact)| Clause { sense, fact })
+    let polarity = opt(keyword("no")).map(|no| no.map_or(Polarity::Holds, |_| Polarity::HoldsNot));
+    (polarity, fact)
+        .map(|(polarity, fact)| Clause {
+            sense: polarity,
+            fact,
+        })
         .parse_next(input)
 }
 
@@ -148,7 +151,7 @@ fn process_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact
 }
 
 fn offset_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
-    let record_type = known_name("a record type", known::records);
+    let record_type = known_name("a record type", names::records);
     alt((
         after("epoch", count).map(Fact::Epoch),
         after("log-end", (count, group.on())).map(|(count, on)| Fact::LogEnd(count, on)),
@@ -176,7 +179,7 @@ fn metadata_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fac
 }
 
 fn other_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
-    let error_code = known_name("an error code such as NONE", known::error_codes);
+    let error_code = known_name("an error code such as NONE", names::error_codes);
     alt((
         after("file", file_ref).map(Fact::File),
         after("caught-up", group.nodes()).map(Fact::CaughtUp),
@@ -192,7 +195,7 @@ fn other_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> 
 /// Parses the name of a known metadata.version. Backtracks if the token does not start with a digit.
 fn known_version(input: &mut Input<'_>) -> ParseResult<String> {
     peek(metadata_version).parse_next(input)?;
-    cut_err(known_name(VERSION_HINT, known::metadata_versions)).parse_next(input)
+    cut_err(known_name(VERSION_HINT, names::metadata_versions)).parse_next(input)
 }
 
 /// Parses a word that looks like the name of a metadata.version, such as `4.4-IV2`.

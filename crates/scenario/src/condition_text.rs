@@ -11,12 +11,12 @@ use crate::token::{quoted, word_or_quoted};
 impl fmt::Display for Condition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (i, clause) in self.clauses.iter().enumerate() {
-            let and = if i == 0 { "" } else { " and " };
-            let no = match clause.sense {
+            let separator = if i == 0 { "" } else { " and " };
+            let negation = match clause.sense {
                 Polarity::Holds => "",
                 Polarity::HoldsNot => "no ",
             };
-            write!(f, "{and}{no}")?;
+            write!(f, "{separator}{negation}")?;
             clause.fact.fmt(f)?;
         }
         Ok(())
@@ -52,7 +52,11 @@ impl fmt::Display for Fact {
         };
         let on = |on| suffix(" on ", on);
         let is_standard = f.alternate();
-        let name = |old| standard_name(old).filter(|_| is_standard).unwrap_or(old);
+        let name = |alias| {
+            standard_name(alias)
+                .filter(|_| is_standard)
+                .unwrap_or(alias)
+        };
         match self.unquantified() {
             Fact::Quantified(_, fact) => fact.fmt(f),
             Fact::Writable => f.write_str("writable"),

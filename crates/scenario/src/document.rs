@@ -51,13 +51,13 @@ impl Scenario {
         }
     }
 
-    /// The same commands in version 2, which reports every exit of a process. No command is required to take effect.
+    /// Returns a copy in format version 2, which reports every process exit. No command is required to take effect.
     #[must_use]
     pub fn reporting_all_exits(&self) -> Self {
         self.in_version(2)
     }
 
-    /// The same commands with the defaults of another version. No command is required to take effect.
+    /// Returns a copy in another format version. No command is required to take effect.
     #[doc(hidden)]
     #[must_use]
     pub fn in_version(&self, new_version: u32) -> Self {
@@ -111,7 +111,7 @@ impl Scenario {
             .any(|statement| starts_jars(&statement.command.value))
     }
 
-    /// Returns a copy with `try` before every command that allows it, because an added fault can make a command ineffective.
+    /// Returns a copy with `try` before every command that allows it, so that commands may be rejected or have no effect.
     #[must_use]
     pub fn with_outcomes_unchecked(&self) -> Self {
         let mut scenario = self.clone();
@@ -162,7 +162,7 @@ impl Scenario {
     /// The text with a new path in each `load` command. The rest of the text does not change.
     pub fn with_paths(&self, text: &str, map_path: impl Fn(&str) -> String) -> String {
         let mut out = String::with_capacity(text.len());
-        let mut copied = 0;
+        let mut copied_up_to = 0;
         for statement in self.all_statements() {
             let command = &statement.command.value;
             let Command::Action(Action::Disk(DiskAction::Load { path, .. })) =
@@ -170,11 +170,11 @@ impl Scenario {
             else {
                 continue;
             };
-            out.push_str(&text[copied..path.span.start]);
+            out.push_str(&text[copied_up_to..path.span.start]);
             out.push_str(&word_or_quoted(&map_path(&path.value)));
-            copied = path.span.end;
+            copied_up_to = path.span.end;
         }
-        out + &text[copied..]
+        out + &text[copied_up_to..]
     }
 
     /// The text with the printed output in place of the expected output.
@@ -182,10 +182,10 @@ impl Scenario {
     /// `printed` is in the order of [`Scenario::statements`]. The rest of the text does not change.
     pub fn bless(&self, text: &str, printed: &[Vec<String>]) -> String {
         let mut out = String::with_capacity(text.len());
-        let mut copied = 0;
+        let mut copied_up_to = 0;
         for (statement, lines) in self.statements().zip(printed) {
             let span = &statement.expected.span;
-            out.push_str(&text[copied..span.start]);
+            out.push_str(&text[copied_up_to..span.start]);
             if !out.is_empty() && !out.ends_with('\n') && !lines.is_empty() {
                 out.push('\n');
             }
@@ -193,9 +193,9 @@ impl Scenario {
                 out.push_str(&output_line(line));
                 out.push('\n');
             }
-            copied = span.end;
+            copied_up_to = span.end;
         }
-        out.push_str(&text[copied..]);
+        out.push_str(&text[copied_up_to..]);
         out
     }
 }
@@ -245,7 +245,7 @@ fn collect<'a>(lines: &'a [ScenarioLine], into: &mut Vec<&'a Statement>) {
     }
 }
 
-/// A line of output in the form of a scenario file.
+/// Adds the `|` prefix that marks expected output in a scenario file.
 fn output_line(line: &str) -> String {
     let line = line.trim_end();
     if line.is_empty() {

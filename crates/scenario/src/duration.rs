@@ -1,4 +1,4 @@
-//! Durations with a unit: `300ms`, `4s`, `3.2s`, `2min`, `50us`.
+//! Parses and prints durations with a unit: `300ms`, `4s`, `3.2s`, `2min`, `50us`.
 
 use determinism::Time;
 
@@ -7,10 +7,10 @@ use super::Problem;
 /// Reads a duration. The caller must set the position in the error.
 pub fn parse(word: &str) -> Result<Time, Problem> {
     let error = |message: String| Problem::new(0..0, message);
-    let digits = word
+    let unit_start = word
         .find(|c: char| !c.is_ascii_digit() && c != '.')
         .unwrap_or(word.len());
-    let (amount, unit) = word.split_at(digits);
+    let (amount, unit) = word.split_at(unit_start);
     if amount.is_empty() {
         let message = match word.strip_prefix('-') {
             Some(rest) if rest.starts_with(|c: char| c.is_ascii_digit()) => {

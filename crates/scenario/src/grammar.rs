@@ -14,16 +14,15 @@ use winnow::error::{EmptyError, ErrMode};
 use winnow::prelude::*;
 use winnow::stream::{Stateful, Stream, TokenSlice};
 
-use super::furthest::{Expected, FurthestFailure};
-use super::known;
+use super::furthest_failure::{Expected, FurthestFailure};
 use super::limits::MAX_DEPTH;
+use super::names;
 use super::token::{Token, TokenKind};
 use crate::{Problem, Span, Spanned, duration, nearest};
 
-/// The words of one line, with the accepted words at the furthest position.
+/// The parser input: the tokens of one line, and the state for error messages.
 pub(crate) type Input<'t> = Stateful<TokenSlice<'t, Token>, FurthestFailure>;
 
-/// The result of a parser.
 pub(crate) type ParseResult<T> = Result<T, ErrMode<EmptyError>>;
 
 impl TokenKind {
@@ -77,7 +76,6 @@ pub(crate) fn nested<'t, T>(
     }
 }
 
-/// The error for commands that are nested too deeply.
 pub(crate) fn nesting_error(span: Span) -> Problem {
     let message = format!("commands are nested more than {MAX_DEPTH} levels deep");
     Problem::new(span, message).with_suggestion("docs/limits.md lists the limits")
@@ -182,7 +180,7 @@ pub(crate) fn known_name<'t, I: Iterator<Item = &'static str>>(
     }
 }
 
-/// Parses `|` between the sides of a split.
+/// Parses the `|` between the node groups of the `split` command.
 pub(crate) fn bar(input: &mut Input<'_>) -> ParseResult<()> {
     match input.peek_token().map(|token| &token.kind) {
         Some(TokenKind::Bar) => {
@@ -193,7 +191,6 @@ pub(crate) fn bar(input: &mut Input<'_>) -> ParseResult<()> {
     }
 }
 
-/// Parses the end of the line.
 pub(crate) fn end_of_line(input: &mut Input<'_>) -> ParseResult<()> {
     if input.is_empty() {
         Ok(())
@@ -240,13 +237,13 @@ pub(crate) fn quoted_text(input: &mut Input<'_>) -> ParseResult<String> {
 
 /// An integer type with a maximum value for error messages.
 pub(crate) trait Number: FromStr {
-    const LARGEST: u64;
+    const MAX_VALUE: u64;
 }
 
 macro_rules! impl_number {
     ($($integer:ty),*) => {$(
         impl Number for $integer {
-            const LARGEST: u64 = <$integer>::MAX as u64;
+            const MAX_VALUE: u64 = <$integer>::MAX as u64;
         }
     )*};
 }
@@ -254,7 +251,7 @@ macro_rules! impl_number {
 impl_number!(u16, u32, u64, i32, i64);
 
 impl Number for NonZeroU32 {
-    const LARGEST: u64 = u32::LARGEST;
+    const MAX_VALUE: u64 = u32::MAX_VALUE;
 }
 
 /// Parses a whole number. `kind` describes it in errors.
@@ -265,7 +262,7 @@ pub(crate) fn number<'t, N: Number>(
         let token = word_of_kind(input, kind, |word| word.parse().ok());
         token
             .map(|token| token.value)
-            .inspect_err(|_| expect_at_most(input, N::LARGEST))
+            .inspect_err(|_| expect_at_most(input, N::MAX_VALUE))
     }
 }
 
@@ -276,12 +273,11 @@ pub(crate) fn ordinal(input: &mut Input<'_>) -> ParseResult<u32> {
         .parse_next(input)
 }
 
-/// Parses the number of a node.
 pub(crate) fn node_number(input: &mut Input<'_>) -> ParseResult<Spanned<NodeId>> {
     let token = word_of_kind(input, "a node number", |word| {
         is_digits(word).then(|| word.parse().ok().map(NodeId))?
     });
-    token.inspect_err(|_| expect_at_most(input, i32::LARGEST))
+    token.inspect_err(|_| expect_at_most(input, i32::MAX_VALUE))
 }
 
 pub(crate) fn is_digits(word: &str) -> bool {
@@ -357,7 +353,7 @@ pub(crate) fn feature_level(input: &mut Input<'_>) -> ParseResult<(String, i16)>
             let (name, level) = word.split_once('=')?;
             (!name.is_empty()).then_some((name.to_owned(), level.parse().ok()?))
         })?;
-    match known::feature(&value.0, &(span.start..span.start + value.0.len())) {
+    match names::feature(&value.0, &(span.start..span.start + value.0.len())) {
         Ok(()) => Ok(value),
         Err(problem) => abort(input, problem),
     }

@@ -2,7 +2,7 @@
 
 use crate::action::{NodeSelector, Nodes};
 use crate::condition::{Clause, Fact, OnNode, Polarity, Quantifier};
-use crate::verbs::judging::Assertion;
+use crate::verbs::assertion::Assertion;
 use crate::{Command, Problem, Span, Spanned};
 
 /// The field of a fact that selects the nodes on which it is evaluated.
@@ -92,7 +92,7 @@ pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
     }
     let intended = with_nodes(&fact, nodes);
     let [any, all] =
-        [Quantifier::Any, Quantifier::All].map(|word| with_quantifier(word, &intended));
+        [Quantifier::Any, Quantifier::All].map(|quantifier| with_quantifier(quantifier, &intended));
     let message = format!("`{fact}` is about several nodes, and does not say `any of` or `all of`");
     let advice = format!("write `{any}` for at least one of them, or `{all}` for all at once");
     Some(Problem::new(span.clone(), message).with_suggestion(advice))

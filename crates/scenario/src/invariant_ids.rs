@@ -8,7 +8,7 @@ pub(crate) const INVARIANTS: &[&str] = &[
     "TOOL-2", "TXN-1",
 ];
 
-/// The liveness properties, which `else` can name.
+/// The liveness properties, which the `else ID` clause of an assertion can name.
 pub(crate) const LIVENESS: &[&str] = &["LDR-3", "LIVE-1", "LIVE-2", "LIVE-3", "LIVE-4"];
 
 /// The bug ids that `expect violation` accepts in place of the invariants that detect them.

@@ -4,7 +4,7 @@
 use crate::condition_table::standard_name;
 use crate::group::is_ambiguous;
 use crate::token::tokenize;
-use crate::verbs::judging::Assertion;
+use crate::verbs::assertion::Assertion;
 use crate::{Command, Problem, parse, parse_command};
 
 /// Replaces legacy keywords, and inserts `all of` where a group of nodes needs a quantifier. Every line keeps its meaning.

@@ -1,4 +1,4 @@
-//! Calendar times: `2026-12-17`, which means midnight in UTC, or `2026-12-17T08:00:00Z`.
+//! Parses and formats timestamps: `2026-12-17`, which means midnight in UTC, or `2026-12-17T08:00:00Z`.
 
 use jiff::Timestamp;
 use jiff::civil::Date;
@@ -8,7 +8,7 @@ use jiff::tz::TimeZone;
 #[doc(hidden)]
 pub use self::{FORMAT_HINT as FORM, format as shown};
 
-/// Description of the accepted form, for error messages. The upper limit is that of `jiff`.
+/// Description of the accepted format, for error messages. The upper limit is that of `jiff`.
 pub const FORMAT_HINT: &str =
     "a time from 1970-01-01 to 9999-12-30, such as 2026-12-17 or 2026-12-17T08:00:00Z";
 

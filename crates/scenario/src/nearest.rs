@@ -1,12 +1,12 @@
 use releases::{known_keys, split_listener_prefix};
 
-/// The most similar word in `known`, if it is similar enough to be what the user meant.
+/// The most similar word in `candidates`, if it is similar enough to be what the user meant.
 ///
 /// The distance counts insertions, deletions, replacements and swapped neighbours. It can be at most a third of the
 /// longer word, and the words must have something in common.
-pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let length = word.chars().count();
-    known
+    candidates
         .into_iter()
         .filter_map(|candidate| {
             let candidate_length = candidate.chars().count();
@@ -52,10 +52,10 @@ mod tests {
 
     #[test]
     fn only_similar_words_are_suggested() {
-        let known = ["start", "stop", "restart", "crash"];
-        assert_eq!(nearest("strat", known), Some("start"));
-        assert_eq!(nearest("crahs", known), Some("crash"));
-        assert_eq!(nearest("xyz", known), None);
+        let candidates = ["start", "stop", "restart", "crash"];
+        assert_eq!(nearest("strat", candidates), Some("start"));
+        assert_eq!(nearest("crahs", candidates), Some("crash"));
+        assert_eq!(nearest("xyz", candidates), None);
         assert_eq!(nearest("x", ["y"]), None);
     }
 }

@@ -61,7 +61,6 @@ pub(crate) fn nodes(input: &mut Input<'_>) -> ParseResult<Nodes> {
     Ok(Nodes(parts.concat()))
 }
 
-/// Parses one or more node numbers.
 pub(crate) fn node_numbers(input: &mut Input<'_>) -> ParseResult<Vec<Spanned<NodeId>>> {
     let parts: Vec<Vec<_>> =
         repeat(1.., alt((node_number.map(|id| vec![id]), comma_list))).parse_next(input)?;

@@ -7,9 +7,9 @@ use winnow::combinator::alt;
 use winnow::prelude::*;
 use winnow::stream::{Stateful, Stream, TokenSlice};
 
-use super::command::{Command, command, demand};
+use super::command::{Command, command, outcome_prefix};
 use super::document::{ExpectedOutcome, Scenario, ScenarioLine, Statement};
-use super::furthest::FurthestFailure;
+use super::furthest_failure::FurthestFailure;
 use super::grammar::{end_of_line, nesting_error};
 use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
 use super::token::tokenize;
@@ -165,7 +165,7 @@ fn parse_line(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
         input: TokenSlice::new(&lexed.tokens),
         state: FurthestFailure::default(),
     };
-    let prefix = demand(&mut input).ok().flatten().map(|(demand, _)| demand);
+    let prefix = outcome_prefix(&mut input).ok().flatten();
     let start = input.peek_token().unwrap_or(last).span.start;
     let span = start..last.span.end;
     let parsed = match prefix {
@@ -180,7 +180,7 @@ fn parse_line(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
             comment: lexed.comment,
             expected: Spanned::unspanned(Vec::new()),
             demand: Spanned::new(
-                prefix.unwrap_or(ExpectedOutcome::Effect),
+                prefix.map_or(ExpectedOutcome::Effect, |(outcome, _)| outcome),
                 first.span.start..start,
             ),
         })),
@@ -188,7 +188,7 @@ fn parse_line(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
     }
 }
 
-/// Refuses a newer version. This comes before parsing, because a newer file can have unknown commands anywhere.
+/// Rejects a newer format version. The check precedes parsing, because a newer file can have unknown commands anywhere.
 fn check_version(text: &str) -> Result<(), Problem> {
     for SourceLine { text, start, .. } in source_lines(text) {
         let command = text.split('#').next().unwrap_or_default();

@@ -11,18 +11,18 @@ use crate::{Action, Command, Problem, Span, mask_urls, parse_command};
 
 /// Masks each value whose property may be a secret, and the credentials in URLs.
 ///
-/// A masked command can still be parsed. In any other line, everything after such a property is masked, because a typing error
-/// must not reveal the value.
+/// A masked command can still be parsed. In a line that does not parse, everything after the property name is masked, so that
+/// a typo cannot reveal the value.
 pub fn without_secrets(text: &str) -> String {
     let mut follows_secret = false;
     let lines = text.split_inclusive('\n').map(|line| {
-        let redacted = if follows_secret && continues_value(line) {
+        let masked = if follows_secret && continues_value(line) {
             asterisks(line)
         } else {
             mask_line(line)
         };
-        follows_secret = redacted != line;
-        redacted
+        follows_secret = masked != line;
+        masked
     });
     lines.collect()
 }
@@ -45,16 +45,16 @@ impl Problem {
     #[must_use]
     pub fn without_secrets(mut self, text: &str) -> Self {
         let masked_text = without_secrets(text);
-        if let (Some(word), Some(redacted)) = (
+        if let (Some(word), Some(masked)) = (
             text.get(self.span.clone()),
             masked_text.get(self.span.clone()),
-        ) && word != redacted
+        ) && word != masked
         {
-            self.message = self.message.replace(word, redacted);
+            self.message = self.message.replace(word, masked);
             for token in tokenize(word, 0).unwrap_or_default().tokens {
                 let quoted = format!("`{}`", token.kind.as_written());
-                let redacted = format!("`{}`", redacted.get(token.span).unwrap_or_default());
-                self.message = self.message.replace(&quoted, &redacted);
+                let masked = format!("`{}`", masked.get(token.span).unwrap_or_default());
+                self.message = self.message.replace(&quoted, &masked);
             }
         }
         self
@@ -62,14 +62,14 @@ impl Problem {
 }
 
 impl Condition {
-    /// The condition for a message, in which each config value that may be a secret is masked.
+    /// Returns a copy for display, in which each config value that may be a secret is masked.
     #[must_use]
     pub fn without_secrets(&self) -> Self {
-        let mut redacted = self.clone();
-        for clause in &mut redacted.clauses {
+        let mut masked = self.clone();
+        for clause in &mut masked.clauses {
             mask_fact(&mut clause.fact);
         }
-        redacted
+        masked
     }
 }
 
@@ -103,9 +103,9 @@ fn mask_line(line: &str) -> String {
     if let Some(output) = rest.strip_prefix('|') {
         format!("{indent}|{}", output_without_secrets(output))
     } else if let Some(comment) = rest.strip_prefix('#') {
-        let redacted = mask_command(comment).filter(|redacted| redacted != comment);
-        let redacted = redacted.unwrap_or_else(|| mask_heuristically(comment, TextKind::Prose));
-        format!("{indent}#{redacted}")
+        let masked = mask_command(comment).filter(|masked| masked != comment);
+        let masked = masked.unwrap_or_else(|| mask_heuristically(comment, TextKind::Prose));
+        format!("{indent}#{masked}")
     } else {
         mask_command(line).unwrap_or_else(|| mask_heuristically(line, TextKind::Command))
     }
@@ -136,12 +136,12 @@ fn mask_command(line: &str) -> Option<String> {
     let command = parse_command(line).ok()?;
     let properties = properties(&command);
     let tokens = tokenize(line, 0).ok()?.tokens;
-    let mut redacted = mask_urls(line);
-    let mut mask = |span: Span| redacted.replace_range(span.clone(), &"*".repeat(span.len()));
+    let mut masked = mask_urls(line);
+    let mut mask = |span: Span| masked.replace_range(span.clone(), &"*".repeat(span.len()));
     let has_secret_condition = compares_secret(&command);
     let secret_start = |word: &str| match word.split_once('=') {
         Some((key, _))
-            if has_secret_condition && crate::known::features().all(|name| name != key) =>
+            if has_secret_condition && crate::names::features().all(|name| name != key) =>
         {
             Some(key.len() + 1)
         }
@@ -158,7 +158,7 @@ fn mask_command(line: &str) -> Option<String> {
             mask(value.span.start + start..value.span.end - closing);
         }
     }
-    let (command, rest) = redacted.split_at(tokens.last()?.span.end);
+    let (command, rest) = masked.split_at(tokens.last()?.span.end);
     Some(match rest.split_once('#') {
         // A password without quotes can contain ` #`.
         Some((blanks, comment)) if has_secret => {

@@ -8,19 +8,19 @@ use crate::action::Declaration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum VersionDefault {
-    /// A command that is refused or has no effect fails.
+    /// A command that is refused or has no effect fails the run.
     Effects,
-    /// The strict properties are checked without a `strict` line.
+    /// The additional invariants of the `strict` declaration are always checked.
     Strict,
     /// A process exit that the scenario neither injects nor expects fails the run.
     ExitsFail,
-    /// A setting that the model ignores fails.
+    /// Setting a property that the simulator ignores fails the run.
     IgnoredSettingsFail,
-    /// `roll` waits until the restarted broker is back in its ISRs.
+    /// A rolling restart (`roll`) waits until the restarted broker is back in its ISRs.
     RollWaitsForIsrs,
     /// A negated condition on a group of nodes must say `any` or `all`.
     Quantifiers,
-    /// A condition that has the same value in every run fails.
+    /// A condition that is always true or always false is an error.
     ConstantConditionsFail,
 }
 

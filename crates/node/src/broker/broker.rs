@@ -25,7 +25,7 @@ use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
 const REPLICA_DELAY: Time = Time::from_millis(500);
 
 /// One broker, without I/O. A [`Node`](crate::Node) gives it the images of its own loader and its own disk. A broker that is
-/// [known only by its registration](Self::of_registration) has neither, and gets the images of another node.
+/// [known only by its registration](Self::from_registration) has neither, and gets the images of another node.
 #[derive(Clone, Debug)]
 pub struct Broker {
     config: Arc<NodeConfig>,
@@ -60,7 +60,7 @@ pub fn broker_features(
 }
 
 impl Broker {
-    /// `directories` has the path and id of each readable directory in `log.dirs`.
+    /// Starts the broker of a node. `directories` has the path and id of each readable directory in `log.dirs`.
     pub(crate) fn start(
         config: Arc<NodeConfig>,
         rules: Arc<Rules>,
@@ -106,8 +106,8 @@ impl Broker {
 
     /// Creates a broker from its registration record. The broker uses the timeouts of `host`, the node that provides its images.
     ///
-    /// Without `rules`, the broker keeps its registered features and, if it is in service, its incarnation. Otherwise it restarts
-    /// after a clean shutdown. `ids` are the new incarnation id, and the log directory id to use if none is registered.
+    /// Without `rules`, the broker keeps its registered features and, if it is unfenced and not shutting down, its incarnation.
+    /// In all other cases it restarts as after a clean shutdown. `ids` are the new incarnation id and a fallback log directory id.
     pub fn from_registration(
         record: &RegisterBrokerRecord,
         rules: Option<Arc<Rules>>,
@@ -215,7 +215,7 @@ impl Broker {
         }
     }
 
-    /// Handles a response; `None` means a lost connection. Lifecycle requests have even numbers, and replica requests odd numbers.
+    /// Handles a response; `None` means a lost connection. `number` identifies the request: even for lifecycle, odd for replicas.
     pub fn on_response(
         &mut self,
         now: Time,

@@ -70,6 +70,7 @@ pub(super) struct Lifecycle {
     next_request: Option<Time>,
     /// A request became due while another one was in flight.
     is_overdue: bool,
+    /// Whether a starting broker registers again after `STALE_BROKER_EPOCH`.
     registers_again: Safeguard,
     mutants: Mutants,
 }
@@ -110,7 +111,7 @@ impl Lifecycle {
         }
     }
 
-    /// Continues a process that is registered and unfenced.
+    /// Skips the startup for a broker that is already registered and unfenced.
     pub(super) fn resume(&mut self, epoch: i64) {
         (self.state, self.epoch) = (BrokerState::Running, Some(epoch));
         (self.is_registered, self.is_ready) = (true, true);
@@ -216,8 +217,8 @@ impl Lifecycle {
                 (self.epoch, self.is_registered) = (Some(*epoch), true);
                 self.schedule(now, Time::ZERO);
             }
-            Ok(ControllerResponse::Heartbeat(reply)) => {
-                let delay = self.on_heartbeat_response(*reply);
+            Ok(ControllerResponse::Heartbeat(response)) => {
+                let delay = self.on_heartbeat_response(*response);
                 self.schedule(now, delay);
             }
             Err(RequestError::Refused(refusal))
@@ -233,16 +234,16 @@ impl Lifecycle {
     }
 
     /// Returns the delay of the next heartbeat.
-    fn on_heartbeat_response(&mut self, reply: HeartbeatReply) -> Time {
+    fn on_heartbeat_response(&mut self, response: HeartbeatReply) -> Time {
         match self.state {
             BrokerState::Starting => {
-                if reply.is_caught_up {
+                if response.is_caught_up {
                     self.state = BrokerState::Recovery;
                 }
                 return CATCH_UP_INTERVAL;
             }
-            BrokerState::Recovery if !reply.is_fenced => self.state = BrokerState::Running,
-            BrokerState::PendingControlledShutdown if reply.should_shut_down => {
+            BrokerState::Recovery if !response.is_fenced => self.state = BrokerState::Running,
+            BrokerState::PendingControlledShutdown if response.should_shut_down => {
                 self.state = BrokerState::ShuttingDown;
             }
             BrokerState::PendingControlledShutdown if !self.has_shutdown_response => {

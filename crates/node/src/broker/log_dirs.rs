@@ -19,7 +19,7 @@ const REMOTE_INDEX_CACHE: &str = "remote-log-index-cache";
 /// The id of a topic, and the number of a partition.
 type Partition = (Uuid, i32);
 
-/// For each directory id, the partitions that the metadata does not assign to it yet.
+/// The partitions whose actual log directory differs from the metadata, grouped by actual directory id and then by topic id.
 pub(super) type Assignments = Vec<(Uuid, Vec<(Uuid, Vec<i32>)>)>;
 
 #[derive(Clone, Debug)]
@@ -41,8 +41,8 @@ pub(super) struct LogDirs {
 }
 
 impl LogDirs {
-    /// `ids` has the path and id of each readable directory; `configured` is the length of `log.dirs`.
-    pub(super) fn new(broker: NodeId, ids: Vec<(String, Uuid)>, configured: usize) -> Self {
+    /// `ids` has the path and id of each readable directory; `configured_count` is the length of `log.dirs`.
+    pub(super) fn new(broker: NodeId, ids: Vec<(String, Uuid)>, configured_count: usize) -> Self {
         let dir = |(path, id)| LogDir {
             path,
             id,
@@ -51,7 +51,7 @@ impl LogDirs {
         };
         LogDirs {
             broker,
-            has_unreadable_dir: ids.len() < configured,
+            has_unreadable_dir: ids.len() < configured_count,
             dirs: ids.into_iter().map(dir).collect(),
             folders: BTreeMap::new(),
         }
@@ -166,7 +166,7 @@ impl LogDirs {
         partition.is_some_and(|partition| partition.replicas.contains(&self.broker.0))
     }
 
-    /// Creates and deletes folders to match the image.
+    /// Creates and deletes folders to match the image. Returns the assignments that the controller must update.
     pub(super) fn reconcile(
         &mut self,
         disk: &mut dyn Disk,

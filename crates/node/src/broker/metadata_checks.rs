@@ -2,7 +2,7 @@
 
 use config::{ConfigError, ServerConfig};
 use image::MetadataImage;
-use image::parts::configs::{BROKER, TOPIC};
+use image::components::configs::{BROKER, TOPIC};
 use quorum_controller::is_valid_config;
 use records::NodeId;
 use releases::Rules;
@@ -10,7 +10,7 @@ use releases::topic_configs::{ConfigKind, TopicConfig};
 
 use super::fault::BrokerFault;
 
-/// The log manager parses the configs of all topics at its start, even topics without a replica on this broker
+/// Fails on an invalid topic config. At startup, the log manager parses the configs of all topics, even without a local replica
 /// (`fetchTopicConfigOverrides` in `4.4:storage/…/log/LogManager.java`). It ignores unknown keys.
 pub(super) fn check_topic_configs(image: &MetadataImage, rules: &Rules) -> Result<(), BrokerFault> {
     for (resource, topic, key, value) in image.configs().iter() {
@@ -21,7 +21,7 @@ pub(super) fn check_topic_configs(image: &MetadataImage, rules: &Rules) -> Resul
         if is_valid_config(kind, value) || image.topics().by_name(topic).is_none() {
             continue;
         }
-        let why = match (kind, value.trim().parse::<i64>()) {
+        let reason = match (kind, value.trim().parse::<i64>()) {
             (ConfigKind::Number(min, _), Ok(number)) if number < min => {
                 format!("below the minimum of {min}")
             }
@@ -32,7 +32,7 @@ pub(super) fn check_topic_configs(image: &MetadataImage, rules: &Rules) -> Resul
             topic,
             key,
             value,
-            why,
+            why: reason,
         });
     }
     Ok(())

@@ -11,7 +11,7 @@ use records::metadata::{PartitionRecord, RegisterBrokerRecord};
 
 const RECOVERED: i8 = 0;
 
-/// The `AlterPartition` changes that an image calls for, by leader. Brokers that read the same image share the result.
+/// Caches the `AlterPartition` changes that each leader should request for one metadata image. Brokers can share the cache.
 #[derive(Clone, Debug, Default)]
 pub struct IsrExpansions {
     image_hash: Option<u64>,
@@ -59,7 +59,7 @@ impl IsrExpansions {
 /// The ISR change to request, or `None` if there is none. After an unclean election, a leader first reports that it has recovered.
 fn isr_change(
     partition: &PartitionRecord,
-    in_service: &BTreeMap<i32, &RegisterBrokerRecord>,
+    active_brokers: &BTreeMap<i32, &RegisterBrokerRecord>,
 ) -> Option<IsrChange> {
     let is_recovered = partition.leader_recovery_state == RECOVERED;
     if is_recovered && partition.isr.len() == partition.replicas.len() {
@@ -72,10 +72,10 @@ fn isr_change(
                 || broker.log_dirs.is_empty()
                 || broker.log_dirs.contains(directory)
         };
-        is_recovered && !partition.isr.contains(id) && in_service.get(id).is_some_and(is_online)
+        is_recovered && !partition.isr.contains(id) && active_brokers.get(id).is_some_and(is_online)
     });
     let isr = partition.isr.iter().chain(caught_up.map(|(id, _)| id));
-    let isr = isr.map(|id| Some((*id, in_service.get(id)?.broker_epoch)));
+    let isr = isr.map(|id| Some((*id, active_brokers.get(id)?.broker_epoch)));
     let isr: Vec<(i32, i64)> = isr.collect::<Option<_>>()?;
     (!is_recovered || isr.len() > partition.isr.len()).then_some(IsrChange {
         partition: partition.partition_id,

@@ -37,11 +37,11 @@ pub trait Driver: std::any::Any + Send + Sync + RefUnwindSafe {
 
 /// A started process. Dropping it frees the process.
 pub trait Handle: Send {
-    /// Passes in the inputs of a thread, and runs its next event if one is due.
+    /// Delivers the input of the step, if any, and runs the thread's next event if one is due.
     fn step(&mut self, step: &Step, disk: &mut dyn Disk) -> Result<Vec<Output>, DriverError>;
 }
 
-/// A driver, wrapped for [`Release::bound_to`].
+/// Wraps a driver so that a [`Release`] can store it as `dyn Any`.
 pub struct Runner(pub &'static dyn Driver);
 
 impl Runner {
@@ -68,19 +68,21 @@ pub struct CommandContext {
 /// A call of the storage tool.
 #[derive(Clone, Debug)]
 pub struct FormatCommand<'a> {
+    #[deprecated = "RENAME context"]
     pub moment: CommandContext,
     pub properties: &'a BTreeMap<String, String>,
     /// The directories that the properties name.
     pub directories: Vec<String>,
     /// The options other than the configuration file.
     pub arguments: Vec<String>,
-    /// The first id that the tool generates.
+    /// The first directory id that the tool generates.
     pub first_directory: Uuid,
 }
 
-/// The start of a process.
+/// The command that starts a process.
 #[derive(Clone, Debug)]
 pub struct StartCommand<'a> {
+    #[deprecated = "RENAME context"]
     pub moment: CommandContext,
     pub properties: &'a BTreeMap<String, String>,
     /// The directories that the properties name.
@@ -93,9 +95,10 @@ pub struct StartCommand<'a> {
     pub endpoints: Vec<Endpoint>,
 }
 
-/// One event of a thread.
+/// The command that runs one event of a thread.
 #[derive(Clone, Debug)]
 pub struct Step {
+    #[deprecated = "RENAME context"]
     pub moment: CommandContext,
     pub thread: Thread,
     pub input: Option<Input>,

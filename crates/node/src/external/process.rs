@@ -15,9 +15,9 @@ use releases::Rules;
 use super::driver::{
     CommandContext, Driver, DriverError, Handle, Input, Output, Runner, StartCommand, Step,
 };
-use super::observed::{ReportedState, decode_image, termination_for};
-use super::stable::StableState;
-use super::traffic::MessageBridge;
+use super::message_bridge::MessageBridge;
+use super::reported_state::{ReportedState, decode_image, termination_for};
+use super::stable_state::StableState;
 use crate::config::endpoint_of;
 use crate::{
     Callback, Destination, ExitReason, Lifecycle, Listener, NodeConfig, NodeStart, Payload,
@@ -25,16 +25,15 @@ use crate::{
     Thread,
 };
 
-/// A controller that a [`Driver`] executes. The steps of a clone would interfere with those of the original, so only one of them
-/// may continue.
+/// A controller that a [`Driver`] executes. Clones share the external process, so only one clone may keep running.
 #[derive(Clone)]
 pub struct ExternalNode {
     pub(crate) config: Arc<NodeConfig>,
     pub(crate) rules: Arc<Rules>,
-    pub(crate) observed: ReportedState,
-    pub(crate) traffic: MessageBridge,
+    pub(crate) reported: ReportedState,
+    pub(crate) bridge: MessageBridge,
     pub(crate) lifecycle: Lifecycle,
-    pub(crate) stable: StableState,
+    pub(crate) stable_state: StableState,
     driver: &'static dyn Driver,
     /// The number of steps that the process has executed, and its handle. Clones share both.
     handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,
@@ -93,8 +92,8 @@ impl ExternalNode {
         now: Time,
         disk: &mut dyn Disk,
     ) -> Result<Result<Self, Box<StartFailure>>, DriverError> {
-        let (config, rules) = (start.config, start.rules);
-        let (server, mut seeds) = (config.server(), start.chance.process.fork("external"));
+        let (config, rules, rng) = (start.config, start.rules, start.chance.process);
+        let (server, mut seeds) = (config.server(), rng.fork("external"));
         let listeners =
             server.effective_advertised_controller_listeners(rules.config.unadvertised_controller);
         let newest_version = |api: Api| Some((api.code(), version_between(api, &rules, &rules)?));
@@ -106,7 +105,7 @@ impl ExternalNode {
             },
             properties: &server.lines,
             directories: server.all_directories(),
-            raft_rng: start.chance.process.fork("raft").state(),
+            raft_rng: rng.fork("raft").state(),
             versions: Api::all().filter_map(newest_version).collect(),
             endpoints: listeners.into_iter().map(endpoint_of).collect(),
         };
@@ -119,12 +118,12 @@ impl ExternalNode {
             return start_failure(&outputs).map(Err);
         };
         let mut node = ExternalNode {
-            observed: ReportedState::new(state, server, disk),
-            traffic: MessageBridge::new(server, disk),
+            reported: ReportedState::new(state, server, disk),
+            bridge: MessageBridge::new(server, disk),
             config: config.clone(),
             rules,
             lifecycle: Lifecycle::Running,
-            stable: StableState::default(),
+            stable_state: StableState::default(),
             driver,
             handle: Arc::new(Mutex::new((0, handle))),
             steps: 0,
@@ -148,19 +147,19 @@ impl ExternalNode {
         disk: &mut dyn Disk,
     ) -> Result<Result<(), Termination>, DriverError> {
         if thread == Thread::Registration {
-            let leader = self.observed.state.leader.leader;
-            let leader = leader.filter(|id| self.observed.voters.voter(*id).is_some());
-            let timeout = self.traffic.poll_registration(now, leader);
+            let leader = self.reported.state.leader.leader;
+            let leader = leader.filter(|id| self.reported.voters.voter(*id).is_some());
+            let timeout = self.bridge.poll_registration(now, leader);
             self.inputs[thread as usize].extend(timeout);
         }
         let input = self.inputs[thread as usize].pop_front();
-        if input.is_none() && self.observed.state.next_at[thread as usize] > now {
+        if input.is_none() && self.reported.state.next_at[thread as usize] > now {
             return Ok(Ok(()));
         }
         let is_snapshot_response = input
             .as_ref()
-            .is_some_and(|input| self.traffic.is_snapshot_response(input));
-        let moment = CommandContext {
+            .is_some_and(|input| self.bridge.is_snapshot_response(input));
+        let context = CommandContext {
             now,
             wall_ms: self.clock.millis(now),
             seed: self.seeds.next_u64(),
@@ -175,16 +174,16 @@ impl ExternalNode {
             self.steps += 1;
             guard.0 = self.steps;
             let step = Step {
-                moment,
+                moment: context,
                 thread,
                 input,
             };
             guard.1.step(&step, disk)?
         };
-        let previous_snapshot = self.observed.state.snapshot;
+        let previous_snapshot = self.reported.state.snapshot;
         let outcome = self.apply_outputs(now, thread, outputs)?;
-        if is_snapshot_response && self.observed.state.snapshot != previous_snapshot {
-            self.observed.fetched_snapshot = self.observed.state.snapshot;
+        if is_snapshot_response && self.reported.state.snapshot != previous_snapshot {
+            self.reported.fetched_snapshot = self.reported.state.snapshot;
         }
         Ok(outcome)
     }
@@ -199,35 +198,35 @@ impl ExternalNode {
         for output in outputs {
             match output {
                 Output::Request { id, address, frame } => {
-                    self.traffic.send_request(id, address, &frame)?;
+                    self.bridge.send_request(id, address, &frame)?;
                 }
-                Output::Response { token, frame } => self.traffic.on_response(token, &frame)?,
-                Output::Registration(frame) => self.traffic.send_registration(now, &frame)?,
-                Output::RequestDequeued(token) => self.traffic.on_request_dequeued(token),
+                Output::Response { token, frame } => self.bridge.on_response(token, &frame)?,
+                Output::Registration(frame) => self.bridge.send_registration(now, &frame)?,
+                Output::RequestDequeued(token) => self.bridge.on_request_dequeued(token),
                 Output::Callback(listener, callback) => {
                     if let (Listener::Controller, Callback::LoadSnapshot(id)) = (listener, callback)
                     {
-                        self.stable.snapshot_ends.push(id.offset);
+                        self.stable_state.snapshot_ends.push(id.offset);
                     }
-                    self.observed.callbacks.push((listener, callback));
+                    self.reported.callbacks.push((listener, callback));
                 }
-                Output::Voters(nodes) => self.observed.voters = raft::VoterSet::from_record(nodes),
-                Output::Epochs(epochs) => self.observed.epochs = epochs,
+                Output::Voters(nodes) => self.reported.voters = raft::VoterSet::from_record(nodes),
+                Output::Epochs(epochs) => self.reported.epochs = epochs,
                 Output::Image(metadata) => {
-                    self.observed.image = decode_image(&metadata, &self.rules)?;
-                    self.observed.is_image_complete = metadata.is_complete;
+                    self.reported.image = decode_image(&metadata, &self.rules)?;
+                    self.reported.is_image_complete = metadata.is_complete;
                 }
                 Output::Stable(offset, metadata) => {
-                    self.stable
+                    self.stable_state
                         .advance(offset, metadata.as_ref(), &self.rules)?;
                 }
                 Output::Activated(report) => {
-                    self.observed.record_activation(now, &report, &self.rules)?;
+                    self.reported.record_activation(now, &report, &self.rules)?;
                 }
                 Output::Fault(fault) => {
-                    outcome = outcome.and(self.observed.record_fault(thread, &fault));
+                    outcome = outcome.and(self.reported.record_fault(thread, &fault));
                 }
-                Output::State(state) => self.observed.state = state,
+                Output::State(state) => self.reported.state = state,
                 Output::Crashed => outcome = Err(Termination::CrashedAtDisk),
                 Output::Stopped => self.lifecycle = Lifecycle::Stopped,
             }
@@ -273,12 +272,12 @@ fn start_failure(outputs: &[Output]) -> Result<Box<StartFailure>, DriverError> {
 
 impl Process for ExternalNode {
     fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
-        let input = self.traffic.receive(now, sender, payload, &self.rules);
+        let input = self.bridge.receive(now, sender, payload, &self.rules);
         self.queue(input);
     }
 
     fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
-        let input = self.traffic.on_request_failed(now, request, error);
+        let input = self.bridge.on_request_failed(now, request, error);
         self.queue(Ok(input));
     }
 
@@ -294,10 +293,10 @@ impl Process for ExternalNode {
     }
 
     fn next_at(&self, thread: Thread) -> Time {
-        let due = self.observed.state.next_at[thread as usize];
+        let due = self.reported.state.next_at[thread as usize];
         match thread {
             _ if !self.inputs[thread as usize].is_empty() => Time::ZERO,
-            Thread::Registration => due.min(self.traffic.next_registration_at()),
+            Thread::Registration => due.min(self.bridge.next_registration_at()),
             _ => due,
         }
     }
@@ -310,11 +309,11 @@ impl Process for ExternalNode {
         disk: &mut impl Disk,
         _: &mut impl RaftObserver,
     ) -> Result<(), Termination> {
-        self.observed.callbacks.clear();
-        self.traffic.begin_step();
+        self.reported.callbacks.clear();
+        self.bridge.begin_step();
         self.step(thread, now, disk).unwrap_or_else(|error| {
             let reason = error.to_string();
-            self.observed
+            self.reported
                 .exit
                 .get_or_insert((ExitReason::Configuration, None));
             self.driver.fail(error);
@@ -323,7 +322,7 @@ impl Process for ExternalNode {
     }
 
     fn poll_send(&mut self) -> Option<(Destination, Payload)> {
-        self.traffic.outbox.pop_front()
+        self.bridge.outbox.pop_front()
     }
 
     fn lifecycle(&self) -> Lifecycle {
@@ -335,7 +334,7 @@ impl fmt::Debug for ExternalNode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut out = f.debug_struct("ExternalNode");
         out.field("steps", &self.steps)
-            .field("state", &self.observed.state)
+            .field("state", &self.reported.state)
             .finish_non_exhaustive()
     }
 }

@@ -5,7 +5,7 @@ use crate::replication::{CordonedAssignment, LastKnownLeaderNote};
 use crate::storage::FormatKRaftVersion;
 use crate::{Release, Rules};
 
-/// One rule of one release. Unlike a known bug, it cannot be removed, or added to another release.
+/// A rule override for one patch release. Unlike a known bug, it cannot be removed, or added to another release.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Patch {

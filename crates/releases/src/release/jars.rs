@@ -21,7 +21,7 @@ impl Release {
         CustomRelease::intern(self.base(), Vec::new(), name, Some(Jars::default()))
     }
 
-    /// A release with the same name, which `runner` runs.
+    /// Returns a release of the same name that is bound to `runner`, the driver that executes the jars.
     #[must_use]
     pub fn bound_to(self, runner: &'static Runner) -> Release {
         let jars = Some(Jars {
@@ -31,7 +31,7 @@ impl Release {
         CustomRelease::intern(self.base(), Vec::new(), self.name().to_owned(), jars)
     }
 
-    /// The same jars, with the feature levels and records of a build.
+    /// Returns a copy that uses the feature levels and record schemas of `build`.
     #[must_use]
     pub fn with_build(self, build: &'static Build) -> Release {
         let jars = Jars {

@@ -19,7 +19,7 @@ pub enum Declaration {
     Controllers(Vec<Spanned<NodeId>>),
     /// `observers 4`: controllers that are not voters.
     Observers(Vec<Spanned<NodeId>>),
-    /// `brokers 11 12`: nodes with the broker role. One that is also a controller is a combined node.
+    /// `brokers 11 12`: nodes with the broker role. A broker that is also a controller is a combined node.
     Brokers(Vec<Spanned<NodeId>>),
     /// `release 4.4.0`: the default release for running and formatting.
     Release(Release),
@@ -54,7 +54,7 @@ pub enum Declaration {
     ConnectionErrors,
     /// `strict`: also checks the invariants that hold only under faults that KRaft is designed to tolerate.
     Strict,
-    /// `pedantic`: like `strict`, and defects that lose no data fail too, such as a slow handover.
+    /// `pedantic`: like `strict`, but also reports defects that lose no data, such as a slow leader handover.
     Pedantic,
     /// `version 1`: the version of the file format.
     Version(u32),

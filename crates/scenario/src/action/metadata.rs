@@ -104,13 +104,13 @@ pub enum MetadataRequest {
     AllocateProducerIds(NodeId),
 }
 
-/// The process that registers as a broker.
+/// Whether a registering broker is a new process, and how its previous process exited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Incarnation {
     /// A new process, whose predecessor may have lost data.
     AfterCrash,
-    /// `clean`: a new process, whose predecessor has shut down.
+    /// `clean`: a new process, whose predecessor shut down cleanly.
     AfterShutdown,
     /// `amend`: the process that is already registered.
     Same,

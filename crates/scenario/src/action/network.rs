@@ -35,9 +35,10 @@ pub enum NetworkAction {
     },
     /// `limit 1 to 3 to 20000 bytes per second`: limits the bandwidth, so that messages queue up.
     Limit(LinkEnds, u64),
-    /// A fault for individual messages. `strand` breaks the connection, but still delivers a request late.
+    /// Drops, delays or strands individual messages. Stranding breaks the connection, but still delivers a request late.
     /// `drop|delay|strand KIND [A to B] [by TIME|for TIME] [next N [after K]|number K]`
     Single {
+        /// The fault to apply to the matching messages.
         fate: MessageFate,
         kind: MessageKind,
         /// The link; `None` for all links.

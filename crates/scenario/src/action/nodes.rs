@@ -19,11 +19,11 @@ pub enum NodeSelector {
     Brokers,
     /// `controllers`: all nodes with the controller role.
     Controllers,
-    /// `all`: all nodes of the world.
+    /// `all`: all nodes of the cluster.
     All,
     /// `follower`: the voter with the lowest id that follows the leader.
     Follower,
-    /// `running`, after `any of` or `all of`: all nodes that have a process.
+    /// `running`, after `any of` or `all of`: all nodes whose process is running.
     Running,
 }
 

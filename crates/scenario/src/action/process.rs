@@ -27,9 +27,9 @@ pub enum ProcessAction {
         /// The index of the bit, modulo the number of bits read.
         bit: u64,
     },
-    /// `disarm NODES`: cancels every fault that is planned at a disk operation.
+    /// `disarm NODES`: cancels every fault that is scheduled for a disk operation.
     Disarm(Nodes),
-    /// `lose-unsynced NODES`: a power loss. The process ends, and the data that was written but not synced is lost.
+    /// `lose-unsynced NODES`: a power loss. The process dies, and the data that was written but not synced is lost.
     LoseUnsynced(Nodes, PowerLoss),
     /// `pause NODES [for TIME]`: the process stops working, as in a long garbage collection.
     Pause(Nodes, Option<Time>),
@@ -59,7 +59,7 @@ impl ProcessAction {
 /// When a power loss happens, and which unsynced data survives.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PowerLoss {
-    /// `at …`: just before this operation; `None` for now.
+    /// `at …`: just before this operation; `None` means immediately.
     pub at: Option<DiskPoint>,
     /// `torn N`: the seed that selects the unsynced data that survives; `None` loses all unsynced data.
     pub torn: Option<u64>,

@@ -2,7 +2,7 @@
 
 use super::{CheckResult, Checker};
 use crate::condition::{Condition, Fact};
-use crate::{Command, Span, group, known};
+use crate::{Command, Span, group, names};
 
 impl Checker {
     /// Rejects an ambiguous condition on a group of nodes, if the scenario version requires quantifiers.
@@ -46,7 +46,7 @@ impl Checker {
             | Fact::Records(_, _, on) => on.iter().try_for_each(|node| self.check_node(node)),
             Fact::File(file) => {
                 self.check_file(file)?;
-                known::check_file(&file.value.path, &file.span)
+                names::check_file(&file.value.path, &file.span)
             }
             Fact::Voter(id) | Fact::VoterAt(id, _) | Fact::NonVoter(id) | Fact::Leads(id, _) => {
                 self.check_node_id(id)

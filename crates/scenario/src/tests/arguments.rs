@@ -8,7 +8,7 @@ use records::NodeId;
 use releases::Release;
 
 use crate::action::{FileRef, NodeSelector, Nodes};
-use crate::{Spanned, known};
+use crate::{Spanned, names};
 
 pub(super) type Gen<T> = BoxedStrategy<T>;
 
@@ -82,9 +82,9 @@ pub(super) fn one_of(words: impl Iterator<Item = &'static str>) -> Gen<String> {
 }
 
 pub(super) fn version() -> Gen<String> {
-    one_of(known::metadata_versions())
+    one_of(names::metadata_versions())
 }
 
 pub(super) fn feature() -> Gen<(String, i16)> {
-    (one_of(known::features()), any::<i16>()).boxed()
+    (one_of(names::features()), any::<i16>()).boxed()
 }

@@ -6,7 +6,7 @@ use winnow::stream::{Stateful, TokenSlice};
 
 use crate::condition_syntax::condition;
 use crate::condition_table::{CONDITIONS, OLDER_NAMES};
-use crate::furthest::FurthestFailure;
+use crate::furthest_failure::FurthestFailure;
 use crate::{check, parse, parse_command, without_secrets};
 
 fn example(placeholder: &str) -> &str {

@@ -10,7 +10,7 @@ use super::arguments::{Gen, any_text, feature, file, id, node, nodes, one_of, ve
 use crate::condition::{
     Clause, Condition, Count, Entity, Fact, OnNode, PartitionState, Polarity, Quantifier,
 };
-use crate::{group, known};
+use crate::{group, names};
 
 fn count() -> Gen<Count> {
     prop_oneof![
@@ -71,7 +71,7 @@ pub(super) fn condition() -> Gen<Condition> {
         (feature(), on()).prop_map(|((name, level), on)| Fact::Feature(name, level, on)),
         (source, on()).prop_map(|(source, on)| Fact::Source(source, on)),
         (count(), on()).prop_map(|(count, on)| Fact::BootstrapRecords(count, on)),
-        (one_of(known::records()), count(), on())
+        (one_of(names::records()), count(), on())
             .prop_map(|(name, count, on)| Fact::Records(name, count, on)),
         file().prop_map(Fact::File),
         nodes().prop_map(Fact::SameLog),
@@ -91,13 +91,13 @@ pub(super) fn condition() -> Gen<Condition> {
         id().prop_map(Fact::NonVoter),
         (id(), any::<u16>()).prop_map(|(id, port)| Fact::VoterAt(id, port)),
         nodes().prop_map(Fact::Down),
-        one_of(known::error_codes()).prop_map(Fact::Response),
+        one_of(names::error_codes()).prop_map(Fact::Response),
         on().prop_map(Fact::OpenTransaction),
         option::of(nodes()).prop_map(Fact::FetchedSnapshot),
         (select(PartitionState::NAMES.to_vec()), count())
             .prop_map(|((_, state), count)| Fact::Partitions(state, count)),
     ];
-    let sense = select(vec![Polarity::Holds, Polarity::HoldsNot]);
+    let polarity = select(vec![Polarity::Holds, Polarity::HoldsNot]);
     let quantifier = option::of(select(vec![Quantifier::Any, Quantifier::All]));
     let fact =
         (quantifier, prop_oneof![fact, other_fact]).prop_map(
@@ -106,8 +106,11 @@ pub(super) fn condition() -> Gen<Condition> {
                 None => fact,
             },
         );
-    let clause = (sense, fact);
-    let clause = clause.prop_map(|(sense, fact)| Clause { sense, fact });
+    let clause = (polarity, fact);
+    let clause = clause.prop_map(|(polarity, fact)| Clause {
+        sense: polarity,
+        fact,
+    });
     vec(clause, 1..3)
         .prop_map(|clauses| Condition { clauses })
         .boxed()

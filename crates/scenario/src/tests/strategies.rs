@@ -17,8 +17,8 @@ use crate::action::{
     MachineAction, MessageFate, MessageRange, NetworkAction, PowerLoss, ProcessAction, QuorumKind,
     ReformatPolicy, TruncateTo, UpgradeType,
 };
-use crate::verbs::judging::Assertion;
-use crate::verbs::looking::Inspection;
+use crate::verbs::assertion::Assertion;
+use crate::verbs::inspection::Inspection;
 use crate::verbs::network::MESSAGE_KINDS;
 use crate::verbs::process::OPERATIONS;
 use crate::verbs::time::{ElseInvariant, Timing, WriteUntil};
@@ -58,7 +58,7 @@ fn format() -> Gen<Format> {
         FormatVoters::InitialControllers,
         FormatVoters::NoInitialControllers,
     ]);
-    let formatted = select(vec![ReformatPolicy::Again, ReformatPolicy::IgnoreFormatted]);
+    let reformat_policy = select(vec![ReformatPolicy::Again, ReformatPolicy::IgnoreFormatted]);
     (
         nodes(),
         option::of(release()),
@@ -67,7 +67,7 @@ fn format() -> Gen<Format> {
         option::of(version()),
         vec(feature(), 0..3),
         vec(any_text(), 0..3),
-        option::of(formatted),
+        option::of(reformat_policy),
     )
         .prop_map(
             |(nodes, release, voters, cluster_id, metadata_version, features, scram, formatted)| {
@@ -119,8 +119,8 @@ fn disk() -> Gen<DiskAction> {
 fn process() -> Gen<ProcessAction> {
     let point = || {
         let operation = select(OPERATIONS.map(|(_, operation)| operation).to_vec());
-        let what = option::of((operation, any_text()));
-        (what, 1..u32::MAX).prop_map(|(what, nth)| DiskPoint { what, nth })
+        let target = option::of((operation, any_text()));
+        (target, 1..u32::MAX).prop_map(|(target, nth)| DiskPoint { what: target, nth })
     };
     prop_oneof![
         (nodes(), option::of(release())).prop_map(|(nodes, on)| ProcessAction::Start(nodes, on)),
@@ -147,7 +147,7 @@ fn process() -> Gen<ProcessAction> {
 
 fn network() -> Gen<NetworkAction> {
     let link = || (node(), node()).prop_map(|(from, to)| LinkEnds { from, to });
-    let which = prop_oneof![
+    let range = prop_oneof![
         Just(MessageRange::All),
         (any::<u32>(), 0..9u32).prop_map(|(count, after)| MessageRange::Next { count, after }),
     ];
@@ -170,12 +170,12 @@ fn network() -> Gen<NetworkAction> {
         (link(), any::<u64>()).prop_map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
         (node(), option::of(node()), option::of(nodes()))
             .prop_map(|(name, to, on)| NetworkAction::Resolve { name, to, on }),
-        (fate, kind, option::of(link()), which).prop_map(|(fate, kind, link, which)| {
+        (fate, kind, option::of(link()), range).prop_map(|(fate, kind, link, range)| {
             NetworkAction::Single {
                 fate,
                 kind,
                 link,
-                which,
+                which: range,
             }
         }),
     ]
@@ -190,7 +190,7 @@ fn machine() -> Gen<MachineAction> {
         time().prop_map(ClockChange::Loses),
         Just(ClockChange::Steady),
     ];
-    let condition = prop_oneof![
+    let state = prop_oneof![
         Just(DiskState::Full),
         Just(DiskState::ReadOnly),
         time().prop_map(DiskState::Slow),
@@ -198,7 +198,7 @@ fn machine() -> Gen<MachineAction> {
     ];
     prop_oneof![
         (nodes(), change).prop_map(|(nodes, change)| MachineAction::Clock(nodes, change)),
-        (nodes(), condition).prop_map(|(nodes, state)| MachineAction::Disk(nodes, state)),
+        (nodes(), state).prop_map(|(nodes, state)| MachineAction::Disk(nodes, state)),
     ]
     .boxed()
 }
@@ -349,15 +349,15 @@ fn output() -> Gen<Vec<String>> {
 }
 
 fn line(command: Gen<Command>, output: Gen<Vec<String>>) -> Gen<ScenarioLine> {
-    let demand = select(vec![
+    let outcome = select(vec![
         ExpectedOutcome::Effect,
         ExpectedOutcome::Any,
         ExpectedOutcome::Refusal,
     ]);
-    let statement = (demand, command, option::of(comment()), output).prop_map(
-        |(demand, command, comment, expected)| {
+    let statement = (outcome, command, option::of(comment()), output).prop_map(
+        |(outcome, command, comment, expected)| {
             ScenarioLine::Statement(Statement {
-                demand: Spanned::unspanned(demand),
+                demand: Spanned::unspanned(outcome),
                 command: Spanned::unspanned(command),
                 comment,
                 expected: Spanned::unspanned(expected),
@@ -368,7 +368,6 @@ fn line(command: Gen<Command>, output: Gen<Vec<String>>) -> Gen<ScenarioLine> {
         .boxed()
 }
 
-/// A scenario with random commands.
 pub(super) fn scenario() -> Gen<Scenario> {
     let single_line_command =
         || prop_oneof![4 => immediate_command(), 1 => timing().prop_map(Command::Timing)].boxed();

@@ -101,21 +101,21 @@ fn format(input: &mut Input<'_>) -> ParseResult<Format> {
             after("scram", text("a user")).map(|user| FormatOption::Scram(user.value)),
         )),
     );
-    let formatted = alt((
+    let reformat_policy = alt((
         keyword("again").value(ReformatPolicy::Again),
         keyword("ignore-formatted").value(ReformatPolicy::IgnoreFormatted),
     ));
-    let (nodes, release, voters, options, formatted): (_, _, _, Vec<FormatOption>, _) = (
+    let (nodes, release, voters, options, reformat_policy): (_, _, _, Vec<FormatOption>, _) = (
         nodes,
         opt(after("with", release)),
         opt(voters),
         options,
-        opt(formatted),
+        opt(reformat_policy),
     )
         .parse_next(input)?;
     let mut format = Format {
         nodes,
-        formatted,
+        formatted: reformat_policy,
         ..Format::new([], release, voters)
     };
     for option in options {

@@ -1,4 +1,4 @@
-//! The commands for machines: `clock`, `disk`.
+//! Parses and prints the commands that inject clock skew (`clock`) and disk faults (`disk`).
 
 use std::fmt;
 

@@ -1,13 +1,13 @@
 //! Parsers and printers for scenario commands, with one module per group of commands.
 //!
 //! Reading order: [`declaration`], [`disk`], [`process`], [`time`], [`network`], [`machine`],
-//! [`client`], `metadata` with `metadata_text`, [`looking`] (inspection commands), [`judging`] (assertions).
+//! [`client`], `metadata` with `metadata_text`, [`inspection`], [`assertion`].
 
+pub mod assertion;
 pub mod client;
 pub mod declaration;
 pub mod disk;
-pub mod judging;
-pub mod looking;
+pub mod inspection;
 pub mod machine;
 mod metadata;
 mod metadata_text;
@@ -15,3 +15,7 @@ pub mod network;
 pub mod process;
 pub(crate) mod syntax;
 pub mod time;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{assertion as judging, inspection as looking};

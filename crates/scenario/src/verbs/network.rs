@@ -145,15 +145,15 @@ fn strand_argument(input: &mut Input<'_>) -> ParseResult<MessageFate> {
     delay.map(MessageFate::Stranded).parse_next(input)
 }
 
-/// Parses the arguments of `delay`, `drop` or `strand`. `fate` parses the effect on the matching messages.
+/// Parses the arguments of `delay`, `drop` or `strand`. `fault` parses the effect on the matching messages.
 fn message_rule<'i>(
-    mut fate: impl FnMut(&mut Input<'i>) -> ParseResult<MessageFate>,
+    mut fault: impl FnMut(&mut Input<'i>) -> ParseResult<MessageFate>,
 ) -> impl FnMut(&mut Input<'i>) -> ParseResult<NetworkAction> {
     move |input| {
         Ok(NetworkAction::Single {
             kind: one_of("a kind of message", &MESSAGE_KINDS).parse_next(input)?,
             link: opt(link).parse_next(input)?,
-            fate: fate(input)?,
+            fate: fault(input)?,
             which: message_range(input)?,
         })
     }
@@ -225,12 +225,12 @@ impl fmt::Display for NetworkAction {
                 write!(f, "limit {link} to {bytes} bytes per second")
             }
             NetworkAction::Single {
-                fate,
+                fate: fault,
                 kind,
                 link,
-                which,
+                which: range,
             } => {
-                let (verb, delay) = match fate {
+                let (verb, delay) = match fault {
                     MessageFate::Dropped => ("drop", None),
                     MessageFate::Delayed(delay) => ("delay", Some(("by", delay))),
                     MessageFate::Stranded(delay) => ("strand", Some(("for", delay))),
@@ -242,7 +242,7 @@ impl fmt::Display for NetworkAction {
                 if let Some((word, delay)) = delay {
                     write!(f, " {word} {}", duration::print(*delay))?;
                 }
-                which.fmt(f)
+                range.fmt(f)
             }
         }
     }

@@ -1,4 +1,4 @@
-//! The commands for processes: `start`, `stop`, `crash`, `fail`, `ignore`, `flip`, `disarm`, `lose-unsynced`, `pause`, `resume`.
+//! Parses and prints the commands that start, stop and pause processes, or inject faults into their disk operations.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ use crate::grammar::{
 use crate::nodes::nodes;
 use crate::token::{optional, word_or_quoted};
 
-/// The disk operations at which a crash can be planned.
+/// The disk operations at which a fault can be injected.
 pub(crate) const OPERATIONS: [(&str, Operation); 11] = [
     ("list", Operation::List),
     ("create-directory", Operation::CreateDirectory),

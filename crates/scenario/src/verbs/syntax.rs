@@ -3,8 +3,8 @@
 use determinism::Time;
 use releases::Release;
 
-use super::judging::{Assertion, ElseInvariant};
-use super::looking::Inspection;
+use super::assertion::{Assertion, ElseInvariant};
+use super::inspection::Inspection;
 use crate::action::{Declaration, Nodes};
 use crate::{Action, Condition, Spanned};
 
@@ -23,7 +23,7 @@ pub enum Command {
     Judging(Assertion),
 }
 
-/// A command that takes time, or waits for its time or condition.
+/// A command that advances simulated time, or schedules another command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Timing {
     /// `run 5s`
@@ -73,20 +73,18 @@ pub enum ScenarioLine {
     Blank,
     /// A comment without its `#`.
     Comment(String),
-    /// A command with its expected output.
     Statement(Statement),
 }
 
 /// A command with its comment and its expected output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
-    /// The command with its position.
     pub command: Spanned<Command>,
     /// The text after `#` on the same line.
     pub comment: Option<String>,
     /// The expected output lines, without their `|` prefix. If there are none, the span is the insertion point.
     pub expected: Spanned<Vec<String>>,
-    /// The `try` or `refused` prefix. Its span ends where the command begins.
+    /// The expected outcome, set by a `try` or `refused` prefix. The span ends where the command begins.
     pub demand: Spanned<ExpectedOutcome>,
 }
 

@@ -1,4 +1,4 @@
-//! The commands for time: `run 5s`, `run until CONDITION within 10s`, `run while CONDITION for 10s`,
+//! Parses and prints timing commands: `run 5s`, `run until CONDITION within 10s`, `run while CONDITION for 10s`,
 //! `at 3.2s COMMAND`, `after step 40 COMMAND`, `when CONDITION COMMAND`, `repeat 3 … end`; and the other commands that
 //! take time: `restart`, `upgrade`, `roll`, `write`.
 
@@ -8,8 +8,8 @@ use determinism::Time;
 use winnow::combinator::{alt, opt, peek};
 use winnow::prelude::*;
 
-pub use super::judging::ElseInvariant;
-use super::judging::{else_clause, format_else};
+pub use super::assertion::ElseInvariant;
+use super::assertion::{else_clause, format_else};
 use super::process::on_release;
 use crate::action::Nodes;
 use crate::condition_syntax::condition;

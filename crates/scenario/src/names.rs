@@ -109,7 +109,7 @@ const FILES: [&str; 18] = [
 const SUFFIXES: [&str; 5] = ["", ".tmp", ".part", ".deleted", ".swap"];
 
 /// Checks the path of a file in a node's directory. An unknown path is accepted if it is not similar to a known one,
-/// because it may come from `load` or `put`.
+/// because it may be created by a `load` or `put` command.
 pub(super) fn check_file(path: &str, span: &Span) -> Result<(), Problem> {
     let name = path.strip_prefix(METADATA_LOG_DIR_NAME);
     let name = zero_digits(name.map_or(path, |rest| rest.trim_start_matches('/')));
@@ -161,18 +161,17 @@ fn zero_digits(name: &str) -> String {
     name.chars().map(zero).collect()
 }
 
-/// The level for a number, for the name of a metadata.version, or for a release. A release means its
-/// metadata.version.
+/// Parses a feature level: a number, the name of a metadata.version, or a release, which stands for its metadata.version.
 pub fn feature_level(feature: &str, level: &Spanned<String>) -> Result<i16, Problem> {
     if let Ok(number) = level.value.parse() {
         return Ok(number);
     }
     let accepts_version_name = [METADATA_VERSION, RELEASE_VERSION].contains(&feature);
-    let known = |line: &Line| FeatureTable::of(*line).metadata_version_named(&level.value);
+    let in_line = |line: &Line| FeatureTable::of(*line).metadata_version_named(&level.value);
     let in_jars =
         || Build::all().find_map(|build| build.features.metadata_version_named(&level.value));
     if accepts_version_name
-        && let Some(info) = Line::ALL.iter().rev().find_map(known).or_else(in_jars)
+        && let Some(info) = Line::ALL.iter().rev().find_map(in_line).or_else(in_jars)
     {
         return Ok(info.version.0);
     }

@@ -22,8 +22,8 @@ use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
 use crate::requester::{ControllerRequester, Requester};
 use crate::{Destination, HandledRequest, Payload, RequestId, Sender, Thread, Versions};
 
-/// For admin requests whose schema has no default timeout: Kafka expires a request with a timeout of 0 at once.
-const TIMEOUT_MS: i32 = 60_000;
+/// The timeout of admin requests whose schema has no default. Kafka expires a request with a timeout of 0 at once.
+const ADMIN_TIMEOUT_MS: i32 = 60_000;
 
 /// An input and the thread that handles it; `None` if there is nothing to deliver.
 type ThreadInput = Option<(Thread, Input)>;
@@ -42,15 +42,15 @@ pub(crate) struct MessageBridge {
     pub(super) outbox: VecDeque<(Destination, Payload)>,
     /// The request that raft has dequeued in the last step.
     pub(crate) handled: Option<HandledRequest>,
-    /// Raft's responses in the last step. A process reports them before it reports the dequeued request.
+    /// The requests that raft completed in the last step, by token. The process reports a response before its `RequestDequeued`.
     responses: Vec<(u64, HandledRequest)>,
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     pub(crate) cluster_id: String,
     /// Raft's requests by correlation id: the receiver and the header.
-    sent: BTreeMap<i32, ((i32, Address), RequestHeader)>,
+    sent_requests: BTreeMap<i32, ((i32, Address), RequestHeader)>,
     /// The correlation id of the last `FETCH_SNAPSHOT` request.
     snapshot_request: Option<i32>,
-    received: BTreeMap<u64, PendingRequest>,
+    received_requests: BTreeMap<u64, PendingRequest>,
     next_token: u64,
     registration: RequestChannel<ControllerRegistration>,
     registration_version: i16,
@@ -103,9 +103,9 @@ impl MessageBridge {
             responses: Vec::new(),
             request_versions: Vec::new(),
             cluster_id: meta.and_then(|meta| meta.cluster_id).unwrap_or_default(),
-            sent: BTreeMap::new(),
+            sent_requests: BTreeMap::new(),
             snapshot_request: None,
-            received: BTreeMap::new(),
+            received_requests: BTreeMap::new(),
             next_token: 0,
             registration: RequestChannel::new(RETRY_TIMEOUT),
             registration_version: 0,
@@ -124,7 +124,7 @@ impl MessageBridge {
                 correlation_id,
                 response,
             } => {
-                let Some((_, header)) = self.sent.remove(correlation_id) else {
+                let Some((_, header)) = self.sent_requests.remove(correlation_id) else {
                     return Ok(None);
                 };
                 let (correlation_id, message) =
@@ -175,7 +175,7 @@ impl MessageBridge {
         let (node, connection) = (sender.node, sender.connection);
         let (token, from) = (self.next_token, Destination::Answer { node, connection });
         self.next_token += 1;
-        self.received.insert(
+        self.received_requests.insert(
             token,
             PendingRequest {
                 from,
@@ -187,7 +187,7 @@ impl MessageBridge {
         Ok(Some((thread, Input::Request { token, frame })))
     }
 
-    /// A request in the version that its sender would negotiate; `None` if there is none that can express it.
+    /// Converts a request to the version that its sender would negotiate; `None` if no common version can express the request.
     fn negotiate(
         &self,
         request: &Payload,
@@ -253,8 +253,10 @@ impl MessageBridge {
                 ControllerMessage::BrokerRegistrationRequest(body) => {
                     body.cluster_id.clone_from(&self.cluster_id);
                 }
-                ControllerMessage::CreatePartitionsRequest(body) => body.timeout_ms = TIMEOUT_MS,
-                ControllerMessage::DeleteTopicsRequest(body) => body.timeout_ms = TIMEOUT_MS,
+                ControllerMessage::CreatePartitionsRequest(body) => {
+                    body.timeout_ms = ADMIN_TIMEOUT_MS
+                }
+                ControllerMessage::DeleteTopicsRequest(body) => body.timeout_ms = ADMIN_TIMEOUT_MS,
                 _ => {}
             }
             Some((api, version, Message::Controller(message)))
@@ -269,7 +271,7 @@ impl MessageBridge {
     ) -> ThreadInput {
         match request {
             RequestId::Raft(correlation_id) => {
-                self.sent.remove(&correlation_id)?;
+                self.sent_requests.remove(&correlation_id)?;
                 Some(raft_response(correlation_id, Err(error)))
             }
             RequestId::Registration(number) => {
@@ -294,10 +296,11 @@ impl MessageBridge {
         if header.api == ApiKey::FetchSnapshot.into() {
             self.snapshot_request = Some(header.correlation_id);
         }
-        // As in the model, the channel has one request at a time for each node, and gives up an earlier one.
+        // The channel allows one in-flight request per node, so a new request abandons the previous one.
         let to = (id, address.clone());
-        self.sent.retain(|_, (other, _)| *other != to);
-        self.sent.insert(header.correlation_id, (to, header));
+        self.sent_requests.retain(|_, (other, _)| *other != to);
+        self.sent_requests
+            .insert(header.correlation_id, (to, header));
         let expected = (id >= 0).then_some(NodeId(id));
         self.outbox
             .push_back((Destination::Address { address, expected }, payload));
@@ -320,9 +323,9 @@ impl MessageBridge {
 
     pub(super) fn on_request_dequeued(&mut self, token: u64) {
         let waiting = self
-            .received
+            .received_requests
             .get(&token)
-            .and_then(|received| self.summarize(&received.request));
+            .and_then(|pending| self.summarize(&pending.request));
         let completed = self.responses.iter().find(|(other, _)| *other == token);
         // `ControllerApis` cannot encode the top-level errors of `FETCH_SNAPSHOT`, so raft's own error is unknown then.
         let is_error_masked = |handled: &HandledRequest| {
@@ -336,7 +339,7 @@ impl MessageBridge {
     }
 
     pub(super) fn on_response(&mut self, token: u64, frame: &Bytes) -> Result<(), DriverError> {
-        let Some(pending) = self.received.remove(&token) else {
+        let Some(pending) = self.received_requests.remove(&token) else {
             return Ok(());
         };
         if frame.is_empty() {
@@ -345,15 +348,15 @@ impl MessageBridge {
                 pending.api.name()
             )));
         }
-        let reply = transit::decode_reply(&pending.request, pending.api, pending.version, frame)
+        let decoded = transit::decode_reply(&pending.request, pending.api, pending.version, frame)
             .map_err(codec_error)?;
         if let (Payload::RaftResponse { response, .. }, Some(mut handled)) =
-            (&reply, self.summarize(&pending.request))
+            (&decoded, self.summarize(&pending.request))
         {
             handled.on_response(response);
             self.responses.push((token, handled));
         }
-        self.outbox.push_back((pending.from, reply));
+        self.outbox.push_back((pending.from, decoded));
         Ok(())
     }
 

@@ -17,7 +17,7 @@ use super::driver::{ActivationReport, DriverError, Fault, Metadata, Severity, St
 use crate::{Callback, ExitReason, Listener, Termination, Thread};
 
 /// The methods of Kafka that refuse a feature level.
-const LEVEL_CHECKS: [&str; 3] = [
+const FEATURE_LEVEL_CHECKS: [&str; 3] = [
     "FeatureControlManager.replay",
     "FeaturesDelta.replay",
     "MetadataVersion.fromFeatureLevel",
@@ -182,7 +182,7 @@ pub(super) fn termination_for(thread: Thread, fault: &Fault) -> Option<(Terminat
         }
         Severity::Fatal if fault.exception == Some("IOException") => ExitReason::DiskError,
         Severity::Fatal
-            if LEVEL_CHECKS.contains(&fault.method)
+            if FEATURE_LEVEL_CHECKS.contains(&fault.method)
                 && matches!(
                     fault.exception,
                     Some("RuntimeException" | "IllegalArgumentException")

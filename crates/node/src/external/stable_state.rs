@@ -4,7 +4,7 @@ use image::MetadataImage;
 use releases::Rules;
 
 use super::driver::{DriverError, Metadata};
-use super::observed::decode_image;
+use super::reported_state::decode_image;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct StableState {

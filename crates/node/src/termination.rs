@@ -7,7 +7,7 @@ use crate::Thread;
 pub enum Termination {
     /// The process halted itself after a fatal fault.
     Fault { thread: Thread, reason: String },
-    /// A thread reached an endless loop. Kafka's process would continue without doing anything. The simulated process
+    /// A thread entered an infinite loop, in which real Kafka would hang. The simulated process
     /// terminates, and other nodes lose their connections to it.
     Hangs { thread: Thread, reason: String },
     /// The process died during a disk operation.

@@ -100,7 +100,7 @@ impl HandledRequest {
     }
 }
 
-/// The request of the last event, with its token.
+/// The request that raft handled in its last event, with the token that matches the request to its response.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct LastHandledRequest(pub(crate) Option<(u64, HandledRequest)>);
 

@@ -19,7 +19,7 @@ pub use self::{Assertion as Judging, ElseInvariant as Else};
 pub enum Assertion {
     /// `expect CONDITION [else ID]`: the condition must hold now.
     Expect(Condition, ElseInvariant),
-    /// `never CONDITION`: the condition must not hold at any moment from here to the end.
+    /// `never CONDITION`: the condition must not hold at any moment for the rest of the run.
     Never(Condition),
     /// `expect violation ID`: the run must violate invariant `ID`, or, for a bug id, an invariant that detects the bug.
     Violation(Spanned<String>),
@@ -57,7 +57,7 @@ impl fmt::Display for Assertion {
     }
 }
 
-/// `else ID`: the invariant that counts as violated if the condition does not hold. Without it, the scenario fails.
+/// `else ID`: the invariant to report as violated if the condition is false. `None` reports a plain assertion failure.
 pub type ElseInvariant = Option<Spanned<String>>;
 
 pub(super) fn else_clause(input: &mut Input<'_>) -> ParseResult<ElseInvariant> {

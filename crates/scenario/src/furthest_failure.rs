@@ -26,7 +26,7 @@ pub(crate) enum Expected {
     Word(&'static str),
     /// A token category that the message lists, such as "a node number".
     Kind(&'static str),
-    /// A word that the message may suggest, but does not list. The message lists its kind.
+    /// A word that the message may suggest, but does not list. Used for aliases and for the members of a `Kind`.
     Candidate(&'static str),
     /// The maximum that a number has exceeded.
     AtMost(u64),
@@ -36,7 +36,7 @@ pub(crate) enum Expected {
 const MAX_LISTED: usize = 20;
 pub(crate) const CONDITION: Expected = Expected::Kind("a condition");
 
-/// The furthest position that any parser reached, and the accepted words there.
+/// The furthest position that any parser reached, and the words expected at that position.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FurthestFailure {
     /// Number of consumed words.
@@ -44,7 +44,7 @@ pub(crate) struct FurthestFailure {
     expected: BTreeSet<Expected>,
     /// A specific error from a parser, which takes precedence over the list of expected words.
     pub(crate) fatal_error: Option<Problem>,
-    /// Number of commands that contain the current one.
+    /// The nesting depth of the command being parsed.
     pub(crate) depth: usize,
 }
 
@@ -66,7 +66,7 @@ impl FurthestFailure {
         })
     }
 
-    /// Makes the error message: the word at the furthest position, and the accepted words there.
+    /// Builds an error that names the unexpected word and the words that were expected instead.
     pub(crate) fn into_problem(self, tokens: &[Token], line_end: usize) -> Problem {
         if let Some(fatal_error) = self.fatal_error {
             return fatal_error;
