@@ -11,7 +11,6 @@ pub struct NodeConfig {
     endpoints: Endpoints,
     controller_listener: ListenerName,
     advertised: AdvertisedRouting,
-    /// Only for simulations: see [`NodeConfig::with_small_appends`].
     small_appends: Option<u32>,
 }
 

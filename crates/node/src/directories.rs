@@ -67,7 +67,6 @@ fn format_reasons(unreadable: &[String]) -> String {
     }
 }
 
-/// Why the directories could not be opened.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub(crate) enum DirectoriesError {

@@ -4,13 +4,9 @@
 //! This crate does not know other nodes, the network or the simulation. It receives time, disk and random numbers as
 //! arguments, and returns messages as values.
 //!
-//! Reading order: [`Process`] (the interface for drivers), [`NodeConfig`] (the configuration), [`Components`] and [`NodeRng`] (other inputs of a start), `start`
-//! (the conditions for a start: [`StartRefusal`]), `directories` (the checks of `meta.properties`), [`Node`] (the
-//! running process with its [`Thread`]s; `view` contains its getters), [`RaftObserver`] (observes the calls between
-//! raft and its listeners), [`Payload`] (the messages; `requester` stores the senders that wait for a response),
-//! `registrar` and `controller_channel` (the registration of a controller), `snapshots` (when metadata is written;
-//! `metadata` combines it with the loader), [`Termination`] (why a process has terminated), [`NodeView`] (what
-//! observers see of a `Node`, or of real Kafka classes: `external`).
+//! Start with [`Process`], the interface through which a caller drives a process. [`Node::start`] creates a modelled process from a
+//! [`NodeConfig`]. The process runs one event of a [`Thread`] at a time, exchanges [`Payload`]s, and exits with a [`Termination`].
+//! [`NodeView`] and [`RaftObserver`] expose its state and its raft calls. The `external` module runs real Kafka classes instead.
 //!
 //! A single controller, from its formatted directory to its activation:
 //!

@@ -63,7 +63,6 @@ pub struct Node {
     /// The listener events of the last call of `run`, for an observer.
     pub(crate) callbacks: Vec<(Listener, Callback)>,
     pub(crate) handled: LastHandledRequest,
-    /// See [`Self::request_versions`].
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     /// The first violation of a listener's contract.
     pub(crate) violation: Option<listener::ContractViolation>,

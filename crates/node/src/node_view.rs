@@ -132,10 +132,7 @@ impl<'a> NodeView<'a> {
     pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {
         match self {
             NodeView::Model(_) => None,
-            NodeView::External(node) => node
-                .stable_state
-                .offset
-                .zip(node.stable_state.image.as_ref()),
+            NodeView::External(node) => node.stable.offset.zip(node.stable.image.as_ref()),
         }
     }
 

@@ -31,7 +31,6 @@ pub(crate) struct Snapshots {
     pub(crate) faults: Vec<String>,
 }
 
-/// Why a snapshot was not written.
 #[derive(Debug, thiserror::Error)]
 enum SnapshotFault {
     #[error(transparent)]

@@ -282,11 +282,8 @@ pub fn bootstrap_metadata(
     {
         return Err(StartRefusal::Bootstrap(BootstrapRefusal::MissingFile).into());
     }
-    let configured_version = server.inter_broker_protocol_version.as_deref();
-    Ok(
-        BootstrapMetadata::at_start(rules, legacy, configured_version)
-            .map_err(StartRefusal::Bootstrap)?,
-    )
+    let ibp_version = server.inter_broker_protocol_version.as_deref();
+    Ok(BootstrapMetadata::at_start(rules, legacy, ibp_version).map_err(StartRefusal::Bootstrap)?)
 }
 
 fn is_allowed_in_legacy_file(record: &ControlRecord, rules: &Rules) -> bool {

@@ -10,13 +10,6 @@ pub mod quirk {
     };
 }
 
-impl Rules {
-    #[doc(hidden)]
-    pub fn quirks(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
-        self.active_bugs()
-    }
-}
-
 #[doc(hidden)]
 impl Comparison {
     #[deprecated = "use `description`"]
@@ -49,6 +42,10 @@ impl Release {
 
 #[doc(hidden)]
 impl Rules {
+    pub fn quirks(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
+        self.active_bugs()
+    }
+
     #[deprecated = "use `active_rules`"]
     pub fn in_force(&self) -> Vec<ActiveRule> {
         self.active_rules()

@@ -29,7 +29,6 @@ macro_rules! missing_safeguard {
     };
 }
 
-/// The bugs, ordered by number.
 pub(crate) const EARLY_BUGS: &[KnownBug] = &[
     missing_safeguard!(
         "KAFKA-3968",

@@ -6,13 +6,9 @@
 //!
 //! This crate only describes the rules. Other crates implement them.
 //!
-//! Reading order: [`release`] (the releases that can be simulated), [`rule`] (the structure of a rule), the rules of
-//! each crate ([`config`], [`storage`], [`bootstrap`], [`raft`], [`listener`], [`controller`], [`replication`],
-//! [`loader`]), [`safeguards`] (steps that Kafka once lacked), [`rules`] (all rules of one release), [`known_bugs`], [`mod@mutant`] (injected
-//! bugs that Kafka never had), [`variation`] (rules that are changed on purpose), [`RuleChange`] (rules that a user chooses).
-//! There are also some tables: [`definitions`] (keys of
-//! `server.properties`), [`keys`] (their names, and which of them are secret), [`topic_configs`],
-//! [`SupportedConfigs`], [`classes`], [`client`], [`admin`].
+//! Start with [`release`] (the simulated releases), [`rule`] (how a rule is declared) and [`rules`] (all rules of one release).
+//! Modules such as [`raft`] and [`controller`] declare the rules of one component. [`known_bugs`], [`mod@mutant`] (artificial bugs)
+//! and [`RuleChange`] (user overrides) modify the rules. [`definitions`], [`keys`] and [`topic_configs`] describe Kafka's configs.
 //!
 //! ```
 //! use releases::Release;

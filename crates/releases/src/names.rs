@@ -76,7 +76,7 @@ impl RuleRow {
 impl RuleChange {
     /// Looks up a rule and a behaviour. The `component.` prefix of `rule` is optional if the name is unique.
     pub fn named(rule: &str, behaviour: &str) -> Result<Self, RuleError> {
-        let input = rule.to_owned();
+        let given = rule.to_owned();
         let row = match RULES_BY_NAME.get(&normalized(rule)).map(Vec::as_slice) {
             Some([row]) => row,
             None => {
@@ -86,17 +86,11 @@ impl RuleChange {
                 rows.sort_by_key(|row| row.name != closest);
                 let same_component = rows.iter().filter(|row| row.room == rows[0].room);
                 let choices = same_component.take(8).map(RuleRow::full_name).collect();
-                return Err(RuleError::UnknownRule {
-                    given: input,
-                    choices,
-                });
+                return Err(RuleError::UnknownRule { given, choices });
             }
             Some(candidates) => {
                 let choices = candidates.iter().map(RuleRow::full_name).collect();
-                return Err(RuleError::AmbiguousRule {
-                    given: input,
-                    choices,
-                });
+                return Err(RuleError::AmbiguousRule { given, choices });
             }
         };
         let names = || row.behaviours.iter().map(|behaviour| behaviour.name);

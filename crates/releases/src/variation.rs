@@ -85,7 +85,6 @@ mod tests {
     use super::*;
     use crate::Release;
 
-    /// The rules that are different after the variation.
     fn changed_rules(release: Release, varied: &[ActiveRule], choice: u64) -> Vec<RuleRow> {
         let mut rules = release.rules();
         let (before, varied) = (rules.rows(), varied.to_vec());

@@ -18,7 +18,7 @@ use super::verbs::time::{Timing, timing};
 use crate::action::{ClientAction, Declaration, DiskAction, ProcessAction};
 pub use crate::verbs::syntax::Command;
 use crate::verbs::syntax::ExpectedOutcome;
-use crate::{Action, Condition, Problem};
+use crate::{Action, Condition, Problem, Span};
 
 impl Command {
     /// The command that follows `at`, `after` or `when`; `None` for all other commands.
@@ -103,7 +103,7 @@ impl Command {
 /// Parses the optional `try` or `refused` prefix, which sets the command's expected outcome.
 pub(crate) fn outcome_prefix(
     input: &mut Input<'_>,
-) -> ParseResult<Option<(ExpectedOutcome, crate::Span)>> {
+) -> ParseResult<Option<(ExpectedOutcome, Span)>> {
     let word = |word, outcome| keyword(word).map(move |span| (outcome, span));
     opt(alt((
         word("try", ExpectedOutcome::Any),

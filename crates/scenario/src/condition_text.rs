@@ -52,11 +52,7 @@ impl fmt::Display for Fact {
         };
         let on = |on| suffix(" on ", on);
         let is_standard = f.alternate();
-        let name = |alias| {
-            standard_name(alias)
-                .filter(|_| is_standard)
-                .unwrap_or(alias)
-        };
+        let name = |word| standard_name(word).filter(|_| is_standard).unwrap_or(word);
         match self.unquantified() {
             Fact::Quantified(_, fact) => fact.fmt(f),
             Fact::Writable => f.write_str("writable"),

@@ -312,7 +312,6 @@ pub(crate) fn time(input: &mut Input<'_>) -> ParseResult<Time> {
     }
 }
 
-/// Parses the name of a release.
 pub(crate) fn release(input: &mut Input<'_>) -> ParseResult<Release> {
     let Some((word, span)) = peek_word(input) else {
         return fail(input, Expected::Kind("a release such as 4.4.0"));

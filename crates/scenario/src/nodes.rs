@@ -49,7 +49,6 @@ pub(crate) fn node(input: &mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> 
     .parse_next(input)
 }
 
-/// Parses one or more selectors.
 pub(crate) fn nodes(input: &mut Input<'_>) -> ParseResult<Nodes> {
     let numbers = comma_list.map(|ids| {
         ids.into_iter()

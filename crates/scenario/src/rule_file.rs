@@ -97,12 +97,9 @@ pub fn release_words(text: &str) -> Vec<Spanned<String>> {
             matches!(kind, TokenKind::Word(word)
             if keywords.contains(&word.as_str()))
         };
-        let starts_free_text =
+        let is_prose =
             |kind: &TokenKind| *kind == TokenKind::Bar || is_word(kind, &["title", "shows", "set"]);
-        if tokens
-            .first()
-            .is_none_or(|first| starts_free_text(&first.kind))
-        {
+        if tokens.first().is_none_or(|first| is_prose(&first.kind)) {
             continue;
         }
         for pair in tokens

@@ -2,7 +2,7 @@
 
 use config::{ConfigError, ServerConfig};
 use image::MetadataImage;
-use image::components::configs::{BROKER, TOPIC};
+use image::parts::configs::{BROKER, TOPIC};
 use quorum_controller::is_valid_config;
 use records::NodeId;
 use releases::Rules;

@@ -23,7 +23,7 @@ use crate::requester::{ControllerRequester, Requester};
 use crate::{Destination, HandledRequest, Payload, RequestId, Sender, Thread, Versions};
 
 /// The timeout of admin requests whose schema has no default. Kafka expires a request with a timeout of 0 at once.
-const ADMIN_TIMEOUT_MS: i32 = 60_000;
+const TIMEOUT_MS: i32 = 60_000;
 
 /// An input and the thread that handles it; `None` if there is nothing to deliver.
 type ThreadInput = Option<(Thread, Input)>;
@@ -253,10 +253,8 @@ impl MessageBridge {
                 ControllerMessage::BrokerRegistrationRequest(body) => {
                     body.cluster_id.clone_from(&self.cluster_id);
                 }
-                ControllerMessage::CreatePartitionsRequest(body) => {
-                    body.timeout_ms = ADMIN_TIMEOUT_MS
-                }
-                ControllerMessage::DeleteTopicsRequest(body) => body.timeout_ms = ADMIN_TIMEOUT_MS,
+                ControllerMessage::CreatePartitionsRequest(body) => body.timeout_ms = TIMEOUT_MS,
+                ControllerMessage::DeleteTopicsRequest(body) => body.timeout_ms = TIMEOUT_MS,
                 _ => {}
             }
             Some((api, version, Message::Controller(message)))

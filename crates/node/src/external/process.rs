@@ -33,7 +33,7 @@ pub struct ExternalNode {
     pub(crate) reported: ReportedState,
     pub(crate) bridge: MessageBridge,
     pub(crate) lifecycle: Lifecycle,
-    pub(crate) stable_state: StableState,
+    pub(crate) stable: StableState,
     driver: &'static dyn Driver,
     /// The number of steps that the process has executed, and its handle. Clones share both.
     handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,
@@ -123,7 +123,7 @@ impl ExternalNode {
             config: config.clone(),
             rules,
             lifecycle: Lifecycle::Running,
-            stable_state: StableState::default(),
+            stable: StableState::default(),
             driver,
             handle: Arc::new(Mutex::new((0, handle))),
             steps: 0,
@@ -206,7 +206,7 @@ impl ExternalNode {
                 Output::Callback(listener, callback) => {
                     if let (Listener::Controller, Callback::LoadSnapshot(id)) = (listener, callback)
                     {
-                        self.stable_state.snapshot_ends.push(id.offset);
+                        self.stable.snapshot_ends.push(id.offset);
                     }
                     self.reported.callbacks.push((listener, callback));
                 }
@@ -217,7 +217,7 @@ impl ExternalNode {
                     self.reported.is_image_complete = metadata.is_complete;
                 }
                 Output::Stable(offset, metadata) => {
-                    self.stable_state
+                    self.stable
                         .advance(offset, metadata.as_ref(), &self.rules)?;
                 }
                 Output::Activated(report) => {

@@ -56,7 +56,6 @@ fn update_feature(direction: UpgradeType) -> impl Fn(&mut Input<'_>) -> ParseRes
     }
 }
 
-/// Parses a request of a broker or about topics.
 fn topics_and_brokers(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let topic = || text("a topic");
     alt((
