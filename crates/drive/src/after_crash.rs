@@ -10,9 +10,9 @@ use records::{NodeId, OffsetAndEpoch};
 
 use super::Call;
 
-/// The faults of a paused controller after its process has crashed.
+/// Drains the event queue of a paused controller whose process has crashed, and returns the resulting faults.
 ///
-/// The Java driver lets the controller's thread continue. It handles the waiting events, but every call to the replica
+/// The Java test driver resumes the controller's thread after a crash. The thread handles its queued events, but every call to the replica
 /// causes an exception, which is recorded as a fault.
 pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call> {
     let mut faults = Vec::new();
@@ -28,7 +28,7 @@ pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call
                 message: "the controller".to_owned(),
                 cause: "crashed".to_owned(),
             });
-            faults.push(fault());
+            faults.push(non_fatal_fault());
             continue;
         }
         match kind {
@@ -39,7 +39,7 @@ pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call
                     kind == Some(EventKind::HandleLeaderChange) && replica.was_called.get();
                 let new_faults = controller.faults().len() - faults_before;
                 let count = new_faults.max(usize::from(replica.was_called.get()));
-                faults.extend((0..count).map(|_| fault()));
+                faults.extend((0..count).map(|_| non_fatal_fault()));
             }
             // Not expected: the driver configures controllers to log fatal faults instead of returning them.
             Err(_) => break,
@@ -48,7 +48,7 @@ pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call
     faults
 }
 
-fn fault() -> Call {
+fn non_fatal_fault() -> Call {
     Call::Fault {
         fatal: false,
         message: "the controller of a process that is gone".to_owned(),
@@ -56,14 +56,13 @@ fn fault() -> Call {
     }
 }
 
-/// A replica whose process has crashed.
 #[derive(Default)]
 struct CrashedReplica {
     was_called: Cell<bool>,
 }
 
 impl CrashedReplica {
-    fn call<T>(&self, result: T) -> T {
+    fn record_call<T>(&self, result: T) -> T {
         self.was_called.set(true);
         result
     }
@@ -75,7 +74,7 @@ impl RaftClient for CrashedReplica {
     }
 
     fn leader_and_epoch(&self) -> LeaderAndEpoch {
-        self.call(LeaderAndEpoch {
+        self.record_call(LeaderAndEpoch {
             leader: None,
             epoch: 0,
         })
@@ -102,19 +101,19 @@ impl RaftClient for CrashedReplica {
     }
 
     fn log_end_offset(&self) -> i64 {
-        self.call(i64::MAX)
+        self.record_call(i64::MAX)
     }
 
     fn high_watermark(&self) -> Option<i64> {
-        self.call(None)
+        self.record_call(None)
     }
 
     fn latest_snapshot_id(&self) -> Option<OffsetAndEpoch> {
-        self.call(None)
+        self.record_call(None)
     }
 
     fn kraft_version(&self) -> i16 {
-        self.call(0)
+        self.record_call(0)
     }
 
     fn upgrade_kraft_version(
@@ -124,11 +123,11 @@ impl RaftClient for CrashedReplica {
         _version: i16,
         _mode: UpgradeMode,
     ) -> Result<(), UpgradeError> {
-        self.call(Err(UpgradeError::NotLeader { epoch }))
+        self.record_call(Err(UpgradeError::NotLeader { epoch }))
     }
 
     fn voter_ids(&self) -> Vec<NodeId> {
-        self.call(Vec::new())
+        self.record_call(Vec::new())
     }
 
     fn close_reader(&mut self, _listener: ListenerId, _next_offset: i64) {}

@@ -3,7 +3,7 @@ use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
 use records::metadata::VersionedRecord;
 
-/// A call between a replica and its listener.
+/// A call between a Raft replica and its listener. The variants mirror the methods of Kafka's `RaftClient` and its `Listener`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Call {
     /// `handleLoadSnapshot`
@@ -43,7 +43,7 @@ pub enum Call {
     UpgradeKRaftVersion {
         epoch: i32,
         version: i16,
-        /// Whether the upgrade was only checked.
+        /// Whether the upgrade is applied or only validated.
         mode: listener::UpgradeMode,
     },
     /// A fault of the replica or the listener.
@@ -68,7 +68,7 @@ pub struct ReadBatch {
 }
 
 impl ReadBatch {
-    fn of(batch: &Batch) -> Self {
+    fn from_batch(batch: &Batch) -> Self {
         let records = if batch.is_control() {
             Vec::new()
         } else {
@@ -89,12 +89,12 @@ impl ReadBatch {
 
 impl Call {
     /// Converts a listener event to a call without batches. Also returns the event's batches, for [`Self::set_batches`].
-    pub(super) fn of(event: &Event) -> (Call, Vec<ReadBatch>) {
+    pub(super) fn from_event(event: &Event) -> (Call, Vec<ReadBatch>) {
         match event {
             Event::LoadSnapshot(reader) | Event::LoadBootstrap(reader) => {
                 let read_batches = raft_log::batch::read_batches(&reader.file, &reader.bytes, 0)
                     .map_while(Result::ok)
-                    .map(|batch| ReadBatch::of(&batch))
+                    .map(|batch| ReadBatch::from_batch(&batch))
                     .collect();
                 let (id, batches) = (reader.snapshot_id, Vec::new());
                 let call = match event {
@@ -112,7 +112,14 @@ impl Call {
                     },
                     batches: Vec::new(),
                 };
-                (call, committed.batches.iter().map(ReadBatch::of).collect())
+                (
+                    call,
+                    committed
+                        .batches
+                        .iter()
+                        .map(ReadBatch::from_batch)
+                        .collect(),
+                )
             }
             Event::LeaderChange(leader) => (Call::LeaderChange(*leader), Vec::new()),
             Event::BeginShutdown => (Call::BeginShutdown, Vec::new()),

@@ -31,7 +31,7 @@ pub(super) enum Handling {
 }
 
 impl CallRecorder {
-    /// An empty recorder. The rules determine how the listener receives a snapshot.
+    /// Creates an empty recorder. The rules determine how the listener receives a snapshot.
     pub(crate) fn new(rules: &Rules) -> Self {
         CallRecorder {
             zero_checkpoint: rules.bootstrap.zero_checkpoint,
@@ -46,7 +46,7 @@ impl CallRecorder {
 impl RaftObserver for CallRecorder {
     /// Records a callback from the replica to its listener.
     fn told(&mut self, listener: Listener, event: &Event) {
-        let (call, mut batches) = Call::of(event);
+        let (call, mut batches) = Call::from_event(event);
         if matches!(event, Event::LoadSnapshot(_))
             && self.snapshot_batches == SnapshotBatches::WithRecords
         {

@@ -36,7 +36,7 @@ pub enum DriveCommand {
     /// Returns the batches in a node's log.
     Log {
         node: NodeId,
-        /// Whether the response contains their bytes.
+        /// Whether the response includes the raw bytes of the batches.
         bytes: LogBytes,
     },
     /// Sends a request to a controller.
@@ -64,12 +64,12 @@ pub enum DriveCommand {
         epoch: i32,
         records: Vec<VersionedRecord>,
     },
-    /// The replica resigns as leader.
+    /// Makes the replica resign as leader.
     Resign {
         node: NodeId,
         epoch: i32,
     },
-    /// The replica begins to shut down. This continues in the next polls.
+    /// Starts a graceful shutdown of the replica, which later polls complete.
     Shutdown {
         node: NodeId,
         timeout_ms: i64,
@@ -78,10 +78,10 @@ pub enum DriveCommand {
     Hold(NodeId),
     /// Resumes the controller's thread.
     Release(NodeId),
-    /// Sets the next random numbers of a node.
+    /// Presets the next values of a node's random number generator.
     Draws {
         node: NodeId,
-        /// The numbers; each is taken modulo its bound.
+        /// Each value is reduced modulo the upper bound that the node requests.
         values: Vec<i32>,
     },
     /// Kills the process.
@@ -90,7 +90,7 @@ pub enum DriveCommand {
         /// If set, the batches from this offset on are removed.
         keep_below: Option<i64>,
     },
-    /// Starts the process. If it runs, it is crashed first.
+    /// Starts the process. A running process is crashed first.
     Restart {
         node: NodeId,
         /// If set and the process runs, the batches from this offset on are removed.
@@ -119,7 +119,7 @@ pub enum RestartDirectory {
     Replaced,
 }
 
-/// A request of a client.
+/// A client request to a replica.
 #[derive(Clone, Debug)]
 pub enum ClientRequest {
     /// A request that replicas understand.
@@ -152,11 +152,11 @@ pub struct RunPlan {
     pub step_ms: i64,
     /// Messages that are dropped instead of delivered.
     pub drop: Vec<DropFilter>,
-    /// A condition for stopping earlier.
+    /// A condition that ends the run before `ms` has elapsed.
     pub until: Option<StopCondition>,
 }
 
-/// A filter for messages. All given conditions must hold.
+/// A filter for messages. A message must match every field that is set.
 #[derive(Clone, Debug, Default)]
 pub struct DropFilter {
     pub from: Option<NodeId>,
@@ -169,7 +169,7 @@ pub struct DropFilter {
     pub data: Option<bool>,
 }
 
-/// Request or response.
+/// Whether a message is a request or a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageSide {
     Request,

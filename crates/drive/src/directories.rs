@@ -1,4 +1,4 @@
-//! The content of a node's directory before its first start and after a crash.
+//! Configures, formats, reads and truncates the log directory of a node, as the Java test driver for real Kafka does.
 
 use config::ServerConfig;
 use determinism::Rng;
@@ -13,14 +13,12 @@ use world::SimDisk;
 use super::{CommandRefusal, QuorumKind, Setup};
 
 /// The log directory of every node. Each node has its own disk.
-const DIRECTORY: &str = "/kafka";
-/// The directory of the metadata partition.
-const PARTITION: &str = "/kafka/__cluster_metadata-0";
-/// The time of formatting, in ms since 1970. The driver formats with the clock of its real machine, which is ahead of the clocks of the
-/// schedules. The zero checkpoint therefore never expires.
+const LOG_DIR: &str = "/kafka";
+const METADATA_PARTITION_DIR: &str = "/kafka/__cluster_metadata-0";
+/// The time of formatting, in ms since 1970. The Java driver formats with the real clock, which is ahead of the simulated
+/// clock. The zero checkpoint therefore never expires.
 const FORMATTED_AT_MS: i64 = 4_102_444_800_000;
 
-/// The directory id that the driver gives to a node.
 pub(super) fn directory_id(node: NodeId) -> Uuid {
     nth_directory_id(node, 0)
 }
@@ -65,7 +63,7 @@ pub(super) fn configuration(setup: &Setup, node: NodeId) -> Result<NodeConfig, C
             "listeners",
             format!("CONTROLLER://localhost:{}", port(node)),
         ),
-        entry("log.dirs", DIRECTORY.to_owned()),
+        entry("log.dirs", LOG_DIR.to_owned()),
         quorum,
     ];
     let node_overrides = setup.node_properties.get(&node).into_iter().flatten();
@@ -86,7 +84,7 @@ pub(super) fn configuration(setup: &Setup, node: NodeId) -> Result<NodeConfig, C
     Ok(NodeConfig::new(server))
 }
 
-/// A disk after formatting with the tool of the release. `replacements` is the number of earlier directories with other ids.
+/// Formats a new disk with the release's storage tool. `replacements` counts how often the node's directory was replaced.
 pub(super) fn format_disk(
     setup: &Setup,
     config: &NodeConfig,
@@ -110,9 +108,9 @@ pub(super) fn format_disk(
         scram: setup.scram.clone(),
         ..FormatRequest::new(setup.cluster_id.clone())
     };
-    let seeded = SeededDraws::new(Rng::from_seed(setup.seed as u64), FORMATTED_AT_MS);
-    let mut random = PresetValues::with_fallback(seeded);
-    random.set_directory_id(DIRECTORY, nth_directory_id(node, replacements));
+    let seeded_rng = SeededDraws::new(Rng::from_seed(setup.seed as u64), FORMATTED_AT_MS);
+    let mut random = PresetValues::with_fallback(seeded_rng);
+    random.set_directory_id(LOG_DIR, nth_directory_id(node, replacements));
     let mut disk = SimDisk::new();
     let plan = plan(
         &setup.rules,
@@ -127,11 +125,11 @@ pub(super) fn format_disk(
     Ok(disk)
 }
 
-/// The batches of all segments.
+/// Reads the batches of all metadata log segments.
 pub(super) fn batches(disk: &mut SimDisk) -> Result<Vec<Batch>, CommandRefusal> {
     let mut batches = Vec::new();
     for name in segments(disk) {
-        let path = format!("{PARTITION}/{name}");
+        let path = format!("{METADATA_PARTITION_DIR}/{name}");
         let bytes = disk.read(&path).map_err(CommandRefusal::refused)?;
         for batch in raft_log::batch::read_batches(&name, &bytes, 0) {
             batches.push(batch.map_err(CommandRefusal::refused)?);
@@ -142,7 +140,7 @@ pub(super) fn batches(disk: &mut SimDisk) -> Result<Vec<Batch>, CommandRefusal> 
 
 /// The file names of the log segments; empty if the directory was never formatted.
 fn segments(disk: &mut SimDisk) -> Vec<String> {
-    let entries = disk.list(PARTITION).unwrap_or_default();
+    let entries = disk.list(METADATA_PARTITION_DIR).unwrap_or_default();
     let names = entries.into_iter().map(|entry| entry.name);
     names.filter(|name| is_segment_file(name)).collect()
 }
@@ -150,7 +148,7 @@ fn segments(disk: &mut SimDisk) -> Vec<String> {
 /// Removes the batches from `offset` on from every segment, as if they had not been flushed.
 pub(super) fn truncate_log_from(disk: &mut SimDisk, offset: i64) -> Result<(), CommandRefusal> {
     for name in segments(disk) {
-        let path = format!("{PARTITION}/{name}");
+        let path = format!("{METADATA_PARTITION_DIR}/{name}");
         let bytes = disk.read(&path).map_err(CommandRefusal::refused)?;
         let kept_bytes: usize = raft_log::batch::read_batches(&name, &bytes, 0)
             .map_while(Result::ok)

@@ -32,12 +32,12 @@ pub struct Drive {
     pub(super) observer: Observer,
     pub(super) now_ms: i64,
     pub(super) nodes: BTreeMap<NodeId, DriverNode>,
-    pub(super) undelivered: BTreeMap<u64, InFlight>,
-    /// Delivered requests, with the number of the message and its version.
-    pub(super) delivered: BTreeMap<Connection, (u64, i16)>,
-    pub(super) newly_sent: Vec<SentMessage>,
+    pub(super) in_flight_messages: BTreeMap<u64, InFlight>,
+    /// The message id and API version of each delivered request that awaits its response.
+    pub(super) delivered_requests: BTreeMap<Connection, (u64, i16)>,
+    pub(super) new_messages: Vec<SentMessage>,
     pub(super) next_message_id: u64,
-    operations: u64,
+    operation_count: u64,
     pub(super) generated_id_count: u64,
     last_states: BTreeMap<NodeId, NodeState>,
 }
@@ -50,11 +50,11 @@ impl Drive {
             observer: Observer::new(),
             now_ms: setup.clock_ms,
             nodes: BTreeMap::new(),
-            undelivered: BTreeMap::new(),
-            delivered: BTreeMap::new(),
-            newly_sent: Vec::new(),
+            in_flight_messages: BTreeMap::new(),
+            delivered_requests: BTreeMap::new(),
+            new_messages: Vec::new(),
             next_message_id: 1,
-            operations: 0,
+            operation_count: 0,
             generated_id_count: 0,
             last_states: BTreeMap::new(),
             setup,
@@ -67,7 +67,7 @@ impl Drive {
 
     fn set_up(&mut self) -> Result<CommandResult, CommandRefusal> {
         for node in self.setup.all_nodes() {
-            // An invalid configuration is found only at the start, because the driver's formatter does not read it.
+            // An invalid configuration is reported only when the node starts, because the Java driver's formatter does not read it.
             if let Ok(config) = directories::configuration(&self.setup, node) {
                 let disk = directories::format_disk(&self.setup, &config, 0)?;
                 self.world.add(config, self.setup.rules.clone());
@@ -112,7 +112,7 @@ impl Drive {
         self.respond(Ok(CommandResult::Done), Trace::Changes)
     }
 
-    /// The reason why a node cannot receive commands, if there is one.
+    /// Returns the reason why a node cannot receive commands; `None` if the node is running.
     pub fn refusal_of(&mut self, node: NodeId) -> Option<CommandRefusal> {
         self.running_node(node).err()
     }
@@ -128,7 +128,7 @@ impl Drive {
             outcome,
             changed,
             now_ms: self.now_ms,
-            sent: std::mem::take(&mut self.newly_sent),
+            sent: std::mem::take(&mut self.new_messages),
         }
     }
 
@@ -158,9 +158,9 @@ impl Drive {
         self.nodes.keys().copied().collect()
     }
 
-    pub(super) fn next_operation(&mut self) -> u64 {
-        self.operations += 1;
-        self.operations
+    pub(super) fn next_operation_id(&mut self) -> u64 {
+        self.operation_count += 1;
+        self.operation_count
     }
 
     pub(super) fn driver_node_mut(
@@ -177,7 +177,7 @@ impl Drive {
         model_node(&self.world, node)
     }
 
-    /// The driver's data about a node, if the node is running.
+    /// Returns the driver's bookkeeping for a node. Fails if the node is not running.
     pub(super) fn running_node(&mut self, node: NodeId) -> Result<&mut DriverNode, CommandRefusal> {
         let is_up = self.process(node).is_some();
         let driver_node = self.driver_node_mut(node)?;
@@ -188,7 +188,7 @@ impl Drive {
         }
     }
 
-    /// Makes a call as the listener of a running replica.
+    /// Runs `call` on a running replica, as if the replica's listener had made the call.
     pub(super) fn as_listener<T>(
         &mut self,
         node: NodeId,
@@ -242,15 +242,15 @@ impl Drive {
             DriveCommand::Hold(node) => {
                 self.running_node(node)?;
                 if self.process(node).and_then(Node::controller).is_none() {
-                    // There is no controller thread that could be stopped.
+                    // There is no controller thread that could be paused.
                     return Err(CommandRefusal::Incomplete);
                 }
-                self.running_node(node)?.held = true;
+                self.running_node(node)?.paused_by_command = true;
                 Ok(CommandResult::Done)
             }
             DriveCommand::Release(node) => {
-                if std::mem::take(&mut self.running_node(node)?.held) {
-                    self.quiesce(node)?;
+                if std::mem::take(&mut self.running_node(node)?.paused_by_command) {
+                    self.drain_controller_events(node)?;
                 }
                 self.collect_messages(node)?;
                 Ok(CommandResult::Done)
@@ -275,12 +275,12 @@ impl Drive {
             .ok_or_else(|| CommandRefusal::refused(message()))?;
         self.world.set_clock(self.now());
         for node in self.nodes() {
-            self.driver_node_mut(node)?.clock_moved();
+            self.driver_node_mut(node)?.on_clock_advanced();
             if self.running_node(node).is_ok() {
                 let result =
                     self.as_listener(node, |replica, now, disk| replica.run_background(now, disk))?;
                 result.map_err(CommandRefusal::refused)?;
-                self.settle(node)?;
+                self.drain_node(node)?;
             }
         }
         Ok(())
@@ -300,7 +300,7 @@ impl Drive {
             states.push(driver_node.state(node, self.world.machine(node)));
             driver_node.clear_events();
         }
-        let in_flight = self.undelivered.iter();
+        let in_flight = self.in_flight_messages.iter();
         Ok(CommandResult::State {
             nodes: states,
             in_flight: in_flight

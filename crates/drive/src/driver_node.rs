@@ -12,19 +12,18 @@ use super::{
     Call, ControllerState, NodeState, OperationOutcome, RandomPurpose, ReadBatch, ReplicaState,
 };
 
-/// The driver's data about a node, in addition to its machine in the world.
+/// The driver's bookkeeping for a node: its inbox, its open requests, and the events to report in the next command response.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DriverNode {
     pub status: ProcessStatus,
     /// Whether a `hold` command has paused the controller's thread.
-    pub held: bool,
+    pub paused_by_command: bool,
     /// Whether the clock has advanced since a fatal fault, in which case the Java driver pauses the controller's thread.
-    frozen: bool,
-    /// Number of starts so far.
-    pub starts: i64,
+    paused_by_fault: bool,
+    pub start_count: i64,
     /// Number of directories that were replaced by one with another id.
     pub replaced_directories: u64,
-    /// Messages that wait for the replica, with their numbers.
+    /// The messages that the replica has not handled yet, with their ids.
     pub inbox: VecDeque<(u64, InboxItem)>,
     /// The first random numbers of the next process.
     pub preset_random_values: Vec<i32>,
@@ -35,7 +34,7 @@ pub(super) struct DriverNode {
     calls: Vec<(u64, Call)>,
     next_call: u64,
     /// The listener events that the controller has not handled yet, each as its call number and its batches.
-    unread: VecDeque<(u64, Vec<ReadBatch>)>,
+    unhandled_events: VecDeque<(u64, Vec<ReadBatch>)>,
     faults_seen: usize,
     fatal_faults_seen: usize,
 }
@@ -56,7 +55,7 @@ pub(super) enum ProcessStatus {
 #[derive(Clone, Debug)]
 pub(super) enum InboxItem {
     PendingMessage(PendingMessage),
-    /// A request whose connection was lost, with the response for it.
+    /// A request whose connection was lost, with the error that its sender receives.
     Failure {
         message: PendingMessage,
         error: Errors,
@@ -77,12 +76,12 @@ pub(super) enum PendingRequest {
     Replica { operation: u64, version: i16 },
     /// A request to the controller. The response contains the complete result.
     Controller { operation: u64 },
-    /// A feature update. Its errors are part of the result.
+    /// A feature update, whose errors are reported as a result rather than as an exception.
     FeatureUpdate { operation: u64 },
 }
 
 impl DriverNode {
-    /// A node without a process. `preset_random_values` are the first random numbers of its next process.
+    /// Creates a node that is down. `preset_random_values` are the first random numbers of its next process.
     pub(crate) fn new(preset_random_values: Vec<i32>) -> Self {
         DriverNode {
             preset_random_values,
@@ -93,7 +92,7 @@ impl DriverNode {
     /// Resets the data for a new process. The next response still contains the unreported events of earlier processes.
     pub(crate) fn start_process(&mut self) {
         *self = DriverNode {
-            starts: self.starts + 1,
+            start_count: self.start_count + 1,
             replaced_directories: self.replaced_directories,
             preset_random_values: std::mem::take(&mut self.preset_random_values),
             outcomes: std::mem::take(&mut self.outcomes),
@@ -110,19 +109,17 @@ impl DriverNode {
         self.draws.clear();
     }
 
-    pub(crate) fn clock_moved(&mut self) {
-        self.frozen |= self.status == ProcessStatus::Failed;
+    pub(crate) fn on_clock_advanced(&mut self) {
+        self.paused_by_fault |= self.status == ProcessStatus::Failed;
     }
 
-    /// Whether the controller's thread does nothing.
     pub(crate) fn is_controller_paused(&self) -> bool {
-        self.held || self.frozen
+        self.paused_by_command || self.paused_by_fault
     }
 
-    /// Records that the process is down.
     pub(crate) fn stop_process(&mut self) {
         self.status = ProcessStatus::Healthy;
-        (self.held, self.frozen) = (false, false);
+        (self.paused_by_command, self.paused_by_fault) = (false, false);
     }
 
     /// Records an exception that terminated the replica's thread.
@@ -160,7 +157,7 @@ impl DriverNode {
                 }
                 Handling::Queued(batches) => {
                     let number = self.record_call(call);
-                    self.unread.push_back((number, batches));
+                    self.unhandled_events.push_back((number, batches));
                 }
                 Handling::Discarded => drop(self.record_call(call)),
             }
@@ -177,7 +174,7 @@ impl DriverNode {
         self.faults_seen += faults.len();
         let fatal_faults = &controller.survived_faults()[self.fatal_faults_seen..];
         self.fatal_faults_seen += fatal_faults.len();
-        // A fault is counted before the controller renounces because of it.
+        // A fault is counted before the resignation that it causes.
         let resign_index = calls
             .iter()
             .position(|call| matches!(call, Call::Resign { .. }))
@@ -187,27 +184,27 @@ impl DriverNode {
             message: fault.event.clone(),
             cause: fault.text.clone(),
         });
-        // Raft has already resigned when the renouncing fails.
+        // A fault in `renounce` is listed after the resignation, because the controller resigns before it can fail.
         let (first, rest) = match fatal_faults.split_first() {
             Some((first, rest)) if !matches!(first, FatalFault::Renounce(_)) => (Some(first), rest),
             _ => (None, fatal_faults),
         };
-        let fatal = first.into_iter().flat_map(fatal_fault);
+        let fatal = first.into_iter().flat_map(fatal_fault_calls);
         let fault_calls: Vec<Call> = non_fatal.chain(fatal).collect();
         calls.splice(resign_index..resign_index, fault_calls);
-        // If renouncing after another fault failed, the second fault was already caught at its origin.
+        // Kafka catches the remaining faults where they are thrown, so each is reported only once.
         calls.extend(rest.iter().map(|fault| fault_call(fault, true)));
         if !fatal_faults.is_empty() {
             self.status = ProcessStatus::Failed;
         }
-        self.mark_read(recorder.handled_event, fatal_faults.first());
+        self.record_read_batches(recorder.handled_event, fatal_faults.first());
         for call in calls {
             self.record_call(call);
         }
     }
 
     /// Records the batches that the controller read for an event: all of them, or those up to the batch that caused a fault.
-    fn mark_read(&mut self, event: Option<EventKind>, fault: Option<&FatalFault>) {
+    fn record_read_batches(&mut self, event: Option<EventKind>, fault: Option<&FatalFault>) {
         let Some(
             EventKind::HandleCommit
             | EventKind::HandleLoadSnapshot
@@ -225,7 +222,7 @@ impl DriverNode {
             ) => *base_offset,
             _ => -1,
         };
-        if let Some((number, mut batches)) = self.unread.pop_front()
+        if let Some((number, mut batches)) = self.unhandled_events.pop_front()
             && let Some((_, call)) = self
                 .calls
                 .iter_mut()
@@ -289,15 +286,15 @@ impl DriverNode {
                     claim_epoch: controller.claim_epoch(),
                     last_stable_offset: offsets.last_stable_offset(),
                     features: controller.finalized_at(offsets.last_stable_offset()),
-                    held: self.held,
+                    held: self.paused_by_command,
                 }
             }),
         }
     }
 }
 
-/// The calls that report a fatal fault: the fault itself and, unless Kafka catches it at its origin, the resulting exception.
-fn fatal_fault(fault: &FatalFault) -> Vec<Call> {
+/// The calls that report a fatal fault: the fault itself and, unless Kafka catches it where it is thrown, the resulting exception.
+fn fatal_fault_calls(fault: &FatalFault) -> Vec<Call> {
     let was_caught = matches!(fault, FatalFault::Claim(_));
     let mut calls = vec![fault_call(fault, true)];
     calls.extend((!was_caught).then(|| fault_call(fault, false)));
@@ -313,7 +310,7 @@ fn fault_call(fault: &FatalFault, fatal: bool) -> Call {
 }
 
 #[test]
-fn a_restart_keeps_the_count_from_which_directory_ids_are_derived() {
+fn a_restart_keeps_the_number_of_replaced_directories() {
     let mut node = DriverNode {
         replaced_directories: 1,
         ..DriverNode::default()

@@ -57,12 +57,11 @@ pub struct MessageSummary {
     pub api: ApiKey,
     pub from: NodeId,
     pub to: NodeId,
-    /// For a response, the number of its request.
+    /// For a response, the id of its request.
     pub in_reply_to: Option<u64>,
 }
 
 impl InFlight {
-    /// The summary of the message for a response. `id` is its number in the schedule.
     pub(crate) fn summary(&self, id: u64) -> MessageSummary {
         MessageSummary {
             id,

@@ -44,12 +44,12 @@ impl Drive {
         Ok(has_failed_at_startup || self.process(node).is_some())
     }
 
-    /// Starts a process. It uses the log of the previous process.
+    /// Starts a process on the node's existing log directory.
     pub(super) fn start(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
         self.driver_node_mut(node)?.start_process();
         directories::configuration(&self.setup, node)?;
-        let (parts, rng) = (self.parts(), self.node_rng(node)?);
-        self.world.start_manually(node, parts, rng);
+        let (components, rng) = (self.components(), self.node_rng(node)?);
+        self.world.start_manually(node, components, rng);
         self.observe(node);
         let refusal = match self.world.machine(node).and_then(Machine::down_reason) {
             Some(DownReason::Refused(StartRefusal::Raft(
@@ -70,11 +70,11 @@ impl Drive {
             }
             Some(DownReason::Refused(refusal)) => return Err(CommandRefusal::refused(refusal)),
             Some(DownReason::Ended(Termination::Hangs { reason, .. })) => {
-                CommandRefusal::endless(reason)
+                CommandRefusal::non_terminating(reason)
             }
             _ => {
                 self.record_random_values(node);
-                self.quiesce(node)?;
+                self.drain_controller_events(node)?;
                 return self.collect_messages(node);
             }
         };
@@ -82,7 +82,7 @@ impl Drive {
         Err(refusal)
     }
 
-    fn parts(&self) -> Components {
+    fn components(&self) -> Components {
         match self.setup.listener {
             ListenerKind::Recorder => Components::Recorder,
             ListenerKind::Controller => Components::Controller {
@@ -96,7 +96,7 @@ impl Drive {
         let setup_seed = self.setup.seed;
         let driver_node = self.driver_node_mut(node)?;
         // Java's integers wrap around.
-        let seed_offset = i64::from(node.0) * 10 + (driver_node.starts - 1) * 100_000;
+        let seed_offset = i64::from(node.0) * 10 + (driver_node.start_count - 1) * 100_000;
         let seed = setup_seed.wrapping_mul(1000).wrapping_add(seed_offset);
         let logging_rng = |seed| {
             let mut rng = Draws::from_java_seed(seed);

@@ -43,7 +43,7 @@ fn is_unencodable(response: &Response) -> bool {
 }
 
 /// The immediate response to an empty request, even on a standby; `None` otherwise (`4.4:…/controller/QuorumController.java`).
-fn response_to_empty(request: &ControllerRequest) -> Option<ControllerResponse> {
+fn response_to_empty_request(request: &ControllerRequest) -> Option<ControllerResponse> {
     use ControllerRequest as Req;
     use ControllerResponse as Res;
     let (is_empty, response) = match request {
@@ -143,7 +143,8 @@ impl Drive {
                     .record_replica_response(number, response);
             }
             Some(to) => {
-                let Some((id, version)) = self.delivered.remove(&message.connection()) else {
+                let Some((id, version)) = self.delivered_requests.remove(&message.connection())
+                else {
                     return Ok(());
                 };
                 self.send(InFlight {
@@ -163,17 +164,17 @@ impl Drive {
     fn send(&mut self, in_flight: InFlight) {
         let id = self.next_message_id;
         self.next_message_id += 1;
-        self.newly_sent.push(SentMessage {
+        self.new_messages.push(SentMessage {
             brief: in_flight.summary(id),
             version: in_flight.version,
             correlation: in_flight.correlation,
             payload: in_flight.payload.clone(),
         });
-        self.undelivered.insert(id, in_flight);
+        self.in_flight_messages.insert(id, in_flight);
     }
 
     pub(super) fn take_in_flight(&mut self, id: u64) -> Result<InFlight, CommandRefusal> {
-        self.undelivered
+        self.in_flight_messages
             .remove(&id)
             .ok_or(CommandRefusal::NotInFlight(id))
     }
@@ -201,9 +202,10 @@ impl Drive {
                     return Ok(CommandResult::Lost);
                 };
                 let response = Response::ApiVersions(process.replica().api_versions_response());
-                self.delivered.insert(message.connection(), (id, latest));
-                if let Some(reply) = message.make_response(response.clone()) {
-                    self.send_response(to, reply, correlation, response)?;
+                self.delivered_requests
+                    .insert(message.connection(), (id, latest));
+                if let Some(response_message) = message.make_response(response.clone()) {
+                    self.send_response(to, response_message, correlation, response)?;
                 }
                 return Ok(CommandResult::Done);
             }
@@ -214,7 +216,8 @@ impl Drive {
                     correlation_id: correlation,
                     request: convert_to_version(request, version, latest)?,
                 };
-                self.delivered.insert(message.connection(), (id, version));
+                self.delivered_requests
+                    .insert(message.connection(), (id, version));
             }
             MessagePayload::Response(_) if !self.world.is_awaited(&message) => {
                 return Ok(CommandResult::Lost);
@@ -270,7 +273,7 @@ impl Drive {
         };
         let latest = request.api().latest_version(&self.setup.rules.raft);
         let version = version.unwrap_or(latest);
-        let operation = self.next_operation();
+        let operation = self.next_operation_id();
         let (number, messages) = self.send_request(node, AdminRequest::Raft(request));
         let driver_node = self.running_node(node)?;
         let pending = PendingRequest::Replica { operation, version };
@@ -296,7 +299,7 @@ impl Drive {
             Some(id) if id != self.setup.cluster_id => Errors::INCONSISTENT_CLUSTER_ID,
             _ => Errors::INVALID_REQUEST,
         };
-        let operation = self.next_operation();
+        let operation = self.next_operation_id();
         let outcome = OperationOutcome::Raft {
             version,
             response: Response::failed(api, error),
@@ -316,12 +319,12 @@ impl Drive {
         if self.process(node).and_then(Node::controller).is_none() {
             return Err(CommandRefusal::NoController(node));
         }
-        let operation = self.next_operation();
+        let operation = self.next_operation_id();
         let request = match request {
             ControllerOperation::Request(request) => request,
             ControllerOperation::Refused(refusal) => return Err(refusal),
         };
-        if let Some(response) = response_to_empty(&request) {
+        if let Some(response) = response_to_empty_request(&request) {
             let outcome = (operation, OperationOutcome::Controller(Ok(response)));
             self.driver_node_mut(node)?.outcomes.push(outcome);
             return Ok(CommandResult::Operation(operation));
@@ -346,12 +349,12 @@ impl Drive {
             }
         }
         self.driver_node_mut(node)?.pending.insert(number, pending);
-        self.quiesce(node)?;
+        self.drain_controller_events(node)?;
         self.collect_messages(node)?;
         Ok(CommandResult::Operation(operation))
     }
 
-    /// Sends a request as an administrator. Returns its number and its messages.
+    /// Sends a request as an administrator. Returns the request number and the undelivered messages.
     fn send_request(&mut self, node: NodeId, request: AdminRequest) -> (u32, Vec<PendingMessage>) {
         let number = self.world.send_admin_request(node, request);
         (number, self.world.take_pending())

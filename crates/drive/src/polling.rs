@@ -45,7 +45,7 @@ impl Drive {
             driver_node.fail_raft_thread(&reason);
         }
         self.record_random_values(node);
-        self.settle(node)?;
+        self.drain_node(node)?;
         Ok(CommandResult::Polled {
             handled: id.filter(|_| was_handled),
             next_poll_within: waiting.and_then(|wait| wait.timeout_ms).unwrap_or(-1),
@@ -81,15 +81,15 @@ impl Drive {
         });
     }
 
-    /// First passes on the responses of the replica, and then lets the controller handle all its events.
-    pub(super) fn settle(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
+    /// Collects the replica's outgoing messages, runs all due controller events, and collects the resulting messages.
+    pub(super) fn drain_node(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
         self.collect_messages(node)?;
-        self.quiesce(node)?;
+        self.drain_controller_events(node)?;
         self.collect_messages(node)
     }
 
     /// Runs the controller until no event is due. All controllers generate their UUIDs from one shared counter.
-    pub(super) fn quiesce(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
+    pub(super) fn drain_controller_events(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
         let now = self.now();
         if self.driver_node_mut(node)?.is_controller_paused() {
             return Ok(());

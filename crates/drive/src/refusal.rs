@@ -50,23 +50,22 @@ impl CommandRefusal {
         Self::with_exception(ILLEGAL_ARGUMENT, text.into())
     }
 
-    /// The command would never terminate.
-    pub(super) fn endless(text: impl Into<String>) -> Self {
+    /// Creates the refusal of a command that would never terminate.
+    pub(super) fn non_terminating(text: impl Into<String>) -> Self {
         Self::with_exception("endless", text.into())
     }
 
-    /// The replica or the controller refused an argument.
+    /// Wraps an error of the replica or the controller as an `IllegalArgumentException`.
     pub(super) fn refused(error: impl std::fmt::Display) -> Self {
         CommandRefusal::with_exception(ILLEGAL_ARGUMENT, error)
     }
 
-    /// The replica or the controller refused the command with this exception.
+    /// Wraps an error as the Java exception class `exception`.
     pub(super) fn with_exception(exception: &'static str, error: impl std::fmt::Display) -> Self {
         let text = error.to_string();
         CommandRefusal::Refused { exception, text }
     }
 
-    /// The version cannot represent the request.
     pub(super) fn unsupported_version(error: impl std::fmt::Display) -> Self {
         CommandRefusal::with_exception(UNSUPPORTED_VERSION, error)
     }

@@ -11,7 +11,7 @@ use super::{CommandRefusal, LogBytes, NodeState};
 pub struct CommandResponse {
     /// The result of the command, or the error.
     pub outcome: Result<CommandResult, CommandRefusal>,
-    /// The nodes whose state changed, or `None` if the response is not traced.
+    /// The nodes whose state changed, or `None` if tracing is off.
     pub changed: Option<Vec<NodeState>>,
     /// The current time of the clock in ms.
     pub now_ms: i64,
@@ -28,17 +28,17 @@ pub enum CommandResult {
         directory_ids: BTreeMap<NodeId, Uuid>,
     },
     Polled {
-        /// The message that the replica handled.
+        /// The id of the message that the replica handled, if any.
         handled: Option<u64>,
-        /// How long the replica would have waited for a message.
+        /// How long the replica would have waited for a message, in ms.
         next_poll_within: i64,
     },
-    /// The receiver, or the process that expects the response, is down.
+    /// The message was lost, because its receiver is down or no longer awaits it.
     Lost,
     Ran {
         /// The steps that were executed, such as `poll 1`.
         did: Vec<String>,
-        /// Whether the `until` condition was met; `None` if the plan has none.
+        /// Whether the stop condition of the `run` command was met; `None` if the command had none.
         reached: Option<bool>,
     },
     State {

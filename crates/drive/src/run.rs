@@ -7,7 +7,7 @@ use super::{CommandRefusal, CommandResult, Drive, RunPlan, StopCondition};
 /// Maximum number of steps in one run. A run with more steps is assumed not to terminate.
 const MAX_STEPS: usize = 1_000_000;
 
-/// The steps of the scheduler so far.
+/// The steps that a `run` command has executed, and whether its stop condition is met.
 #[derive(Default)]
 struct Progress {
     steps: Vec<String>,
@@ -55,14 +55,14 @@ impl Drive {
         loop {
             let step_count = progress.steps.len();
             if step_count > MAX_STEPS {
-                return Err(CommandRefusal::endless(format!(
+                return Err(CommandRefusal::non_terminating(format!(
                     "{step_count} steps of a run, the clock shows {} ms",
                     self.now_ms
                 )));
             }
-            let ids: Vec<u64> = self.undelivered.keys().copied().collect();
+            let ids: Vec<u64> = self.in_flight_messages.keys().copied().collect();
             for id in ids {
-                let message = &self.undelivered[&id];
+                let message = &self.in_flight_messages[&id];
                 if plan.drop.iter().any(|filter| filter.matches(message)) {
                     self.take_in_flight(id)?;
                     progress.steps.push(format!("drop {id}"));

@@ -22,11 +22,11 @@ pub struct Setup {
     pub node_properties: BTreeMap<NodeId, BTreeMap<String, String>>,
     /// Per-node values that the random number generator returns first.
     pub draws: BTreeMap<NodeId, Vec<i32>>,
-    /// The `--release-version` option of the formatter.
+    /// The `--release-version` option of `kafka-storage format`.
     pub release_version: Option<String>,
-    /// The `--feature` options of the formatter, each as `NAME=LEVEL`.
+    /// The `--feature` options of `kafka-storage format`, each as `NAME=LEVEL`.
     pub features: Vec<String>,
-    /// The `--add-scram` options of the formatter.
+    /// The `--add-scram` options of `kafka-storage format`.
     pub scram: Vec<String>,
     pub cluster_id: String,
     /// The initial time of the clock, in ms since 1970.
@@ -66,7 +66,7 @@ impl Setup {
     /// The default cluster id of the Java driver.
     pub const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
-    /// A setup with the defaults of the driver.
+    /// Creates a setup with the defaults of the Java test driver, which runs real Kafka classes.
     pub fn new(rules: Rules, nodes: Vec<NodeId>) -> Self {
         Setup {
             rules,

@@ -17,7 +17,7 @@ pub struct NodeState {
     pub standing: Option<ReplicaState>,
     /// The calls between the replica and its listener.
     pub calls: Vec<Call>,
-    /// The results of operations.
+    /// The id and the result of each completed client request.
     pub operations: Vec<(u64, OperationOutcome)>,
     /// The random numbers that the node generated.
     pub draws: Vec<(RandomPurpose, Draw)>,
@@ -79,7 +79,7 @@ pub struct ReplicaState {
     pub controller: Option<ControllerState>,
 }
 
-/// A controller as the driver reports it.
+/// The state of a quorum controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerState {
     pub active: bool,
@@ -88,17 +88,17 @@ pub struct ControllerState {
     pub last_stable_offset: i64,
     /// The finalized features at `last_stable_offset`.
     pub features: Option<BTreeMap<String, i16>>,
-    /// Whether the controller's thread is stopped.
+    /// Whether the controller's thread is paused by a `hold` command.
     pub held: bool,
 }
 
-/// The result of an operation.
+/// The result of a client request.
 #[derive(Clone, Debug, PartialEq)]
 pub enum OperationOutcome {
     /// The response of a replica.
     Raft { version: i16, response: Response },
-    /// The reply of a controller.
+    /// The response of a controller.
     Controller(Result<quorum_controller::ControllerResponse, RequestError>),
-    /// The reply of a controller to a feature update.
+    /// The response of a controller to a feature update.
     FeatureUpdate(Result<quorum_controller::ControllerResponse, RequestError>),
 }

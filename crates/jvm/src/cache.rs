@@ -1,4 +1,4 @@
-//! The per-user cache of fetched releases and compiled classes.
+//! Manages the per-user cache of downloaded Kafka releases and compiled Java classes.
 
 use std::fs::{self, File};
 use std::io;
@@ -82,9 +82,9 @@ fn folder_in(
     }
     let staging = TempDir::new_in(cache).map_err(write_error)?;
     fill(staging.path())?;
-    let written =
+    let write_result =
         manifest(staging.path()).and_then(|list| fs::write(staging.path().join(MANIFEST), list));
-    match written.and_then(|()| fs::rename(&staging, &folder)) {
+    match write_result.and_then(|()| fs::rename(&staging, &folder)) {
         Err(error) if !is_complete(&folder) => Err(write_error(error)),
         _ => Ok(folder),
     }

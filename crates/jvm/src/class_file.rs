@@ -17,7 +17,7 @@ pub(crate) struct ClassFile {
 }
 
 impl ClassFile {
-    /// `None` if the file is malformed.
+    /// Parses a class file. Returns `None` if the file is malformed.
     pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
         let rest = bytes.strip_prefix(b"\xca\xfe\xba\xbe")?.get(4..)?;
         let mut parser = Parser {
@@ -44,7 +44,7 @@ impl ClassFile {
     }
 }
 
-/// Hashes what it reads. A constant pool reference is hashed as the constant's value, not as its index.
+/// A parser that hashes the bytes it consumes. A constant pool reference is hashed as the constant's value, not as its index.
 struct Parser<'a> {
     rest: &'a [u8],
     /// The constant pool: the tag and the content of each entry.
@@ -73,7 +73,11 @@ impl<'a> Parser<'a> {
         (0..self.hash_bytes(2)?.get_u16()).try_for_each(|_| read(self))
     }
 
-    fn within(&mut self, part: &'a [u8], read: impl FnOnce(&mut Self) -> Option<()>) -> Option<()> {
+    fn parse_slice(
+        &mut self,
+        part: &'a [u8],
+        read: impl FnOnce(&mut Self) -> Option<()>,
+    ) -> Option<()> {
         let after = std::mem::replace(&mut self.rest, part);
         read(self)?;
         self.rest = after;
@@ -132,7 +136,7 @@ impl<'a> Parser<'a> {
     fn attributes(&mut self) -> Option<()> {
         for _ in 0..self.index()? {
             let (name, content) = (self.index()?, self.length_prefixed()?);
-            self.within(content, |parser| match parser.constants.get(name)?.1 {
+            self.parse_slice(content, |parser| match parser.constants.get(name)?.1 {
                 b"Code" => parser.code(),
                 b"ConstantValue" => parser.reference(),
                 b"BootstrapMethods" => {
@@ -166,7 +170,7 @@ impl<'a> Parser<'a> {
         self.has_code = true;
         self.rest.split_off(..4)?;
         let code = self.length_prefixed()?;
-        self.within(code, |parser| {
+        self.parse_slice(code, |parser| {
             while !parser.rest.is_empty() {
                 parser.instruction(code.len() - parser.rest.len())?;
             }

@@ -1,4 +1,4 @@
-//! [`ClassLogs`]: which classes the JVMs have initialized.
+//! Tracks which classes the JVMs have initialized, by reading their `-Xlog:class+init` logs.
 //!
 //! Verification and reflection load classes that never run, but do not initialize them. A JVM writes its log itself, a line at a time,
 //! so the log is complete even if the JVM is killed.
@@ -14,7 +14,7 @@ use node::external::DriverError;
 #[derive(Default)]
 pub(crate) struct ClassLogs {
     /// Each log stays open, because a JVM's directory is deleted when it exits. The `Arc` is a lease that the JVM holds while it runs.
-    open: Vec<(File, Arc<()>)>,
+    open_logs: Vec<(File, Arc<()>)>,
     classes: BTreeSet<String>,
 }
 
@@ -36,16 +36,17 @@ fn read(file: &mut File, classes: &mut BTreeSet<String>) -> io::Result<()> {
 }
 
 impl ClassLogs {
-    /// Creates a log in the directory of a new JVM. Returns the JVM's option, and its lease.
+    /// Creates a log in the directory of a new JVM. Returns the JVM option that enables the log, and the lease.
     pub(crate) fn add(&mut self, directory: &Path) -> io::Result<(String, Arc<()>)> {
         for (mut file, _) in self
-            .open
+            .open_logs
             .extract_if(.., |(_, lease)| Arc::strong_count(lease) == 1)
         {
             read(&mut file, &mut self.classes)?;
         }
         let (path, lease) = (directory.join("initialized"), Arc::new(()));
-        self.open.push((File::create_new(&path)?, lease.clone()));
+        self.open_logs
+            .push((File::create_new(&path)?, lease.clone()));
         let path = path.display();
         let option = format!("-Xlog:class+init=info:file=\"{path}\":none:filecount=0");
         Ok((option, lease))
@@ -57,10 +58,10 @@ impl ClassLogs {
                 "it is unknown which classes the JVM has loaded: {reason}"
             ))
         };
-        for (file, _) in &mut self.open {
+        for (file, _) in &mut self.open_logs {
             read(file, &mut self.classes).map_err(|error| log_error(&error.to_string()))?;
         }
-        if self.classes.is_empty() && !self.open.is_empty() {
+        if self.classes.is_empty() && !self.open_logs.is_empty() {
             return Err(log_error("it ignores -Xlog:class+init"));
         }
         Ok(self.classes.clone())

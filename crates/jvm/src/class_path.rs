@@ -1,4 +1,4 @@
-//! [`ClassPath`]: the jars and class directories of one build, and how it differs from another.
+//! Resolves the class path of a Kafka build, and finds the classes that differ between two builds.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -11,8 +11,8 @@ use crate::class_file::ClassFile;
 use crate::entry::{Entry, has_extension, list_files_recursively, name_of, read_error};
 use crate::{maven, version};
 
-/// The modules without which no controller starts: the beginning of the jar's name, and a class that identifies it without the jar.
-const MODULES: [(&str, &str); 4] = [
+/// The modules that a controller needs, each as its jar name prefix and a class that identifies the module in any other entry.
+const REQUIRED_MODULES: [(&str, &str); 4] = [
     ("kafka-clients-", "org/apache/kafka/common/Uuid.class"),
     ("kafka-raft-", "org/apache/kafka/raft/RaftClient.class"),
     (
@@ -25,14 +25,14 @@ const PACKAGES: [&str; 2] = ["org/apache/kafka/", "kafka/"];
 const VERSION_FILE: &str = "kafka/kafka-version.properties";
 const ADVICE: &str = "name the directory `libs` of a build of Kafka, a version such as 4.4.0, or a class path such as classes:4.4.0";
 
-/// The entries as the user has written them. A separator at the end is ignored.
+/// Splits a class path into its unexpanded parts. A separator at the end is ignored.
 fn split(class_path: &Path) -> Vec<PathBuf> {
     let mut parts: Vec<PathBuf> = std::env::split_paths(class_path).collect();
     parts.pop_if(|last| last.as_os_str().is_empty());
     parts
 }
 
-/// The releases that opening this class path would fetch.
+/// Returns the versions on the class path that are not cached yet, and that Maven must therefore download.
 pub fn releases_to_fetch(class_path: &Path) -> Vec<String> {
     let parts = split(class_path);
     let versions = parts.iter().filter_map(|part| maven::version_in(part));
@@ -63,7 +63,7 @@ fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
         !name_of(jar).starts_with('.') && name_of(jar).strip_suffix(".jar").is_some_and(is_code)
     });
     jars.sort();
-    for (module, _) in MODULES {
+    for (module, _) in REQUIRED_MODULES {
         let versions = jars.iter().filter_map(|jar| version_of(jar, module));
         if versions.count() > 1 {
             return Err(DriverError(format!(
@@ -144,7 +144,7 @@ fn has_classes(directory: &Path) -> bool {
 /// The version of kafka-clients, or else the version in the name of the raft or metadata jar.
 fn kafka_version(entries: &[Entry]) -> Option<String> {
     let clients_version = entries.iter().find_map(|entry| {
-        version_of(&entry.path, MODULES[0].0)
+        version_of(&entry.path, REQUIRED_MODULES[0].0)
             .map(str::to_owned)
             .or_else(|| {
                 entry.files.get(VERSION_FILE)?;
@@ -154,7 +154,7 @@ fn kafka_version(entries: &[Entry]) -> Option<String> {
             })
     });
     let module_version = |entry: &Entry| {
-        MODULES[1..3]
+        REQUIRED_MODULES[1..3]
             .iter()
             .find_map(|(module, _)| version_of(&entry.path, module))
             .map(str::to_owned)
@@ -166,7 +166,7 @@ fn package_of(file: &str) -> &str {
     file.rsplit_once('/').map_or("", |(package, _)| package)
 }
 
-/// The code of one build. Of several classes with the same name, Java loads the first.
+/// The jars and class directories of one Kafka build. Of several classes with the same name, Java loads the first.
 pub(crate) struct ClassPath {
     entries: Vec<Entry>,
     pub(crate) base: Release,
@@ -181,7 +181,7 @@ impl ClassPath {
                 None => expand(&part).map_err(|error| DriverError(format!("{error}; {ADVICE}")))?,
             });
         }
-        for (module, class) in MODULES {
+        for (module, class) in REQUIRED_MODULES {
             if !entries.iter().any(|entry| {
                 version_of(&entry.path, module).is_some() || entry.files.contains_key(class)
             }) {
@@ -293,7 +293,7 @@ impl ClassPath {
         let (mut with_code, mut without_code) = (BTreeSet::new(), BTreeSet::new());
         for (name, (entry, file)) in self.classes() {
             let old_class = match old.get(&name) {
-                // Installations choose their own Log4j, and loading it says nothing about a patch.
+                // Installations choose their own Log4j, so a different Log4j class is not part of the patch under test.
                 _ if file.starts_with("org/apache/logging/") => continue,
                 Some((other, old_file))
                     if other.files[*old_file].checksum == entry.files[file].checksum =>

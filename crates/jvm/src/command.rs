@@ -23,13 +23,13 @@ pub(crate) struct Target {
 struct Frame(Vec<u8>);
 
 impl Frame {
-    fn new(command: u8, target: Target, moment: CommandContext) -> Self {
+    fn new(command: u8, target: Target, context: CommandContext) -> Self {
         let mut out = Vec::with_capacity(256);
         out.put_u8(command);
         out.put_u32(target.id);
-        out.put_u64(moment.now.as_micros());
-        out.put_i64(moment.wall_ms);
-        out.put_u64(moment.seed);
+        out.put_u64(context.now.as_micros());
+        out.put_i64(context.wall_ms);
+        out.put_u64(context.seed);
         out.put_u8(target.confirms_writes.into());
         Frame(out)
     }
@@ -128,7 +128,7 @@ pub(crate) fn drop(id: u32) -> Vec<u8> {
     [&[DROP][..], &id.to_be_bytes()].concat()
 }
 
-/// The result of a disk operation: whether the process has crashed, and the error, which is empty after a success.
+/// Encodes the result of a disk operation: whether the process has crashed, and the error, which is empty after a success.
 pub(crate) fn disk_result(result: &disk::Result<()>) -> Vec<u8> {
     let mut out = Frame(vec![u8::from(*result == Err(disk::DiskError::Crash))]);
     let error = result.as_ref().err().map(ToString::to_string);

@@ -1,4 +1,4 @@
-//! [`Entry`]: the files in a jar or in a directory of classes.
+//! Lists and reads the files of a class path entry, which is a jar or a directory of classes.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -9,7 +9,7 @@ use std::time::SystemTime;
 use node::external::DriverError;
 use rawzip::{CompressionMethod, ZipArchive, ZipArchiveEntryWayfinder};
 
-/// About ten times the number of files in a build of Kafka.
+/// The maximum number of files in a directory, about ten times as many as in a Kafka build.
 const MAX_FILES: usize = 200_000;
 const MAX_FILE_BYTES: u64 = 64 << 20;
 
@@ -38,13 +38,13 @@ pub(crate) fn read_error(path: &Path, error: &io::Error) -> DriverError {
 
 /// The relative names of the regular files below a directory, sorted. Hidden ones are left out.
 pub(crate) fn list_files_recursively(root: &Path) -> io::Result<Vec<String>> {
-    let (mut files, mut directories, mut seen) = (Vec::new(), vec![String::new()], 0);
+    let (mut files, mut directories, mut entry_count) = (Vec::new(), vec![String::new()], 0);
     while let Some(directory) = directories.pop() {
         for child in fs::read_dir(root.join(&directory))? {
             let path = child?.path();
-            seen += 1;
+            entry_count += 1;
             match name_of(&path) {
-                _ if seen > MAX_FILES => {
+                _ if entry_count > MAX_FILES => {
                     return Err(io::Error::other(format!(
                         "it has more than {MAX_FILES} files"
                     )));
@@ -66,11 +66,11 @@ fn read_limited(reader: impl io::Read) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// A file of an entry.
+/// A file in a jar or class directory.
 pub(crate) struct Member {
     /// The size and the CRC-32, which a jar lists without being unpacked.
     pub(crate) checksum: u64,
-    in_jar: Option<(ZipArchiveEntryWayfinder, CompressionMethod)>,
+    jar_location: Option<(ZipArchiveEntryWayfinder, CompressionMethod)>,
 }
 
 /// An entry of the JVM's class path.
@@ -99,7 +99,7 @@ impl Entry {
                 if !header.is_dir() {
                     let member = Member {
                         checksum: header.uncompressed_size_hint() << 32 | u64::from(header.crc32()),
-                        in_jar: Some((header.wayfinder(), header.compression_method())),
+                        jar_location: Some((header.wayfinder(), header.compression_method())),
                     };
                     let name = String::from_utf8_lossy(header.file_path().as_ref()).into_owned();
                     files.insert(name, member);
@@ -123,8 +123,14 @@ impl Entry {
             let content = File::open(&file).and_then(read_limited);
             crc.update(&content.map_err(|error| read_error(&file, &error))?);
             let checksum = u64::from(crc.amount()) << 32 | u64::from(crc.sum());
-            let in_jar = None;
-            Ok((name, Member { checksum, in_jar }))
+            let jar_location = None;
+            Ok((
+                name,
+                Member {
+                    checksum,
+                    jar_location,
+                },
+            ))
         };
         let files: Result<_, DriverError> = names.into_iter().map(member).collect();
         Ok(Entry::new(path, files?))
@@ -140,7 +146,7 @@ impl Entry {
         entry
     }
 
-    /// The names of its class files, without those for other Java versions.
+    /// The names of the entry's class files, without those for other Java versions.
     pub(crate) fn class_files(&self) -> impl Iterator<Item = &str> {
         let is_class = |name: &&str| {
             name.strip_suffix(".class")
@@ -149,7 +155,7 @@ impl Entry {
         self.files.keys().map(String::as_str).filter(is_class)
     }
 
-    /// When the jar or the newest class was written; `None` if one is missing.
+    /// When the jar or the newest class was written; `None` if the jar or a class has been deleted.
     fn last_modified(&self) -> Option<SystemTime> {
         let modified = |path: &Path| fs::metadata(path).ok()?.modified().ok();
         if self.path.is_dir() {
@@ -168,7 +174,7 @@ impl Entry {
 
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>, DriverError> {
         let read = || {
-            let Some((location, method)) = self.files[name].in_jar else {
+            let Some((location, method)) = self.files[name].jar_location else {
                 return read_limited(File::open(self.path.join(name))?);
             };
             let archive = archive(&self.path, &mut vec![0; rawzip::RECOMMENDED_BUFFER_SIZE])?;

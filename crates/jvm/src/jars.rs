@@ -14,11 +14,11 @@ use crate::levels::Levels;
 use crate::mirror::Tree;
 use crate::process::{Connect, Process, SharedState, Slot, lock};
 
-/// The class path of a build of Kafka. Releases refer to it, so it lives as long as the program; [`Self::shut_down`] kills its JVMs.
+/// The class path of a build of Kafka. The value is leaked, because `Release` values refer to it; [`Self::shut_down`] kills its JVMs.
 pub struct Jars {
     path: PathBuf,
     base: Release,
-    /// Empty if recorded replies stand in for the JVMs.
+    /// Unset in tests that replay recorded responses instead of running a JVM.
     launcher: OnceLock<&'static Launcher>,
     levels: OnceLock<Levels>,
     shared: SharedState,
@@ -28,7 +28,7 @@ pub struct Jars {
 impl Jars {
     /// Reads a class path. Also compiles the Java bridge and queries the build's feature levels, unless both are cached.
     ///
-    /// An entry is a jar, a directory of classes or of jars, or the parent of `libs`. If it is a version such as `4.4.0`, and no file has
+    /// An entry is a jar, a directory of classes or of jars, or the parent of `libs`. If it is a version like `4.4.0`, and no file has
     /// that name, Maven fetches the release once.
     pub fn open(path: &Path) -> Result<&'static Jars, DriverError> {
         let launcher: &Launcher = Box::leak(Box::new(Launcher::new(path)?));
@@ -64,12 +64,13 @@ impl Jars {
         }))
     }
 
-    /// The jars to which a release is bound.
+    /// Returns the jars to which a release is bound; `None` if the release runs the model.
+    #[deprecated = "RENAME for_release"]
     pub fn of(release: Release) -> Option<&'static Jars> {
         (Runner::for_release(release)? as &dyn std::any::Any).downcast_ref()
     }
 
-    /// The class path, as the user has named it.
+    /// The class path, as the user specified it.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -79,7 +80,7 @@ impl Jars {
         self.base
     }
 
-    /// A release with the name of `release`, whose storage tool, controllers and feature levels are those of these jars.
+    /// Returns a copy of `release` that takes its storage tool, controllers and feature levels from these jars.
     pub fn bind(&'static self, release: Release) -> Release {
         let bound = release.bound_to(Box::leak(Box::new(Runner(self))));
         let build = self
@@ -117,7 +118,7 @@ impl Jars {
         Ok(self.launcher()?.digest())
     }
 
-    /// The classes that `baseline` lacks or has with other code, named like `kafka.Outer$Inner`. Debug information does not count.
+    /// The classes that are new or changed relative to `baseline`, named like `kafka.Outer$Inner`. Debug information does not count.
     ///
     /// Log4j and whole modules that the baseline lacks are left out. So are interfaces without code, unless nothing else differs.
     pub fn changed_classes(&self, baseline: &Jars) -> Result<BTreeSet<String>, DriverError> {

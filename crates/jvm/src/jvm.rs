@@ -16,7 +16,7 @@ pub(crate) const NEEDS_JDK: &str =
 /// How much of the end of a JVM's output is kept.
 const MAX_OUTPUT_BYTES: usize = 1 << 16;
 const MAX_REASON_LINES: usize = 8;
-/// How long a JVM that has failed gets to finish its message.
+/// How long to wait for a failed JVM to print its error and exit.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The two pipes to a JVM. Each frame that is sent has exactly one frame as its reply.
@@ -25,7 +25,7 @@ pub(crate) trait Pipe: Send {
 }
 
 /// The last lines of a JVM's output that are neither notices nor stack frames.
-pub(crate) fn reason(output: &str) -> String {
+pub(crate) fn failure_reason(output: &str) -> String {
     const NOTICES: [&str; 7] = [
         "SLF4J",
         "WARNING",
@@ -57,17 +57,20 @@ fn tail_output(mut output: PipeReader, mut echo: Option<io::Stderr>) -> Vec<u8> 
 
 type Channel = (Box<dyn Write + Send>, Box<dyn Read + Send>);
 
-/// Connects the commands and the replies, and sends everything else that the JVM prints to `output`.
+/// Creates the streams for commands and replies, and redirects everything else that the JVM prints to `output`.
 fn connect(java: &mut Command, options: &Options, output: PipeWriter) -> io::Result<Channel> {
     java.stderr(output.try_clone()?);
     // Agents such as the debugger print to standard output. With user options, frames therefore use a socket, which is slower.
     #[cfg(unix)]
     if !options.variables().is_empty() {
-        let (ours, theirs) = std::os::unix::net::UnixStream::pair()?;
+        let (parent_socket, child_socket) = std::os::unix::net::UnixStream::pair()?;
         java.arg("socket")
-            .stdin(std::os::fd::OwnedFd::from(theirs))
+            .stdin(std::os::fd::OwnedFd::from(child_socket))
             .stdout(output);
-        return Ok((Box::new(ours.try_clone()?), Box::new(ours)));
+        return Ok((
+            Box::new(parent_socket.try_clone()?),
+            Box::new(parent_socket),
+        ));
     }
     let ((stdin, commands), (replies, stdout)) = (io::pipe()?, io::pipe()?);
     java.stdin(stdin).stdout(stdout);
@@ -86,7 +89,7 @@ pub(crate) struct Jvm {
     failure: Option<DriverError>,
     /// The temporary directory with the files of the JVM's nodes.
     _directory: TempDir,
-    /// Tokens whose reference counts show their other holders that the JVM is still running.
+    /// Held until the JVM is dropped. The launcher checks their reference counts to learn whether the JVM still runs.
     _leases: Vec<Arc<()>>,
 }
 
@@ -154,18 +157,18 @@ impl Jvm {
         self.child.wait()
     }
 
-    /// Kills the JVM after a failed transfer, and collects what is known about the reason.
+    /// Kills the JVM after a failed transfer, and builds an error from its exit status and output.
     fn diagnose(&mut self, error: &io::Error) -> DriverError {
         let (status, output) = match (self.output.recv_timeout(EXIT_TIMEOUT), self.kill()) {
             (Ok(mut output), Ok(status)) => {
-                // A socket may have been reset, which leaves nothing to add.
+                // Ignore errors: the socket may have been reset.
                 let _ = self.replies.read_to_end(&mut output);
                 (status.to_string(), output)
             }
             _ => (error.to_string(), self.replies.buffer().to_vec()),
         };
         let output = String::from_utf8_lossy(&output);
-        let mut parts = vec![reason(&output)];
+        let mut parts = vec![failure_reason(&output)];
         if parts[0].is_empty() {
             "it printed no reason; a machine that is short of memory kills processes, and --jobs limits the JVMs".clone_into(&mut parts[0]);
         } else if output.contains("UnsupportedClassVersionError") {
@@ -203,6 +206,6 @@ mod tests {
     #[test]
     fn the_failure_reason_omits_notices_and_stack_frames() {
         let output = "Picked up JAVA_TOOL_OPTIONS: -ea\nfirst\n\tat a.B.c(B.java:1)\n#\n# second\n";
-        assert_eq!(super::reason(output), "first; second");
+        assert_eq!(super::failure_reason(output), "first; second");
     }
 }

@@ -15,7 +15,7 @@ use crate::cache;
 use crate::class_log::ClassLogs;
 use crate::class_path::ClassPath;
 use crate::entry::is_logging_backend;
-use crate::jvm::{Jvm, NEEDS_JDK, reason};
+use crate::jvm::{Jvm, NEEDS_JDK, failure_reason};
 use crate::options::{self, JAVA_VARIABLES, Options};
 use crate::process::lock;
 
@@ -37,7 +37,7 @@ fn jdk_tool(name: &str) -> PathBuf {
     home.map_or(name.into(), |home| Path::new(&home).join("bin").join(name))
 }
 
-/// The file in which the JDK states its vendor and version.
+/// Reads the JDK's `release` file, which states its vendor and version.
 fn jdk_release() -> Option<Vec<u8>> {
     let java = jdk_tool("java").with_extension(std::env::consts::EXE_EXTENSION);
     let path = std::env::var_os("PATH").unwrap_or_default();
@@ -76,7 +76,7 @@ fn compile(directory: &Path) -> Result<(), DriverError> {
     let compiler_output = [output.stdout, output.stderr].concat();
     Err(DriverError(format!(
         "javac fails: {}; {NEEDS_JDK}",
-        reason(&String::from_utf8_lossy(&compiler_output))
+        failure_reason(&String::from_utf8_lossy(&compiler_output))
     )))
 }
 
@@ -86,7 +86,7 @@ static DEBUGGER_LEASE: Mutex<Option<Arc<()>>> = Mutex::new(None);
 /// Starts JVMs with the class path and options of one Kafka build.
 pub(crate) struct Launcher {
     pub(crate) class_path: ClassPath,
-    /// The compiled bridge.
+    /// The directory with the compiled bridge classes.
     bridge: PathBuf,
     options: Options,
     class_logs: Mutex<ClassLogs>,
@@ -125,7 +125,7 @@ impl Launcher {
     }
 
     fn java_class_path(&self) -> Result<OsString, DriverError> {
-        // Starting a logging framework takes longer than a run.
+        // Omit logging backends unless output is shown, because their startup takes longer than a simulation.
         let entries = self
             .class_path
             .paths()
@@ -148,7 +148,7 @@ impl Launcher {
 
     pub(crate) fn start(&self) -> Result<Jvm, DriverError> {
         self.class_path.check_unchanged()?;
-        // Kafka syncs its small files in a way that the bridge cannot turn off, which is slow on a real disk.
+        // Prefer a RAM disk, because the bridge cannot turn off Kafka's fsync of small files.
         let in_memory = TempDir::with_prefix_in("kraftsim-", "/dev/shm");
         let directory = in_memory
             .or_else(|_| TempDir::with_prefix("kraftsim-"))

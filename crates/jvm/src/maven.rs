@@ -7,7 +7,7 @@ use node::external::DriverError;
 
 use crate::{cache, version};
 
-/// The version that an entry of a class path names, such as `4.4.0`. A directory with that name takes precedence.
+/// Returns a class path entry as a version such as `4.4.0`; `None` if it is not a version, or a file with that name exists.
 pub(crate) fn version_in(entry: &Path) -> Option<&str> {
     let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     entry.to_str().filter(|text| {
@@ -24,7 +24,7 @@ pub(crate) fn would_fetch(version: &str) -> bool {
     version::base_of(version).is_ok() && cache::find(&folder_name(version)).is_none()
 }
 
-/// The directory with the jars of a release's server.
+/// Returns the directory with a release's server jars, and downloads them unless they are cached.
 pub(crate) fn release(version: &str) -> Result<PathBuf, DriverError> {
     version::base_of(version)?;
     Ok(cache::folder(&folder_name(version), |folder| fetch(version, folder))?.join("libs"))

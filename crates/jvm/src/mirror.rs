@@ -43,12 +43,12 @@ impl Tree {
     }
 }
 
-/// An operation that `Mirror.java` has reported.
+/// A file operation that `Mirror.java` has reported.
 #[derive(Debug)]
 pub(crate) struct Operation {
     pub(crate) tag: i64,
     pub(crate) path: String,
-    /// The appended bytes, or the new name.
+    /// The data of an append, or the target path of a rename.
     pub(crate) argument: Bytes,
     pub(crate) size: u64,
 }

@@ -1,9 +1,9 @@
 //! [`Options`]: combines kraftsim's default JVM options with the user's.
 
-const OPTIONS: &[&str] = &[
+const DEFAULT_OPTIONS: &[&str] = &[
     // The optimizing compiler needs more time than it saves in runs of up to a minute.
     "-XX:TieredStopAtLevel=1",
-    // The code that starts a node runs only a few times in each seed, and would be interpreted for the first minute.
+    // The code that starts a node runs only a few times per simulation, and would otherwise be interpreted for the first minute.
     "-XX:Tier0InvokeNotifyFreqLog=6",
     "-XX:Tier3InvocationThreshold=60",
     "-XX:Tier3MinInvocationThreshold=10",
@@ -73,13 +73,13 @@ impl Options {
         self.variables().contains(&KRAFTSIM_VARIABLE) || self.has_debugger()
     }
 
-    /// The command line. It omits the defaults with which the JVM would refuse an option of the user.
+    /// Returns the JVM arguments, without the defaults that conflict with the user's options.
     pub(crate) fn arguments(&self) -> Vec<&str> {
         let collectors = ["Serial", "Parallel", "G1", "Z", "Shenandoah", "Epsilon"]
             .map(|name| format!("-XX:+Use{name}GC"));
         let has_option =
             |prefix: &str| self.user_options().any(|option| option.starts_with(prefix));
-        let mut arguments = OPTIONS.to_vec();
+        let mut arguments = DEFAULT_OPTIONS.to_vec();
         if !collectors.iter().any(|collector| has_option(collector)) {
             arguments.push("-XX:+UseSerialGC");
         }

@@ -1,4 +1,4 @@
-//! [`Process`]: one node, or one call of the storage tool, in a JVM.
+//! Runs a simulated process, which is a Kafka node or one invocation of the storage tool, inside a shared JVM.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::RefUnwindSafe;
@@ -114,7 +114,7 @@ impl Process {
                 };
                 match reply.item().ok_or_else(malformed)? {
                     Item::End => return Ok(outputs),
-                    Item::Confirm => break command::disk_result(&result),
+                    Item::AwaitDiskResult => break command::disk_result(&result),
                     Item::Log(entry) => logs::add(self.logged_node, entry),
                     Item::Failure(message) => return Err(DriverError(message)),
                     Item::Hang(stack) => {

@@ -1,6 +1,6 @@
 //! Tests the Rust side against the recorded replies of a JVM with Kafka 4.4.0.
 //!
-//! With a directory of those jars in `KRAFTSIM_RECORD_JARS`, the first test records them again.
+//! To record the replies again, set `KRAFTSIM_RECORD_JARS` to a directory with the Kafka 4.4.0 jars and run the first test.
 
 use std::io::{Read as _, Write as _};
 use std::path::{Path, PathBuf};

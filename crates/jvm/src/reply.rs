@@ -18,11 +18,11 @@ use crate::mirror::Operation;
 #[derive(Debug)]
 pub(crate) enum Item {
     End,
-    /// The JVM waits for the result of the last operation.
-    Confirm,
-    /// The bridge has failed.
+    /// The JVM waits for the simulated result of the last disk operation.
+    AwaitDiskResult,
+    /// The Java code that drives Kafka has failed with this message.
     Failure(String),
-    /// The step does not end, and the JVM exits. The text has the top of the stack.
+    /// Kafka's code hangs, and the JVM exits. The string holds the top stack frames.
     Hang(String),
     Log(LogEntry),
     Disk(Operation),
@@ -105,7 +105,7 @@ impl Reader {
                 text: self.string()?,
             }),
             0 => Item::End,
-            1 => Item::Confirm,
+            1 => Item::AwaitDiskResult,
             2 => Item::Failure(self.string()?),
             3 => Item::Hang(self.string()?),
             4 => Item::Disk(Operation {

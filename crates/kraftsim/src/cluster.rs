@@ -19,7 +19,7 @@ use simulator::scenario::{Command, Problem, parse_command};
 
 pub use self::typed::{Action, Error, Request, Response, State, Target};
 
-/// How long a step of a roll, or a request, may take.
+/// The timeout of an admin request, and of each wait in a rolling restart.
 const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A simulated cluster of controllers, driven from Rust.
@@ -101,7 +101,7 @@ impl Cluster {
 
     // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
-    /// Executes commands of the scenario language, one per line, and returns what they print.
+    /// Executes commands of the scenario language, one per line, and returns their output.
     ///
     /// # Errors
     /// If a command is not understood or impossible, an expectation fails, a wait times out, or the condition of an earlier
@@ -113,10 +113,10 @@ impl Cluster {
             .map_err(|problem| problem.with_line(commands))
     }
 
-    /// Lets [`Self::execute`] name a release that runs real Kafka jars. Methods that take a release call this themselves.
+    /// Lets [`Self::execute`] name a release that runs real Kafka jars. Methods that take a release bind it automatically.
     ///
     /// # Errors
-    /// If that name is already bound to other jars.
+    /// If the release's name is already bound to other jars.
     pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
         self.session.run_mut().bind(release)
     }

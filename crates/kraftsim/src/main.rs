@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use kraftsim::{Console, Style};
 use mimalloc::MiMalloc;
 
-/// Simulations make and drop many small values. This allocator makes random runs 10 % faster than that of glibc.
+/// Simulations allocate many small values, and run 10 % faster with mimalloc than with glibc's allocator.
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 

@@ -59,7 +59,7 @@ pub(crate) fn play_with_jars(text: &str, jars: &[Release]) -> Result<ScenarioOut
 ///
 /// # Errors
 ///
-/// As [`play`].
+/// Fails in the same cases as [`play`].
 pub fn judge(text: &str) -> Result<Judgement, Problem> {
     let mut outcome = play(text)?;
     ScenarioInputs::new(&parse(text)?, &Options::default(), &InputFiles::new())

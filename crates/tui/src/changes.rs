@@ -40,30 +40,30 @@ pub(super) fn lines(replay: &Replay, stop: usize) -> Vec<String> {
     lines
 }
 
-/// The comments between the previous command with a stop and this command. Lines of the same comment are one paragraph.
+/// Returns the scenario comments between the previous stop and `stop`. Adjacent comment lines are joined into one paragraph.
 fn preceding_comments(replay: &Replay, stop: usize) -> Vec<String> {
     let from = stop
         .checked_sub(1)
         .map_or(0, |before| replay.line(before) + 1);
     let mut paragraphs: Vec<String> = Vec::new();
-    let mut continues = false;
+    let mut follows_comment = false;
     for line in replay.text.lines().take(replay.line(stop)).skip(from) {
         let line = replay.redact(line);
         let comment = line.trim_start().strip_prefix('#').map(str::trim);
         match (comment, paragraphs.last_mut()) {
-            (Some(comment), Some(last)) if continues && !comment.starts_with("Source:") => {
+            (Some(comment), Some(last)) if follows_comment && !comment.starts_with("Source:") => {
                 last.push(' ');
                 last.push_str(comment);
             }
             (Some(comment), _) => paragraphs.push(comment.to_owned()),
             (None, _) => {}
         }
-        continues = comment.is_some();
+        follows_comment = comment.is_some();
     }
     paragraphs
 }
 
-/// The new lines of the metadata image and of the files, for each node of the stop.
+/// Returns the lines of the metadata image and of the file listing that changed at `stop`, for each node involved.
 fn differences(replay: &Replay, stop: usize) -> Vec<String> {
     let Some(before) = replay.state_before(stop) else {
         return Vec::new();

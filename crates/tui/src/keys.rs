@@ -36,7 +36,7 @@ const KEYS: &[(&str, &str)] = &[
     ("q", "quit; with unsaved changes, press it twice"),
 ];
 
-/// The symbols on the screen.
+/// The legend of the screen symbols, as `?` shows it.
 const SYMBOLS: &[(&str, &str)] = &[
     ("L3a", "leader of epoch 3, with an active controller"),
     (
@@ -65,13 +65,17 @@ pub(super) fn handle_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
     }
     match &mut stepper.mode {
         Mode::Run => return handle_main_view_key(stepper, key),
-        Mode::Page { lines, from, .. } => {
+        Mode::Page {
+            lines,
+            scroll_offset,
+            ..
+        } => {
             let last = lines.len().saturating_sub(1);
             match key.code {
-                KeyCode::Up => *from = from.saturating_sub(1),
-                KeyCode::Down => *from = (*from + 1).min(last),
-                KeyCode::PageUp => *from = from.saturating_sub(10),
-                KeyCode::PageDown => *from = (*from + 10).min(last),
+                KeyCode::Up => *scroll_offset = scroll_offset.saturating_sub(1),
+                KeyCode::Down => *scroll_offset = (*scroll_offset + 1).min(last),
+                KeyCode::PageUp => *scroll_offset = scroll_offset.saturating_sub(10),
+                KeyCode::PageDown => *scroll_offset = (*scroll_offset + 10).min(last),
                 _ => stepper.mode = Mode::Run,
             }
         }
@@ -137,11 +141,11 @@ fn handle_main_view_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
 fn handle_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exit> {
     let line = stepper.replay.line(stepper.cursor);
     match letter {
-        'n' => (0..times).for_each(|_| stepper.next_of_node()),
-        'N' => (0..times).for_each(|_| stepper.previous_of_node()),
-        'r' => (0..times).for_each(|_| stepper.next_role()),
+        'n' => (0..times).for_each(|_| stepper.next_node_event()),
+        'N' => (0..times).for_each(|_| stepper.previous_node_event()),
+        'r' => (0..times).for_each(|_| stepper.next_role_change()),
         'v' => stepper.next_violation(),
-        'm' => stepper.shows_messages = !stepper.shows_messages,
+        'm' => stepper.shows_network_messages = !stepper.shows_network_messages,
         'u' => stepper.open_prompt(Prompt::Condition),
         ':' => stepper.open_prompt(Prompt::Command),
         'e' => stepper.open_prompt(Prompt::Line(line)),
@@ -164,7 +168,7 @@ fn event_details(stepper: &Stepper) -> Mode {
     Mode::Page {
         title: stepper.replay.headline(stepper.cursor).1,
         lines: super::changes::lines(&stepper.replay, stepper.cursor),
-        from: 0,
+        scroll_offset: 0,
     }
 }
 
@@ -176,6 +180,6 @@ fn help() -> Mode {
     Mode::Page {
         title: "Keys and symbols".to_owned(),
         lines,
-        from: 0,
+        scroll_offset: 0,
     }
 }

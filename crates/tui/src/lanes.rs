@@ -37,10 +37,11 @@ impl fmt::Display for Lane {
 pub(super) struct Lanes(Vec<(NodeId, Vec<(usize, Lane)>)>);
 
 impl Lanes {
-    pub(super) fn of(history: &History) -> Self {
-        let nodes = history.outcome().left.iter();
-        let mut lanes: Vec<(NodeId, Vec<(usize, Lane)>)> =
-            nodes.map(|state| (state.node, vec![(0, DOWN)])).collect();
+    pub(super) fn from_history(history: &History) -> Self {
+        let final_states = history.outcome().left.iter();
+        let mut lanes: Vec<(NodeId, Vec<(usize, Lane)>)> = final_states
+            .map(|state| (state.node, vec![(0, DOWN)]))
+            .collect();
         for (number, stop) in history.stops().iter().enumerate() {
             for entry in &history.outcome().journal[stop.entries.clone()] {
                 let lane = lanes.iter_mut().find(|(id, _)| Some(*id) == entry.node);
@@ -66,7 +67,7 @@ impl Lanes {
         states[later - 1].1
     }
 
-    /// Whether a node has another role or epoch after this stop than before.
+    /// Whether the state of any node changes at `stop`.
     pub(super) fn changes_at(&self, stop: usize) -> bool {
         let mut nodes = self.0.iter();
         nodes.any(|(_, states)| {

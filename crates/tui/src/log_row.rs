@@ -1,4 +1,4 @@
-//! [`LogRow`]: the metadata log of one node, for the grid of all logs.
+//! Summarizes a node's metadata log as one row of the debugger's log view.
 
 use engine::observer::batches;
 use raft_log::batch::Batch;
@@ -7,7 +7,7 @@ use raft_log::leader_epochs::{EpochEntry, LeaderEpochs};
 use records::{NodeId, OffsetAndEpoch};
 use world::Machine;
 
-/// The offsets of a log, with the epoch of each of them.
+/// The offset range of a log, with the leader epoch of each offset.
 pub(super) struct LogRow {
     pub(super) node: NodeId,
     pub(super) start: i64,
@@ -20,7 +20,7 @@ pub(super) struct LogRow {
 }
 
 impl LogRow {
-    pub(super) fn of(machine: &Machine) -> Self {
+    pub(super) fn from_machine(machine: &Machine) -> Self {
         let mut checkpoints: Vec<OffsetAndEpoch> = machine
             .disk()
             .files_in(machine.partition_dir())
@@ -65,7 +65,7 @@ impl LogRow {
     }
 
     /// The symbol after `offset`: `|` at the high watermark, `:` at the end of a snapshot, and otherwise a space.
-    pub(super) fn mark(&self, offset: i64) -> &'static str {
+    pub(super) fn marker(&self, offset: i64) -> &'static str {
         if self.high_watermark == Some(offset + 1) {
             "|"
         } else if self.checkpoints.iter().any(|id| id.offset == offset + 1) {

@@ -17,7 +17,7 @@ use super::lanes::Lanes;
 
 /// A finished run. A *stop* is a point in it at which the debugger can pause; methods take its index.
 pub(super) struct Replay {
-    /// The text without the output of the commands.
+    /// The scenario text, without its expected output lines.
     pub(super) text: String,
     pub(super) scenario: Scenario,
     pub(super) history: History,
@@ -48,7 +48,7 @@ impl Replay {
             .attribute(&mut judgement, history.outcome().events);
         Ok(Replay {
             judgement,
-            lanes: Lanes::of(&history),
+            lanes: Lanes::from_history(&history),
             id_placeholders: history.state(last).placeholders().clone(),
             text,
             scenario,
@@ -98,7 +98,7 @@ impl Replay {
     }
 
     /// Whether the stop is still listed when network messages are hidden.
-    pub(super) fn has_more_than_messages(&self, stop: usize) -> bool {
+    pub(super) fn has_non_network_events(&self, stop: usize) -> bool {
         let entries = self.entries(stop);
         entries.is_empty() || entries.iter().any(|entry| importance(entry) > 0)
     }
@@ -120,7 +120,7 @@ impl Replay {
         })
     }
 
-    /// The node of the most important entry of a stop, and the text for it.
+    /// Returns the node of a stop's most important journal entry, and a one-line summary of the stop.
     pub(super) fn headline(&self, stop: usize) -> (Option<NodeId>, String) {
         let entries = self.entries(stop);
         // `max_by_key` returns the last of several equal entries.

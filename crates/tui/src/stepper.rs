@@ -20,9 +20,9 @@ use super::replay::Replay;
 pub(super) enum Prompt {
     /// A scenario command to execute at the current event.
     Command,
-    /// The new text of a line, counted from 0.
+    /// The replacement text for the scenario line with this zero-based index.
     Line(usize),
-    /// A condition for the next stop.
+    /// A condition to run to.
     Condition,
     /// The name of a new file.
     File,
@@ -30,13 +30,13 @@ pub(super) enum Prompt {
 
 /// The view that is displayed below the header.
 pub(super) enum Mode {
-    /// The logs and the changes.
+    /// The main view, with the event list, the logs and the details of the current event.
     Run,
     /// A scrollable page of text.
     Page {
         title: String,
         lines: Vec<String>,
-        from: usize,
+        scroll_offset: usize,
     },
     /// The text of the scenario, with a selected line.
     Text {
@@ -52,18 +52,16 @@ pub(super) struct Stepper {
     pub(super) replay: Replay,
     /// The index of the current stop, a point at which the debugger can pause.
     pub(super) cursor: usize,
-    /// The selected node, by its position in the lanes.
+    /// The index of the selected node.
     pub(super) node: usize,
-    pub(super) shows_messages: bool,
+    pub(super) shows_network_messages: bool,
     pub(super) mode: Mode,
     /// The status message after the last key press.
     pub(super) message: String,
-    /// The repeat count for the next key.
     pub(super) repeat_count: usize,
     loader: Loader,
-    /// The undo history: earlier texts, with their stops.
+    /// The undo history: earlier scenario texts, each with its cursor.
     undo_stack: Vec<(String, usize)>,
-    /// The last saved text.
     saved_text: String,
     /// Whether the last key tried to quit with unsaved changes.
     pub(super) quit_pending: bool,
@@ -87,7 +85,7 @@ impl Stepper {
             replay,
             cursor: 0,
             node: 0,
-            shows_messages: false,
+            shows_network_messages: false,
             mode: Mode::Run,
             message: message.to_owned(),
             repeat_count: 0,
@@ -98,7 +96,7 @@ impl Stepper {
 
     /// Whether a stop is in the list of events.
     pub(super) fn is_visible(&self, stop: usize) -> bool {
-        self.shows_messages || self.replay.has_more_than_messages(stop)
+        self.shows_network_messages || self.replay.has_non_network_events(stop)
     }
 
     /// The visible stops after the current one.
@@ -106,7 +104,7 @@ impl Stepper {
         (self.cursor + 1..self.replay.stops().len()).filter(move |stop| self.is_visible(*stop))
     }
 
-    /// The stops in the list before the current one, the nearest first.
+    /// The visible stops before the current one, the nearest first.
     pub(super) fn earlier_stops(&self) -> impl Iterator<Item = usize> {
         (0..self.cursor)
             .rev()
@@ -131,7 +129,7 @@ impl Stepper {
         self.cursor = self.replay.stops().len() - 1;
     }
 
-    pub(super) fn selected(&self) -> NodeId {
+    pub(super) fn selected_node(&self) -> NodeId {
         let mut nodes = self.replay.lanes.nodes();
         nodes.nth(self.node).expect("a scenario has nodes")
     }
@@ -144,23 +142,23 @@ impl Stepper {
         std::mem::replace(&mut self.replay, replay)
     }
 
-    pub(super) fn next_of_node(&mut self) {
-        let node = self.selected();
+    pub(super) fn next_node_event(&mut self) {
+        let node = self.selected_node();
         let target = self
             .later_stops()
             .find(|stop| self.replay.involves_node(*stop, node));
         self.jump_to(target, &format!("later event of node {node}"));
     }
 
-    pub(super) fn previous_of_node(&mut self) {
-        let node = self.selected();
+    pub(super) fn previous_node_event(&mut self) {
+        let node = self.selected_node();
         let target = self
             .earlier_stops()
             .find(|stop| self.replay.involves_node(*stop, node));
         self.jump_to(target, &format!("earlier event of node {node}"));
     }
 
-    pub(super) fn next_role(&mut self) {
+    pub(super) fn next_role_change(&mut self) {
         let target = self
             .later_stops()
             .find(|stop| self.replay.lanes.changes_at(*stop));
@@ -212,8 +210,8 @@ impl Stepper {
         }
     }
 
-    /// Runs a query such as `log 1`, or inserts a command into the scenario. In the middle of another command, the new line uses
-    /// `after step`.
+    /// Runs a query such as `log 1`, or inserts a command into the scenario. If the cursor is in the middle of a command,
+    /// the new command is scheduled with an `after step N` prefix.
     fn command(&mut self, text: &str) -> Result<Mode, String> {
         let command = parse_command(text).map_err(|problem| describe(&problem))?;
         let stop = self.replay.stops()[self.cursor].clone();
@@ -251,7 +249,7 @@ impl Stepper {
             return Ok(Mode::Page {
                 title: text.trim().to_owned(),
                 lines: inspect(&run, &query),
-                from: 0,
+                scroll_offset: 0,
             });
         }
         self.apply_edit(&new_text)?;

@@ -1,4 +1,4 @@
-//! Draws the stepper: the events with a lane for each node, the grid of the logs, and the changes of the current event.
+//! Draws the debugger: the event list with a column (lane) for each node, the grid of the logs, and the changes of the current event.
 
 mod events;
 mod logs;
@@ -33,15 +33,19 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
     draw_header(frame, header, stepper);
     match &stepper.mode {
         Mode::Run | Mode::Prompt(..) => draw_run(frame, body, stepper),
-        Mode::Page { title, lines, from } => {
+        Mode::Page {
+            title,
+            lines,
+            scroll_offset,
+        } => {
             let [top, rest] = split_rows(body, [1, 0]);
             frame.render_widget(title_bar(title, top.width), top);
-            let lines = wrap_lines(lines.iter().skip(*from), rest.width);
+            let lines = wrap_lines(lines.iter().skip(*scroll_offset), rest.width);
             frame.render_widget(Paragraph::new(lines), rest);
         }
         Mode::Text { line } => draw_text(frame, body, stepper, *line),
     }
-    // A long error covers the end of the body, whose layout needs a minimum height.
+    // Draw a long error over the body instead of shrinking the body, which needs a minimum height.
     let height = error.len().min(usize::from(body.height)) as u16;
     let error_area = Rect::new(area.x, area.bottom() - 1 - height, area.width, height);
     frame.render_widget(Clear, error_area);
@@ -58,7 +62,6 @@ fn split_rows<const N: usize>(area: Rect, heights: [u16; N]) -> [Rect; N] {
     Layout::vertical(heights.map(constraint)).areas(area)
 }
 
-/// A line with a title above a part of the screen.
 fn title_bar(title: &str, width: u16) -> Line<'static> {
     let title = format!("── {title} ");
     let rest = usize::from(width).saturating_sub(title.chars().count());
@@ -103,7 +106,7 @@ fn draw_run(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     frame.render_widget(Paragraph::new(lines), bottom);
 }
 
-/// Breaks long lines between words. Columns in short lines stay as they are.
+/// Breaks long lines between words. Short lines keep their spacing.
 fn wrap_lines<'a>(lines: impl Iterator<Item = &'a String>, width: u16) -> Vec<Line<'static>> {
     let options = textwrap::Options::new(usize::from(width) - 1)
         .word_splitter(textwrap::WordSplitter::NoHyphenation);
@@ -124,8 +127,8 @@ fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) 
         .skip(from)
         .take(capacity)
         .map(|(number, line)| {
-            let mark = if number == current { '>' } else { ' ' };
-            let line = Line::from(format!("{mark}{:>4}  {line}", number + 1));
+            let marker = if number == current { '>' } else { ' ' };
+            let line = Line::from(format!("{marker}{:>4}  {line}", number + 1));
             if number == selected {
                 line.reversed()
             } else {

@@ -1,4 +1,4 @@
-//! Serializes the distinct batches of a run, with their records, bytes and field names.
+//! Serializes the distinct batches of a run, with their records, bytes and field names, for the HTML report.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,18 +21,18 @@ use crate::{MappedSlice, redact};
 pub(crate) struct Batches {
     indexes: BTreeMap<Bytes, usize>,
     list: Vec<InternedBatch>,
-    /// Set if the run loads files. Otherwise the simulator made all data, which is small and holds no real secret.
+    /// The size limits. `None` if the run loads no real files, because simulated data is small and needs no redaction.
     budget: Option<Budget>,
     omissions: BTreeSet<Omission>,
 }
 
 struct InternedBatch {
     batch: Batch,
-    /// Whether the page gets the records. Otherwise it gets only the header.
+    /// Whether the report includes the records, rather than only the batch header.
     has_records: bool,
 }
 
-/// The structured content of a batch that the page's scripts use.
+/// The structured content of a batch that the report's scripts use.
 #[derive(Serialize)]
 #[serde(untagged, rename_all_fields = "camelCase")]
 enum BatchAttributes {
@@ -46,7 +46,7 @@ enum BatchAttributes {
 }
 
 impl InternedBatch {
-    fn facts(&self) -> Option<BatchAttributes> {
+    fn attributes(&self) -> Option<BatchAttributes> {
         let control = self.batch.is_control();
         if control {
             let records = self.batch.control_records().unwrap_or_default();
@@ -153,7 +153,7 @@ impl Batches {
         std::mem::take(&mut self.omissions)
     }
 
-    /// The fields of a header, each with its position and its size.
+    /// The layout of a batch header, as the position, size and name of each field.
     pub(crate) fn header(&self) -> Vec<impl Serialize> {
         let fields = self
             .list
@@ -190,11 +190,11 @@ impl Batches {
         )
     }
 
-    /// The typed content of the batches that have any, by their index.
-    pub(crate) fn facts(&self) -> BTreeMap<usize, impl Serialize> {
+    /// The attributes of each batch that has any, by batch index.
+    pub(crate) fn attributes(&self) -> BTreeMap<usize, impl Serialize> {
         let indexed = self.list.iter().enumerate();
         indexed
-            .filter_map(|(index, entry)| Some((index, entry.facts()?)))
+            .filter_map(|(index, entry)| Some((index, entry.attributes()?)))
             .collect()
     }
 
@@ -252,20 +252,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn secret_bytes_are_not_on_the_page() {
+    fn secret_bytes_are_not_in_the_report() {
         // UserScramCredentialRecord of alice: mechanism 1, salt `salty`, two keys, 4096 iterations.
         let value = b"\x01\x0b\x00\x06alice\x01\x06salty\x04key\x04yek\x00\x00\x10\x00\x00";
         let mut builder = BatchBuilder::data(0, 1, 0);
         builder.append_value(value);
         let mut batches = Batches::default();
         batches.intern(&builder.finish());
-        let page = serde_json::to_value(batches.bytes()).expect("it is JSON");
-        let bytes = page[0][0].as_str().expect("bytes are base64");
+        let output = serde_json::to_value(batches.bytes()).expect("it is JSON");
+        let bytes = output[0][0].as_str().expect("bytes are base64");
         let bytes = BASE64_STANDARD.decode(bytes).expect("bytes are base64");
         let contains = |text: &[u8]| bytes.windows(text.len()).any(|window| window == text);
         assert!(contains(b"alice"));
         assert!(!contains(b"salty") && !contains(b"key") && !contains(b"yek"));
-        assert!(page[0][2].to_string().contains("(redacted)"));
+        assert!(output[0][2].to_string().contains("(redacted)"));
     }
 
     #[test]

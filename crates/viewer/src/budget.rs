@@ -1,4 +1,4 @@
-//! Bounds the size of a report on real directories, whose logs have millions of batches.
+//! Limits the size of an HTML report for real log directories, which can have millions of batches.
 
 use engine::observer::{JournalEntry, JournalEvent};
 
@@ -9,16 +9,16 @@ pub(crate) const MAX_LISTED_BATCHES: usize = 200;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Budget {
     pub(crate) events: usize,
-    /// The number of batches after which files are no longer split into batches.
+    /// The maximum number of batches. Further batches in files are listed only by their total size.
     pub(crate) batches: usize,
-    /// The size of the batches that are decoded. Their fields take about twenty times as much as JSON.
+    /// The maximum total size of the batches that are decoded. The JSON of a decoded batch is about twenty times larger than the batch.
     pub(crate) decoded_bytes: usize,
-    /// The size of the loaded files that are embedded, so that the page can run the scenario again.
+    /// The maximum total size of the input files that are embedded so that the report can rerun the scenario.
     pub(crate) file_bytes: usize,
 }
 
 impl Budget {
-    /// An equal share for each of the runs that load files.
+    /// Divides a report's total limits equally among `runs` runs.
     pub(crate) fn shared_by(runs: usize) -> Self {
         let runs = runs.max(1);
         Budget {
@@ -29,7 +29,7 @@ impl Budget {
         }
     }
 
-    /// The indexes of the events that fit. Events of `MAX_IMPORTANCE`, such as role changes, and those in `required` always stay.
+    /// Returns the indexes of the events to include. Events of `MAX_IMPORTANCE` and the indexes in `required` are always included.
     pub(crate) fn select(self, journal: &[JournalEntry], required: &[usize]) -> Vec<usize> {
         let is_append = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Appended(_));
         let bursts = journal.chunk_by(|a, b| a.node == b.node && is_append(a) && is_append(b));
@@ -54,7 +54,7 @@ const MAX_IMPORTANCE: u8 = 3;
 
 fn importance(event: &JournalEvent) -> u8 {
     match event {
-        JournalEvent::Saw(_) => 0,
+        JournalEvent::Saw(_) => 0, // A network message or a disk operation.
         JournalEvent::Callback(..) => 1,
         JournalEvent::Appended(_) | JournalEvent::HighWatermark(_) => 2,
         _ => MAX_IMPORTANCE,
@@ -91,10 +91,13 @@ mod tests {
             find(|event| matches!(event, JournalEvent::Appended(_))),
             find(|event| matches!(event, JournalEvent::Active(..))),
         ];
-        let kept = |selected: Vec<usize>| events.map(|index| selected.contains(&index));
+        let are_included = |selected: Vec<usize>| events.map(|index| selected.contains(&index));
         assert_eq!(select(journal.len(), &[]).len(), journal.len());
-        assert_eq!(kept(select(journal.len() - 1, &[])), [false, true, true]);
-        assert_eq!(kept(select(0, &[])), [false, false, true]);
-        assert_eq!(kept(select(0, &events[..1])), [true, false, true]);
+        assert_eq!(
+            are_included(select(journal.len() - 1, &[])),
+            [false, true, true]
+        );
+        assert_eq!(are_included(select(0, &[])), [false, false, true]);
+        assert_eq!(are_included(select(0, &events[..1])), [true, false, true]);
     }
 }

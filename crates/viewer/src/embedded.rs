@@ -1,4 +1,4 @@
-//! Embeds the files that a scenario loads into its HTML report, so that the page can rerun the scenario.
+//! Embeds the files that a scenario loads into its HTML report, so that the report can rerun the scenario.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ pub enum Embedding {
     /// Credentials are masked.
     #[default]
     Redacted,
-    /// Byte for byte, with all credentials.
+    /// The files are unchanged, and include all credentials.
     Verbatim,
 }
 
@@ -47,13 +47,13 @@ impl Omission {
 pub(crate) type EncodedFiles<'a> = BTreeMap<&'a str, Vec<(&'a str, String)>>;
 
 impl Embedding {
-    /// Encodes all files or none, because a run on a subset would mislead.
+    /// Encodes the files as base64. Fails unless all of them can be embedded, because a rerun on a subset would be misleading.
     pub(crate) fn encode(
         self,
-        loaded: &BTreeMap<String, Files>,
+        loaded_files: &BTreeMap<String, Files>,
         max_bytes: usize,
     ) -> Result<EncodedFiles<'_>, Omission> {
-        let sizes = loaded
+        let sizes = loaded_files
             .values()
             .flatten()
             .map(|(name, content)| name.len() + content.len());
@@ -61,7 +61,7 @@ impl Embedding {
             return Err(Omission::LargeFiles);
         }
         let mut encoded = EncodedFiles::new();
-        for (path, files) in loaded {
+        for (path, files) in loaded_files {
             let list = encoded.entry(path).or_default();
             for (name, content) in files {
                 let content = match self {

@@ -11,10 +11,10 @@ use world::{STOP_TIMEOUT, TraceEvent};
 
 use crate::batches::{Batches, to_i64};
 
-/// Converts events one after the other. An event is `[microseconds, node, kind, …]`; node 0 means the whole cluster.
+/// Encodes events in chronological order. An event is `[microseconds, node, kind, …]`; node 0 means the whole cluster.
 ///
-/// To need less space, the time is counted from the event before, and the kind is an index in [`Self::names`], like the last text
-/// of a message, a disk operation or a callback. The script `runs.js` reverses this.
+/// To save space, times are delta-encoded and strings are interned: the kind, message type, file path and callback text are
+/// indexes into [`Self::names`]. The script `runs.js` decodes the events.
 #[derive(Debug, Default)]
 pub(crate) struct EventEncoder {
     previous_micros: u64,
@@ -31,9 +31,9 @@ impl EventEncoder {
         if let Value::Array(details) = details(&entry.what, batches) {
             event.extend(details);
         }
-        if let Some(facts) = facts(entry) {
+        if let Some(attributes) = attributes(entry) {
             event.resize(ATTRIBUTES_INDEX, Value::Null);
-            event.push(json!(facts));
+            event.push(json!(attributes));
         }
         let has_name = matches!(
             entry.what,
@@ -48,7 +48,7 @@ impl EventEncoder {
         event.into()
     }
 
-    /// The texts that events name by their index.
+    /// Returns the interned strings, in index order.
     pub(crate) fn names(self) -> Vec<String> {
         self.names
     }
@@ -107,7 +107,7 @@ enum ActionAttributes {
     Reconfigure,
 }
 
-fn facts(entry: &JournalEntry) -> Option<EventAttributes> {
+fn attributes(entry: &JournalEntry) -> Option<EventAttributes> {
     Some(match (&entry.what, &entry.data) {
         (JournalEvent::Callback(_, Callback::Commit(first, last)), _) => EventAttributes::Commit {
             first: *first,
@@ -142,7 +142,7 @@ fn facts(entry: &JournalEntry) -> Option<EventAttributes> {
     })
 }
 
-/// Parses a scenario command into the attributes from which the page derives clean shutdowns and phases; `None` for other commands.
+/// Parses a scenario command into the attributes from which the report derives clean shutdowns and phases; `None` for other commands.
 fn action(command: &str) -> Option<ActionAttributes> {
     let Ok(Command::Action(action)) = parse_command(command) else {
         return None;

@@ -1,4 +1,4 @@
-//! The functions that the page calls. The page writes a request to the address from [`input`], calls [`run`], and reads
+//! The WebAssembly exports. The HTML report writes a request to the address from [`input`], calls [`run`], and reads
 //! the response from the address from [`output`].
 #![allow(
     unsafe_code,

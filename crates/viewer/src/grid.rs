@@ -10,7 +10,7 @@ pub struct Grid {
     pub rows: Vec<GridRow>,
 }
 
-/// A release that formatted the directories, with a cell for each release that runs on them.
+/// A table row. It is named after the release that formatted the log directories, and has a cell for each release that runs on them.
 #[derive(Clone, Debug, Serialize)]
 pub struct GridRow {
     pub name: String,
@@ -26,6 +26,6 @@ pub struct GridCell {
     pub below: &'static str,
     /// A one-line description of the result.
     pub detail: String,
-    /// The index of the run on the page.
+    /// The index of the run in the report.
     pub run: usize,
 }

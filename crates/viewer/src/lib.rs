@@ -1,4 +1,4 @@
-//! Shows runs on an interactive page: one HTML file that needs no network.
+//! Writes interactive reports of simulation runs. A report is one HTML page that works offline.
 //!
 //! [`Recording`] converts a run to data, and [`write()`] writes a page with this data. The source of the page is plain HTML,
 //! CSS and JavaScript in `page/`. If the page contains the simulator as a WebAssembly module, the reader can change a scenario
@@ -7,42 +7,42 @@
 //!
 //! ```
 //! let request = r#"{"text": "controllers 1\nformat 1\nstart 1\nrun 5s\n", "release": "4.4.0"}"#;
-//! let run: serde_json::Value = serde_json::from_str(&viewer::answer(request))?;
-//! assert_eq!(run["held"], true);
+//! let run: serde_json::Value = serde_json::from_str(&viewer::handle_request(request))?;
+//! assert_eq!(run["held"], true); // The run passed.
 //! # Ok::<(), serde_json::Error>(())
 //! ```
 
-mod answer;
 mod batches;
 mod budget;
 mod compat;
-mod each;
 mod embedded;
 mod events;
 #[cfg(target_arch = "wasm32")]
 mod exports;
 mod grid;
+mod mapped_slice;
 mod recording;
 mod redact;
 mod report;
+mod request;
 mod saved;
 mod verdict;
 
 use std::io::{self, BufWriter, Write};
 
-pub use answer::handle_request;
 use base64::prelude::BASE64_STANDARD;
 use base64::write::EncoderWriter;
-pub use each::MappedSlice;
 pub use embedded::Embedding;
 use engine::playback::{Options, States};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 pub use grid::{Grid, GridCell, GridRow};
-use recording::PageRun;
+pub use mapped_slice::MappedSlice;
 pub use recording::Recording;
+use recording::ReportRun;
 use releases::{KNOWN_BUGS, Release};
 pub use report::Report;
+pub use request::handle_request;
 pub use saved::with_options;
 use serde::Serialize;
 pub use verdict::{Status, Verdict};
@@ -64,7 +64,7 @@ const PAGE: &str = include_str!("../page/page.html");
 const STYLE: &str = include_str!("../page/page.css");
 /// The compressed WebAssembly module as base64; empty if the build has no module.
 const SIMULATOR: &str = include_str!(concat!(env!("OUT_DIR"), "/simulator"));
-/// The scripts of the page. Each of them uses only earlier ones.
+/// The scripts of the page, in dependency order.
 const SCRIPTS: [&str; 20] = [
     include_str!("../page/basics.js"),
     include_str!("../page/runs.js"),
@@ -88,7 +88,7 @@ const SCRIPTS: [&str; 20] = [
     include_str!("../page/main.js"),
 ];
 
-/// The options with which a scenario must run, so that a page can show everything.
+/// The options with which a scenario must run, so that all data for a report is recorded.
 pub fn options() -> Options {
     Options {
         detail: TraceOptions {
@@ -106,7 +106,7 @@ pub fn has_simulator() -> bool {
     !SIMULATOR.is_empty()
 }
 
-/// A scenario that the reader of a playground can run.
+/// A scenario in a playground, which is a page that runs its scenarios in the browser.
 #[derive(Clone, Debug, Serialize)]
 pub struct PlaygroundScenario {
     /// The name of the scenario file.
@@ -136,9 +136,9 @@ impl Report<'_> {
         let runs_with_files = runs.iter().filter(|run| !run.loaded.is_empty()).count();
         let runs: Vec<_> = runs
             .iter()
-            .map(|run| run.to_page_run(self, runs_with_files))
+            .map(|run| run.to_report_run(self, runs_with_files))
             .collect();
-        let summaries: Vec<_> = runs.iter().map(PageRun::summary).collect();
+        let summaries: Vec<_> = runs.iter().map(ReportRun::summary).collect();
         let page_index = page_index(summaries.as_slice(), self.grids, self.made_by);
         write_page(out, self.verdict, &page_index, |out| {
             runs.iter().enumerate().try_for_each(|(number, run)| {
@@ -150,7 +150,7 @@ impl Report<'_> {
     }
 }
 
-/// Writes a page without runs. The page makes them from the scenarios, so this build must include the simulator: see [`has_simulator`].
+/// Writes a playground page. The build must include the simulator: see [`has_simulator`].
 pub fn write_playground(out: &mut impl Write, scenarios: &[PlaygroundScenario]) -> io::Result<()> {
     write_page(out, None, &page_index(scenarios, &[], None), |_| Ok(()))
 }
@@ -187,7 +187,8 @@ fn write_page<W: Write>(
 struct PageIndex<'a, R> {
     runs: &'a [R],
     releases: Vec<&'a str>,
-    quirks: Vec<(&'a str, &'a str)>,
+    #[serde(rename = "quirks")]
+    known_bugs: Vec<(&'a str, &'a str)>,
     grids: &'a [Grid],
     made_by: Option<&'a str>,
 }
@@ -200,7 +201,7 @@ fn page_index<'a, R>(
     PageIndex {
         runs,
         releases: Release::ALL.map(Release::name).into(),
-        quirks: KNOWN_BUGS.iter().map(|bug| (bug.id, bug.summary)).collect(),
+        known_bugs: KNOWN_BUGS.iter().map(|bug| (bug.id, bug.summary)).collect(),
         grids,
         made_by,
     }

@@ -22,7 +22,7 @@ use crate::events::EventEncoder;
 use crate::saved::{Download, DownloadError};
 use crate::{MappedSlice, Report, Status};
 
-/// A run of a scenario, in the format that the page reads. `EventEncoder` encodes the events. An event refers to a batch by
+/// A run of a scenario, in the format that the report reads. `EventEncoder` encodes the events. An event refers to a batch by
 /// its index in `batches`. A change of a file or of the metadata is `[event, node, kind, …]`.
 #[derive(Clone, Copy, Debug)]
 pub struct Recording<'a> {
@@ -32,19 +32,19 @@ pub struct Recording<'a> {
     pub text: &'a str,
     pub scenario: &'a Scenario,
     pub outcome: &'a ScenarioOutcome,
-    /// The options of the run. The page reuses their release and bug overrides when it reruns the scenario.
+    /// The options of the run. The report reuses their release and bug overrides when it reruns the scenario.
     pub options: &'a Options,
-    /// The files of each `load` command, by path. The page needs them to run the scenario again.
+    /// The files of each `load` command, by path. The report needs them to run the scenario again.
     pub loaded: &'a BTreeMap<String, Files>,
 }
 
 impl<'a> Recording<'a> {
-    /// Applies the limits of a page. `runs` is the number of its runs that load files.
-    pub(crate) fn to_page_run(self, report: &Report<'_>, runs: usize) -> PageRun<'a> {
+    /// Attaches the report's settings and size limits. The limits are shared by the `runs` runs that load files.
+    pub(crate) fn to_report_run(self, report: &Report<'_>, runs: usize) -> ReportRun<'a> {
         let failed = report
             .verdict
             .is_some_and(|verdict| verdict.status == Status::Failed);
-        PageRun {
+        ReportRun {
             recording: self,
             passed: !failed && has_passed(self.scenario, self.outcome),
             embedding: report.embedding,
@@ -55,13 +55,13 @@ impl<'a> Recording<'a> {
 
 impl Serialize for Recording<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.to_page_run(&Report::default(), 1)
+        self.to_report_run(&Report::default(), 1)
             .serialize(serializer)
     }
 }
 
-/// A recording with the limits of its page.
-pub(crate) struct PageRun<'a> {
+/// A recording with the settings and size limits of its report.
+pub(crate) struct ReportRun<'a> {
     recording: Recording<'a>,
     passed: bool,
     embedding: Embedding,
@@ -91,13 +91,14 @@ struct ViolationJson {
     id: &'static str,
     at: u64,
     node: Option<i32>,
-    what: String,
+    #[serde(rename = "what")]
+    message: String,
     rule: &'static str,
     source: &'static str,
     expected: bool,
 }
 
-/// The indexes in the journal of the events that the page gets, in ascending order.
+/// The journal indexes of the events that the report includes, in ascending order.
 struct Selection(Vec<usize>);
 
 impl Selection {
@@ -107,7 +108,7 @@ impl Selection {
     }
 }
 
-impl Serialize for PageRun<'_> {
+impl Serialize for ReportRun<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Recording {
             file,
@@ -130,10 +131,10 @@ impl Serialize for PageRun<'_> {
         map.serialize_entry("title", &outcome.title)?;
         map.serialize_entry("text", text)?;
         let has_scenario = !scenario.lines.is_empty() || loaded.is_empty();
-        let saved = if !has_scenario {
+        let download = if !has_scenario {
             Download::Unavailable(DownloadError::NoScenario)
         } else if loaded.is_empty() {
-            Download::of(
+            Download::new(
                 text,
                 scenario,
                 options,
@@ -144,7 +145,7 @@ impl Serialize for PageRun<'_> {
         } else {
             Download::Unavailable(DownloadError::LoadsFiles)
         };
-        map.serialize_entry("saved", &saved)?;
+        map.serialize_entry("saved", &download)?;
         map.serialize_entry("choices", &run_options(options))?;
         map.serialize_entry("held", &self.passed)?;
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
@@ -187,8 +188,8 @@ impl Serialize for PageRun<'_> {
     }
 }
 
-impl PageRun<'_> {
-    /// The entry of the run in the page's list.
+impl ReportRun<'_> {
+    /// The entry of the run in the report's list.
     pub(crate) fn summary(&self) -> impl Serialize {
         let outcome = self.recording.outcome;
         Summary {
@@ -235,7 +236,7 @@ impl PageRun<'_> {
         let is_large = files.any(|(_, content)| content.len() as u64 > MAX_RECORDED_BYTES);
         omissions.extend(is_large.then_some(Omission::Records));
         map.serialize_entry("batches", &batches.records())?;
-        map.serialize_entry("batchFacts", &batches.facts())?;
+        map.serialize_entry("batchFacts", &batches.attributes())?;
         map.serialize_entry("header", &batches.header())?;
         map.serialize_entry("bytes", &batches.bytes())?;
         Ok(omissions)
@@ -266,7 +267,7 @@ fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Resul
     Ok(())
 }
 
-/// The options in the form of a request to the simulator.
+/// Returns the options that the report sends to the simulator to rerun the scenario.
 fn run_options(options: &Options) -> RunOptions<'_> {
     RunOptions {
         release: options.release.map(Release::name),
@@ -277,11 +278,11 @@ fn run_options(options: &Options) -> RunOptions<'_> {
 
 fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
     let mut judgement = run.outcome.judgement.clone();
-    // Loaded directories can be too large to run them several more times.
+    // Attributing violations to known bugs takes several reruns, which is too slow with real directories.
     if run.loaded.is_empty() {
-        let repeatable = ScenarioInputs::new(run.scenario, run.options, run.loaded);
+        let inputs = ScenarioInputs::new(run.scenario, run.options, run.loaded);
         for status in [judge::Status::Failed, judge::Status::Expected] {
-            repeatable.attribute_status(&mut judgement, status, run.outcome.events);
+            inputs.attribute_status(&mut judgement, status, run.outcome.events);
         }
     }
     let violations = judgement.violations().map(|entry| {
@@ -291,7 +292,7 @@ fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
             id: violation.id,
             at: violation.at.as_micros(),
             node: violation.node.map(|node| node.0),
-            what: violation.message(),
+            message: violation.message(),
             rule: violation.sentence,
             source: violation.source,
             expected: judgement.status(entry) == judge::Status::Expected,
@@ -309,12 +310,15 @@ fn output_mismatches(
     if !scenario.has_transcript() {
         return Vec::new();
     }
-    let joined = |lines: &[String]| match lines {
+    let join_lines = |lines: &[String]| match lines {
         [] => "nothing".to_owned(),
         lines => lines.join(" / "),
     };
     let mismatches = outcome.mismatches.iter().map(|mismatch| {
-        let (expected, printed) = (joined(&mismatch.expected), joined(&mismatch.printed));
+        let (expected, printed) = (
+            join_lines(&mismatch.expected),
+            join_lines(&mismatch.printed),
+        );
         let line = LineColumn::from_offset(text, mismatch.span.start).line;
         (
             line,
@@ -330,7 +334,7 @@ fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
         || (!scenario.has_transcript() && outcome.expectations_hold())
 }
 
-/// Encodes a change with the index of the last event before its end, or -1 if it precedes all events.
+/// Encodes a state change. Its first element is the index of the preceding event, or -1 if there is none.
 fn encode_change(change: &StateChange, selection: &Selection, batches: &mut Batches) -> Value {
     let event = to_i64(selection.count_before(change.entries)) - 1;
     let node = change.node.0;

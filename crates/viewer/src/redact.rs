@@ -1,4 +1,4 @@
-//! Removes secrets from the files of real nodes. Only content that is understood is kept: anything else may hold a secret.
+//! Removes secrets from the files of real nodes. Only content that can be parsed is kept: anything else may hold a secret.
 //!
 //! Sizes and positions stay the same, so a scenario runs on the redacted files as it did on the originals.
 
@@ -57,10 +57,9 @@ pub(crate) fn batch(batch: &Batch) -> Option<Batch> {
     Batch::parse("", &bytes.into()).ok()
 }
 
-/// The file without secrets. `None` if they cannot be removed without changing how a controller interprets the file.
+/// Redacts a file. Returns `None` if its secrets cannot be removed without changing how a controller interprets the file.
 pub(crate) fn file(path: &str, content: &Bytes) -> Option<Bytes> {
-    let keep_if =
-        |is_understood: bool| (is_understood || is_blank(content)).then(|| content.clone());
+    let keep_if = |is_valid: bool| (is_valid || is_blank(content)).then(|| content.clone());
     match kind_of(path) {
         _ if has_batches(path) => batches(content),
         FileKind::QuorumState => keep_if(QuorumStateFile::parse(path, content).is_ok()),

@@ -1,15 +1,13 @@
-//! The parts of a page that belong to no single run.
-
 use crate::{Embedding, Grid, Verdict};
 
-/// The page-level content and options of an HTML report.
+/// The content and options of an HTML report that apply to all of its runs.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Report<'a> {
-    /// The verdict at the top of the page. The runs then only illustrate it, and get no verdict of their own.
+    /// The verdict at the top of the report. If it is set, the individual runs show no verdict.
     pub verdict: Option<&'a Verdict>,
     pub grids: &'a [Grid],
-    /// The command that made the runs.
+    /// The command line that generated the runs; `None` if they come from scenario files.
     pub made_by: Option<&'a str>,
     pub embedding: Embedding,
 }

@@ -1,4 +1,4 @@
-//! The scenario file that a page offers for download. It repeats its run with `kraftsim run FILE` in an empty folder.
+//! Builds the scenario file that an HTML report offers for download. The file must reproduce its run without options or other files.
 
 use engine::playback::{Options, Refusals, ScenarioOutcome, convert_scenario, run};
 use releases::Release;
@@ -25,19 +25,19 @@ pub(crate) enum Download {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum DownloadError {
-    /// The scenario reads files, which an empty folder does not have.
+    /// The scenario loads other files.
     LoadsFiles,
-    /// The run is that of a live node.
+    /// The run was recorded by `kraftsim live`, so it has no scenario.
     NoScenario,
-    /// The masked text does not repeat the run.
+    /// The scenario does not reproduce the run once its secrets are masked.
     Secrets,
     /// The run depends on options that no scenario can express.
     Options,
 }
 
 impl Download {
-    /// Builds the download for a run that loaded no files. `displayed_text` is the text of `original` as the page shows it.
-    pub(crate) fn of(
+    /// Builds the download for a run that loaded no files. `displayed_text` is the text of `original` as the report shows it.
+    pub(crate) fn new(
         displayed_text: &str,
         original: &Scenario,
         options: &Options,
@@ -51,7 +51,7 @@ impl Download {
             Download::Text(if keeps_output {
                 text.to_owned()
             } else {
-                in_current_version(scenario, text, outcome)
+                migrate_to_current_version(scenario, text, outcome)
                     .unwrap_or_else(|| scenario.bless(text, &outcome.printed))
             })
         };
@@ -78,7 +78,7 @@ impl Download {
 
 /// Converts the text to the current scenario language. `None` if it is current already, if the result would change, or if it has real
 /// nodes, which are too slow for the extra runs.
-fn in_current_version(
+fn migrate_to_current_version(
     scenario: &Scenario,
     text: &str,
     recorded: &ScenarioOutcome,
@@ -100,7 +100,7 @@ fn reproduce(text: &str, recorded: &ScenarioOutcome) -> Option<(Scenario, Scenar
     (result(&outcome) == result(recorded)).then_some((scenario, outcome))
 }
 
-/// The scenario with commands in place of `--kafka`, `--with`, `--without` and `--wire`.
+/// Returns a copy of the scenario whose commands have the effect of the options `--kafka`, `--with`, `--without` and `--wire`.
 pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     let mut lines = scenario.lines.clone();
     override_lines(&mut lines, options);
@@ -194,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_that_the_page_changed_is_saved_with_its_options() {
+    fn a_download_includes_the_options_of_a_rerun() {
         let text = "controllers 1 2 3\nrelease 3.9.2\nwithout KAFKA-20839\nformat all\nstart 1 2\n\
                     at 1s start 3 on 4.0.2\nrun 4s\nrepeat 2\nrestart 1\nend\nupgrade 2 to 4.1.2\nrun 4s\n";
         let request = json!({ "text": text, "release": "4.4.0", "with": ["KAFKA-20839"] });

@@ -1,4 +1,4 @@
-//! The result of the command that wrote a report, rendered above its runs.
+//! Renders the overall result of a command at the top of its HTML report.
 
 use std::io::{self, Write};
 
@@ -21,7 +21,7 @@ pub struct Verdict {
 }
 
 impl Verdict {
-    /// A verdict of one line.
+    /// Creates a verdict that has only a headline.
     pub fn new(status: Status, headline: impl Into<String>) -> Self {
         Verdict {
             status,
@@ -38,7 +38,7 @@ impl Verdict {
         self
     }
 
-    /// Adds items to the list of what the verdict does not cover.
+    /// Adds items to the "Not checked" list.
     #[must_use]
     pub fn not_checked(mut self, lines: impl IntoIterator<Item = String>) -> Self {
         self.not_checked.extend(lines);

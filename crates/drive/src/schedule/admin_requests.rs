@@ -1,5 +1,5 @@
-//! Reads controller requests from the JSON of Kafka's converters. They pass through the wire format, so the comparison
-//! with Kafka also covers the names and types of its fields.
+//! Reads controller requests from the JSON of Kafka's converters. Each request is encoded to the wire format and decoded again,
+//! so that tests against the Java driver, which runs real Kafka, also cover the wire schemas.
 
 use std::collections::BTreeSet;
 
@@ -152,7 +152,7 @@ pub(super) fn read(
     })
 }
 
-/// Why the Java driver cannot pass a request to the controller.
+/// Returns the reason why the Java driver rejects a request before it reaches the controller; `None` if the request is accepted.
 fn driver_rejection(request: &ControllerRequest) -> Option<&'static str> {
     fn has_duplicate<T: Ord>(mut keys: impl Iterator<Item = T>) -> bool {
         let mut seen = BTreeSet::new();

@@ -90,7 +90,7 @@ fn remove_key(body: &mut Value, name: &str) {
     }
 }
 
-/// The batches in a fetch response, in the format of the driver.
+/// Summarizes each batch of a fetch response as `BASE-LAST@EPOCH`. Other responses have no batches.
 pub(super) fn batches(response: &Response) -> Vec<Value> {
     let Response::Fetch(FetchResponse {
         partition: Some(partition),

@@ -84,7 +84,7 @@ pub(super) fn call(call: &Call) -> CallJson<'_> {
             outcome,
         } => CallJson::PrepareAppend {
             epoch: *epoch,
-            records: records.iter().map(data).collect(),
+            records: records.iter().map(data_record_json).collect(),
             last_offset: outcome.as_ref().ok(),
             error: outcome.as_ref().err(),
         },
@@ -113,26 +113,24 @@ pub(super) fn call(call: &Call) -> CallJson<'_> {
     }
 }
 
-/// The id of a snapshot in the format of the driver.
 pub(super) fn snapshot_id(id: OffsetAndEpoch) -> String {
     format!("{}-{}", id.offset, id.epoch)
 }
 
-fn data(record: &VersionedRecord) -> Value {
+fn data_record_json(record: &VersionedRecord) -> Value {
     json::record(record, Secrets::Shown)
 }
 
-/// The records of a batch in a log.
 pub(super) fn records_json(batch: &Batch) -> Vec<Value> {
     if batch.is_control() {
         let records = batch.control_records().unwrap_or_default();
-        return records.iter().map(control).collect();
+        return records.iter().map(control_record_json).collect();
     }
     let records = batch.data_records().unwrap_or_default();
-    records.iter().map(data).collect()
+    records.iter().map(data_record_json).collect()
 }
 
-fn control(record: &ControlRecord) -> Value {
+fn control_record_json(record: &ControlRecord) -> Value {
     let name = match record {
         ControlRecord::LeaderChange(_) => "LEADER_CHANGE",
         ControlRecord::KRaftVersion(_) => "KRAFT_VERSION",

@@ -63,7 +63,7 @@ fn invalid_field(field: &str) -> Exception {
     Exception::new(class, format!("no field {field}, or not of its type"))
 }
 
-/// The fields of an object in a certain version.
+/// A JSON object of a request, with the API version of that request.
 struct Fields<'a> {
     value: &'a Value,
     version: i16,
@@ -155,23 +155,23 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// The only partition of the only topic, if it is the metadata partition.
-    fn partition(&self, name: &str, index: &str) -> Result<Option<Fields<'a>>, Exception> {
+    /// Returns the partition entry, or `None` unless the request addresses exactly the metadata partition.
+    fn partition(&self, topic_key: &str, index_key: &str) -> Result<Option<Fields<'a>>, Exception> {
         let [topic] = self.array("topics")? else {
             return Ok(None);
         };
         let topic = self.nested(topic);
-        let is_metadata = match name {
-            "topicId" => topic.text(name)? == TOPIC_ID,
-            // Raft identifies its partition by the topic id.
+        let is_metadata = match topic_key {
+            "topicId" => topic.text(topic_key)? == TOPIC_ID,
+            // Old Fetch versions have only a topic name, but Raft matches a fetch by topic id.
             "topic" => false,
-            _ => topic.text(name)? == TOPIC,
+            _ => topic.text(topic_key)? == TOPIC,
         };
         let [partition] = topic.array("partitions")? else {
             return Ok(None);
         };
         let partition = self.nested(partition);
-        let is_first = partition.int32(index)? == 0;
+        let is_first = partition.int32(index_key)? == 0;
         Ok((is_metadata && is_first).then_some(partition))
     }
 

@@ -36,11 +36,11 @@ pub(super) const NAMES: [&str; 20] = [
 
 /// Parses a JSON command other than `init`.
 pub(super) fn parse(command: &Value, context: &ScheduleContext) -> Result<DriveCommand, Exception> {
-    let fields = Fields::of_command(command)?;
+    let fields = Fields::from_command(command)?;
     let id = || fields.required("id", Fields::number);
     let name = command["cmd"].as_str().unwrap_or_default();
     if NAMES.contains(&name) {
-        // This check comes before errors about missing fields, because a field may be present with a wrong name.
+        // Report unknown fields before missing ones, because a missing field may just be misspelled.
         fields.check_no_unknown()?;
     }
     let parsed = match name {
@@ -171,8 +171,8 @@ fn run_plan(fields: &Fields<'_>) -> Result<RunPlan, Exception> {
     Ok(RunPlan {
         ms: fields.integer("ms")?.unwrap_or(0),
         step_ms: fields.integer("step")?.unwrap_or(10),
-        drop: drop.iter().map(drop_rule).collect::<Result<_, _>>()?,
-        until: until.as_ref().map(condition).transpose()?,
+        drop: drop.iter().map(drop_filter).collect::<Result<_, _>>()?,
+        until: until.as_ref().map(stop_condition).transpose()?,
     })
 }
 
@@ -187,7 +187,7 @@ const ROLES: [&str; 7] = [
     "Resigned",
 ];
 
-fn condition(fields: &Fields<'_>) -> Result<StopCondition, Exception> {
+fn stop_condition(fields: &Fields<'_>) -> Result<StopCondition, Exception> {
     let roles = ROLES.map(|role| (role, role));
     let until = StopCondition {
         node: fields.number("node")?.map(NodeId),
@@ -200,13 +200,13 @@ fn condition(fields: &Fields<'_>) -> Result<StopCondition, Exception> {
     Ok(until)
 }
 
-fn drop_rule(fields: &Fields<'_>) -> Result<DropFilter, Exception> {
+fn drop_filter(fields: &Fields<'_>) -> Result<DropFilter, Exception> {
     let apis = ApiKey::ALL.map(|api| (api.name(), api));
     let kinds = [
         ("request", MessageSide::Request),
         ("response", MessageSide::Response),
     ];
-    let rule = DropFilter {
+    let filter = DropFilter {
         from: fields.number("from")?.map(NodeId),
         to: fields.number("to")?.map(NodeId),
         node: fields.number("node")?.map(NodeId),
@@ -215,5 +215,5 @@ fn drop_rule(fields: &Fields<'_>) -> Result<DropFilter, Exception> {
         data: fields.flag("data")?,
     };
     fields.check_no_unknown()?;
-    Ok(rule)
+    Ok(filter)
 }

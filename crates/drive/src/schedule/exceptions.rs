@@ -3,7 +3,7 @@ use crate::CommandRefusal;
 const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
 const NUMBER_FORMAT: &str = "java.lang.NumberFormatException";
 
-/// Why a command was not executed: the class of the exception in the Java driver, and our own text.
+/// A command error. It is displayed with the exception class that the Java test driver throws for the same command.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Exception {
     /// The command lacks this required field.
@@ -12,7 +12,7 @@ pub(super) enum Exception {
     /// The command is not valid JSON, or has an invalid field. No Java exception class is reported.
     #[error("not a command: {0}")]
     Malformed(String),
-    /// There is no command of this name, or it is a second `init`.
+    /// The command name is unknown, or the command is a second `init`.
     #[error("{}: {}", ILLEGAL_ARGUMENT, .0)]
     UnexpectedCommand(String),
     /// An exception of any other class.

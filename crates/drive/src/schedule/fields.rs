@@ -66,21 +66,21 @@ const COMMAND_FIELDS: [&str; 52] = [
 /// The fields of a JSON object in a command. Each field must have the correct type. A field that was never read is
 /// unknown, and [`Fields::check_no_unknown`] reports it.
 pub(super) struct Fields<'a> {
-    /// The command, or the part of it, for error messages.
+    /// Describes the object in error messages, such as "the command".
     location: String,
     object: &'a Map<String, Value>,
-    read: RefCell<Vec<&'static str>>,
+    known_names: RefCell<Vec<&'static str>>,
 }
 
 impl<'a> Fields<'a> {
-    pub(super) fn of_command(command: &'a Value) -> Result<Self, Exception> {
-        let fields = Self::of_object("the command", command)?;
-        fields.read.borrow_mut().extend(COMMAND_FIELDS);
+    pub(super) fn from_command(command: &'a Value) -> Result<Self, Exception> {
+        let fields = Self::from_object("the command", command)?;
+        fields.known_names.borrow_mut().extend(COMMAND_FIELDS);
         Ok(fields)
     }
 
     /// The fields of a value that must be an object.
-    pub(super) fn of_object(location: &str, value: &'a Value) -> Result<Self, Exception> {
+    pub(super) fn from_object(location: &str, value: &'a Value) -> Result<Self, Exception> {
         let object = value.as_object();
         let object = object.ok_or_else(|| type_error(location, "an object", value))?;
         Ok(Fields::new(location.to_owned(), object))
@@ -88,7 +88,7 @@ impl<'a> Fields<'a> {
 
     /// The value of a field; `None` if it is missing.
     pub(super) fn get(&self, name: &'static str) -> Option<&'a Value> {
-        self.read.borrow_mut().push(name);
+        self.known_names.borrow_mut().push(name);
         self.object.get(name)
     }
 
@@ -130,7 +130,7 @@ impl<'a> Fields<'a> {
         read(self, name)?.ok_or(Exception::NullPointer(name))
     }
 
-    /// The node of the command. If it is missing, the result is a node that does not exist.
+    /// Reads the `node` field. A missing field gives the id -1, which no node has.
     pub(super) fn node(&self) -> Result<NodeId, Exception> {
         Ok(NodeId(self.number("node")?.unwrap_or(-1)))
     }
@@ -180,7 +180,7 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// The entries of an object, in its own order.
+    /// Reads an object field as a map that preserves the order of its keys.
     pub(super) fn entries(
         &self,
         name: &'static str,
@@ -209,18 +209,18 @@ impl<'a> Fields<'a> {
         Fields {
             location,
             object,
-            read: RefCell::default(),
+            known_names: RefCell::default(),
         }
     }
 
     /// Checks that every field was read, so that there are no unknown fields.
     pub(super) fn check_no_unknown(&self) -> Result<(), Exception> {
-        let read = self.read.borrow();
+        let known_names = self.known_names.borrow();
         let mut names = self.object.keys();
-        let Some(unknown) = names.find(|name| !read.contains(&name.as_str())) else {
+        let Some(unknown) = names.find(|name| !known_names.contains(&name.as_str())) else {
             return Ok(());
         };
-        let hint = hint(unknown, read.iter().copied());
+        let hint = hint(unknown, known_names.iter().copied());
         Err(Exception::malformed(format!(
             "{} has no field `{unknown}`{hint}",
             self.location
@@ -235,7 +235,6 @@ pub(super) fn hint<'a>(keyword: &str, known: impl IntoIterator<Item = &'a str>) 
     })
 }
 
-/// Describes a value with a wrong type.
 pub(super) fn type_error(location: &str, type_name: &str, actual: &Value) -> Exception {
     const MAX_SHOWN_CHARS: usize = 60;
     let text = actual.to_string();

@@ -10,7 +10,7 @@ use super::exceptions::Exception;
 use super::fields::Fields;
 use super::limits;
 
-/// The records in a command: those in `records`, and then the number of no-op records in `noops`.
+/// Parses a command's `records` list, and appends as many no-op records as its `noops` field specifies.
 pub(super) fn parse(fields: &Fields<'_>, rules: &Rules) -> Result<Vec<VersionedRecord>, Exception> {
     let values = fields.list("records", "records", Some)?.unwrap_or_default();
     let records = values.into_iter().map(|value| read_record(value, rules));
@@ -27,7 +27,7 @@ pub(super) fn parse(fields: &Fields<'_>, rules: &Rules) -> Result<Vec<VersionedR
 }
 
 fn read_record(value: &Value, rules: &Rules) -> Result<VersionedRecord, Exception> {
-    let fields = Fields::of_object("a record", value)?;
+    let fields = Fields::from_object("a record", value)?;
     let name = fields.required("type", Fields::text)?;
     let (_, data) = (fields.number::<i16>("version")?, fields.get("data"));
     fields.check_no_unknown()?;
@@ -47,7 +47,7 @@ fn read_record(value: &Value, rules: &Rules) -> Result<VersionedRecord, Exceptio
         .map_err(|error| Exception::runtime(error.to_string()))
 }
 
-/// The exception of Kafka's converters.
+/// Maps an encoding error to the exception that Kafka's JSON converters throw.
 fn exception(error: &EncodeError) -> Exception {
     let text = error.to_string();
     match error {

@@ -1,4 +1,4 @@
-//! The limits of `drive`. They are far above the needs of any schedule, but protect the machine from bad input.
+//! Size limits for a schedule, the list of commands that `kraftsim drive` reads. They keep bad input from exhausting memory.
 
 /// Maximum number of voters and observers.
 pub(super) const MAX_NODES: usize = 100;

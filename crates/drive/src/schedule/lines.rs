@@ -56,8 +56,8 @@ mod tests {
     fn an_oversized_line_is_reported_and_skipped() {
         let text = format!("abc\n{}\n\ndef", "x".repeat(1000));
         let lines = ScheduleLines::new(text.as_bytes(), 5).map(Result::unwrap);
-        let whole = |text: &str| ScheduleLine::Whole(text.to_owned());
-        let expected = [whole("abc"), ScheduleLine::TooLong, whole(""), whole("def")];
+        let line = |text: &str| ScheduleLine::Whole(text.to_owned());
+        let expected = [line("abc"), ScheduleLine::TooLong, line(""), line("def")];
         assert_eq!(lines.collect::<Vec<_>>(), expected);
     }
 }

@@ -1,4 +1,4 @@
-//! Reads the client requests to controllers.
+//! Parses the `controller` command into a controller request, as the Java test driver for real Kafka does.
 
 use quorum_controller::request::{Execution, RequestedBrokerState, ResourceKind, UpgradeType};
 use quorum_controller::{
@@ -43,7 +43,7 @@ pub(super) fn parse(
         "setConfig" => return set_configs(fields),
         other => return controller_method(other, fields, context),
     };
-    // The Java driver assigns the number of the operation before it checks for missing fields.
+    // `None` means that a field is missing. The error is deferred, because the Java driver assigns the operation id first.
     Ok(match request {
         Some(request) => ControllerOperation::Request(request),
         None => ControllerOperation::Refused(CommandRefusal::Incomplete),

@@ -55,8 +55,11 @@ fn fill_result(line: &mut Map<String, Value>, result: &CommandResult, context: &
             put("next_poll_within", (*next_poll_within).into());
         }
         CommandResult::Lost => put("lost", true.into()),
-        CommandResult::Ran { did, reached } => {
-            put("did", did.as_slice().into());
+        CommandResult::Ran {
+            did: steps,
+            reached,
+        } => {
+            put("did", steps.as_slice().into());
             if let Some(reached) = reached {
                 put("reached", (*reached).into());
             }

@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::bodies;
 
 /// Selects the fields of the newest version of any API.
-const NEWEST: i16 = i16::MAX;
+const NEWEST_VERSION: i16 = i16::MAX;
 
 /// The result of a request. The driver prints Java objects as text, and RPC responses as JSON.
 pub(super) fn result(response: &ControllerResponse, rules: &Rules) -> Value {
@@ -44,7 +44,7 @@ fn empty_request() -> ControllerMessage {
 
 fn rpc_response(response: &ControllerResponse, line: Line) -> Option<Value> {
     let mut message = empty_request().response(response)?;
-    let mut version = NEWEST;
+    let mut version = NEWEST_VERSION;
     // The driver prints Kafka's defaults where the wire format has null.
     match (&mut message, response) {
         (ControllerMessage::UpdateFeaturesResponse(body), ControllerResponse::Features(_)) => {
@@ -60,7 +60,7 @@ fn rpc_response(response: &ControllerResponse, line: Line) -> Option<Value> {
         _ => {}
     }
     let mut json = bodies::to_json(&Message::Controller(message), version);
-    // Stored schedules have these keys in another order than Kafka's schemas.
+    // Recorded driver output orders these keys differently from Kafka's schemas.
     move_to_end(&mut json, "allowReplicationFactorChange");
     for list in ["filterResults", "entries"] {
         let items = json.get_mut(list).and_then(Value::as_array_mut);
@@ -126,10 +126,13 @@ pub(super) fn refusal(error: &RequestError) -> Option<Value> {
     };
     let code = Errors(ErrorCode::InvalidUpdateVersion.code());
     let message = empty_request().error_response(code, Some(&error.to_string()))?;
-    Some(bodies::to_json(&Message::Controller(message), NEWEST))
+    Some(bodies::to_json(
+        &Message::Controller(message),
+        NEWEST_VERSION,
+    ))
 }
 
-/// The class of the exception that Kafka's controller returns, and our own text.
+/// Formats an error with the class name of the exception that Kafka's controller throws for it.
 pub(super) fn error(error: &RequestError) -> String {
     let exception = match error {
         RequestError::NotController { .. } => "NotControllerException",

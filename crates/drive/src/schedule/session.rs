@@ -15,7 +15,7 @@ use crate::{Drive, DriveCommand, RunPlan};
 pub struct ScheduleSession {
     context: ScheduleContext,
     drive: Option<Drive>,
-    /// The time of the clock before the setup.
+    /// The time in ms until the `init` command creates the cluster.
     clock_before_init_ms: i64,
     bad_input: Option<String>,
 }
@@ -34,7 +34,7 @@ impl ScheduleSession {
         }
     }
 
-    /// The violated invariants in the order of their violations.
+    /// The invariant violations so far, oldest first.
     pub fn violations(&self) -> &[Violation] {
         let observer = self.drive.as_ref().map(Drive::observer);
         observer.map_or(&[], |observer| observer.invariants().violations())
@@ -121,7 +121,7 @@ impl ScheduleSession {
         }
     }
 
-    /// Handles commands before the setup, when there is only the clock.
+    /// Handles a command that precedes `init`. No node exists yet, so only the clock can change.
     fn execute_before_init(&mut self, command: &Value, response: &mut Map<String, Value>) {
         let error = match commands::parse(command, &self.context) {
             Ok(DriveCommand::Advance { ms } | DriveCommand::Run(RunPlan { ms, .. })) => {

@@ -12,7 +12,7 @@ use crate::{ListenerKind, QuorumKind, Setup, StartKind, Trace};
 
 /// Reads the `init` command.
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> {
-    let fields = Fields::of_command(command)?;
+    let fields = Fields::from_command(command)?;
     let nodes = fields.required("nodes", ids)?;
     let observers = ids(&fields, "observers")?.unwrap_or_default();
     let node_ids = unique_node_ids(&nodes, &observers)?;
@@ -112,7 +112,7 @@ fn ids(fields: &Fields<'_>, name: &'static str) -> Result<Option<Vec<NodeId>>, E
     })
 }
 
-/// The `--feature` options of the formatter.
+/// The `--feature` options of `kafka-storage format`.
 fn features(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
     let entries = fields.entries("features")?.into_iter().flatten();
     entries
@@ -125,7 +125,7 @@ fn features(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
         .collect()
 }
 
-/// The formatter's `--add-scram` options: `users` numbered users, each name padded with `user_bytes` bytes.
+/// Builds the `--add-scram` options. The field `users` is the number of users, and `user_bytes` the padding of each name.
 fn users(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
     let count = fields.integer("users")?.unwrap_or(0);
     let bytes = fields.integer("user_bytes")?.unwrap_or(0);
@@ -144,7 +144,7 @@ fn users(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
     Ok((0..count).map(user).collect())
 }
 
-/// Properties whose values can be text, numbers or booleans.
+/// Parses server properties, whose JSON values may be strings, numbers or booleans.
 fn properties(
     field: &str,
     entries: &Map<String, Value>,

@@ -5,19 +5,19 @@ use tempfile::TempDir;
 
 use super::*;
 
-/// A class whose method loads the string `text`. `debug` is the number of debug constants, which shift the later constants.
-fn class(name: &str, text: &str, debug: u8) -> Vec<u8> {
+/// A class whose method loads the string `text`. `debug_constants` extra constants shift the indexes of the later ones.
+fn class(name: &str, text: &str, debug_constants: u8) -> Vec<u8> {
     let mut file = b"\xca\xfe\xba\xbe\0\0\0\x3d\0".to_vec();
-    file.push(7 + debug);
+    file.push(7 + debug_constants);
     for utf8 in [name, text, "Code", "LineNumberTable"]
         .into_iter()
-        .chain(std::iter::repeat_n("local", debug.into()))
+        .chain(std::iter::repeat_n("local", debug_constants.into()))
     {
         file.push(1);
         file.put_u16(utf8.len().try_into().unwrap());
         file.extend(utf8.bytes());
     }
-    let (this_class, string) = (5 + debug, 6 + debug);
+    let (this_class, string) = (5 + debug_constants, 6 + debug_constants);
     file.extend([7, 0, 1, 8, 0, 2]);
     // The header, without interfaces or fields, and one method with one attribute.
     file.extend([
@@ -26,7 +26,7 @@ fn class(name: &str, text: &str, debug: u8) -> Vec<u8> {
     file.extend([
         0, 3, 0, 0, 0, 22, 0, 1, 0, 1, 0, 0, 0, 3, 18, string, 176, 0, 0,
     ]);
-    file.extend([0, 1, 0, 4, 0, 0, 0, 1, debug, 0, 0]);
+    file.extend([0, 1, 0, 4, 0, 0, 0, 1, debug_constants, 0, 0]);
     file
 }
 
@@ -58,10 +58,10 @@ impl Build {
         self.write(name, &[&b"PK\x05\x06"[..], &[0; 18]].concat());
     }
 
-    fn class(&self, directory: &str, name: &str, text: &str, debug: u8) {
+    fn class(&self, directory: &str, name: &str, text: &str, debug_constants: u8) {
         self.write(
             &format!("{directory}/{name}.class"),
-            &class(name, text, debug),
+            &class(name, text, debug_constants),
         );
     }
 
@@ -72,7 +72,7 @@ impl Build {
 }
 
 #[test]
-fn every_spelling_of_a_directory_gives_its_jars() {
+fn equivalent_directory_paths_resolve_to_the_same_jars() {
     let build = Build::new();
     for spelling in [
         "kafka",
@@ -91,7 +91,7 @@ fn every_spelling_of_a_directory_gives_its_jars() {
 }
 
 #[test]
-fn a_module_may_repeat_only_in_another_entry() {
+fn two_versions_of_a_module_are_rejected_only_within_one_directory() {
     let build = Build::new();
     build.jar("new/kafka-clients-4.4.0.jar");
     assert!(build.read("new").is_err());
@@ -142,7 +142,7 @@ fn changed_classes_ignore_debug_info_and_shadowed_classes() {
 }
 
 #[test]
-fn the_digest_follows_content_and_order_but_not_paths() {
+fn the_digest_depends_on_content_and_order_but_not_on_paths() {
     let build = Build::new();
     for (directory, text) in [("old", "old"), ("copy", "old"), ("new", "new")] {
         build.class(directory, "a/A", text, 0);

@@ -1,4 +1,4 @@
-//! [`Listing`]: the output of `Versions.java`, and its difference from a modelled release line.
+//! Parses the feature levels and records that `Versions.java` lists for Kafka jars, and compares them with a release line such as 4.4.
 
 use std::str::{FromStr, SplitWhitespace};
 
@@ -83,7 +83,7 @@ fn parse_record(tokens: &mut Tokens) -> Option<NewRecord> {
 }
 
 impl Listing {
-    /// `None` if the text is damaged or incomplete.
+    /// Parses a listing. Returns `None` if the text is damaged or incomplete.
     pub(crate) fn parse(text: &'static str) -> Option<Self> {
         let (lines, last) = text.strip_suffix('\n')?.rsplit_once("production ")?;
         let latest_production = MetadataVersion(last.trim_end().parse().ok()?);
@@ -113,7 +113,7 @@ impl Listing {
             .then_some(listing)
     }
 
-    /// Declares the jars as a build of `line`; `None` if they have exactly its levels and records.
+    /// Registers the feature table and new records of the jars as a [`Build`]. Returns `None` if the jars do not differ from `line`.
     pub(crate) fn declare(&self, line: Line) -> Result<Option<&'static Build>, DriverError> {
         let published = FeatureTable::of(line);
         let (features, records) = (self.table(published), self.new_records(line)?);
@@ -121,7 +121,7 @@ impl Listing {
             .then(|| Build::declare(features, records)))
     }
 
-    /// Builds the feature table of the jars. Production levels keep their published definition, so that redefining one fails the checks.
+    /// Builds the feature table of the jars. Production levels keep their published definition, so that invariants catch a redefinition.
     fn table(&self, published: &FeatureTable) -> FeatureTable {
         let versions = self.versions.iter().map(|info| {
             let entry = published

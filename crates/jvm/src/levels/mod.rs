@@ -1,4 +1,4 @@
-//! [`Levels`]: the feature levels and record versions of a set of jars.
+//! Queries Kafka jars for their feature levels and record versions, and compares them with a release line such as 4.4.
 
 mod listing;
 mod notes;
@@ -15,7 +15,7 @@ use records::build::Build;
 use records::feature::Line;
 
 use crate::cache;
-use crate::jvm::{NEEDS_JDK, reason};
+use crate::jvm::{NEEDS_JDK, failure_reason};
 use crate::launch::Launcher;
 
 const FILE_NAME: &str = "listing";
@@ -38,7 +38,7 @@ fn query(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> {
     let output = output
         .map_err(|error| DriverError(format!("java does not start: {error}; {NEEDS_JDK}")))?;
     if !output.status.success() {
-        let cause = reason(&String::from_utf8_lossy(
+        let cause = failure_reason(&String::from_utf8_lossy(
             &[output.stdout, output.stderr].concat(),
         ));
         return Err(DriverError(format!(
@@ -70,14 +70,14 @@ impl Levels {
         })
     }
 
-    /// The jars as a build of `line`; `None` if they have exactly its levels and records.
+    /// Returns the feature table and new records of the jars; `None` if the jars do not differ from `line`.
     pub(crate) fn build(&self, line: Line) -> Result<Option<&'static Build>, DriverError> {
         self.builds[line as usize]
             .get_or_init(|| self.listing.declare(line))
             .clone()
     }
 
-    /// The differences from `line`, for the user.
+    /// Describes each difference from `line` in a message for the user.
     pub(crate) fn notes(&self, line: Line) -> Result<Vec<String>, DriverError> {
         Ok(self.build(line)?.map(notes::notes).unwrap_or_default())
     }

@@ -28,7 +28,7 @@ const ADDED_LINES: &str = "version 35 4.5-IV1 true 18 11\nfeature new.version 1\
     zk_migration_ready BOOLEAN end_points array { name COMPACT_STRING host COMPACT_STRING port UINT16 security_protocol INT16 } \
     features array { name COMPACT_STRING weight INT8 min_supported_version INT16 max_supported_version INT16 } }\nproduction 35";
 const NEW_TYPE: &[u8] = b"\x01\x4d\x00anything";
-/// Controller 7 in the zones null and `z`, with the levels 1 to 2 of the feature `f` at weight 9.
+/// A version 1 `RegisterControllerRecord` of controller 7. It has the new fields `zones` and `weight` from `ADDED_LINES`.
 const NEW_VERSION: &[u8] =
     b"\x01\x1b\x01\x03\xff\x01\x02z\0\0\0\0\x07an incarnation..\0\x01\x02\x02f\x09\0\x01\0\x02\0\0";
 const NO_OP: &[u8] = b"\x01\x14\x00\x00";
@@ -73,9 +73,9 @@ fn batch(values: &[&[u8]]) -> Batch {
     builder.finish()
 }
 
-fn observe(invariants: &mut Invariants, node: i32, what: Observed<'_>) {
+fn observe(invariants: &mut Invariants, node: i32, event: Observed<'_>) {
     let node = NodeId(node);
-    invariants.observe(Time::ZERO, &Observation { node, what });
+    invariants.observe(Time::ZERO, &Observation { node, what: event });
 }
 
 fn violates(invariants: &Invariants, id: &str) -> bool {
@@ -85,7 +85,7 @@ fn violates(invariants: &Invariants, id: &str) -> bool {
         .any(|violation| violation.id == id)
 }
 
-/// Node 1 is formatted with the first record, and commits all of them at its activation.
+/// Returns the invariants after node 1 was formatted with the first of the records `values`, and committed all of them on activation.
 fn activated_with(values: &[&[u8]]) -> Invariants {
     let written: Vec<_> = values.iter().map(|value| decode(value).unwrap()).collect();
     let (source, formatted, batch) = (SourceKind::LegacyFile, written[..1].to_vec(), batch(values));
@@ -102,12 +102,12 @@ fn activated_with(values: &[&[u8]]) -> Invariants {
         end_offset,
     };
     let mut invariants = Invariants::new();
-    for what in [
+    for event in [
         Observed::Activated(&activation),
         Observed::Appended(&batch),
         Observed::HighWatermark(end_offset),
     ] {
-        observe(&mut invariants, 1, what);
+        observe(&mut invariants, 1, event);
     }
     invariants
 }
@@ -164,7 +164,7 @@ fn a_new_type_keeps_its_bytes_and_its_offset() {
     assert_eq!(
         record
             .as_opaque()
-            .map(|carried| (carried.type_name, carried.bytes)),
+            .map(|opaque| (opaque.type_name, opaque.bytes)),
         Some(("NEW_RECORD", NEW_TYPE))
     );
     assert_eq!(decode(b"\x01\x4e\x00undeclared"), None);
@@ -242,7 +242,7 @@ fn checks_of_unknown_records_are_reported_as_skipped() {
 
 #[test]
 fn a_new_version_needs_a_new_level() {
-    for (value, version, other, is_allowed) in [
+    for (value, version, feature_level, is_allowed) in [
         (NEW_VERSION, 35, 0, true),
         (NEW_VERSION, 34, 0, false),
         (NO_OP_1, 34, 0, true),
@@ -251,13 +251,13 @@ fn a_new_version_needs_a_new_level() {
     ] {
         let invariants = activated_with(&[
             &feature(METADATA_VERSION, version),
-            &feature("new.version", other),
+            &feature("new.version", feature_level),
             value,
         ]);
         assert_eq!(
             violates(&invariants, "FEAT-2"),
             !is_allowed,
-            "{value:?} at {version} and {other}"
+            "{value:?} at {version} and {feature_level}"
         );
     }
 }
@@ -288,10 +288,13 @@ fn image_checks_resume_once_an_active_controller_shows_an_unknown_record_is_iner
             &mut Delta::default(),
         )
         .unwrap();
-    // Node 2 has never been active, and offset 0 precedes the record.
-    for (witness, offset, is_checked) in [(1, 1, true), (2, 1, false), (1, 0, false)] {
+    // Only the first case proves that the unknown record has no effect: node 2 was never active, and offset 0 precedes the record.
+    for (reporting_node, offset, is_checked) in [(1, 1, true), (2, 1, false), (1, 0, false)] {
         let mut invariants = activated_with(&[&version, NEW_TYPE, NO_OP]);
-        for (node, offset, image) in [(witness, offset, &correct_image), (3, 2, &wrong_image)] {
+        for (node, offset, image) in [
+            (reporting_node, offset, &correct_image),
+            (3, 2, &wrong_image),
+        ] {
             observe(
                 &mut invariants,
                 node,

@@ -1,4 +1,4 @@
-//! Upgrade paths as values that proptest generates and shrinks.
+//! Proptest strategies that generate and shrink upgrade paths.
 
 use proptest::prelude::any;
 use proptest::strategy::{NewTree, Strategy, ValueTree};

@@ -9,7 +9,7 @@ use crate::workdir::{PROGRAM, Workdir};
 const CAMPAIGNS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../campaigns");
 
 #[test]
-fn a_terminated_shard_is_unfinished_and_continues() {
+fn a_terminated_shard_can_be_resumed() {
     let dir = Workdir::new();
     let campaign = "explore --profile tiny --new-only --seeds 1..301 --jobs 1";
     let shard = format!("{campaign} --shard 1/1 --out shard");
@@ -34,7 +34,7 @@ fn a_terminated_shard_is_unfinished_and_continues() {
 }
 
 #[test]
-fn the_tasks_of_the_slurm_script_are_one_campaign() {
+fn the_shards_of_the_slurm_script_can_be_merged() {
     let dir = Workdir::new();
     for task in ["1", "2"] {
         let output = Command::new(format!("{CAMPAIGNS}/slurm.sh"))
@@ -54,7 +54,7 @@ fn the_tasks_of_the_slurm_script_are_one_campaign() {
 }
 
 #[test]
-fn the_pods_of_the_kubernetes_job_are_one_campaign() {
+fn the_shards_of_the_kubernetes_job_can_be_merged() {
     let dir = Workdir::new();
     let job = fs::read_to_string(format!("{CAMPAIGNS}/job.yaml")).unwrap();
     let (_, rest) = job.split_once(">-").unwrap();

@@ -43,7 +43,7 @@ fn a_crash_either_happens_or_is_reported_as_unfired() {
 }
 
 #[test]
-fn the_text_and_the_scenario_name_a_crash_that_did_not_happen() {
+fn an_unfired_crash_is_reported_in_the_outcome_and_the_scenario() {
     let path = roll().with_crash(NodeId(2), CRASH_POINTS[0]);
     let outcome = run(&path.build().unwrap(), 1);
     assert!(outcome.is_as_requested(), "{outcome}");

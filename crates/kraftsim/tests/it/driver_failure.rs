@@ -64,10 +64,10 @@ fn a_driver_failure_is_not_an_expected_refusal() {
 
 #[test]
 fn a_run_neither_advances_nor_passes_after_a_driver_failure() {
-    let mut setting = ClusterSpec::default();
-    setting.controllers = vec![kraftsim::NodeId(1)];
-    setting.force_release(release_with_failing_driver());
-    let mut run = Run::new(setting).unwrap();
+    let mut spec = ClusterSpec::default();
+    spec.controllers = vec![kraftsim::NodeId(1)];
+    spec.force_release(release_with_failing_driver());
+    let mut run = Run::new(spec).unwrap();
     let Command::Action(start) = simulator::scenario::parse_command("start 1").unwrap() else {
         panic!("a start is an action");
     };

@@ -56,7 +56,7 @@ fn mismatches(scenario: &Scenario, printed: &[Vec<String>]) -> Vec<Mismatch> {
         .collect()
 }
 
-/// Only the transcript of these scenarios shows their bug.
+/// The bugs in these scenarios change only the printed output, and fail no expectation.
 #[test]
 fn a_difference_caused_by_a_bug_fix_is_reported() {
     for (name, bug) in [

@@ -184,7 +184,7 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
 }
 
 #[test]
-fn a_rule_set_that_repeats_its_base_runs_like_it_and_is_reported() {
+fn a_redundant_rule_changes_nothing_and_is_reported() {
     let folder = Folder::new(&[
         ("a.scenario", &format!("{BOTH_FILES}{START}")),
         ("state.scenario", BOTH_FILES),
@@ -222,7 +222,7 @@ fn a_rule_set_that_repeats_its_base_runs_like_it_and_is_reported() {
 }
 
 #[test]
-fn explore_notices_a_rule_that_changes_no_hash() {
+fn explore_counts_a_rule_as_consulted_even_if_the_hash_is_unchanged() {
     let folder = Folder::new(&[]);
     let line = "explore --profile directories --seeds 1..9 --new-only --no-failures --kafka 4.4.0";
     let plain = folder.run(line).1;
@@ -410,7 +410,7 @@ fn a_scenario_written_by_exhaust_fails_without_the_rule_option() {
 }
 
 #[test]
-fn bootstrap_records_that_no_log_has_are_not_committed() {
+fn there_is_no_bootstrap_source_after_all_logs_are_lost() {
     let source_after_loss = |nodes: &str| {
         let removals: Vec<String> = nodes
             .chars()

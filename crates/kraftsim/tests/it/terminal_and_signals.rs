@@ -191,7 +191,7 @@ fn explore_prints_its_summary_under_timeout() {
     }
 }
 
-/// The progress bar counts finished runs. After Ctrl-C they are reported, but never as a pass.
+/// The progress bar counts finished runs. After Ctrl-C those runs are reported, but the command must not pass.
 #[test]
 #[cfg(target_os = "linux")]
 fn an_interrupted_rehearsal_prints_a_partial_result() {

@@ -62,9 +62,9 @@ fn heading(stepper: &Stepper, lanes: Range<usize>) -> Line<'static> {
 fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
     let replay = &stepper.replay;
     let (node, text) = replay.headline(stop);
-    let mark = if stop == stepper.cursor { '>' } else { ' ' };
+    let marker = if stop == stepper.cursor { '>' } else { ' ' };
     let time = replay.stops()[stop].at;
-    let label = format!("{mark} {time}");
+    let label = format!("{marker} {time}");
     let mut spans = vec![Span::raw(format!("{label:<TIME_WIDTH$}"))];
     for (number, id) in replay.lanes.nodes().enumerate() {
         if !lanes.contains(&number) {

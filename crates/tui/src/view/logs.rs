@@ -1,4 +1,4 @@
-//! The grid of the logs: a row for each node, a column for each offset.
+//! Draws the metadata logs as a grid, with a row for each node and a column for each offset.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -11,7 +11,7 @@ use super::super::log_row::LogRow;
 use super::super::stepper::Stepper;
 use super::events::scroll_window;
 
-/// The colours of the epochs, in turn.
+/// The colours through which consecutive epochs cycle.
 const COLOURS: [Color; 6] = [
     Color::Cyan,
     Color::Green,
@@ -20,14 +20,18 @@ const COLOURS: [Color; 6] = [
     Color::Blue,
     Color::Red,
 ];
-/// The width of one offset: the last digit of its epoch, and a mark.
+/// The width of one offset: the last digit of its epoch, and a marker for the high watermark or a snapshot.
 const CELL_WIDTH: usize = 2;
 
 pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let run = stepper.replay.history.state(stepper.cursor);
     let machines: Vec<&Machine> = run.world().machines().collect();
     let rows = scroll_window(stepper.node, machines.len(), usize::from(area.height) - 1);
-    let rows: Vec<LogRow> = machines[rows].iter().copied().map(LogRow::of).collect();
+    let rows: Vec<LogRow> = machines[rows]
+        .iter()
+        .copied()
+        .map(LogRow::from_machine)
+        .collect();
     let heading = format!(
         "{:<5}{:>7}{:>8}{:>7}{:>12}  ",
         "log", "start", "commit", "end", "snapshot"
@@ -53,7 +57,7 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
             };
             let colour = COLOURS[epoch.unsigned_abs() as usize % COLOURS.len()];
             spans.push(Span::raw((epoch % 10).to_string()).fg(colour));
-            spans.push(Span::raw(row.mark(offset)).bold());
+            spans.push(Span::raw(row.marker(offset)).bold());
         }
         lines.push(Line::from(spans));
     }

@@ -34,9 +34,9 @@ fn the_programs_of_each_release_pass() {
     assert_eq!(incompatibilities, [""; 0]);
 }
 
-/// Compiles the frozen uses of one type against changed copies of it.
+/// Compiles the recorded uses of one type against modified definitions, to show that they detect breaking changes.
 #[test]
-fn the_api_may_grow_and_move_but_not_change() {
+fn recorded_api_uses_reject_only_breaking_changes() {
     const COMPATIBLE_API: &str =
         "mod kraftsim { pub mod json { pub use crate::Renamed as Secrets; } }
         #[derive(Clone, Copy, Debug, PartialEq, Eq)] pub enum Renamed { Shown, Redacted, Added }

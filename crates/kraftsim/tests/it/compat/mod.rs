@@ -24,7 +24,7 @@ use sha2::{Digest as _, Sha256};
 const FAILURE_DIR: &str = "BOOT-1-it-is-active-in-epoch-all-that-it-wrote-is-committed";
 const SCENARIOS_0_SHA256: &str = "1924fff8813351500c60021e89529b055e231898d9bc87ca67850d54331beac0";
 
-/// Runs the commands of a group for each release that has it, and returns the files that they leave.
+/// Runs the commands of a group for each release that has it, and returns each release with its resulting files.
 fn assert_compatible(group: &str) -> Vec<(&'static Release, Fixture)> {
     let mut results = Vec::new();
     for release in &RELEASES {
@@ -195,7 +195,7 @@ fn commands_keep_their_flags() {
 
 /// Checks that these tests can fail. Editing a fixture has the same effect as a regression in the code that parses it.
 #[test]
-fn a_misread_file_is_noticed() {
+fn an_edited_fixture_is_reported_as_incompatible() {
     let shrunk_file = format!("failures/{FAILURE_DIR}/shrunk.scenario");
     for (command, file, from, to) in [
         (

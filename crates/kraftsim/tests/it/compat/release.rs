@@ -2,7 +2,7 @@
 
 use std::sync::OnceLock;
 
-/// A function that asserts what the library returns, with its name.
+/// The name and the function of a test program, which asserts the library's behaviour.
 pub(crate) type Program = (&'static str, fn());
 
 /// The fixtures of one release in `tests/compat`.
@@ -117,7 +117,7 @@ pub(crate) const GROUPED_FAILURES_COMMAND: (&str, &[&str]) = (
 );
 
 const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
-    // See the scenarios of 0.1.1.
+    // `CORRECTED_SCENARIOS_OF_0_1_1` explains these three entries.
     CORRECTED_SCENARIOS_OF_0_1_1[0],
     CORRECTED_SCENARIOS_OF_0_1_1[2],
     CORRECTED_SCENARIOS_OF_0_1_1[3],
@@ -127,7 +127,7 @@ const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
         "simulations/findings/observer-of-a-silent-leader.scenario",
         "node 4 is a voter",
     ),
-    // The release counted the majority among the voters that the leader remembers, and so missed that it commits without a
+    // The release counted the majority among the voters that the leader has cached, and so missed that it commits without a
     // majority of those in its log. Kafka's classes have the same stale voter set:
     // tests/reproduced/voters-after-truncation@4.4.0.json.
     (

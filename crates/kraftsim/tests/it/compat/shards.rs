@@ -37,7 +37,7 @@ fn rewrite(files: &Fixture, index: u8, change: impl Fn(&mut Value)) {
 }
 
 #[test]
-fn shards_merge_continue_and_mix_with_new_ones() {
+fn old_shards_can_be_resumed_and_merged_with_new_ones() {
     for (release, files) in assert_compatible("shards") {
         let original = Fixture::extract(release);
         let seed_count = |index| {
@@ -51,7 +51,7 @@ fn shards_merge_continue_and_mix_with_new_ones() {
 }
 
 #[test]
-fn a_continued_shard_keeps_the_results_of_the_release() {
+fn a_resumed_shard_keeps_its_stored_results() {
     let files = Fixture::extract(&RELEASES[1]);
     assert_eq!(shard(&files, 2)["kraftsim"], "0.1.0");
     let events = |document: &Value| document["events"].as_u64().unwrap();

@@ -105,7 +105,7 @@ mod signals {
 
     /// Interrupts a command, and returns its JSON, if it prints any.
     fn run_and_interrupt(dir: &Workdir, arguments: &str) -> Value {
-        // The result of a shard is its file.
+        // A shard writes its result to a file instead of printing JSON.
         let json = if arguments.contains("--shard") {
             ""
         } else {
@@ -175,27 +175,27 @@ mod signals {
         dir.write("flaky.scenario", &format!("{start}expect leader 1\n"));
         dir.run_ok("run a.scenario --bless");
         dir.run("run flaky.scenario --bless");
-        let has_result = |page: &str, class: &str| {
-            dir.read(page)
+        let has_result = |report_file: &str, class: &str| {
+            dir.read(report_file)
                 .contains(&format!("<section id=\"result\" class=\"{class}\""))
         };
         dir.run("run flaky.scenario --seeds 9 --report flaky.html");
         assert!(has_result("flaky.html", "failed"));
         let alive = "controllers 1\nformat 1\nstart 1\nrun 30ms\nexpect no running 1\n";
         dir.write("alive.scenario", alive);
-        // These commands fail, although none of the runs that their HTML reports show does.
-        for (command, page) in [
+        // These commands fail, although every run in their HTML reports passes.
+        for (command, report_file) in [
             ("sweep alive.scenario --only crashes", "alive.html"),
             (
                 "explore --profile upgrade --seeds 1 --with MUTANT-EPOCHS-NOT-NOTED --no-failures",
                 "upgrade.html",
             ),
         ] {
-            let output = dir.run(&format!("{command} --report {page}"));
+            let output = dir.run(&format!("{command} --report {report_file}"));
             assert_eq!(output.status.code(), Some(1), "{command}");
-            assert!(has_result(page, "failed"), "{command}");
+            assert!(has_result(report_file, "failed"), "{command}");
         }
-        for (command, page) in [
+        for (command, report_file) in [
             ("run a.scenario --seeds 1000000", "run.html"),
             ("sweep a.scenario", "sweep.html"),
             (
@@ -203,8 +203,8 @@ mod signals {
                 "explore.html",
             ),
         ] {
-            run_and_interrupt(&dir, &format!("{command} --report {page}"));
-            assert!(has_result(page, "warning"), "{command}");
+            run_and_interrupt(&dir, &format!("{command} --report {report_file}"));
+            assert!(has_result(report_file, "warning"), "{command}");
         }
     }
 

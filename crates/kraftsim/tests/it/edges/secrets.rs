@@ -156,12 +156,12 @@ fn an_html_report_shows_passwords_only_with_show_secrets() {
     let text = "controllers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
                 alter-config broker 11 set listener.name.x.ssl.key.password ZQXJ\nrun 1s\n";
     dir.write("a.scenario", text);
-    for (page, flag) in [("masked.html", ""), ("shown.html", " --show-secrets")] {
+    for (report_file, flag) in [("masked.html", ""), ("shown.html", " --show-secrets")] {
         dir.run_ok(&format!(
-            "run a.scenario --kafka 4.4.0 --report {page}{flag}"
+            "run a.scenario --kafka 4.4.0 --report {report_file}{flag}"
         ));
         assert_eq!(
-            find_marker(dir.read(page).as_bytes(), 3).is_some(),
+            find_marker(dir.read(report_file).as_bytes(), 3).is_some(),
             !flag.is_empty()
         );
     }

@@ -1,18 +1,18 @@
-//! Writes the scenario of a cluster's past, and records which acknowledged changes each disk has.
+//! Builds a scenario of metadata changes, restarts and restores, and tracks which acknowledged changes are on each node's disk.
 
 use std::collections::BTreeMap;
 
 /// A change that the controller has acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Change {
-    /// Its line in the scenario.
+    /// The index of the request in `History::lines`, which identifies the change.
     line: usize,
     pub(super) kind: Kind,
-    /// `None` for a deletion, or for the return to the initial value.
+    /// The entity's new value; `None` if the entity was deleted or reset to its initial value.
     pub(super) value: Option<usize>,
 }
 
-/// There is one entity of each kind, so that changes often concern the same one. No scenario can create a delegation token.
+/// The kind of a metadata entity. A history has only one entity of each kind, so that changes often conflict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Kind {
     User,
@@ -46,7 +46,7 @@ pub(super) const SNAPSHOTS: &str = "set metadata.log.max.record.bytes.between.sn
 pub(super) const RETENTION: &str =
     "set metadata.max.retention.bytes 1000\nset metadata.log.segment.ms 10000";
 
-fn last(changes: &[Change], kind: Kind) -> Option<&Change> {
+fn last_change(changes: &[Change], kind: Kind) -> Option<&Change> {
     changes.iter().rfind(|change| change.kind == kind)
 }
 
@@ -57,11 +57,11 @@ pub(super) struct History {
     pub(super) disks: BTreeMap<u64, Vec<Change>>,
     backups: Vec<Vec<Change>>,
     /// A node that has stopped before the others. It is never node 1.
-    stopped: Option<u64>,
+    stopped_node: Option<u64>,
 }
 
 impl History {
-    /// Three controllers, with brokers 11 and 12 if `settings` name them.
+    /// Formats and starts three controllers, and brokers 11 and 12 if `settings` declares brokers.
     pub(super) fn new(seed: u64, settings: &str, format: &str) -> Self {
         let count = if settings.contains("brokers") { 5 } else { 3 };
         let nodes = [1, 2, 3, 11, 12].into_iter().take(count);
@@ -69,7 +69,7 @@ impl History {
             disks: nodes.map(|id| (id, Vec::new())).collect(),
             ..History::default()
         };
-        // With the seed of the rehearsal, its processes would draw the same incarnation ids again.
+        // Avoid the seeds that `kraftsim rehearse` uses later, which would generate the same incarnation ids again.
         let seed = 1_000 + seed;
         history.add(format!(
             "version 2\nseed {seed}\ncontrollers 1 2 3\n{settings}\n{format}"
@@ -91,7 +91,7 @@ impl History {
         self.start();
     }
 
-    /// The other voters start first and elect a leader. A wiped node would exit if they still named it as their leader.
+    /// Reformats `node`. The other voters elect a leader first, because a wiped node exits if they still report it as the leader.
     pub(super) fn replace_disk(&mut self, node: usize) {
         let others = ["2 3", "1 3", "1 2"][node - 1];
         self.add(format!("kill all\nformat {node} again\nstart {others}"));
@@ -103,11 +103,11 @@ impl History {
         self.add(format!(
             "kill {node}\nrun 5s\nrun until writable within 30s"
         ));
-        self.stopped = Some(node);
+        self.stopped_node = Some(node);
     }
 
     pub(super) fn value(&self, kind: Kind) -> Option<usize> {
-        last(&self.disks[&1], kind)?.value
+        last_change(&self.disks[&1], kind)?.value
     }
 
     /// Creates the entity, or deletes it if it exists. Partitions and producer ids only grow.
@@ -150,7 +150,11 @@ impl History {
         };
         self.add(format!("{request}\nrun 1s\nexpect response NONE"));
         for (node, changes) in &mut self.disks {
-            changes.extend((Some(*node) != self.stopped).then_some(Change { line, kind, value }));
+            changes.extend((Some(*node) != self.stopped_node).then_some(Change {
+                line,
+                kind,
+                value,
+            }));
         }
     }
 
@@ -182,19 +186,19 @@ impl History {
         self.disks.keys().copied().collect()
     }
 
-    /// The changes on the disk of `node` that are undone if the cluster continues with the disk of `leader`.
-    pub(super) fn undone(&self, node: u64, leader: u64) -> Vec<&Change> {
-        let theirs = &self.disks[&leader];
+    /// The changes on the disk of `node` that are lost if the cluster continues with the disk of `leader`.
+    pub(super) fn lost_changes(&self, node: u64, leader: u64) -> Vec<&Change> {
+        let leader_changes = &self.disks[&leader];
         let current = KINDS
             .iter()
-            .filter_map(|kind| last(&self.disks[&node], *kind));
-        let is_undone = |change: &&Change| {
-            let value = last(theirs, change.kind).and_then(|change| change.value);
+            .filter_map(|kind| last_change(&self.disks[&node], *kind));
+        let is_lost = |change: &&Change| {
+            let value = last_change(leader_changes, change.kind).and_then(|change| change.value);
             match change.kind {
                 Kind::Partitions | Kind::ProducerIds => value < change.value,
-                _ => !theirs.contains(change) && value != change.value,
+                _ => !leader_changes.contains(change) && value != change.value,
             }
         };
-        current.filter(is_undone).collect()
+        current.filter(is_lost).collect()
     }
 }

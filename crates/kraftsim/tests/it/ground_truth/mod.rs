@@ -1,4 +1,5 @@
-//! The verdict on the metadata, against simulated histories in which every acknowledged change is known.
+//! Tests the metadata verdict (`kept`, `lost` or `unknown`) of `rehearse` and `diagnose`. The input comes from simulated cluster
+//! histories, in which every acknowledged change is known.
 #![cfg(feature = "cli")]
 
 mod history;
@@ -12,14 +13,14 @@ use tempfile::TempDir;
 
 use self::history::{History, KINDS, Kind, RETENTION, SNAPSHOTS};
 
-/// The archives that `collect` takes at the end of a history.
+/// The archives that `kraftsim collect` creates at the end of a history.
 struct Archives<'a> {
     history: &'a History,
     folder: TempDir,
 }
 
 impl<'a> Archives<'a> {
-    fn after(history: &'a History) -> Self {
+    fn collect(history: &'a History) -> Self {
         let folder = TempDir::new().unwrap();
         let text = history.lines.join("\n");
         std::fs::write(folder.path().join("past.scenario"), &text).unwrap();
@@ -53,15 +54,18 @@ impl<'a> Archives<'a> {
         serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
     }
 
-    /// Rehearses the start of these nodes, asserts that no log is falsely kept, and returns the state of the metadata.
+    /// Rehearses the start of these nodes, asserts that no log reported as `kept` loses a change, and returns the metadata verdict.
     fn state(&self, nodes: &[u64]) -> String {
         let document = self.json("rehearse --require metadata", nodes);
         let (verdict, leader) = (&document["verdict"], &document["phases"][0]["leader"]);
         let context = format!("{}\n{nodes:?} {verdict}", self.history.lines.join("\n"));
         for log in verdict["metadata"]["obligations"].as_array().unwrap() {
             if let Some(node) = log["node"].as_u64().filter(|_| log["state"] == "kept") {
-                let undone = self.history.undone(node, leader.as_u64().unwrap());
-                assert!(undone.is_empty(), "node {node} loses {undone:?}: {context}");
+                let lost_changes = self.history.lost_changes(node, leader.as_u64().unwrap());
+                assert!(
+                    lost_changes.is_empty(),
+                    "node {node} loses {lost_changes:?}: {context}"
+                );
             }
         }
         let state = verdict["metadata"]["state"].as_str().unwrap();
@@ -70,15 +74,15 @@ impl<'a> Archives<'a> {
         state.to_owned()
     }
 
-    fn state_without(&self, index: usize) -> String {
+    fn state_without_node(&self, index: usize) -> String {
         let mut nodes = self.history.nodes();
         nodes.remove(index % nodes.len());
         self.state(&nodes)
     }
 }
 
-fn seeds(quick: u8) -> std::ops::Range<u8> {
-    0..std::env::var_os("KRAFTSIM_LONG").map_or(quick, |_| 200)
+fn seeds(default_count: u8) -> std::ops::Range<u8> {
+    0..std::env::var_os("KRAFTSIM_LONG").map_or(default_count, |_| 200)
 }
 
 struct Sampler(Rng);
@@ -92,7 +96,7 @@ impl Sampler {
         self.0.below(limit as u64) as usize
     }
 
-    /// Changes, restarts, new disks, and time for the retention, which runs once a minute.
+    /// Adds random metadata changes, restarts, disk replacements, and waits for log retention, which runs once a minute.
     fn add_random_steps(&mut self, history: &mut History, seed: u8) {
         for _ in 0..=self.below(5) {
             match self.below(10) {
@@ -109,7 +113,7 @@ fn is_dynamic(seed: u8) -> bool {
     seed.is_multiple_of(3)
 }
 
-/// A running cluster with about half of the entities.
+/// Starts a cluster, and creates an entity of about half of the kinds.
 fn cluster(seed: u8, sampler: &mut Sampler) -> History {
     let settings = ["brokers 11 12", SNAPSHOTS, RETENTION];
     let settings = settings[..=sampler.below(8).min(2)].join("\n");
@@ -128,31 +132,35 @@ fn cluster(seed: u8, sampler: &mut Sampler) -> History {
 }
 
 #[test]
-fn a_healthy_history_is_kept_and_unknown_without_a_node() {
+fn a_healthy_cluster_is_reported_as_kept_only_if_all_nodes_are_collected() {
     for seed in seeds(16) {
         let mut sampler = Sampler::new(seed);
         let mut history = cluster(seed, &mut sampler);
         sampler.add_random_steps(&mut history, seed);
-        // This broker has no disk that could be given.
+        // Unregister the extra broker, which has no disk to collect.
         if history.value(Kind::Broker).is_some() {
             history.change(Kind::Broker);
         }
         history.stop_early([2, 3, 12][sampler.below(3)]);
-        // A change within a gap is unknown, so the node misses either a change or a run of the retention.
+        // The stopped node misses a change or a retention pass, but not both: a change in a deleted log range cannot be verified.
         if sampler.below(2) == 0 {
             history.change(KINDS[sampler.below(5)]);
         } else {
             history.add("run 90s");
         }
         history.add("try kill all");
-        let (archives, text) = (Archives::after(&history), history.lines.join("\n"));
+        let (archives, text) = (Archives::collect(&history), history.lines.join("\n"));
         assert_eq!(archives.state(&history.nodes()), "kept", "{text}");
-        assert_eq!(archives.state_without(seed.into()), "unknown", "{text}");
+        assert_eq!(
+            archives.state_without_node(seed.into()),
+            "unknown",
+            "{text}"
+        );
     }
 }
 
 #[test]
-fn a_kept_log_loses_no_acknowledged_change() {
+fn a_log_reported_as_kept_loses_no_acknowledged_change() {
     let (mut states, mut kinds) = (BTreeMap::<String, usize>::new(), BTreeSet::new());
     for seed in seeds(33) {
         let mut sampler = Sampler::new(seed);
@@ -174,69 +182,84 @@ fn a_kept_log_loses_no_acknowledged_change() {
                     history.add(format!("format {node} again"));
                     history.disks.insert(node, Vec::new());
                 }
-                draw @ 0..6 => history.restore(usize::from(draw > 1), node),
+                choice @ 0..6 => history.restore(usize::from(choice > 1), node),
                 _ => {}
             }
         }
         for node in history.nodes() {
-            kinds.extend(history.undone(node, 1).iter().map(|change| change.kind));
+            kinds.extend(
+                history
+                    .lost_changes(node, 1)
+                    .iter()
+                    .map(|change| change.kind),
+            );
         }
-        let archives = Archives::after(&history);
+        let archives = Archives::collect(&history);
         *states.entry(archives.state(&history.nodes())).or_default() += 1;
-        assert_ne!(archives.state_without(seed.into()), "kept", "seed {seed}");
+        assert_ne!(
+            archives.state_without_node(seed.into()),
+            "kept",
+            "seed {seed}"
+        );
     }
     assert_eq!((states.len(), kinds.len()), (3, KINDS.len()), "{states:?}");
 }
 
-/// What is left of the two branches of a fork.
+/// How node 3's log overlaps the diverged logs of the other nodes, after retention has deleted old segments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Shape {
-    Whole,
-    Overlapping,
+enum LogOverlap {
+    Complete,
+    Partial,
     EndsBeforeTheOthers,
     BeginsAfterTheOthers,
 }
 
-/// Only node 3 has the last of `changes` changes: the others were restored from a backup, and have run on.
-fn fork(kind: Kind, changes: usize, shape: Shape, restarts: usize) -> History {
-    let (own, theirs) = match shape {
-        Shape::Whole => (1, 1),
-        Shape::Overlapping => (125, 125 - 5 * restarts),
-        Shape::EndsBeforeTheOthers => (1, 125),
-        Shape::BeginsAfterTheOthers => (125, 1),
+/// Builds diverged logs. Only node 3 has the last change, because the other nodes were restored from a backup and kept running.
+fn diverged_history(
+    kind: Kind,
+    change_count: usize,
+    overlap: LogOverlap,
+    restarts: usize,
+) -> History {
+    let (node_3_secs, other_nodes_secs) = match overlap {
+        LogOverlap::Complete => (1, 1),
+        LogOverlap::Partial => (125, 125 - 5 * restarts),
+        LogOverlap::EndsBeforeTheOthers => (1, 125),
+        LogOverlap::BeginsAfterTheOthers => (125, 1),
     };
     let mut history = History::new(0, &format!("{SNAPSHOTS}\n{RETENTION}"), "format all");
-    (1..changes).for_each(|_| history.change(kind));
+    (1..change_count).for_each(|_| history.change(kind));
     let older = history.back_up();
     history.start();
     history.change(kind);
-    history.add(format!("run {own}s"));
+    history.add(format!("run {node_3_secs}s"));
     let newer = history.back_up();
     history.restore_all(older);
     history.start();
     (0..restarts).for_each(|_| history.restart());
     history.change(Kind::Quota);
-    history.add(format!("run {theirs}s\nkill all"));
+    history.add(format!("run {other_nodes_secs}s\nkill all"));
     history.restore(newer, 3);
     history
 }
 
 #[test]
-fn no_fork_is_kept() {
-    for shape in [
-        Shape::Whole,
-        Shape::Overlapping,
-        Shape::EndsBeforeTheOthers,
-        Shape::BeginsAfterTheOthers,
+fn diverged_logs_are_never_reported_as_kept() {
+    for overlap in [
+        LogOverlap::Complete,
+        LogOverlap::Partial,
+        LogOverlap::EndsBeforeTheOthers,
+        LogOverlap::BeginsAfterTheOthers,
     ] {
         for kind in [Kind::User, Kind::Acl, Kind::Config] {
-            for (changes, restarts) in [(1, 0), (1, 2), (2, 0), (2, 2)] {
+            for (change_count, restarts) in [(1, 0), (1, 2), (2, 0), (2, 2)] {
                 let state =
-                    Archives::after(&fork(kind, changes, shape, restarts)).state(&[1, 2, 3]);
-                let has_gap = !matches!(shape, Shape::Whole | Shape::Overlapping);
+                    Archives::collect(&diverged_history(kind, change_count, overlap, restarts))
+                        .state(&[1, 2, 3]);
+                let has_gap = !matches!(overlap, LogOverlap::Complete | LogOverlap::Partial);
                 assert!(
                     state == "lost" || has_gap && state == "unknown",
-                    "{state}: {shape:?} {kind:?} {changes} {restarts}"
+                    "{state}: {overlap:?} {kind:?} {change_count} {restarts}"
                 );
             }
         }
@@ -244,9 +267,9 @@ fn no_fork_is_kept() {
 }
 
 #[test]
-fn a_gap_names_what_is_in_doubt_and_fails_only_the_requirement_metadata() {
-    let history = fork(Kind::User, 1, Shape::EndsBeforeTheOthers, 2);
-    let archives = Archives::after(&history);
+fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
+    let history = diverged_history(Kind::User, 1, LogOverlap::EndsBeforeTheOthers, 2);
+    let archives = Archives::collect(&history);
     for command in [
         "rehearse --require no-loss",
         "diagnose",
@@ -274,11 +297,11 @@ fn a_gap_names_what_is_in_doubt_and_fails_only_the_requirement_metadata() {
 }
 
 #[test]
-fn an_unreplicated_tail_counts_only_if_it_changes_more_than_liveness() {
+fn unreplicated_records_are_ignored_only_if_they_just_change_broker_liveness() {
     for (request, is_kept) in [("", true), ("try set-credential bob SCRAM-SHA-256", false)] {
         let mut history = History::new(0, "brokers 11 12", "format all");
         history.add(format!("create-topic orders on 11 12\nrun 1s\nkill followers\ntry broker-heartbeat 11 shutdown\n{request}\nrun 1s\ntry kill all"));
-        let document = Archives::after(&history).json("diagnose", &history.nodes());
+        let document = Archives::collect(&history).json("diagnose", &history.nodes());
         let verdict = &document["verdict"];
         assert_eq!(verdict["metadata"]["state"] == "kept", is_kept, "{verdict}");
         assert_eq!(
@@ -290,9 +313,9 @@ fn an_unreplicated_tail_counts_only_if_it_changes_more_than_liveness() {
     }
 }
 
-/// On real 4.3.1, a node became the leader after it was copied, and before the last node was.
+/// The directories of running nodes are copied one at a time, so an election can happen in between, as seen on real Kafka 4.3.1.
 #[test]
-fn an_election_between_two_copies_is_no_problem() {
+fn an_election_between_live_copies_passes() {
     for copied_first in [[1, 2], [2, 3]] {
         let mut history = History::new(0, "", "format all");
         let before = history.back_up();
@@ -302,7 +325,7 @@ fn an_election_between_two_copies_is_no_problem() {
             history.restore(before, node);
         }
         let configs = [1, 2, 3].map(|id| format!("-c kept/past/node-{id}/server.properties"));
-        let output = Archives::after(&history).run(&format!(
+        let output = Archives::collect(&history).run(&format!(
             "diagnose --live-copies --on 4.4.0 --now 2025-01-02 --seeds 8 {}",
             configs.join(" ")
         ));

@@ -48,7 +48,7 @@ fn every_checkpoint_that_a_broker_reads_is_checked() {
 }
 
 #[test]
-fn records_that_no_segment_has_are_lost_unless_the_topic_is_compacted() {
+fn records_missing_from_all_replicas_are_lost_unless_the_topic_is_compacted() {
     let losses = |script: &str| diagnose_after(script)["verdict"]["messages"]["losses"].clone();
     let loss = |first: i64, last: i64, certain: bool| json!([{ "partition": "orders-0", "held_by": [], "first_offset": first, "last_offset": last, "certain": certain }]);
     let truncate = "truncate -s 0 data-*/orders-0/*00.log";
@@ -159,7 +159,7 @@ fn messages_are_not_kept_after_a_change_of_retention_or_without_their_segment() 
 }
 
 #[test]
-fn addresses_that_work_only_on_one_machine_do_not_pass_on_several() {
+fn a_localhost_address_is_reported_in_a_multi_host_cluster() {
     let separate_hosts = "for id in 1 2 3; do printf 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093\\nadvertised.listeners=PLAINTEXT://10.0.0.%s:9092,CONTROLLER://10.0.0.%s:9093\\n' $id $id >> $id.properties
         echo controller.quorum.voters=1@10.0.0.1:9093,2@10.0.0.2:9093,3@10.0.0.3:9093 >> $id.properties; done";
     assert_eq!(
@@ -182,7 +182,7 @@ fn a_procedure_does_not_overwrite_an_existing_config_backup() {
 }
 
 #[test]
-fn an_address_or_a_principal_that_one_connection_cannot_use_does_not_pass() {
+fn an_unusable_address_principal_or_setting_is_reported() {
     let principal = "sed -i s/PLAINTEXT:/B:/ ?.properties; for id in 1 2 3; do
         printf '%s\\n' inter.broker.listener.name=B listener.security.protocol.map=B:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT \
             sasl.mechanism.inter.broker.protocol=PLAIN sasl.enabled.mechanisms=PLAIN \
@@ -220,7 +220,7 @@ fn messages_are_unchecked_without_any_high_watermark() {
 }
 
 #[test]
-fn no_procedure_spreads_the_cluster_id_of_one_node() {
+fn no_procedure_adopts_the_cluster_id_of_a_single_mismatched_node() {
     let other_id = "AAAAbbbbCCCCddddEEEEfQ";
     let document = diagnose_after(&format!(
         "sed -i s/^cluster.id=.*/cluster.id={other_id}/ data-1/meta.properties; truncate -s -200 data-[23]/__cluster_metadata-0/*.log"

@@ -70,7 +70,7 @@ fn version_1_archives_are_read_with_their_collection_time() {
 }
 
 #[test]
-fn an_archive_is_private_and_replaces_nothing() {
+fn an_archive_has_mode_0600_and_overwrites_no_file() {
     let incident = collect_after("");
     let (folder, archive) = (&incident.0, incident.0.join("host-1.tar.gz"));
     let before = fs::read(&archive).unwrap();
@@ -84,7 +84,7 @@ fn an_archive_is_private_and_replaces_nothing() {
 }
 
 #[test]
-fn no_message_is_collected_wherever_its_segment_is() {
+fn message_payloads_are_never_collected() {
     let incident = collect_after(
         "cd data-11; set -- [a-z]*-0; for file in $1/*.log $1/*.snapshot; do echo PAYLOAD >> $file; done
          for name in $1.0f-stray $1.0f-delete $1.0f-future saved __cluster_metadata_x-0 __cluster_metadata-0-0 __cluster_metadata-0.bak __cluster_metadata-0/inner; do cp -r $1 $name; done
@@ -96,7 +96,7 @@ fn no_message_is_collected_wherever_its_segment_is() {
 }
 
 #[test]
-fn passwords_are_left_out_and_still_compared() {
+fn passwords_are_omitted_but_mismatches_are_still_detected() {
     let verdicts = ["hunter2", "hunter$id"].map(|password| {
         let incident = collect_after(&format!(
             r#"echo key=hunter4 > secrets; for id in 1 2 3; do cat >> $id.properties <<END
@@ -137,7 +137,7 @@ fn a_node_is_reported_as_running_while_its_lock_is_held() {
 }
 
 #[test]
-fn a_disk_that_the_configuration_lacks_is_collected_and_a_backup_is_not() {
+fn an_unconfigured_log_directory_is_collected_but_a_backup_is_not() {
     let incident = collect_after(
         "cp -r data-11 backup; mkdir disk; grep -v directory.id data-11/meta.properties > disk/meta.properties",
     );

@@ -141,12 +141,13 @@ impl IncidentInput {
             seed,
             ..inputs.plans()[0].clone()
         });
-        let timings = RunResults::of(plans.map(|plan| rehearse_against(&plan, inputs.inventory())));
+        let run_results =
+            RunResults::of(plans.map(|plan| rehearse_against(&plan, inputs.inventory())));
         let files: BTreeMap<_, _> = nodes
             .keys()
             .map(|id| (*id, format!("{id}.properties")))
             .collect();
-        let diagnosis = Diagnosis::of(&inputs, &timings, &files, &Sequential::default());
+        let diagnosis = Diagnosis::of(&inputs, &run_results, &files, &Sequential::default());
         Outcome {
             status: diagnosis.verdict.status(),
             baseline: diagnosis.now,
@@ -203,7 +204,7 @@ impl IncidentInput {
     }
 }
 
-/// The entities, and the partitions with messages, that a disk has before the runs and the cluster lacks after them.
+/// Returns the names of the metadata entities and partitions whose data was on some disk before the simulation, but is lost after it.
 fn lost_data(trial: &Trial) -> BTreeSet<String> {
     let losses = trial.messages.losses.iter();
     let losses = losses.filter(|loss| !loss.held_by.is_empty());
@@ -276,7 +277,7 @@ fn incomplete_input_never_gives_a_misleading_diagnosis() {
 }
 
 #[test]
-fn each_part_of_the_property_can_fail() {
+fn each_kind_of_violation_is_detected() {
     let [damaged, healthy, stale] = [
         "deleted-segments",
         "empty-partitions",

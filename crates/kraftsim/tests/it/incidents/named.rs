@@ -84,7 +84,7 @@ fn a_restored_last_replica_loses_only_messages_without_another_copy() {
 }
 
 #[test]
-fn two_empty_brokers_vote_as_controllers_until_the_survivor_leads() {
+fn wiped_combined_nodes_run_as_controllers_only_until_the_intact_broker_leads() {
     let document = assert_diagnosis(
         &Incident::new("two-disks-lost-combined"),
         "--on 3.9.2",
@@ -165,7 +165,7 @@ fn executed_procedures_leave_a_healthy_cluster_with_all_messages() {
 }
 
 #[test]
-fn a_second_quorum_is_the_first_cause() {
+fn a_conflicting_voter_set_is_the_first_finding() {
     let document = assert_diagnosis(
         &Incident::new("standalone-among-static-voters"),
         "--on 4.0.0",

@@ -60,7 +60,7 @@ fn a_broker_only_service_is_simulated() {
 }
 
 #[test]
-fn environment_files_are_not_read_as_a_shell_would() {
+fn environment_files_use_compose_syntax_rather_than_shell_syntax() {
     let case = project("env_file: k.env", "name: prod");
     case.write(
         ".env",
@@ -148,7 +148,7 @@ fn a_voter_that_cannot_start_or_be_reached_leaves_no_quorum() {
 }
 
 #[test]
-fn only_what_is_mounted_is_read_from_the_host() {
+fn only_mounted_directories_are_read_from_the_host() {
     let volume = "volumes: [{type: volume, source: v, target: /data, volume: {subpath: inner}}]";
     let volumes = "volumes:\n  v: {driver_opts: {type: none, o: bind, device: ./host}}";
     let case = project(volume, volumes);

@@ -55,7 +55,7 @@ fn sparse_files_and_hard_links_have_their_content() {
 }
 
 #[test]
-fn the_documented_commands_collect_what_is_needed() {
+fn the_documented_collect_commands_preserve_the_verdict() {
     let page = fs::read_to_string(repo_root().join("docs/upgrades.md")).unwrap();
     let line = |start: &str| page.lines().find(|line| line.starts_with(start)).unwrap();
     let case = combined_node();

@@ -24,7 +24,7 @@ fn assert_effect(case: &Case, steps: &str, has_effect: bool) {
 }
 
 #[test]
-fn a_generated_roll_passes_exactly_if_its_node_ends_on_the_release() {
+fn a_roll_passes_only_if_its_node_finally_runs_the_target_release() {
     let case = static_quorum();
     for id in 1..=3 {
         let (stop, start) = (format!("--stop {id}"), format!("--start {id}"));

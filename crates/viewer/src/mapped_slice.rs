@@ -1,5 +1,3 @@
-//! Lists that are serialized without a copy.
-
 use serde::{Serialize, Serializer};
 
 /// Serializes a slice as a sequence, mapping each item with `F` on the fly so that the mapped list is never held in memory.

@@ -76,7 +76,7 @@ fn run_request(request: &Request) -> Result<String, Problem> {
         });
         Ok((scenario, outcome?))
     };
-    // The text of the second run contains the output of the first run as its expected output.
+    // Run twice: the first run's output becomes the expected output in the scenario text that the report shows.
     let (scenario, outcome) = run(&request.text)?;
     let text = scenario.bless(&request.text, &outcome.printed);
     let (scenario, outcome) = run(&text)?;
@@ -88,12 +88,12 @@ fn run_request(request: &Request) -> Result<String, Problem> {
         options: &options,
         loaded: &loaded,
     };
-    // The files came from the page, so any redaction has already happened.
+    // The files came from the report, so any redaction has already happened.
     let report = Report {
         embedding: Embedding::Verbatim,
         ..Report::default()
     };
-    let text = serde_json::to_string(&recording.to_page_run(&report, 1));
+    let text = serde_json::to_string(&recording.to_report_run(&report, 1));
     text.map_err(|error| Problem::new(0..0, error.to_string()))
 }
 
