@@ -68,7 +68,7 @@ pub struct ReadBatch {
 }
 
 impl ReadBatch {
-    fn from_batch(batch: &Batch) -> Self {
+    fn new(batch: &Batch) -> Self {
         let records = if batch.is_control() {
             Vec::new()
         } else {
@@ -94,7 +94,7 @@ impl Call {
             Event::LoadSnapshot(reader) | Event::LoadBootstrap(reader) => {
                 let read_batches = raft_log::batch::read_batches(&reader.file, &reader.bytes, 0)
                     .map_while(Result::ok)
-                    .map(|batch| ReadBatch::from_batch(&batch))
+                    .map(|batch| ReadBatch::new(&batch))
                     .collect();
                 let (id, batches) = (reader.snapshot_id, Vec::new());
                 let call = match event {
@@ -112,14 +112,7 @@ impl Call {
                     },
                     batches: Vec::new(),
                 };
-                (
-                    call,
-                    committed
-                        .batches
-                        .iter()
-                        .map(ReadBatch::from_batch)
-                        .collect(),
-                )
+                (call, committed.batches.iter().map(ReadBatch::new).collect())
             }
             Event::LeaderChange(leader) => (Call::LeaderChange(*leader), Vec::new()),
             Event::BeginShutdown => (Call::BeginShutdown, Vec::new()),

@@ -16,17 +16,14 @@ pub(super) struct CallRecorder {
     pub callbacks: Vec<(Call, Handling)>,
     /// The calls from the controller to the replica.
     pub calls: Vec<Call>,
-    /// The event that the controller ran.
     pub handled_event: Option<EventKind>,
 }
 
-/// How a listener handles an event.
 #[derive(Debug)]
 pub(super) enum Handling {
     /// The listener has handled the event and read these batches.
     Handled(Vec<ReadBatch>),
     Queued(Vec<ReadBatch>),
-    /// The listener ignores the event.
     Discarded,
 }
 

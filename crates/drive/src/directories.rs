@@ -33,7 +33,6 @@ pub(super) fn uuid(high: u64, low: i64) -> Uuid {
     Uuid::from_bytes((u128::from(high) << 64 | u128::from(low.cast_unsigned())).to_be_bytes())
 }
 
-/// The port of a node's only listener.
 pub(super) fn port(node: NodeId) -> i32 {
     9000 + node.0
 }

@@ -34,7 +34,7 @@ pub struct Drive {
     pub(super) nodes: BTreeMap<NodeId, DriverNode>,
     pub(super) in_flight_messages: BTreeMap<u64, InFlight>,
     /// The message id and API version of each delivered request that awaits its response.
-    pub(super) delivered_requests: BTreeMap<Connection, (u64, i16)>,
+    pub(super) open_requests: BTreeMap<Connection, (u64, i16)>,
     pub(super) new_messages: Vec<SentMessage>,
     pub(super) next_message_id: u64,
     operation_count: u64,
@@ -51,7 +51,7 @@ impl Drive {
             now_ms: setup.clock_ms,
             nodes: BTreeMap::new(),
             in_flight_messages: BTreeMap::new(),
-            delivered_requests: BTreeMap::new(),
+            open_requests: BTreeMap::new(),
             new_messages: Vec::new(),
             next_message_id: 1,
             operation_count: 0,

@@ -25,7 +25,6 @@ pub(super) struct DriverNode {
     pub replaced_directories: u64,
     /// The messages that the replica has not handled yet, with their ids.
     pub inbox: VecDeque<(u64, InboxItem)>,
-    /// The first random numbers of the next process.
     pub preset_random_values: Vec<i32>,
     /// Open client requests, by number.
     pub pending: BTreeMap<u32, PendingRequest>,
@@ -42,7 +41,6 @@ pub(super) struct DriverNode {
 /// The effect of faults on a process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum ProcessStatus {
-    /// The process has had no fatal fault.
     #[default]
     Healthy,
     /// The process has had a fatal fault, and its last state is kept.
@@ -51,7 +49,6 @@ pub(super) enum ProcessStatus {
     FailedAtStartup,
 }
 
-/// A message that waits for a replica.
 #[derive(Clone, Debug)]
 pub(super) enum InboxItem {
     PendingMessage(PendingMessage),
@@ -140,14 +137,12 @@ impl DriverNode {
         number
     }
 
-    /// Stores the new random numbers for the next response.
     pub(crate) fn record_random_values(&mut self, purpose: RandomPurpose, draws: &mut Draws) {
         let log = draws.take_log();
         self.draws
             .extend(log.into_iter().map(|draw| (purpose, draw)));
     }
 
-    /// Stores the listener events of one iteration of the replica.
     pub(crate) fn record_callbacks(&mut self, recorder: CallRecorder) {
         for (mut call, handling) in recorder.callbacks {
             match handling {

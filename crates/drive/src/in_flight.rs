@@ -4,7 +4,6 @@ use world::PendingMessage;
 
 use super::{DropFilter, MessageSide};
 
-/// A message that is not delivered yet.
 #[derive(Clone, Debug)]
 pub(super) struct InFlight {
     pub message: PendingMessage,

@@ -143,8 +143,7 @@ impl Drive {
                     .record_replica_response(number, response);
             }
             Some(to) => {
-                let Some((id, version)) = self.delivered_requests.remove(&message.connection())
-                else {
+                let Some((id, version)) = self.open_requests.remove(&message.connection()) else {
                     return Ok(());
                 };
                 self.send(InFlight {
@@ -202,7 +201,7 @@ impl Drive {
                     return Ok(CommandResult::Lost);
                 };
                 let response = Response::ApiVersions(process.replica().api_versions_response());
-                self.delivered_requests
+                self.open_requests
                     .insert(message.connection(), (id, latest));
                 if let Some(response_message) = message.make_response(response.clone()) {
                     self.send_response(to, response_message, correlation, response)?;
@@ -216,7 +215,7 @@ impl Drive {
                     correlation_id: correlation,
                     request: convert_to_version(request, version, latest)?,
                 };
-                self.delivered_requests
+                self.open_requests
                     .insert(message.connection(), (id, version));
             }
             MessagePayload::Response(_) if !self.world.is_awaited(&message) => {
@@ -254,7 +253,6 @@ impl Drive {
         Ok(CommandResult::Done)
     }
 
-    /// Sends a client request to a replica.
     pub(super) fn request(
         &mut self,
         node: NodeId,

@@ -63,7 +63,6 @@ impl Drive {
         (outcome, recorder)
     }
 
-    /// Updates the observer after an event on a machine.
     pub(super) fn observe(&mut self, node: NodeId) {
         if let Some(machine) = self.world.machine(node) {
             self.observer.observe(self.world.now(), machine);

@@ -85,7 +85,6 @@ impl CommandRefusal {
         CommandRefusal::with_exception(exception, error)
     }
 
-    /// The error for records that cannot be written to a snapshot.
     pub(super) fn from_writer_error(error: &SnapshotWriterError) -> Self {
         let exception = match error {
             SnapshotWriterError::Write(WriteError::Encode(

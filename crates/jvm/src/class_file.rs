@@ -73,11 +73,7 @@ impl<'a> Parser<'a> {
         (0..self.hash_bytes(2)?.get_u16()).try_for_each(|_| read(self))
     }
 
-    fn parse_slice(
-        &mut self,
-        part: &'a [u8],
-        read: impl FnOnce(&mut Self) -> Option<()>,
-    ) -> Option<()> {
+    fn nested(&mut self, part: &'a [u8], read: impl FnOnce(&mut Self) -> Option<()>) -> Option<()> {
         let after = std::mem::replace(&mut self.rest, part);
         read(self)?;
         self.rest = after;
@@ -136,7 +132,7 @@ impl<'a> Parser<'a> {
     fn attributes(&mut self) -> Option<()> {
         for _ in 0..self.index()? {
             let (name, content) = (self.index()?, self.length_prefixed()?);
-            self.parse_slice(content, |parser| match parser.constants.get(name)?.1 {
+            self.nested(content, |parser| match parser.constants.get(name)?.1 {
                 b"Code" => parser.code(),
                 b"ConstantValue" => parser.reference(),
                 b"BootstrapMethods" => {
@@ -170,7 +166,7 @@ impl<'a> Parser<'a> {
         self.has_code = true;
         self.rest.split_off(..4)?;
         let code = self.length_prefixed()?;
-        self.parse_slice(code, |parser| {
+        self.nested(code, |parser| {
             while !parser.rest.is_empty() {
                 parser.instruction(code.len() - parser.rest.len())?;
             }

@@ -234,7 +234,6 @@ impl ClassPath {
         })
     }
 
-    /// The class files in Kafka's packages.
     pub(crate) fn kafka_files(&self) -> Vec<&str> {
         let files = self.entries.iter().flat_map(Entry::class_files);
         files

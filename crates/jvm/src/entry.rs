@@ -70,7 +70,7 @@ fn read_limited(reader: impl io::Read) -> io::Result<Vec<u8>> {
 pub(crate) struct Member {
     /// The size and the CRC-32, which a jar lists without being unpacked.
     pub(crate) checksum: u64,
-    jar_location: Option<(ZipArchiveEntryWayfinder, CompressionMethod)>,
+    location: Option<(ZipArchiveEntryWayfinder, CompressionMethod)>,
 }
 
 /// An entry of the JVM's class path.
@@ -99,7 +99,7 @@ impl Entry {
                 if !header.is_dir() {
                     let member = Member {
                         checksum: header.uncompressed_size_hint() << 32 | u64::from(header.crc32()),
-                        jar_location: Some((header.wayfinder(), header.compression_method())),
+                        location: Some((header.wayfinder(), header.compression_method())),
                     };
                     let name = String::from_utf8_lossy(header.file_path().as_ref()).into_owned();
                     files.insert(name, member);
@@ -123,14 +123,8 @@ impl Entry {
             let content = File::open(&file).and_then(read_limited);
             crc.update(&content.map_err(|error| read_error(&file, &error))?);
             let checksum = u64::from(crc.amount()) << 32 | u64::from(crc.sum());
-            let jar_location = None;
-            Ok((
-                name,
-                Member {
-                    checksum,
-                    jar_location,
-                },
-            ))
+            let location = None;
+            Ok((name, Member { checksum, location }))
         };
         let files: Result<_, DriverError> = names.into_iter().map(member).collect();
         Ok(Entry::new(path, files?))
@@ -174,7 +168,7 @@ impl Entry {
 
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>, DriverError> {
         let read = || {
-            let Some((location, method)) = self.files[name].jar_location else {
+            let Some((location, method)) = self.files[name].location else {
                 return read_limited(File::open(self.path.join(name))?);
             };
             let archive = archive(&self.path, &mut vec![0; rawzip::RECOMMENDED_BUFFER_SIZE])?;

@@ -13,7 +13,6 @@ use crate::options::Options;
 
 pub(crate) const NEEDS_JDK: &str =
     "real nodes need a JDK 17 or later, in JAVA_HOME or, if that is not set, on the PATH";
-/// How much of the end of a JVM's output is kept.
 const MAX_OUTPUT_BYTES: usize = 1 << 16;
 const MAX_REASON_LINES: usize = 8;
 /// How long to wait for a failed JVM to print its error and exit.
@@ -63,14 +62,11 @@ fn connect(java: &mut Command, options: &Options, output: PipeWriter) -> io::Res
     // Agents such as the debugger print to standard output. With user options, frames therefore use a socket, which is slower.
     #[cfg(unix)]
     if !options.variables().is_empty() {
-        let (parent_socket, child_socket) = std::os::unix::net::UnixStream::pair()?;
+        let (socket, child_socket) = std::os::unix::net::UnixStream::pair()?;
         java.arg("socket")
             .stdin(std::os::fd::OwnedFd::from(child_socket))
             .stdout(output);
-        return Ok((
-            Box::new(parent_socket.try_clone()?),
-            Box::new(parent_socket),
-        ));
+        return Ok((Box::new(socket.try_clone()?), Box::new(socket)));
     }
     let ((stdin, commands), (replies, stdout)) = (io::pipe()?, io::pipe()?);
     java.stdin(stdin).stdout(stdout);

@@ -65,17 +65,13 @@ pub(super) fn handle_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
     }
     match &mut stepper.mode {
         Mode::Run => return handle_main_view_key(stepper, key),
-        Mode::Page {
-            lines,
-            scroll_offset,
-            ..
-        } => {
+        Mode::Page { lines, scroll, .. } => {
             let last = lines.len().saturating_sub(1);
             match key.code {
-                KeyCode::Up => *scroll_offset = scroll_offset.saturating_sub(1),
-                KeyCode::Down => *scroll_offset = (*scroll_offset + 1).min(last),
-                KeyCode::PageUp => *scroll_offset = scroll_offset.saturating_sub(10),
-                KeyCode::PageDown => *scroll_offset = (*scroll_offset + 10).min(last),
+                KeyCode::Up => *scroll = scroll.saturating_sub(1),
+                KeyCode::Down => *scroll = (*scroll + 1).min(last),
+                KeyCode::PageUp => *scroll = scroll.saturating_sub(10),
+                KeyCode::PageDown => *scroll = (*scroll + 10).min(last),
                 _ => stepper.mode = Mode::Run,
             }
         }
@@ -168,7 +164,7 @@ fn event_details(stepper: &Stepper) -> Mode {
     Mode::Page {
         title: stepper.replay.headline(stepper.cursor).1,
         lines: super::changes::lines(&stepper.replay, stepper.cursor),
-        scroll_offset: 0,
+        scroll: 0,
     }
 }
 
@@ -180,6 +176,6 @@ fn help() -> Mode {
     Mode::Page {
         title: "Keys and symbols".to_owned(),
         lines,
-        scroll_offset: 0,
+        scroll: 0,
     }
 }

@@ -27,7 +27,6 @@ use terminal::{CommandError, Console, Diagnosis, Exit, Interrupt};
 use crate::keys::handle_key;
 use crate::stepper::Stepper;
 
-/// The interval at which signals are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Opens a scenario in the debugger, and returns when the user quits.

@@ -20,7 +20,7 @@ pub(super) struct LogRow {
 }
 
 impl LogRow {
-    pub(super) fn from_machine(machine: &Machine) -> Self {
+    pub(super) fn new(machine: &Machine) -> Self {
         let mut checkpoints: Vec<OffsetAndEpoch> = machine
             .disk()
             .files_in(machine.partition_dir())

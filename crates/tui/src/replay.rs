@@ -81,13 +81,11 @@ impl Replay {
         LineColumn::from_offset(&self.text, self.statement(stop).command.span.start).line - 1
     }
 
-    /// Whether no earlier stop belongs to the same command.
     pub(super) fn begins_command(&self, stop: usize) -> bool {
         let stops = self.stops();
         stop == 0 || stops[stop - 1].statement != stops[stop].statement
     }
 
-    /// Whether no later stop belongs to the same command.
     pub(super) fn ends_command(&self, stop: usize) -> bool {
         let next = self.stops().get(stop + 1);
         next.is_none_or(|next| next.statement != self.stops()[stop].statement)

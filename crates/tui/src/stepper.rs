@@ -15,7 +15,6 @@ use tui_input::Input;
 
 use super::replay::Replay;
 
-/// The kind of input that a prompt reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Prompt {
     /// A scenario command to execute at the current event.
@@ -36,7 +35,7 @@ pub(super) enum Mode {
     Page {
         title: String,
         lines: Vec<String>,
-        scroll_offset: usize,
+        scroll: usize,
     },
     /// The text of the scenario, with a selected line.
     Text {
@@ -47,7 +46,6 @@ pub(super) enum Mode {
 
 pub(super) struct Stepper {
     path: PathBuf,
-    /// The name of the file without its directory.
     pub(super) name: String,
     pub(super) replay: Replay,
     /// The index of the current stop, a point at which the debugger can pause.
@@ -94,12 +92,10 @@ impl Stepper {
         })
     }
 
-    /// Whether a stop is in the list of events.
     pub(super) fn is_visible(&self, stop: usize) -> bool {
         self.shows_network_messages || self.replay.has_non_network_events(stop)
     }
 
-    /// The visible stops after the current one.
     pub(super) fn later_stops(&self) -> impl Iterator<Item = usize> {
         (self.cursor + 1..self.replay.stops().len()).filter(move |stop| self.is_visible(*stop))
     }
@@ -249,7 +245,7 @@ impl Stepper {
             return Ok(Mode::Page {
                 title: text.trim().to_owned(),
                 lines: inspect(&run, &query),
-                scroll_offset: 0,
+                scroll: 0,
             });
         }
         self.apply_edit(&new_text)?;

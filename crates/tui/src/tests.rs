@@ -40,21 +40,21 @@ fn stepper_for_file(path: &str, text: String) -> Stepper {
         .unwrap()
 }
 
-fn press_key(stepper: &mut Stepper, code: KeyCode) -> Option<Exit> {
+fn press(stepper: &mut Stepper, code: KeyCode) -> Option<Exit> {
     handle_key(stepper, KeyEvent::new(code, KeyModifiers::NONE))
 }
 
 fn type_text(stepper: &mut Stepper, letters: &str) {
     for letter in letters.chars() {
-        press_key(stepper, KeyCode::Char(letter));
+        press(stepper, KeyCode::Char(letter));
     }
 }
 
 /// Opens a prompt with the key `letter`, types `text`, and presses Enter.
 fn submit(stepper: &mut Stepper, letter: char, text: &str) {
-    press_key(stepper, KeyCode::Char(letter));
+    press(stepper, KeyCode::Char(letter));
     type_text(stepper, text);
-    press_key(stepper, KeyCode::Enter);
+    press(stepper, KeyCode::Enter);
 }
 
 fn screen(stepper: &Stepper, width: u16, height: u16) -> String {
@@ -96,7 +96,7 @@ fn the_screenshot_in_the_documentation_is_current() {
 #[test]
 fn the_text_marks_the_current_and_the_selected_line() {
     let mut stepper = stepper(TEXT);
-    press_key(&mut stepper, KeyCode::Char('t'));
+    press(&mut stepper, KeyCode::Char('t'));
     expect![[r"
          three.scenario:4  format all                 event 1 of 49
         ── The scenario ────────────────────────────────────────────
@@ -138,38 +138,38 @@ fn a_small_terminal_shows_the_required_size() {
 #[test]
 fn forward_and_back_end_in_the_same_state() {
     let mut stepper = stepper(TEXT);
-    press_key(&mut stepper, KeyCode::Char('m'));
+    press(&mut stepper, KeyCode::Char('m'));
     let first = screen(&stepper, 100, 30);
     let stops = stepper.replay.stops().len();
     for _ in 1..stops {
-        press_key(&mut stepper, KeyCode::Right);
+        press(&mut stepper, KeyCode::Right);
     }
     let last = screen(&stepper, 100, 30);
-    press_key(&mut stepper, KeyCode::Home);
+    press(&mut stepper, KeyCode::Home);
     assert_eq!(screen(&stepper, 100, 30), first);
-    press_key(&mut stepper, KeyCode::End);
+    press(&mut stepper, KeyCode::End);
     assert_eq!(screen(&stepper, 100, 30), last);
     type_text(&mut stepper, &stops.to_string());
-    press_key(&mut stepper, KeyCode::Left);
+    press(&mut stepper, KeyCode::Left);
     assert_eq!(screen(&stepper, 100, 30), first);
 }
 
 #[test]
 fn jumps_find_the_node_the_role_and_the_violation() {
     let mut stepper = open_scenario("museum/KAFKA-20839.scenario");
-    press_key(&mut stepper, KeyCode::Char('v'));
+    press(&mut stepper, KeyCode::Char('v'));
     assert!(stepper.replay.has_violation(stepper.cursor));
-    press_key(&mut stepper, KeyCode::Home);
-    press_key(&mut stepper, KeyCode::Char('r'));
+    press(&mut stepper, KeyCode::Home);
+    press(&mut stepper, KeyCode::Char('r'));
     assert!(stepper.replay.lanes.changes_at(stepper.cursor));
-    press_key(&mut stepper, KeyCode::Down);
+    press(&mut stepper, KeyCode::Down);
     let node = stepper.selected_node();
-    press_key(&mut stepper, KeyCode::Char('n'));
+    press(&mut stepper, KeyCode::Char('n'));
     assert!(stepper.replay.involves_node(stepper.cursor, node));
     let first_match = stepper.cursor;
-    press_key(&mut stepper, KeyCode::Char('n'));
+    press(&mut stepper, KeyCode::Char('n'));
     assert!(stepper.cursor > first_match);
-    press_key(&mut stepper, KeyCode::Char('N'));
+    press(&mut stepper, KeyCode::Char('N'));
     assert_eq!(stepper.cursor, first_match);
 }
 
@@ -189,13 +189,13 @@ fn an_inserted_command_runs_at_the_current_event() {
         hash(&stepper.replay.text)
     );
     let changed = stepper.replay.text.clone();
-    press_key(&mut stepper, KeyCode::Char('z'));
+    press(&mut stepper, KeyCode::Char('z'));
     assert_eq!(
         stepper.replay.text.lines().count() + 1,
         changed.lines().count()
     );
     // After the last event of a command, the new command is the next line.
-    press_key(&mut stepper, KeyCode::End);
+    press(&mut stepper, KeyCode::End);
     submit(&mut stepper, ':', "restart 2");
     let text = &stepper.replay.text;
     assert!(text.ends_with("run 2s\nrestart 2\n"), "{text}");
@@ -204,16 +204,16 @@ fn an_inserted_command_runs_at_the_current_event() {
 #[test]
 fn only_a_valid_edit_changes_the_scenario() {
     let mut stepper = stepper(TEXT);
-    press_key(&mut stepper, KeyCode::Char('e'));
+    press(&mut stepper, KeyCode::Char('e'));
     type_text(&mut stepper, " with 4.3.9");
-    press_key(&mut stepper, KeyCode::Enter);
+    press(&mut stepper, KeyCode::Enter);
     let status = &stepper.message;
     assert!(status.starts_with("line 4: "), "{status}");
     assert!(matches!(stepper.mode, Mode::Prompt(..)));
     assert!(!stepper.replay.text.contains("4.3.9"));
-    press_key(&mut stepper, KeyCode::Backspace);
+    press(&mut stepper, KeyCode::Backspace);
     type_text(&mut stepper, "1");
-    press_key(&mut stepper, KeyCode::Enter);
+    press(&mut stepper, KeyCode::Enter);
     assert_eq!(stepper.message, "line 4 is changed");
     assert!(stepper.replay.text.contains("format all with 4.3.1\n"));
     assert!(matches!(stepper.mode, Mode::Run));
@@ -222,7 +222,7 @@ fn only_a_valid_edit_changes_the_scenario() {
 #[test]
 fn a_query_does_not_change_the_scenario() {
     let mut stepper = stepper(TEXT);
-    press_key(&mut stepper, KeyCode::End);
+    press(&mut stepper, KeyCode::End);
     let text = stepper.replay.text.clone();
     submit(&mut stepper, ':', "log 1");
     let Mode::Page { lines, .. } = &stepper.mode else {
@@ -231,7 +231,7 @@ fn a_query_does_not_change_the_scenario() {
     let page = lines.join("\n");
     assert!(page.contains("leader 1, voters {1, 2, 3}"), "{page}");
     assert_eq!(stepper.replay.text, text);
-    press_key(&mut stepper, KeyCode::Esc);
+    press(&mut stepper, KeyCode::Esc);
     submit(&mut stepper, ':', "files 7");
     assert!(stepper.message.contains('7'), "{}", stepper.message);
 }
@@ -239,11 +239,11 @@ fn a_query_does_not_change_the_scenario() {
 #[test]
 fn a_count_before_a_key_goes_back_that_many_events() {
     let mut stepper = stepper(&TEXT.replace("run 2s", "run 3min"));
-    press_key(&mut stepper, KeyCode::Char('m'));
-    press_key(&mut stepper, KeyCode::End);
+    press(&mut stepper, KeyCode::Char('m'));
+    press(&mut stepper, KeyCode::End);
     let from = stepper.cursor;
     type_text(&mut stepper, "1000");
-    press_key(&mut stepper, KeyCode::Left);
+    press(&mut stepper, KeyCode::Left);
     assert_eq!(stepper.cursor, from - 1000);
 }
 
@@ -251,13 +251,10 @@ fn a_count_before_a_key_goes_back_that_many_events() {
 fn control_c_and_q_quit() {
     let mut stepper = stepper(TEXT);
     let control_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
-    press_key(&mut stepper, KeyCode::Char(':'));
+    press(&mut stepper, KeyCode::Char(':'));
     assert_eq!(handle_key(&mut stepper, control_c), Some(Exit::Interrupted));
-    press_key(&mut stepper, KeyCode::Esc);
-    assert_eq!(
-        press_key(&mut stepper, KeyCode::Char('q')),
-        Some(Exit::SUCCESS)
-    );
+    press(&mut stepper, KeyCode::Esc);
+    assert_eq!(press(&mut stepper, KeyCode::Char('q')), Some(Exit::SUCCESS));
 }
 
 #[test]
@@ -265,13 +262,13 @@ fn quitting_with_unsaved_changes_needs_confirmation() {
     let mut stepper = stepper(TEXT);
     submit(&mut stepper, ':', "crash 1");
     for last in ['q', 'y'] {
-        assert_eq!(press_key(&mut stepper, KeyCode::Char('q')), None);
+        assert_eq!(press(&mut stepper, KeyCode::Char('q')), None);
         assert!(screen(&stepper, 80, 24).contains("w writes them, q quits without them"));
         // Any other key cancels the quit.
-        assert_eq!(press_key(&mut stepper, KeyCode::Right), None);
-        assert_eq!(press_key(&mut stepper, KeyCode::Char('q')), None);
+        assert_eq!(press(&mut stepper, KeyCode::Right), None);
+        assert_eq!(press(&mut stepper, KeyCode::Char('q')), None);
         assert_eq!(
-            press_key(&mut stepper, KeyCode::Char(last)),
+            press(&mut stepper, KeyCode::Char(last)),
             Some(Exit::SUCCESS)
         );
     }
@@ -279,13 +276,10 @@ fn quitting_with_unsaved_changes_needs_confirmation() {
     let file = folder.path().join("changed.scenario");
     submit(&mut stepper, 'w', file.to_str().unwrap());
     assert!(std::fs::read_to_string(&file).unwrap().contains("crash 1"));
+    assert_eq!(press(&mut stepper, KeyCode::Char('q')), Some(Exit::SUCCESS));
+    press(&mut stepper, KeyCode::Char('z'));
     assert_eq!(
-        press_key(&mut stepper, KeyCode::Char('q')),
-        Some(Exit::SUCCESS)
-    );
-    press_key(&mut stepper, KeyCode::Char('z'));
-    assert_eq!(
-        press_key(&mut stepper, KeyCode::Char('q')),
+        press(&mut stepper, KeyCode::Char('q')),
         None,
         "the file has another text"
     );
@@ -302,7 +296,7 @@ fn a_password_is_edited_only_if_secrets_are_shown() {
     for secrets in [Secrets::Redacted, Secrets::Shown] {
         let mut stepper = Stepper::new(&source, secrets).unwrap();
         stepper.mode = Mode::Text { line: 1 };
-        press_key(&mut stepper, KeyCode::Char('e'));
+        press(&mut stepper, KeyCode::Char('e'));
         let is_shown = secrets == Secrets::Shown;
         assert_eq!(matches!(stepper.mode, Mode::Prompt(..)), is_shown);
         assert_eq!(screen(&stepper, 100, 24).contains("hunter2"), is_shown);

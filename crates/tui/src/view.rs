@@ -36,11 +36,11 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
         Mode::Page {
             title,
             lines,
-            scroll_offset,
+            scroll,
         } => {
             let [top, rest] = split_rows(body, [1, 0]);
             frame.render_widget(title_bar(title, top.width), top);
-            let lines = wrap_lines(lines.iter().skip(*scroll_offset), rest.width);
+            let lines = wrap_lines(lines.iter().skip(*scroll), rest.width);
             frame.render_widget(Paragraph::new(lines), rest);
         }
         Mode::Text { line } => draw_text(frame, body, stepper, *line),

@@ -239,7 +239,6 @@ impl Batches {
     }
 }
 
-/// Converts a count or an index, which always fits.
 pub(crate) fn to_i64(count: usize) -> i64 {
     i64::try_from(count).unwrap_or(i64::MAX)
 }

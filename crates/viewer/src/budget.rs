@@ -91,13 +91,10 @@ mod tests {
             find(|event| matches!(event, JournalEvent::Appended(_))),
             find(|event| matches!(event, JournalEvent::Active(..))),
         ];
-        let are_included = |selected: Vec<usize>| events.map(|index| selected.contains(&index));
+        let mask = |selected: Vec<usize>| events.map(|index| selected.contains(&index));
         assert_eq!(select(journal.len(), &[]).len(), journal.len());
-        assert_eq!(
-            are_included(select(journal.len() - 1, &[])),
-            [false, true, true]
-        );
-        assert_eq!(are_included(select(0, &[])), [false, false, true]);
-        assert_eq!(are_included(select(0, &events[..1])), [true, false, true]);
+        assert_eq!(mask(select(journal.len() - 1, &[])), [false, true, true]);
+        assert_eq!(mask(select(0, &[])), [false, false, true]);
+        assert_eq!(mask(select(0, &events[..1])), [true, false, true]);
     }
 }

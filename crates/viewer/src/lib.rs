@@ -51,7 +51,6 @@ use world::TraceOptions;
 #[doc(hidden)]
 pub use crate::compat::is_alive;
 
-/// The placeholders in [`PAGE`].
 const PLACEHOLDERS: [&str; 6] = [
     "/*STYLE*/",
     "/*RESULT*/",

@@ -310,15 +310,12 @@ fn output_mismatches(
     if !scenario.has_transcript() {
         return Vec::new();
     }
-    let join_lines = |lines: &[String]| match lines {
+    let join = |lines: &[String]| match lines {
         [] => "nothing".to_owned(),
         lines => lines.join(" / "),
     };
     let mismatches = outcome.mismatches.iter().map(|mismatch| {
-        let (expected, printed) = (
-            join_lines(&mismatch.expected),
-            join_lines(&mismatch.printed),
-        );
+        let (expected, printed) = (join(&mismatch.expected), join(&mismatch.printed));
         let line = LineColumn::from_offset(text, mismatch.span.start).line;
         (
             line,

@@ -16,7 +16,6 @@ use super::bodies::{TOPIC, TOPIC_ID};
 use super::exceptions::Exception;
 use crate::ClientRequest;
 
-/// Reads the request in a command.
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exception> {
     let name = command.get("api").ok_or(Exception::NullPointer("api"))?;
     let name = name.as_str().unwrap_or_default();

@@ -15,7 +15,6 @@ pub(super) enum Exception {
     /// The command name is unknown, or the command is a second `init`.
     #[error("{}: {}", ILLEGAL_ARGUMENT, .0)]
     UnexpectedCommand(String),
-    /// An exception of any other class.
     #[error("{class}: {text}")]
     Other { class: &'static str, text: String },
 }

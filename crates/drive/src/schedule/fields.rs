@@ -79,14 +79,12 @@ impl<'a> Fields<'a> {
         Ok(fields)
     }
 
-    /// The fields of a value that must be an object.
     pub(super) fn from_object(location: &str, value: &'a Value) -> Result<Self, Exception> {
         let object = value.as_object();
         let object = object.ok_or_else(|| type_error(location, "an object", value))?;
         Ok(Fields::new(location.to_owned(), object))
     }
 
-    /// The value of a field; `None` if it is missing.
     pub(super) fn get(&self, name: &'static str) -> Option<&'a Value> {
         self.known_names.borrow_mut().push(name);
         self.object.get(name)
@@ -162,7 +160,6 @@ impl<'a> Fields<'a> {
         )))
     }
 
-    /// A list; `None` if the field is missing.
     pub(super) fn list<T>(
         &self,
         name: &'static str,

@@ -1,6 +1,5 @@
 //! Size limits for a schedule, the list of commands that `kraftsim drive` reads. They keep bad input from exhausting memory.
 
-/// Maximum number of voters and observers.
 pub(super) const MAX_NODES: usize = 100;
 /// Maximum size of a line in a schedule, in bytes.
 pub const MAX_LINE_BYTES: usize = 16 << 20;

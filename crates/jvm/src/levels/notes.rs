@@ -3,7 +3,6 @@
 use records::build::Build;
 use records::feature::{FeatureTable, UnstableFeatureVersions};
 
-/// Returns one message for each difference.
 pub(crate) fn notes(build: &Build) -> Vec<String> {
     let (actual, published) = (&build.features, FeatureTable::of(build.features.line));
     let [stable, published_stable] = [actual, published]

@@ -289,12 +289,9 @@ fn image_checks_resume_once_an_active_controller_shows_an_unknown_record_is_iner
         )
         .unwrap();
     // Only the first case proves that the unknown record has no effect: node 2 was never active, and offset 0 precedes the record.
-    for (reporting_node, offset, is_checked) in [(1, 1, true), (2, 1, false), (1, 0, false)] {
+    for (node_id, offset, is_checked) in [(1, 1, true), (2, 1, false), (1, 0, false)] {
         let mut invariants = activated_with(&[&version, NEW_TYPE, NO_OP]);
-        for (node, offset, image) in [
-            (reporting_node, offset, &correct_image),
-            (3, 2, &wrong_image),
-        ] {
+        for (node, offset, image) in [(node_id, offset, &correct_image), (3, 2, &wrong_image)] {
             observe(
                 &mut invariants,
                 node,

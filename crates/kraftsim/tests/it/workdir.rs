@@ -43,7 +43,6 @@ impl Workdir {
         command
     }
 
-    /// Runs `kraftsim` to completion.
     pub(crate) fn run(&self, arguments: &str) -> Output {
         self.command(arguments).output().unwrap()
     }

@@ -10,7 +10,6 @@ use ratatui::widgets::Paragraph;
 
 use super::super::stepper::Stepper;
 
-/// Column widths, in characters.
 const LANE_WIDTH: usize = 6;
 const TIME_WIDTH: usize = 13;
 const TEXT_WIDTH: usize = 30;

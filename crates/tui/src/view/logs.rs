@@ -27,11 +27,7 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let run = stepper.replay.history.state(stepper.cursor);
     let machines: Vec<&Machine> = run.world().machines().collect();
     let rows = scroll_window(stepper.node, machines.len(), usize::from(area.height) - 1);
-    let rows: Vec<LogRow> = machines[rows]
-        .iter()
-        .copied()
-        .map(LogRow::from_machine)
-        .collect();
+    let rows: Vec<LogRow> = machines[rows].iter().copied().map(LogRow::new).collect();
     let heading = format!(
         "{:<5}{:>7}{:>8}{:>7}{:>12}  ",
         "log", "start", "commit", "end", "snapshot"

@@ -57,7 +57,7 @@ pub(super) struct History {
     pub(super) disks: BTreeMap<u64, Vec<Change>>,
     backups: Vec<Vec<Change>>,
     /// A node that has stopped before the others. It is never node 1.
-    stopped_node: Option<u64>,
+    stopped: Option<u64>,
 }
 
 impl History {
@@ -103,7 +103,7 @@ impl History {
         self.add(format!(
             "kill {node}\nrun 5s\nrun until writable within 30s"
         ));
-        self.stopped_node = Some(node);
+        self.stopped = Some(node);
     }
 
     pub(super) fn value(&self, kind: Kind) -> Option<usize> {
@@ -150,11 +150,7 @@ impl History {
         };
         self.add(format!("{request}\nrun 1s\nexpect response NONE"));
         for (node, changes) in &mut self.disks {
-            changes.extend((Some(*node) != self.stopped_node).then_some(Change {
-                line,
-                kind,
-                value,
-            }));
+            changes.extend((Some(*node) != self.stopped).then_some(Change { line, kind, value }));
         }
     }
 

@@ -215,12 +215,7 @@ enum LogOverlap {
 }
 
 /// Builds diverged logs. Only node 3 has the last change, because the other nodes were restored from a backup and kept running.
-fn diverged_history(
-    kind: Kind,
-    change_count: usize,
-    overlap: LogOverlap,
-    restarts: usize,
-) -> History {
+fn forked_logs(kind: Kind, changes: usize, overlap: LogOverlap, restarts: usize) -> History {
     let (node_3_secs, other_nodes_secs) = match overlap {
         LogOverlap::Complete => (1, 1),
         LogOverlap::Partial => (125, 125 - 5 * restarts),
@@ -228,7 +223,7 @@ fn diverged_history(
         LogOverlap::BeginsAfterTheOthers => (125, 1),
     };
     let mut history = History::new(0, &format!("{SNAPSHOTS}\n{RETENTION}"), "format all");
-    (1..change_count).for_each(|_| history.change(kind));
+    (1..changes).for_each(|_| history.change(kind));
     let older = history.back_up();
     history.start();
     history.change(kind);
@@ -252,14 +247,13 @@ fn diverged_logs_are_never_reported_as_kept() {
         LogOverlap::BeginsAfterTheOthers,
     ] {
         for kind in [Kind::User, Kind::Acl, Kind::Config] {
-            for (change_count, restarts) in [(1, 0), (1, 2), (2, 0), (2, 2)] {
-                let state =
-                    Archives::collect(&diverged_history(kind, change_count, overlap, restarts))
-                        .state(&[1, 2, 3]);
+            for (changes, restarts) in [(1, 0), (1, 2), (2, 0), (2, 2)] {
+                let state = Archives::collect(&forked_logs(kind, changes, overlap, restarts))
+                    .state(&[1, 2, 3]);
                 let has_gap = !matches!(overlap, LogOverlap::Complete | LogOverlap::Partial);
                 assert!(
                     state == "lost" || has_gap && state == "unknown",
-                    "{state}: {overlap:?} {kind:?} {change_count} {restarts}"
+                    "{state}: {overlap:?} {kind:?} {changes} {restarts}"
                 );
             }
         }
@@ -268,7 +262,7 @@ fn diverged_logs_are_never_reported_as_kept() {
 
 #[test]
 fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
-    let history = diverged_history(Kind::User, 1, LogOverlap::EndsBeforeTheOthers, 2);
+    let history = forked_logs(Kind::User, 1, LogOverlap::EndsBeforeTheOthers, 2);
     let archives = Archives::collect(&history);
     for command in [
         "rehearse --require no-loss",

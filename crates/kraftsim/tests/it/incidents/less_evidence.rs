@@ -141,13 +141,12 @@ impl IncidentInput {
             seed,
             ..inputs.plans()[0].clone()
         });
-        let run_results =
-            RunResults::of(plans.map(|plan| rehearse_against(&plan, inputs.inventory())));
+        let results = RunResults::of(plans.map(|plan| rehearse_against(&plan, inputs.inventory())));
         let files: BTreeMap<_, _> = nodes
             .keys()
             .map(|id| (*id, format!("{id}.properties")))
             .collect();
-        let diagnosis = Diagnosis::of(&inputs, &run_results, &files, &Sequential::default());
+        let diagnosis = Diagnosis::of(&inputs, &results, &files, &Sequential::default());
         Outcome {
             status: diagnosis.verdict.status(),
             baseline: diagnosis.now,

@@ -42,7 +42,7 @@ fn the_library_diagnosis_matches_the_cli_output() {
     let mut plan = Plan::new(vec![load_node(incident.0.path(), Release::V4_2_0)]);
     plan.clock_ms = 1_798_243_200_000;
     let inputs = Inputs::of_stopped(vec![plan.clone()], BTreeMap::new());
-    let run_results = Sequential::default()
+    let results = Sequential::default()
         .run(4, &|index| {
             let mut plan = plan.clone();
             plan.seed = 1 + index;
@@ -50,7 +50,7 @@ fn the_library_diagnosis_matches_the_cli_output() {
         })
         .unwrap();
     let files = BTreeMap::from([(NodeId(1), "server.properties".to_owned())]);
-    let diagnosis = Diagnosis::of(&inputs, &run_results, &files, &Sequential::default());
+    let diagnosis = Diagnosis::of(&inputs, &results, &files, &Sequential::default());
 
     assert_eq!(
         (diagnosis.verdict.status(), diagnosis.findings[0].cause),
@@ -88,17 +88,12 @@ fn a_step_that_recreates_a_deleted_topic_makes_the_restart_unsafe() {
         plan.clock_ms += 60_000;
         plan.steps.push(Step::CreateTopic(topic.to_owned(), 1));
         let inputs = Inputs::of_stopped(vec![plan], BTreeMap::new());
-        let run_results = Sequential::default()
+        let results = Sequential::default()
             .run(1, &|_| {
                 rehearse_against(&inputs.plans()[0], inputs.inventory())
             })
             .unwrap();
-        let diagnosis = Diagnosis::of(
-            &inputs,
-            &run_results,
-            &BTreeMap::new(),
-            &Sequential::default(),
-        );
+        let diagnosis = Diagnosis::of(&inputs, &results, &BTreeMap::new(), &Sequential::default());
         assert_eq!(diagnosis.verdict.status(), status, "{topic}");
     }
 }
