@@ -36,6 +36,17 @@ impl UnknownRelease {
 
 #[doc(hidden)]
 impl Release {
+    #[deprecated = "use `with_jars`"]
+    #[must_use]
+    pub fn of_jars(self, number: u8) -> Release {
+        self.with_jars(number)
+    }
+
+    #[deprecated = "use `parse_jars_name`"]
+    pub fn with_jars_suffix(name: &str) -> Option<Release> {
+        Self::parse_jars_name(name)
+    }
+
     #[deprecated = "use `DEFAULT_UPGRADE_POOL`"]
     pub const DRAWN: [Release; 12] = Self::DEFAULT_UPGRADE_POOL;
 }

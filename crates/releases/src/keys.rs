@@ -10,7 +10,7 @@ use crate::{Definitions, Release};
 
 // Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::split_listener_prefix as of_listener;
+pub use self::{may_print_key as may_name, split_listener_prefix as of_listener};
 
 /// Configurations of Kafka's own authorizer. No release defines them as server configurations
 /// (`4.4:metadata/…/metadata/authorizer/StandardAuthorizer.java`).

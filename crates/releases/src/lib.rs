@@ -81,5 +81,6 @@ pub use variation::{ActiveRule, Variation};
 // Aliases for backward compatibility.
 #[doc(hidden)]
 pub use self::{
-    ActiveRule as RuleInForce, ClientFormats as ClientForms, split_listener_prefix as of_listener,
+    ActiveRule as RuleInForce, ClientFormats as ClientForms, may_print_key as may_name,
+    split_listener_prefix as of_listener,
 };

@@ -140,6 +140,12 @@ pub struct ReportArgs {
 }
 
 impl ReportArgs {
+    #[doc(hidden)]
+    #[deprecated = "use `format`"]
+    pub fn form(&self) -> ReportFormat {
+        self.format()
+    }
+
     /// The requested format.
     pub fn format(&self) -> ReportFormat {
         match self {

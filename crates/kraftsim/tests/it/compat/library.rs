@@ -67,3 +67,13 @@ fn recorded_api_uses_reject_only_breaking_changes() {
         assert!(!compiles(&COMPATIBLE_API.replace(from, to)), "{from}");
     }
 }
+
+/// These were public in 0.1.2, but hidden from rustdoc, so `api.rs.frozen` lacks them.
+#[test]
+#[allow(deprecated)]
+fn hidden_functions_keep_their_released_names() {
+    use kraftsim::releases::{Release, keys};
+    let jars = Release::V4_4_0.of_jars(1);
+    assert_eq!(Release::with_jars_suffix("4.4.0+jars"), Some(jars));
+    assert!(keys::may_name("node.id", false));
+}
