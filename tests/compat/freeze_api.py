@@ -31,7 +31,7 @@ UNNAMEABLE = re.compile(
 # A copied page expands this alias, and leaves out its lifetime.
 WANT_IN = re.compile(r"dyn std::ops::FnMut\(&str, &disk::tree::Candidate<'_>\) -> disk::tree::Want(?=\) ->)")
 STD_PRELUDE = set("Option Vec String Box Clone Copy Send Sync Eq PartialEq Ord PartialOrd Default From Into Iterator".split())
-UNSTABLE_OR_INCIDENTAL = re.compile(r"!|StructuralPartialEq|Freeze|Unpin|UnwindSafe|From<NodeEndpointForm>")
+UNSTABLE_OR_INCIDENTAL = re.compile(r"!|StructuralPartialEq|Freeze|Unpin|UnwindSafe|From<NodeEndpointData>")
 
 
 def split(text: str, separator: str = ",") -> list[str]:

@@ -99,7 +99,7 @@ pub type Searches = BTreeMap<String, Search>;
 impl Bug {
     /// Runs a seed with no known bug except `injected`.
     pub fn run(self, profile: &str, seed: u64, injected: Option<&str>) -> SeedOutcome {
-        self.exploration(profile, injected).seed(seed)
+        self.exploration(profile, injected).run_seed(seed)
     }
 
     /// The releases to run in `profile`. The brokers profile adds an older release, so that a broker can lack a feature.
@@ -152,7 +152,7 @@ impl Bug {
     /// The failures in the run of an earlier hit, each with the known bugs that are blamed for it.
     pub fn triage(self, hit: &Hit) -> Vec<(Failure, Vec<&'static str>)> {
         let runs = self.exploration(&hit.profile, Some(self.id));
-        let outcome = runs.seed(hit.seed);
+        let outcome = runs.run_seed(hit.seed);
         let ids = |bugs: Vec<&KnownBug>| bugs.iter().map(|bug| bug.id).collect();
         let causes = runs.known_causes(&outcome).into_iter().map(ids);
         outcome

@@ -8,7 +8,7 @@ use kraftsim::{Console, Style};
 use tempfile::TempDir;
 
 use crate::agree::{UnpackedCase, cases_in, node_folders, relocate_config};
-use crate::kafka_files::in_archive;
+use crate::kafka_files::read_archive;
 use crate::repository::{golden, root};
 
 /// The directories of one recorded case in a temporary folder.
@@ -36,7 +36,7 @@ pub fn unpack_history(case: &str, label: &str) -> (TempDir, Vec<String>) {
 pub fn unpack_saved(case: &Path, label: &str) -> (TempDir, Vec<String>) {
     let archive = case.join("controllers.tar.xz");
     let work = tempfile::tempdir().expect("a temporary folder");
-    for (name, content) in in_archive(&archive) {
+    for (name, content) in read_archive(&archive) {
         if let Some(name) = name.strip_prefix(&format!("{label}/")) {
             let path = work.path().join(name);
             let folder = path.parent().expect("a file has a parent");

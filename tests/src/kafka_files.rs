@@ -45,8 +45,7 @@ pub fn distinct_files() -> Vec<KafkaFile> {
 }
 
 /// The files of an archive in the repository, with their paths in the archive.
-#[deprecated = "RENAME read_archive"]
-pub fn in_archive(path: &Path) -> Vec<(String, Bytes)> {
+pub fn read_archive(path: &Path) -> Vec<(String, Bytes)> {
     let contents = archive::open(path, &mut Budget::default(), &mut |_| ReadPolicy::Whole);
     let (_, contents) = contents
         .expect("an archive of the repository can be read")
@@ -72,5 +71,5 @@ fn files_of(path: &Path) -> Vec<KafkaFile> {
         content,
         tampered,
     };
-    in_archive(path).into_iter().map(file).collect()
+    read_archive(path).into_iter().map(file).collect()
 }

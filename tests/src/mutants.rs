@@ -13,7 +13,7 @@ pub const RESULTS: &str = "tests/mutant-seeds.jsonl";
 
 /// Whether a mutant needs a change of the release or of a feature level, so that upgrade paths test it.
 pub fn needs_upgrade(mutant: Mutant) -> bool {
-    mutant == Mutant::UpgradeWithoutMinIsr || mutant.damage() == MutantCategory::Upgrades
+    mutant == Mutant::UpgradeWithoutMinIsr || mutant.category() == MutantCategory::Upgrades
 }
 
 /// The mutants that [`RESULTS`] has a run for.
@@ -108,7 +108,7 @@ pub fn page(searches: &Searches) -> String {
     for category in MutantCategory::ALL {
         let rows = Mutant::ALL
             .iter()
-            .filter(|mutant| mutant.damage() == category);
+            .filter(|mutant| mutant.category() == category);
         let rows: String = rows.map(|mutant| row(*mutant, searches)).collect();
         let title = category.title();
         write!(page, "\n## {title}\n{TABLE_HEAD}{rows}").expect("writing to a String cannot fail");
@@ -128,7 +128,7 @@ const TABLE_HEAD: &str = "\n| mutant | defect | location | invariant | seeds | s
                           |---|---|---|---|---|---|---|---|\n";
 
 fn row(mutant: Mutant, searches: &Searches) -> String {
-    let (name, summary, location) = (mutant.name(), mutant.summary(), mutant.place());
+    let (name, summary, location) = (mutant.name(), mutant.summary(), mutant.source_file());
     let search = searches.get(name);
     let seeds = seeds_until_found(search);
     let result = match search.and_then(|search| Some((search, search.median.as_ref()?))) {

@@ -57,8 +57,7 @@ fn errors<T>(parsed: Result<T, Corrupt>) -> Vec<Corrupt> {
 }
 
 /// The reader with this name.
-#[deprecated = "RENAME by_name"]
-pub fn named(name: &str) -> Reader {
+pub fn by_name(name: &str) -> Reader {
     let mut all = BATCH_READERS.iter().chain(TEXT_READERS);
     *all.find(|reader| reader.0 == name)
         .expect("a reader has that name")

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::judge::{Accepted, Judgement};
+use engine::judge::{AcceptedBugs, Judgement};
 use invariants::inspection::PERIOD;
 use invariants::{Symptom, Violation, is_known_consequence, signature};
 use releases::Release;
@@ -17,7 +17,7 @@ impl SeedResult {
         &mut self,
         judgement: &Judgement,
         releases: &[Release],
-        accepted: &Accepted,
+        accepted: &AcceptedBugs,
     ) {
         let mut earlier_causes = BTreeSet::new();
         let records = distinct(judgement).into_iter().map(|violation| {
@@ -48,13 +48,13 @@ impl SeedResult {
 
 impl BuildRun {
     /// Removes the violations that the user accepts, and returns their signatures.
-    pub(crate) fn accept(&mut self, accepted: &Accepted) -> Vec<String> {
+    pub(crate) fn accept(&mut self, accepted: &AcceptedBugs) -> Vec<String> {
         let is_accepted = |record: &mut ViolationRecord| match accepted {
-            Accepted::Only(names) => {
+            AcceptedBugs::Only(names) => {
                 names.contains(&record.signature)
                     || record.likely_causes.iter().any(|name| names.contains(name))
             }
-            Accepted::All => !record.likely_causes.is_empty(),
+            AcceptedBugs::All => !record.likely_causes.is_empty(),
             _ => false,
         };
         let removed: Vec<_> = self.violations.extract_if(.., is_accepted).collect();
@@ -109,7 +109,7 @@ fn a_periodic_violation_precedes_the_violations_of_its_period() {
         let breach = Breach::EpochsIncomplete { offset, epoch };
         let node = records::NodeId(1);
         run.report(Time::from_secs(5), node, property, breach);
-        let policy = engine::judge::Policy::of_random_runs(Accepted::Usual);
+        let policy = engine::judge::Policy::for_random_runs(AcceptedBugs::Standard);
         let judgement = Judgement::of(run.violations(), run.remarks(), policy);
         assert_eq!(distinct(&judgement)[0].id, first);
     }

@@ -2,7 +2,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use engine::judge::{Accepted, Judgement, Policy, Status};
+use engine::judge::{AcceptedBugs, Judgement, Policy, Status};
 use engine::playback::{Options, attempt};
 use engine::run::BugOverrides;
 use rehearse::upgrade::Scope;
@@ -44,14 +44,13 @@ fn slot_of(slots: &[Slot], seed: u64) -> &Slot {
 }
 
 impl Campaign {
-    fn new(kind: Kind, accepted: Accepted) -> Self {
-        let policy = Policy::of_random_runs(accepted);
+    fn new(kind: Kind, accepted: AcceptedBugs) -> Self {
+        let policy = Policy::for_random_runs(accepted);
         Campaign { kind, policy }
     }
 
     /// A campaign that injects faults into clusters. With `new_only`, violations that a known bug causes are omitted.
-    #[deprecated = "RENAME from_exploration"]
-    pub fn of_faults(exploration: Exploration, new_only: bool) -> Self {
+    pub fn from_exploration(exploration: Exploration, new_only: bool) -> Self {
         let slot = Slot {
             label: String::new(),
             exploration: Arc::new(exploration),
@@ -86,20 +85,20 @@ impl Campaign {
 
     fn from_slots(slots: Vec<Slot>, new_only: bool) -> Self {
         let accepted = if new_only {
-            Accepted::All
+            AcceptedBugs::All
         } else {
-            Accepted::Usual
+            AcceptedBugs::Standard
         };
         Campaign::new(Kind::Faults(slots), accepted)
     }
 
     /// Sets the known causes whose failures do not fail the campaign.
     #[must_use]
-    pub fn accepting(self, accepted: Accepted) -> Self {
+    pub fn accepting(self, accepted: AcceptedBugs) -> Self {
         Campaign::new(self.kind, accepted)
     }
 
-    pub(crate) fn accepted(&self) -> &Accepted {
+    pub(crate) fn accepted(&self) -> &AcceptedBugs {
         &self.policy.accepted
     }
 
@@ -134,20 +133,22 @@ impl Campaign {
     }
 
     /// A campaign that runs one random upgrade path through `releases` per seed.
-    #[deprecated = "RENAME from_upgrade_profile"]
-    pub fn of_paths(releases: Vec<Release>, scope: Scope, bug_overrides: BugOverrides) -> Self {
+    pub fn from_upgrade_profile(
+        releases: Vec<Release>,
+        scope: Scope,
+        bug_overrides: BugOverrides,
+    ) -> Self {
         let paths = ProfilePaths {
             releases,
             scope,
             bug_overrides,
             with_brokers: false,
         };
-        Campaign::new(Kind::Paths(paths), Accepted::Usual)
+        Campaign::new(Kind::Paths(paths), AcceptedBugs::Standard)
     }
 
     /// A campaign that runs the upgrade paths of `generator`. Fails if its releases or the bug overrides are invalid.
-    #[deprecated = "RENAME from_upgrade_generator"]
-    pub fn of_upgrades(
+    pub fn from_upgrade_generator(
         generator: Generator,
         bug_overrides: BugOverrides,
     ) -> Result<Self, search::upgrade::Error> {
@@ -156,13 +157,16 @@ impl Campaign {
             .into_iter()
             .flat_map(<[Release; 2]>::from)
             .collect();
-        Checker::of(Accepted::Usual, bug_overrides.clone()).validate(releases.clone())?;
+        Checker::of(AcceptedBugs::Standard, bug_overrides.clone()).validate(releases.clone())?;
         let upgrades = Upgrades {
             generator,
             bug_overrides,
             releases,
         };
-        Ok(Campaign::new(Kind::Upgrades(upgrades), Accepted::Usual))
+        Ok(Campaign::new(
+            Kind::Upgrades(upgrades),
+            AcceptedBugs::Standard,
+        ))
     }
 
     /// Runs the upgrade paths in clusters with brokers or combined nodes. Other kinds of campaign are unchanged.
@@ -188,7 +192,7 @@ impl Campaign {
     /// The rules that [`Self::run_seed`] can vary to test whether they affect a run.
     pub fn rules(&self) -> Vec<ActiveRule> {
         match &self.kind {
-            Kind::Faults(slots) => slots[0].exploration.rules_in_force(),
+            Kind::Faults(slots) => slots[0].exploration.active_rules(),
             Kind::Paths(_) | Kind::Upgrades(_) => Vec::new(),
         }
     }
@@ -217,7 +221,7 @@ impl Campaign {
 
     fn fault_result(&self, slot: &Slot, seed: u64, rules: &[ActiveRule]) -> SeedResult {
         let Slot { label, exploration } = slot;
-        let mut outcome = exploration.seed(seed);
+        let mut outcome = exploration.run_seed(seed);
         let covered_rules = outcome.effective_rules(rules);
         outcome
             .reached
@@ -266,7 +270,7 @@ impl Campaign {
     /// The hash of a seed, without the search for its causes.
     pub(crate) fn hash_of(&self, seed: u64) -> u64 {
         match &self.kind {
-            Kind::Faults(slots) => slot_of(slots, seed).exploration.seed(seed).hash,
+            Kind::Faults(slots) => slot_of(slots, seed).exploration.run_seed(seed).hash,
             Kind::Paths(paths) => paths.hash_of(seed),
             Kind::Upgrades(paths) => paths.verdict(seed, &self.policy.accepted).hash,
         }
@@ -299,7 +303,7 @@ impl Campaign {
             return self.shrink_path((seed, None), 0, &|| true);
         };
         let Slot { label, exploration } = slot_of(slots, seed);
-        let outcome = exploration.seed(seed);
+        let outcome = exploration.run_seed(seed);
         let summary = crate::standard_description(&outcome.drawn);
         let mut description = format!("seed {seed}: {label}{summary}\n");
         let recovery = outcome

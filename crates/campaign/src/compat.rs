@@ -84,6 +84,11 @@ impl Seeds {
 
 #[doc(hidden)]
 impl SeedKind {
+    #[deprecated = "use `from_toml`"]
+    pub fn of_file(name: &str, text: &str) -> Result<Self, String> {
+        Self::from_toml(name, text)
+    }
+
     #[deprecated = "use `exceeds_fault_tolerance`"]
     pub fn leaves_contract(&self) -> bool {
         self.exceeds_fault_tolerance()

@@ -46,7 +46,7 @@ pub use compared_failure::{Attempts, Change, ComparedFailure};
 pub use compat::standard_description;
 pub use consequences::FailureGroup;
 pub use counts::{Count, Counts};
-pub use engine::judge::Accepted;
+pub use engine::judge::AcceptedBugs;
 pub use gate::{Gate, Replacement};
 pub use ledger::{Ledger, LedgerFiles};
 pub use profile::{SeedKind, bundled_recipe};

@@ -71,7 +71,7 @@ impl SeedKind {
 
     /// Whether the profile lets more nodes lose data than Kafka tolerates.
     pub fn exceeds_fault_tolerance(&self) -> bool {
-        matches!(self, SeedKind::Recipe { recipe, .. } if recipe.contract == FaultContract::Left)
+        matches!(self, SeedKind::Recipe { recipe, .. } if recipe.contract == FaultContract::OUTSIDE)
     }
 
     /// The name without its directory and extension.
@@ -122,12 +122,11 @@ impl SeedKind {
                 ));
             }
         };
-        SeedKind::of_file(name, &text)
+        SeedKind::from_toml(name, &text)
     }
 
     /// Parses the text of a profile file.
-    #[deprecated = "RENAME from_toml"]
-    pub fn of_file(name: &str, text: &str) -> Result<Self, String> {
+    pub fn from_toml(name: &str, text: &str) -> Result<Self, String> {
         Ok(SeedKind::Recipe {
             name: name.to_owned(),
             recipe: recipe(text)?,
@@ -187,7 +186,7 @@ mod tests {
             let exploration =
                 Exploration::from_recipe(bundled_recipe(name), &releases, bug_overrides).unwrap();
             for seed in 1..=3 {
-                let outcome = exploration.seed(seed);
+                let outcome = exploration.run_seed(seed);
                 assert_eq!(outcome.violations, [], "{name} {seed}");
                 assert!(outcome.faults > 0 || seed > 1, "{name}: {}", outcome.drawn);
             }

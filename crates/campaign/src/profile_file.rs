@@ -107,9 +107,9 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
         changes: file.flag("changes")?,
         clients: file.flag("clients")?,
         contract: if file.flag("power-fails-everywhere")? {
-            FaultContract::Left
+            FaultContract::OUTSIDE
         } else {
-            FaultContract::Kept
+            FaultContract::WITHIN
         },
         faults: file.weights()?,
     };

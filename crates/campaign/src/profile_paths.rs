@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::judge::{Accepted, Status};
+use engine::judge::{AcceptedBugs, Status};
 use engine::run::BugOverrides;
 use invariants::Skip;
 use rehearse::upgrade::{BrokerPath, JudgedOutcome, Outcome, Path, Scope, Topology, run_with};
@@ -42,7 +42,7 @@ impl ProfilePaths {
         }
     }
 
-    fn judge(&self, path: &Path, seed: u64, accepted: &Accepted) -> JudgedOutcome {
+    fn judge(&self, path: &Path, seed: u64, accepted: &AcceptedBugs) -> JudgedOutcome {
         JudgedOutcome::of(
             self.run(path, seed),
             &Checker::of(accepted.clone(), self.bug_overrides.clone()),
@@ -66,13 +66,13 @@ impl ProfilePaths {
                 PathFailure::of(checked_run.deciding_outcome()),
             )
         };
-        let mut best = self.judge(&self.path(seed), seed, &Accepted::All);
+        let mut best = self.judge(&self.path(seed), seed, &AcceptedBugs::All);
         let path = self.path(seed).shrink(|path| {
             // Removing a step changes the audit's random requests, on which the failure may depend, so try several seeds.
             (0..SEEDS_PER_CANDIDATE).any(|attempt| {
                 event_budget = event_budget.saturating_sub(EVENTS_PER_PATH);
                 let checked_run = (event_budget > 0 && !should_stop())
-                    .then(|| self.judge(path, seed.wrapping_add(attempt), &Accepted::All));
+                    .then(|| self.judge(path, seed.wrapping_add(attempt), &AcceptedBugs::All));
                 let same_failure = checked_run.filter(|checked_run| {
                     signature(checked_run) == signature(&best) && !should_stop()
                 });
@@ -91,7 +91,7 @@ impl ProfilePaths {
     }
 
     /// Runs a seed. The hash, outcome and transitions come from the unaudited run, even if only the audited run fails.
-    pub(crate) fn result(&self, seed: u64, accepted: &Accepted) -> SeedResult {
+    pub(crate) fn result(&self, seed: u64, accepted: &AcceptedBugs) -> SeedResult {
         let checked_run = self.judge(&self.path(seed), seed, accepted);
         let JudgedOutcome {
             outcome,

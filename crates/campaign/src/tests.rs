@@ -25,8 +25,8 @@ fn merging_is_associative_and_commutative() {
     )
     .unwrap();
     for campaign in [
-        Campaign::of_faults(exploration, false),
-        Campaign::of_paths(
+        Campaign::from_exploration(exploration, false),
+        Campaign::from_upgrade_profile(
             Release::DEFAULT_UPGRADE_POOL.to_vec(),
             Scope::Supported,
             bug_overrides,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::judge::{Accepted, Status};
+use engine::judge::{AcceptedBugs, Status};
 use engine::run::BugOverrides;
 use releases::Release;
 use search::upgrade::{Checker, Generator, Outcome, Verdict};
@@ -20,11 +20,11 @@ pub(crate) struct Upgrades {
 }
 
 impl Upgrades {
-    pub(crate) fn checker(&self, accepted: &Accepted) -> Checker {
+    pub(crate) fn checker(&self, accepted: &AcceptedBugs) -> Checker {
         Checker::of(accepted.clone(), self.bug_overrides.clone())
     }
 
-    pub(crate) fn verdict(&self, seed: u64, accepted: &Accepted) -> Verdict {
+    pub(crate) fn verdict(&self, seed: u64, accepted: &AcceptedBugs) -> Verdict {
         let verdict = self
             .generator
             .generate(seed)
@@ -35,7 +35,7 @@ impl Upgrades {
     pub(crate) fn shrink(
         &self,
         (seed, signature): (u64, Option<&str>),
-        accepted: &Accepted,
+        accepted: &AcceptedBugs,
         event_budget: u64,
         should_stop: &dyn Fn() -> bool,
     ) -> Replay {
@@ -60,7 +60,7 @@ impl Upgrades {
         }
     }
 
-    pub(crate) fn result(&self, seed: u64, accepted: &Accepted) -> SeedResult {
+    pub(crate) fn result(&self, seed: u64, accepted: &AcceptedBugs) -> SeedResult {
         let verdict = self.verdict(seed, accepted);
         let (judgement, main_violation) = (&verdict.judgement, verdict.decisive_violation());
         let causes = main_violation.and_then(|entry| entry.causes.clone());

@@ -24,7 +24,7 @@ pub(crate) fn parse_release(text: &str) -> Result<Release, String> {
 
 /// The quoted argument that [`parse_release`] parses to this release.
 pub(crate) fn argument(release: Release) -> String {
-    match Jars::of(release) {
+    match Jars::for_release(release) {
         Some(jars) => shell::path(format!("{PREFIX}{}", jars.path().display())),
         None => release.to_string(),
     }
@@ -75,7 +75,7 @@ impl Builds {
     pub(crate) fn unify<'a>(releases: impl IntoIterator<Item = &'a mut Release>) -> Self {
         let mut bindings: Vec<(&Jars, Release)> = Vec::new();
         for release in releases {
-            let Some(jars) = Jars::of(*release) else {
+            let Some(jars) = Jars::for_release(*release) else {
                 continue;
             };
             if let Some((_, existing_release)) = bindings
@@ -113,7 +113,7 @@ impl Builds {
     pub(crate) fn check_used(&self) -> Result<(), Diagnosis> {
         self.check()?;
         let is_unused =
-            |release: &&Release| Jars::of(**release).is_some_and(|jars| !jars.were_used());
+            |release: &&Release| Jars::for_release(**release).is_some_and(|jars| !jars.were_used());
         let Some(release) = self.releases.iter().find(is_unused) else {
             return Ok(());
         };

@@ -54,7 +54,7 @@ pub(crate) fn parse_jars(text: &str) -> Result<Release, String> {
 /// The `--jars` flags that reproduce these bindings, each preceded by a space.
 pub(crate) fn binding_flags(releases: &[Release]) -> String {
     let bindings = releases.iter().filter_map(|release| {
-        let path = Jars::of(*release)?.path();
+        let path = Jars::for_release(*release)?.path();
         Some(format!("{release}={}", path.display()))
     });
     bindings
@@ -67,7 +67,7 @@ pub(crate) struct JvmGuard(Vec<&'static Jars>);
 
 impl JvmGuard {
     pub(crate) fn new(releases: impl IntoIterator<Item = Release>) -> Self {
-        JvmGuard(releases.into_iter().filter_map(Jars::of).collect())
+        JvmGuard(releases.into_iter().filter_map(Jars::for_release).collect())
     }
 
     /// Prints the warnings about each build on standard error.
@@ -92,7 +92,7 @@ impl Drop for JvmGuard {
 pub(crate) fn notes(releases: impl IntoIterator<Item = Release>) -> Vec<String> {
     releases
         .into_iter()
-        .filter_map(Jars::of)
+        .filter_map(Jars::for_release)
         .flat_map(Jars::notes)
         .collect()
 }
@@ -104,7 +104,7 @@ pub(crate) fn limitations() -> [&'static str; 2] {
 
 /// Fails if the JVM driver of any release has failed, in which case no verdict may be printed.
 pub(crate) fn check_drivers(releases: impl IntoIterator<Item = Release>) -> Result<(), Diagnosis> {
-    for jars in releases.into_iter().filter_map(Jars::of) {
+    for jars in releases.into_iter().filter_map(Jars::for_release) {
         jars.check().map_err(|error| {
             Diagnosis::new("kraftsim cannot drive these jars, so there is no verdict")
                 .at(jars.path().display().to_string())

@@ -4,6 +4,16 @@ use crate::Draws;
 use crate::Time;
 #[doc(hidden)]
 impl Draws {
+    #[deprecated = "use `override_next`"]
+    pub fn prescribe(&mut self, values: impl IntoIterator<Item = i32>) {
+        self.override_next(values);
+    }
+
+    #[deprecated = "use `take_unused_overrides`"]
+    pub fn take_prescribed(&mut self) -> Vec<i32> {
+        self.take_unused_overrides()
+    }
+
     #[deprecated = "use `from_java_seed`"]
     pub fn like_java(seed: i64) -> Self {
         Self::from_java_seed(seed)

@@ -5,7 +5,7 @@ use crate::java::JavaRandom;
 
 /// A stream of random numbers with the interface of `java.util.Random`.
 ///
-/// A test harness can override the next numbers with [`Draws::prescribe`], and can read all drawn numbers with
+/// A test harness can override the next numbers with [`Draws::override_next`], and can read all drawn numbers with
 /// [`Draws::take_log`].
 #[derive(Clone, Debug)]
 pub struct Draws {
@@ -48,14 +48,12 @@ impl Draws {
     }
 
     /// Overrides the next results of [`Self::next_int`]. Each value is reduced modulo the bound of its call.
-    #[deprecated = "RENAME override_next"]
-    pub fn prescribe(&mut self, values: impl IntoIterator<Item = i32>) {
+    pub fn override_next(&mut self, values: impl IntoIterator<Item = i32>) {
         self.overrides.extend(values);
     }
 
     /// Removes and returns the overrides that were not consumed.
-    #[deprecated = "RENAME take_unused_overrides"]
-    pub fn take_prescribed(&mut self) -> Vec<i32> {
+    pub fn take_unused_overrides(&mut self) -> Vec<i32> {
         self.overrides.drain(..).collect()
     }
 
@@ -119,7 +117,7 @@ mod tests {
     fn overrides_come_first_and_are_logged() {
         let mut draws = Draws::from_java_seed(1);
         draws.enable_log();
-        draws.prescribe([1003, -1]);
+        draws.override_next([1003, -1]);
         assert_eq!((draws.next_int(1000), draws.next_int(1000)), (3, 999));
         assert_eq!(draws.take_log().len(), 2);
         assert!(draws.take_log().is_empty());

@@ -16,6 +16,11 @@ pub enum DiskState {
     Slow(Time),
 }
 
+impl DiskState {
+    /// The standard name of [`Self::Works`].
+    pub const HEALTHY: Self = Self::Works;
+}
+
 impl fmt::Display for DiskState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

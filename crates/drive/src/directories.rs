@@ -7,7 +7,7 @@ use node::NodeConfig;
 use raft_log::batch::Batch;
 use raft_log::log::is_segment_file;
 use records::{NodeId, Uuid};
-use storage_tool::{FormatRequest, PresetValues, QuorumFlag, SeededDraws, plan};
+use storage_tool::{FormatRequest, PresetValues, QuorumFlag, SeededValues, plan};
 use world::SimDisk;
 
 use super::{CommandRefusal, QuorumKind, Setup};
@@ -107,7 +107,7 @@ pub(super) fn format_disk(
         scram: setup.scram.clone(),
         ..FormatRequest::new(setup.cluster_id.clone())
     };
-    let seeded_rng = SeededDraws::new(Rng::from_seed(setup.seed as u64), FORMATTED_AT_MS);
+    let seeded_rng = SeededValues::new(Rng::from_seed(setup.seed as u64), FORMATTED_AT_MS);
     let mut random = PresetValues::with_fallback(seeded_rng);
     random.set_directory_id(LOG_DIR, nth_directory_id(node, replacements));
     let mut disk = SimDisk::new();

@@ -258,7 +258,7 @@ impl DriverNode {
 
     fn replica_state(&self, process: &Node) -> ReplicaState {
         let replica: &Replica = process.replica();
-        let (log, waiting) = (replica.log(), replica.waiting());
+        let (log, waiting) = (replica.log(), replica.wait_state());
         ReplicaState {
             role: replica.role().name(),
             epoch: replica.epoch(),

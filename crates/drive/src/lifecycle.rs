@@ -27,7 +27,8 @@ impl Drive {
         }
         self.driver_node_mut(node)?;
         let applied = self.world.with_node(node, |process, _, _| {
-            process.as_listener(|replica| replica.draws_mut().prescribe(values.iter().copied()));
+            process
+                .as_listener(|replica| replica.draws_mut().override_next(values.iter().copied()));
         });
         if applied.is_none() {
             self.driver_node_mut(node)?
@@ -104,7 +105,7 @@ impl Drive {
             rng
         };
         let mut raft = logging_rng(seed);
-        raft.prescribe(std::mem::take(&mut driver_node.preset_random_values));
+        raft.override_next(std::mem::take(&mut driver_node.preset_random_values));
         Ok(NodeRng {
             raft,
             controller: ControllerRng {
@@ -139,7 +140,7 @@ impl Drive {
         driver_node.stop_process();
         self.world.with_node(node, |process, _, _| {
             driver_node.preset_random_values =
-                process.as_listener(|replica| replica.draws_mut().take_prescribed());
+                process.as_listener(|replica| replica.draws_mut().take_unused_overrides());
         });
         self.world.crash(node);
         self.observe(node);

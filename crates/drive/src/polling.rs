@@ -30,7 +30,7 @@ impl Drive {
             }
             _ => process.inbox_length() == 0,
         });
-        let waiting = process.map(|process| process.replica().waiting());
+        let waiting = process.map(|process| process.replica().wait_state());
         let driver_node = self.driver_node_mut(node)?;
         match next {
             Some(entry) if !was_handled => driver_node.inbox.push_front(entry),

@@ -76,7 +76,7 @@ impl Drive {
                 while let Ok(driver_node) = self.running_node(node) {
                     let has_message = !driver_node.inbox.is_empty();
                     let replica = self.process(node).map(Node::replica);
-                    let woken = replica.is_some_and(|replica| replica.waiting().woken);
+                    let woken = replica.is_some_and(|replica| replica.wait_state().woken);
                     let has_work = is_due || woken || has_message;
                     // A replica that has shut down never takes its messages. The Java driver would poll it forever.
                     let has_shut_down = replica.is_some_and(|replica| !replica.is_running());

@@ -1,6 +1,8 @@
 //! Backward compatibility: the API names of earlier releases, and the wording that their transcripts and run hashes contain.
 
+use crate::observer::ActivationDecision;
 use crate::observer::BootstrapOutcome;
+use crate::observer::Importance;
 use crate::observer::Observer;
 use crate::playback::ExternalRun;
 use crate::run::Agent;
@@ -31,6 +33,11 @@ use crate::run::{Phrase, Run};
 
 #[doc(hidden)]
 impl Run {
+    #[deprecated = "use `spec`"]
+    pub fn setting(&self) -> &ClusterSpec {
+        self.spec()
+    }
+
     #[deprecated = "use `explain`"]
     pub fn found(&self, condition: &Condition) -> String {
         self.explain(condition)
@@ -197,6 +204,11 @@ impl BootstrapOutcome {
 
 #[doc(hidden)]
 impl Observer {
+    #[deprecated = "use `is_uniformly_formatted`"]
+    pub fn is_formatted_alike(&self) -> bool {
+        self.is_uniformly_formatted()
+    }
+
     #[deprecated = "use `observe`"]
     pub fn look(&mut self, now: Time, machine: &Machine) {
         self.observe(now, machine);
@@ -258,5 +270,21 @@ impl crate::run::RollingRestart {
     #[deprecated = "use `broker_recovery_facts`"]
     pub fn broker_is_back(run: &Run, id: NodeId) -> Vec<scenario::condition::Fact> {
         Self::broker_recovery_facts(run, id)
+    }
+}
+
+#[doc(hidden)]
+impl ActivationDecision {
+    #[deprecated = "use `describe_writes`"]
+    pub fn writes(&self) -> String {
+        self.describe_writes()
+    }
+}
+
+#[doc(hidden)]
+impl JournalEvent {
+    #[deprecated = "use `importance`"]
+    pub fn weight(&self) -> Importance {
+        self.importance()
     }
 }

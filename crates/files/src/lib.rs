@@ -36,5 +36,5 @@ pub use to_json::to_json;
 pub mod collect {
     pub use crate::given::collect::{Collector, Report};
     pub use crate::given::collect_format::Collection;
-    pub use crate::segment_end::UnreadReason;
+    pub use crate::segment_end::UnreadableReason;
 }

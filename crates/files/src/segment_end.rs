@@ -22,8 +22,7 @@ const INDEX_ENTRY_BYTES: u64 = 8;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-#[deprecated = "RENAME UnreadableReason"]
-pub enum UnreadReason {
+pub enum UnreadableReason {
     #[error("a compaction has left a .swap file")]
     SwapFile,
     #[error("a segment has a message format before version 2")]
@@ -36,9 +35,9 @@ pub enum UnreadReason {
     WrongChecksum,
 }
 
-impl From<io::Error> for UnreadReason {
+impl From<io::Error> for UnreadableReason {
     fn from(_: io::Error) -> Self {
-        UnreadReason::Unreadable
+        UnreadableReason::Unreadable
     }
 }
 
@@ -75,7 +74,7 @@ pub(crate) fn scan_stream(
     input: &mut dyn Read,
     mut remaining: u64,
     mut end: i64,
-) -> Result<SegmentEnd, UnreadReason> {
+) -> Result<SegmentEnd, UnreadableReason> {
     let (mut torn_end, mut summary) = (None, SegmentEnd::default());
     while remaining > 0 {
         let mut header = [0; HEADER_BYTES];
@@ -85,7 +84,7 @@ pub(crate) fn scan_stream(
         let delta = (&header[LAST_OFFSET_DELTA_AT..]).get_i32();
         let size = u64::try_from(length).unwrap_or(0) + LOG_OVERHEAD as u64;
         if header[MAGIC_AT] < 2 && length > 0 && base >= end && size <= remaining {
-            return Err(UnreadReason::OldFormat);
+            return Err(UnreadableReason::OldFormat);
         }
         if header[MAGIC_AT] != 2
             || base < end
@@ -106,7 +105,7 @@ pub(crate) fn scan_stream(
         io::copy(&mut input.take(size - HEADER_BYTES as u64), &mut crc)?;
         // Kafka truncates such a batch after a crash, but serves it after a clean shutdown, so the log has no single end.
         if crc.crc32c() != (&header[CRC_AT..]).get_u32() {
-            return Err(UnreadReason::WrongChecksum);
+            return Err(UnreadableReason::WrongChecksum);
         }
         summary.skips_offsets |= summary.last_batch.is_some() && base > end;
         summary.last_batch = Some(sample(&header));
@@ -114,7 +113,7 @@ pub(crate) fn scan_stream(
         (remaining, end) = (
             remaining - size,
             base.checked_add(i64::from(delta) + 1)
-                .ok_or(UnreadReason::Unreadable)?,
+                .ok_or(UnreadableReason::Unreadable)?,
         );
     }
     Ok(SegmentEnd {
@@ -126,7 +125,7 @@ pub(crate) fn scan_stream(
 }
 
 /// Finds the end of a segment file. The scan starts at the last offset index entry, so a full segment needs only a few reads.
-pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, UnreadReason> {
+pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, UnreadableReason> {
     // Read the index first. A broker writes the segment before the index, so the entry then points inside the segment.
     let entry = last_entry(&path.with_extension("index"));
     let RegularFile { file, metadata } = regular::open(path)?;
@@ -146,7 +145,7 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, UnreadReas
                     ..end
                 });
             }
-            Err(UnreadReason::WrongChecksum) => return Err(UnreadReason::WrongChecksum),
+            Err(UnreadableReason::WrongChecksum) => return Err(UnreadableReason::WrongChecksum),
             _ => {}
         }
     }

@@ -3,7 +3,7 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use records::Uuid;
-use storage_tool::{Draws, salt_text};
+use storage_tool::{ValueSource, salt_text};
 
 // Aliases for backward compatibility.
 #[doc(hidden)]
@@ -28,7 +28,7 @@ fn random<const N: usize>() -> [u8; N] {
     bytes
 }
 
-impl Draws for SystemEntropy {
+impl ValueSource for SystemEntropy {
     fn directory_id(&mut self, _directory: &str) -> Uuid {
         random_uuid()
     }

@@ -1,11 +1,13 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
 use crate::Delta;
+use crate::Dialect;
 use crate::MetadataImage;
 use crate::parts::configs::ConfigsImage;
 use crate::parts::topics::TopicImage;
 use crate::parts::topics::TopicsImage;
 use records::Uuid;
+use releases::Rules;
 #[doc(hidden)]
 impl MetadataImage {
     #[deprecated = "use `delta_from_empty`"]
@@ -32,5 +34,13 @@ impl TopicsImage {
     #[deprecated = "use `by_id`"]
     pub fn with_id(&self, id: Uuid) -> Option<&TopicImage> {
         self.by_id(id)
+    }
+}
+
+#[doc(hidden)]
+impl Dialect {
+    #[deprecated = "use `from_rules`"]
+    pub fn of(rules: &Rules) -> Self {
+        Self::from_rules(rules)
     }
 }

@@ -47,8 +47,7 @@ impl PartialEq for Dialect {
 
 impl Dialect {
     /// The dialect of a release.
-    #[deprecated = "RENAME from_rules"]
-    pub fn of(rules: &Rules) -> Self {
+    pub fn from_rules(rules: &Rules) -> Self {
         Dialect {
             features: rules.features,
             kraft_version_record: rules.controller.kraft_version_feature_record,

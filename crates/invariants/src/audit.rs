@@ -104,7 +104,7 @@ fn load_with_custom_build(
     records: &[VersionedRecord],
     rules: &Rules,
 ) -> Option<String> {
-    let (mut image, dialect) = (MetadataImage::default(), Dialect::of(rules));
+    let (mut image, dialect) = (MetadataImage::default(), Dialect::from_rules(rules));
     let result = records
         .iter()
         .try_for_each(|record| image.apply(record, &dialect, &mut Delta::default()));
@@ -130,7 +130,7 @@ fn load_with_release(
     records: &[VersionedRecord],
     rules: &Rules,
 ) -> Result<(), String> {
-    let (mut image, dialect) = (MetadataImage::default(), Dialect::of(rules));
+    let (mut image, dialect) = (MetadataImage::default(), Dialect::from_rules(rules));
     let version = MetadataVersion(state.level(METADATA_VERSION));
     let mut delta = Delta::default();
     for record in records {

@@ -197,7 +197,7 @@ mod tests {
     }
 
     fn image_of(records: &[VersionedRecord]) -> MetadataImage {
-        crate::testing::replay(records, &Dialect::of(&Release::V4_0_2.rules()))
+        crate::testing::replay(records, &Dialect::from_rules(&Release::V4_0_2.rules()))
     }
 
     #[test]

@@ -132,7 +132,7 @@ impl ImageReplays {
                     .by_release
                     .entry(view.rules.release.name())
                     .or_default();
-                replay.catch_up(committed, ranges, &Dialect::of(view.rules));
+                replay.catch_up(committed, ranges, &Dialect::from_rules(view.rules));
                 self.is_disabled |= replay.has_unsupported_config;
                 self.plain_history.catch_up(committed, shared_end);
                 self.compare_with_plain_state(committed, view);
@@ -161,7 +161,7 @@ impl ImageReplays {
             _ => return,
         };
         let search = || {
-            let (mut replay, dialect) = (ImageReplay::default(), Dialect::of(view.rules));
+            let (mut replay, dialect) = (ImageReplay::default(), Dialect::from_rules(view.rules));
             let batches = committed.partition_point(|batch| batch.base_offset() <= view.offset);
             let shared = ranges.partition_point(|range| range.first().base_offset() <= view.offset);
             replay.catch_up(&committed[..batches], &ranges[..shared], &dialect);

@@ -28,8 +28,7 @@ pub enum Inspection<'a> {
         now: Time,
         node: NodeView<'a>,
         /// The epoch in which its controller was active before the event.
-        #[deprecated = "RENAME previous_active_epoch"]
-        claimed: Option<i32>,
+        previous_active_epoch: Option<i32>,
         /// Its latest durable snapshot.
         snapshot: Option<OffsetAndEpoch>,
         /// Whether a disk fault or an unexpected error was injected.
@@ -66,14 +65,12 @@ pub enum Inspection<'a> {
         /// The full controller request; `None` if the request is not for the quorum controller.
         request: Option<&'a ControllerRequest>,
         /// The receiving controller; `None` unless it is idle, so that only this request can change its metadata.
-        #[deprecated = "RENAME idle_controller"]
-        idle: Option<&'a ActiveController<'a>>,
+        idle_controller: Option<&'a ActiveController<'a>>,
     },
     /// The request has completed or failed.
     Received {
         number: u32,
-        #[deprecated = "RENAME response"]
-        reply: Option<Reply<'a>>,
+        response: Option<ObservedResponse<'a>>,
         /// Whether the client gave up on a request that may still reach the controller.
         is_lost: bool,
         highest_epoch: i32,
@@ -148,8 +145,7 @@ pub struct ActiveController<'a> {
 
 /// The response of a controller that is still active.
 #[derive(Clone, Copy, Debug)]
-#[deprecated = "RENAME ObservedResponse"]
-pub struct Reply<'a> {
+pub struct ObservedResponse<'a> {
     /// The request as a command of a scenario.
     pub command: &'a str,
     pub outcome: &'a Result<ControllerResponse, RequestError>,

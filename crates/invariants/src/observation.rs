@@ -227,6 +227,9 @@ pub enum AdminOutcome {
 }
 
 impl AdminOutcome {
+    /// The standard name of [`Self::SaysNothing`].
+    pub const INCONCLUSIVE: Self = Self::SaysNothing;
+
     /// The meaning of the error code of a whole response.
     pub fn from_code(code: Errors) -> Self {
         match code {

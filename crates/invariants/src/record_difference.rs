@@ -52,7 +52,7 @@ mod tests {
 
     #[test]
     fn the_differing_record_is_named_without_its_secret() {
-        let dialect = Dialect::of(&Release::V4_0_2.rules());
+        let dialect = Dialect::from_rules(&Release::V4_0_2.rules());
         let image = |password: Option<&str>| {
             let config = password.map(|password| ConfigRecord {
                 resource_type: 4,

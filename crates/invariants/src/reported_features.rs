@@ -55,7 +55,7 @@ impl ReportedFeatures {
     fn replay(&mut self, offset: i64, record: &MetadataRecord) {
         match record {
             MetadataRecord::BeginTransaction(_) => {
-                self.before_transaction = Some(self.current.clone())
+                self.before_transaction = Some(self.current.clone());
             }
             MetadataRecord::EndTransaction(_) if self.before_transaction.take().is_some() => {
                 self.history.push((offset, self.current.clone()));

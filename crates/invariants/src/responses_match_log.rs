@@ -63,7 +63,7 @@ mod tests {
         assert!(add_voter(AdminOutcome::Confirmed, false).is_err());
         for before in [false, true] {
             assert!(add_voter(AdminOutcome::Refused, before).is_err());
-            assert_eq!(add_voter(AdminOutcome::SaysNothing, before), Ok(()));
+            assert_eq!(add_voter(AdminOutcome::INCONCLUSIVE, before), Ok(()));
         }
     }
 

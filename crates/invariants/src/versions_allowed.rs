@@ -100,7 +100,7 @@ impl VersionsAllowed {
             let since = build
                 .record(record.record.api_key(), record.version)
                 .and_then(|new| new.since);
-            let base_features = FeatureTable::of(build.features.line);
+            let base_features = FeatureTable::for_line(build.features.line);
             let has_new_feature = self.levels.iter().any(|(name, level)| {
                 *level
                     > base_features
@@ -126,7 +126,8 @@ impl VersionsAllowed {
                     .into_iter()
                     // The unstable levels of 3.7 and 3.8 had other meanings under the same numbers.
                     .filter(|line| {
-                        *line >= Line::V3_9 || version <= FeatureTable::of(*line).latest_production
+                        *line >= Line::V3_9
+                            || version <= FeatureTable::for_line(*line).latest_production
                     })
                     .filter_map(move |line| record_version_for(line, kind, version))
                     .max()
@@ -149,7 +150,7 @@ impl VersionsAllowed {
         }
         match &record.record {
             MetadataRecord::BeginTransaction(_) => {
-                self.previous_version = Some(self.metadata_version)
+                self.previous_version = Some(self.metadata_version);
             }
             MetadataRecord::EndTransaction(_) => self.previous_version = None,
             MetadataRecord::AbortTransaction(_) => {

@@ -64,7 +64,7 @@ impl Frame {
 }
 
 pub(crate) fn format(target: Target, format: &FormatCommand<'_>, tree: &Tree) -> Vec<u8> {
-    let mut out = Frame::new(FORMAT, target, format.moment);
+    let mut out = Frame::new(FORMAT, target, format.context);
     out.node(tree, format.properties);
     out.list(format.arguments.iter(), Frame::bytes);
     out.bytes(format.first_directory.as_bytes());
@@ -72,12 +72,12 @@ pub(crate) fn format(target: Target, format: &FormatCommand<'_>, tree: &Tree) ->
 }
 
 pub(crate) fn start(target: Target, start: &StartCommand<'_>, tree: &Tree) -> Vec<u8> {
-    let mut out = Frame::new(START, target, start.moment);
+    let mut out = Frame::new(START, target, start.context);
     out.node(tree, start.properties);
     for word in start.raft_rng {
         out.0.put_u64(word);
     }
-    out.0.put_u64(!start.moment.seed);
+    out.0.put_u64(!start.context.seed);
     out.list(start.versions.iter(), |out, (api, version)| {
         out.0.put_i16(*api);
         out.0.put_i16(*version);
@@ -91,7 +91,7 @@ pub(crate) fn start(target: Target, start: &StartCommand<'_>, tree: &Tree) -> Ve
 }
 
 pub(crate) fn step(target: Target, step: &Step) -> Vec<u8> {
-    let mut out = Frame::new(STEP, target, step.moment);
+    let mut out = Frame::new(STEP, target, step.context);
     out.0.put_u8(step.thread as u8);
     match &step.input {
         None => {}

@@ -65,8 +65,7 @@ impl Jars {
     }
 
     /// Returns the jars to which a release is bound; `None` if the release runs the model.
-    #[deprecated = "RENAME for_release"]
-    pub fn of(release: Release) -> Option<&'static Jars> {
+    pub fn for_release(release: Release) -> Option<&'static Jars> {
         (Runner::for_release(release)? as &dyn std::any::Any).downcast_ref()
     }
 

@@ -14,7 +14,7 @@ use simulator::run::RollingRestart;
 use simulator::run::action::{Nodes, QuorumKind};
 use simulator::run::condition::{Condition, Fact};
 use simulator::scenario::run::{Files, Session};
-use simulator::scenario::verbs::judging::Assertion;
+use simulator::scenario::verbs::assertion::Assertion;
 use simulator::scenario::{Command, Problem, parse_command};
 
 pub use self::typed::{Action, Error, Request, Response, State, Target};
@@ -95,7 +95,7 @@ impl Cluster {
         };
         let no_files = Box::leak(Box::new(no_files));
         let session = Session::begin(&header, no_files)?;
-        let quorum = session.run().setting().quorum;
+        let quorum = session.run().spec().quorum;
         Ok(Cluster { session, quorum })
     }
 
@@ -181,7 +181,8 @@ impl Cluster {
         ids.sort_unstable();
         let restart = |cluster: &mut Self, id| {
             // A timeout is ignored, because a lagging broker may catch up only after this upgrade.
-            if let Some(in_sync) = RollingRestart::lagging_brokers(cluster.session.run(), id) {
+            if let Some(in_sync) = RollingRestart::pending_isr_condition(cluster.session.run(), id)
+            {
                 cluster.try_run_until(&in_sync.to_string(), STEP_TIMEOUT)?;
             }
             cluster
@@ -189,7 +190,11 @@ impl Cluster {
                 .map(|_| true)
         };
         let wait = |cluster: &mut Self, id| {
-            let mut facts = vec![Fact::Running(Nodes::single(id)), Fact::Working, Fact::Quiet];
+            let mut facts = vec![
+                Fact::Running(Nodes::single(id)),
+                Fact::Working,
+                Fact::QUIESCENT,
+            ];
             facts.extend(RollingRestart::broker_recovery_facts(
                 cluster.session.run(),
                 id,
@@ -308,7 +313,7 @@ impl Cluster {
 
     /// The ids of all nodes.
     pub fn nodes(&self) -> Vec<NodeId> {
-        self.session.run().setting().nodes()
+        self.session.run().spec().nodes()
     }
 
     /// The violations so far, at most one per invariant.

@@ -12,7 +12,7 @@ static ALLOCATOR: MiMalloc = MiMalloc;
 
 fn main() -> ExitCode {
     let stdout = io::stdout();
-    let style = Style::of(
+    let style = Style::detect(
         stdout.is_terminal(),
         std::env::var_os("NO_COLOR").as_deref(),
     );

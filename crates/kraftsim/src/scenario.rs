@@ -41,7 +41,7 @@ pub(crate) fn play_with_jars(text: &str, jars: &[Release]) -> Result<ScenarioOut
     for problem in outcome.failures.iter_mut().chain(&mut outcome.warnings) {
         *problem = locate(problem.clone());
     }
-    outcome.judgement.locate(text);
+    outcome.judgement.add_line_numbers(text);
     Ok(outcome)
 }
 
@@ -74,7 +74,7 @@ pub fn judge(text: &str) -> Result<Judgement, Problem> {
 /// Returns the first such failure, or the error of [`play`].
 pub fn verify(text: &str) -> Result<(), Error> {
     let mut judgement = play(text)?.judgement;
-    judgement.policy.transcript = Transcript::WhereWritten;
+    judgement.policy.transcript = Transcript::ComparedIfPresent;
     if let Some(failure) = judgement.failures().next() {
         return Err(Error::Violated(Box::new(failure.violation.clone())));
     }

@@ -1,5 +1,6 @@
 //! Aliases that keep code written for earlier kraftsim releases compiling.
 
+use config::ConfigError;
 use std::sync::Arc;
 
 use determinism::{Digest, Time};
@@ -93,6 +94,11 @@ impl BrokerState {
 
 #[doc(hidden)]
 impl NodeConfig {
+    #[deprecated = "use `reparse_with`"]
+    pub fn read_by(&self, rules: &Rules) -> Result<NodeConfig, ConfigError> {
+        self.reparse_with(rules)
+    }
+
     #[deprecated = "use `match_address`"]
     pub fn reached_at(&self, address: &Address) -> AddressMatch {
         self.match_address(address)

@@ -41,9 +41,7 @@ impl Components {
     pub(crate) fn fatal_faults(self) -> FaultPolicy {
         match self {
             Components::Controller { fatal_faults, .. } => fatal_faults,
-            Components::Server | Components::AllRoles | Components::Recorder => {
-                FaultPolicy::EndsProcess
-            }
+            Components::Server | Components::AllRoles | Components::Recorder => FaultPolicy::FATAL,
         }
     }
 }

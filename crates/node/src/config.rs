@@ -81,8 +81,7 @@ impl NodeConfig {
     }
 
     /// Parses the configuration again, as the release with these `rules` would.
-    #[deprecated = "RENAME reparse_with"]
-    pub fn read_by(&self, rules: &Rules) -> Result<NodeConfig, ConfigError> {
+    pub fn reparse_with(&self, rules: &Rules) -> Result<NodeConfig, ConfigError> {
         let server = self.server.reparse_with(rules)?;
         let config = NodeConfig::new(server).with_advertised(self.advertised);
         Ok(config.with_small_appends(self.small_appends))

@@ -7,7 +7,7 @@ use disk::{DiskError, Operation, path};
 use image::{ApplyError, LoadingFault, RecordFault};
 use quorum_controller::offset_control::OffsetError;
 use quorum_controller::{
-    ActivationRefusal, BootstrapRefusal, CheckpointError, FatalFault, ReplayError,
+    ActivationError, BootstrapError, CheckpointError, FatalFault, ReplayError,
 };
 use raft::{Assertion, RaftFault};
 use raft_log::log::{LogAppendError, OpenError};
@@ -110,15 +110,13 @@ fn for_checkpoint_name(name: &str) -> Exception {
 }
 
 /// Source: `3.9:metadata/…/bootstrap/BootstrapMetadata.java`, `4.4:server-common/…/MetadataVersion.java`.
-pub(crate) fn for_bootstrap(refusal: &BootstrapRefusal) -> Exception {
+pub(crate) fn for_bootstrap(refusal: &BootstrapError) -> Exception {
     match refusal {
-        BootstrapRefusal::NoMetadataVersion { .. } | BootstrapRefusal::BelowMinimum { .. } => {
-            RUNTIME
-        }
-        BootstrapRefusal::UnknownLevel { .. } => ILLEGAL_ARGUMENT,
-        BootstrapRefusal::UnknownConfigured(_)
-        | BootstrapRefusal::BothFiles(_)
-        | BootstrapRefusal::MissingFile => None,
+        BootstrapError::NoMetadataVersion { .. } | BootstrapError::BelowMinimum { .. } => RUNTIME,
+        BootstrapError::UnknownLevel { .. } => ILLEGAL_ARGUMENT,
+        BootstrapError::UnknownConfigured(_)
+        | BootstrapError::BothFiles(_)
+        | BootstrapError::MissingFile => None,
     }
 }
 
@@ -148,7 +146,7 @@ pub(crate) fn for_loader(fault: &LoadingFault) -> Exception {
 /// Source: `ActivationRecordsGenerator.java` and the control managers in `4.4:metadata/…/controller`.
 pub(crate) fn for_controller(fault: &FatalFault, rules: &Rules) -> Exception {
     match fault {
-        FatalFault::Activation(ActivationRefusal::Bootstrap(refusal))
+        FatalFault::Activation(ActivationError::Bootstrap(refusal))
         | FatalFault::Checkpoint {
             reason: CheckpointError::Bootstrap(refusal),
             ..

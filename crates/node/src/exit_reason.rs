@@ -4,7 +4,7 @@ use std::fmt;
 
 use image::{ApplyError, LoadingFault, RecordFault};
 use quorum_controller::{
-    ActivationRefusal, BootstrapRefusal, CheckpointError, FatalFault, ReplayError,
+    ActivationError, BootstrapError, CheckpointError, FatalFault, ReplayError,
 };
 use raft::{Assertion, RaftFault};
 use raft_log::log::LogAppendError;
@@ -140,15 +140,15 @@ impl From<&ApplyError> for ExitReason {
     }
 }
 
-impl From<&BootstrapRefusal> for ExitReason {
-    fn from(refusal: &BootstrapRefusal) -> Self {
+impl From<&BootstrapError> for ExitReason {
+    fn from(refusal: &BootstrapError) -> Self {
         match refusal {
-            BootstrapRefusal::NoMetadataVersion { .. } => ExitReason::NoMetadataVersion,
-            BootstrapRefusal::UnknownLevel { reason, .. } => reason.into(),
-            BootstrapRefusal::BelowMinimum { .. } => ExitReason::LevelTooOld,
-            BootstrapRefusal::UnknownConfigured(_)
-            | BootstrapRefusal::BothFiles(_)
-            | BootstrapRefusal::MissingFile => ExitReason::Configuration,
+            BootstrapError::NoMetadataVersion { .. } => ExitReason::NoMetadataVersion,
+            BootstrapError::UnknownLevel { reason, .. } => reason.into(),
+            BootstrapError::BelowMinimum { .. } => ExitReason::LevelTooOld,
+            BootstrapError::UnknownConfigured(_)
+            | BootstrapError::BothFiles(_)
+            | BootstrapError::MissingFile => ExitReason::Configuration,
         }
     }
 }
@@ -173,7 +173,7 @@ impl From<&LoadingFault> for ExitReason {
 impl From<&FatalFault> for ExitReason {
     fn from(fault: &FatalFault) -> Self {
         match fault {
-            FatalFault::Activation(ActivationRefusal::Bootstrap(refusal))
+            FatalFault::Activation(ActivationError::Bootstrap(refusal))
             | FatalFault::Checkpoint {
                 reason: CheckpointError::Bootstrap(refusal),
                 ..

@@ -5,7 +5,7 @@ use determinism::Time;
 use disk::Disk;
 use quorum_controller::{Controller, ControllerRng};
 use raft::message::{ApiKey, Inbound, Outbound};
-use raft::wire::as_sent;
+use raft::wire::apply_server_rewrites;
 use raft::{MessageQueue, Replica, Role};
 use records::NodeId;
 use releases::Rules;
@@ -420,7 +420,8 @@ impl Node {
                         request.on_response(&response);
                     }
                     if let Some(requester) = self.raft_requesters.remove(&token) {
-                        self.outbox.push_back(requester.respond(as_sent(response)));
+                        self.outbox
+                            .push_back(requester.respond(apply_server_rewrites(response)));
                     }
                 }
             }

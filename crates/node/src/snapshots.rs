@@ -52,7 +52,7 @@ impl Snapshots {
         };
         Snapshots {
             generator: SnapshotGenerator::new(now, triggers, &rules.loader),
-            dialect: Dialect::of(rules),
+            dialect: Dialect::from_rules(rules),
             id_is_exclusive: rules.safeguards.snapshot_id_is_exclusive,
             bytes_survive_renounce: rules.safeguards.snapshot_bytes_survive_renounce,
             mutants: rules.mutants,

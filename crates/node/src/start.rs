@@ -6,7 +6,7 @@ use disk::{Disk, DiskError, path};
 use image::{FaultPolicy, Loader, LoaderConfig};
 use listener::{ListenerId, ReadMode};
 use quorum_controller::{
-    BootstrapMetadata, BootstrapRefusal, Controller, ControllerConfig, LegacyBootstrap,
+    BootstrapError, BootstrapMetadata, Controller, ControllerConfig, LegacyBootstrap,
     RegistrationConfig, RegistrationManager,
 };
 use raft::{RaftConfig, RaftFault, Replica};
@@ -63,7 +63,7 @@ pub enum StartRefusal {
     LegacyFile { path: String, reason: String },
     /// The bootstrap records are not valid for this release.
     #[error(transparent)]
-    Bootstrap(#[from] BootstrapRefusal),
+    Bootstrap(#[from] BootstrapError),
     /// The metadata log, its checkpoints or the quorum state cannot be opened.
     #[error("cannot open the metadata log: {0}")]
     Raft(#[source] RaftFault),
@@ -205,7 +205,7 @@ fn start_loader(
         listener,
         // A broker only logs a loader fault (`4.4:core/…/server/SharedServer.scala`), as the controllers with KAFKA-14275 did.
         fault_policy: if is_controller && rules.safeguards.standby_ends_at_bad_record.is_present() {
-            FaultPolicy::EndsProcess
+            FaultPolicy::FATAL
         } else {
             FaultPolicy::Logged
         },
@@ -233,7 +233,7 @@ fn reparse_for_release(
     if config.server().release == rules.release {
         return Ok(config);
     }
-    let config = config.read_by(rules);
+    let config = config.reparse_with(rules);
     let config = config.map_err(|error| StartRefusal::Config(error.frozen_text()))?;
     Ok(Arc::new(config))
 }
@@ -272,7 +272,7 @@ pub fn bootstrap_metadata(
         && rules.bootstrap.both_files == BothFiles::Refused
         && zero_checkpoint_has_records(&server.metadata_log_dir, disk)?
     {
-        return Err(StartRefusal::Bootstrap(BootstrapRefusal::BothFiles(path)).into());
+        return Err(StartRefusal::Bootstrap(BootstrapError::BothFiles(path)).into());
     }
     if legacy.is_none()
         && rules.bootstrap.missing_file == MissingFile::RefusedAtStart
@@ -280,7 +280,7 @@ pub fn bootstrap_metadata(
         && !zero_checkpoint_has_records(&server.metadata_log_dir, disk)?
         && !has_log(&server.metadata_log_dir, disk)?
     {
-        return Err(StartRefusal::Bootstrap(BootstrapRefusal::MissingFile).into());
+        return Err(StartRefusal::Bootstrap(BootstrapError::MissingFile).into());
     }
     let ibp_version = server.inter_broker_protocol_version.as_deref();
     Ok(BootstrapMetadata::at_start(rules, legacy, ibp_version).map_err(StartRefusal::Bootstrap)?)

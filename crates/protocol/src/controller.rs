@@ -21,14 +21,18 @@ pub use configs::{
 pub use quotas::{AlterClientQuotas, QuotaChanges, QuotaEntity};
 pub use security::{Acl, AclBinding, AclFilter, AlterScramCredentials, ScramUpsertion};
 pub use topics::{
-    AlterPartition, AlterPartitionForm, AlteredTopic, AssignReplicas, ConfigSource,
-    ConfiguredTopic, CreatePartitions, CreateTopics, CreatedTopic, EffectiveConfig, ElectLeaders,
-    ElectionKind, FactorChange, IsrChange, NewPartitions, NewTopic, PartitionOutcome,
-    PartitionOutcomes, PartitionState, Reassign, TopicPartitions, TopicProperties,
+    AlterPartition, AlteredTopic, AssignReplicas, ConfigSource, ConfiguredTopic, CreatePartitions,
+    CreateTopics, CreatedTopic, EffectiveConfig, ElectLeaders, ElectionKind, IsrChange,
+    NewPartitions, NewTopic, PartitionOutcome, PartitionOutcomes, PartitionState, Reassign,
+    ReplicationFactorChange, TopicAddressing, TopicPartitions, TopicProperties,
 };
 
 #[doc(hidden)]
 pub use crate::compat::{BrokerWish, InSync, PartitionStanding};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{ReplicationFactorChange as FactorChange, TopicAddressing as AlterPartitionForm};
 
 /// A request id, assigned in order of arrival.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -81,6 +85,9 @@ pub enum ControllerRequest {
 }
 
 impl ControllerRequest {
+    /// The standard name of [`Self::MeetBug`].
+    pub const INJECT_EXCEPTION: Self = Self::MeetBug;
+
     /// Converts `CreateTopics` and `SetConfigs` to their general variants; `None` for all other requests.
     pub fn to_general_variant(&self) -> Option<ControllerRequest> {
         match self {
@@ -227,7 +234,7 @@ pub enum ControllerResponse {
     PartitionsAltered(PartitionOutcomes<Uuid, PartitionState>),
     Reassigned {
         /// Whether the request allowed the replication factor to change.
-        replication_factor: FactorChange,
+        replication_factor: ReplicationFactorChange,
         topics: PartitionOutcomes<String, ()>,
     },
     /// The results for replicas in log directories.

@@ -15,8 +15,7 @@ pub enum Wire {
 
 /// A fault that a scenario injects into individual messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME MessageFault"]
-pub enum MessageFate {
+pub enum MessageFault {
     /// `drop …`: the message is lost.
     Dropped,
     /// `delay …`: delays the message by this duration, and with it all later messages of its connection.

@@ -16,10 +16,14 @@ use releases::bootstrap::MissingFile;
 use releases::controller::{ElrConfigRecord, ZkMigration, ZkStateRecord};
 use releases::{ControllerRules, Mutants, mutant};
 
-use crate::bootstrap::{BootstrapMetadata, BootstrapRefusal, BootstrapSource, version_name};
+use crate::bootstrap::{BootstrapError, BootstrapMetadata, BootstrapSource, version_name};
 use crate::config::{ControllerConfig, ZkMigrationConfig};
 use crate::result::{Atomicity, ControllerResult};
 use crate::zk_migration;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::ActivationError as ActivationRefusal;
 
 /// Whether the activation considers the log empty. Kafka releases use different criteria.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,8 +57,7 @@ pub struct Activation {
 
 /// Why an activation fails. The failure is fatal.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[deprecated = "RENAME ActivationError"]
-pub enum ActivationRefusal {
+pub enum ActivationError {
     /// A transaction is open, but the current metadata.version does not support transactions.
     #[error(
         "the transaction that began at offset {start} is open, but metadata.version {version} has no transactions"
@@ -67,7 +70,7 @@ pub enum ActivationRefusal {
     },
     /// The bootstrap records cannot be used.
     #[error(transparent)]
-    Bootstrap(#[from] BootstrapRefusal),
+    Bootstrap(#[from] BootstrapError),
     /// A migration from `ZooKeeper` cannot begin in this cluster (3.9).
     #[error("the migration from ZooKeeper is enabled, but {0}")]
     ZkMigration(String),
@@ -92,19 +95,19 @@ pub(crate) struct ActivationInput<'a> {
 
 impl ActivationInput<'_> {
     /// The bootstrap records, or an error if no bootstrap file exists and the release does not fall back to defaults.
-    fn allowed_bootstrap(&self) -> Result<&BootstrapMetadata, BootstrapRefusal> {
+    fn allowed_bootstrap(&self) -> Result<&BootstrapMetadata, BootstrapError> {
         match (self.missing_file, self.bootstrap.source()) {
             (MissingFile::Default, _)
             | (_, BootstrapSource::LegacyFile(_) | BootstrapSource::ZeroCheckpoint) => {
                 Ok(self.bootstrap)
             }
-            _ => Err(BootstrapRefusal::MissingFile),
+            _ => Err(BootstrapError::MissingFile),
         }
     }
 }
 
 /// Decides which records to write.
-pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, ActivationRefusal> {
+pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
     match input.log {
         LogContent::Empty => for_empty_log(input),
         LogContent::NotEmpty => for_non_empty_log(input),
@@ -139,7 +142,7 @@ fn begin_record() -> VersionedRecord {
     VersionedRecord::new(0, record)
 }
 
-fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRefusal> {
+fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
     let bootstrap = input.allowed_bootstrap()?;
     let version = bootstrap.metadata_version(input.features)?;
     let name = version_name(input.features, version);
@@ -164,7 +167,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
     let mut message = Vec::new();
     if let Some(start) = input.transaction_start {
         if !supports_transactions {
-            return Err(ActivationRefusal::TransactionUnsupported {
+            return Err(ActivationError::TransactionUnsupported {
                 start,
                 version: name,
             });
@@ -222,7 +225,7 @@ fn push_zk_state(
     supports_transactions: bool,
     version: &str,
     records: &mut Vec<VersionedRecord>,
-) -> Result<Option<String>, ActivationRefusal> {
+) -> Result<Option<String>, ActivationError> {
     match input.rules.zk_state_record {
         ZkStateRecord::Never => Ok(None),
         ZkStateRecord::InTransaction if supports_transactions => {
@@ -238,7 +241,7 @@ fn push_zk_state(
             ZkMigrationConfig::Disabled => Ok(None),
             ZkMigrationConfig::Enabled => {
                 let text = format!("the bootstrap metadata.version {version} does not support it");
-                Err(ActivationRefusal::ZkMigration(text))
+                Err(ActivationError::ZkMigration(text))
             }
         },
     }
@@ -275,7 +278,7 @@ fn enables_feature(record: &VersionedRecord, image: &MetadataImage) -> bool {
         && image.features().level(&feature.name) == 0
 }
 
-fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRefusal> {
+fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
     let supports = |capability| {
         input
             .current_version
@@ -288,7 +291,7 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
     let mut message = Vec::new();
     if let Some(start) = input.transaction_start {
         if !supports(Capability::MetadataTransactions) {
-            return Err(ActivationRefusal::TransactionUnsupported {
+            return Err(ActivationError::TransactionUnsupported {
                 start,
                 version: name,
             });
@@ -319,7 +322,7 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
             state: input.image.features().zk_migration_state(),
         };
         let (record, migration_message) =
-            zk_migration::continue_migration(&context).map_err(ActivationRefusal::ZkMigration)?;
+            zk_migration::continue_migration(&context).map_err(ActivationError::ZkMigration)?;
         records.extend(record);
         message.extend(migration_message);
     }

@@ -15,8 +15,8 @@ use crate::broker_partitions::TopicPartition;
 use crate::partition_change::{Election, NO_LEADER_CHANGE, RECOVERING};
 use crate::replication_control::{BrokerTransition, apply_broker_transition, change_partition};
 use crate::request::{
-    AlterPartition, AlterPartitionForm, AlteredTopic, AssignReplicas, ControllerResponse,
-    IsrChange, PartitionOutcome, PartitionState, RequestError,
+    AlterPartition, AlteredTopic, AssignReplicas, ControllerResponse, IsrChange, PartitionOutcome,
+    PartitionState, RequestError, TopicAddressing,
 };
 use crate::result::{ControllerResult, WriteFailure};
 use crate::topic_config::allows_unclean_elections;
@@ -61,11 +61,11 @@ fn alter_isr(
 ) -> PartitionResult<PartitionState> {
     let topics = view.image().topics();
     let (topic_image, unknown_topic_error) = match request.form {
-        AlterPartitionForm::ByName => (
+        TopicAddressing::ByName => (
             topics.by_name(&topic.name),
             ErrorCode::UnknownTopicOrPartition,
         ),
-        AlterPartitionForm::ById => (topics.by_id(topic.id), ErrorCode::UnknownTopicId),
+        TopicAddressing::ById => (topics.by_id(topic.id), ErrorCode::UnknownTopicId),
     };
     let Some(topic) = topic_image else {
         return Ok(refuse(unknown_topic_error, "there is no such topic"));
@@ -93,8 +93,8 @@ fn alter_isr(
             new_state = merge(partition, change);
             if change.leader != request.broker && change.leader != NO_LEADER_CHANGE {
                 let error = match request.form {
-                    AlterPartitionForm::ByName => ErrorCode::FencedLeaderEpoch,
-                    AlterPartitionForm::ById => ErrorCode::NewLeaderElected,
+                    TopicAddressing::ByName => ErrorCode::FencedLeaderEpoch,
+                    TopicAddressing::ById => ErrorCode::NewLeaderElected,
                 };
                 records.push(record);
                 let text = "the end of a reassignment brought another leader";
@@ -156,8 +156,8 @@ fn validate_isr_change(
         .any(|member| !is_eligible_for_isr(view, *member))
     {
         let error = match request.form {
-            AlterPartitionForm::ByName => ErrorCode::OperationNotAttempted,
-            AlterPartitionForm::ById => ErrorCode::IneligibleReplica,
+            TopicAddressing::ByName => ErrorCode::OperationNotAttempted,
+            TopicAddressing::ById => ErrorCode::IneligibleReplica,
         };
         return refuse(
             error,

@@ -9,6 +9,10 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Rules;
 use releases::bootstrap::{DefaultSource, LegacyFileLevel};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::BootstrapError as BootstrapRefusal;
+
 /// The source of the bootstrap records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BootstrapSource {
@@ -72,8 +76,7 @@ pub struct BootstrapMetadata {
 
 /// Why the bootstrap records of a node are not valid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[deprecated = "RENAME BootstrapError"]
-pub enum BootstrapRefusal {
+pub enum BootstrapError {
     /// No record contains a metadata.version.
     #[error("no metadata.version record among the {records} bootstrap records of {source_name}")]
     NoMetadataVersion {
@@ -116,7 +119,7 @@ impl BootstrapMetadata {
         rules: &Rules,
         legacy: Option<LegacyBootstrap>,
         configured: Option<&str>,
-    ) -> Result<Self, BootstrapRefusal> {
+    ) -> Result<Self, BootstrapError> {
         match legacy {
             Some(file) => {
                 let bootstrap =
@@ -131,7 +134,7 @@ impl BootstrapMetadata {
         }
     }
 
-    fn without_file(rules: &Rules, configured: Option<&str>) -> Result<Self, BootstrapRefusal> {
+    fn without_file(rules: &Rules, configured: Option<&str>) -> Result<Self, BootstrapError> {
         let features = rules.features;
         let latest = features.latest_production;
         match rules.bootstrap.default_source {
@@ -146,7 +149,7 @@ impl BootstrapMetadata {
                     Some(name) => {
                         features
                             .metadata_version_named(name)
-                            .ok_or_else(|| BootstrapRefusal::UnknownConfigured(name.to_owned()))?
+                            .ok_or_else(|| BootstrapError::UnknownConfigured(name.to_owned()))?
                             .version
                     }
                 };
@@ -176,25 +179,25 @@ impl BootstrapMetadata {
     pub fn from_records(
         records: Vec<VersionedRecord>,
         source: BootstrapSource,
-    ) -> Result<Self, BootstrapRefusal> {
+    ) -> Result<Self, BootstrapError> {
         match last_feature_level(&records, METADATA_VERSION) {
             Some(level) => Ok(BootstrapMetadata {
                 records: records.into(),
                 level,
                 source,
             }),
-            None => Err(BootstrapRefusal::NoMetadataVersion {
+            None => Err(BootstrapError::NoMetadataVersion {
                 source_name: source.description(),
                 records: records.len(),
             }),
         }
     }
 
-    fn check_level(&self, features: &FeatureTable) -> Result<(), BootstrapRefusal> {
+    fn check_level(&self, features: &FeatureTable) -> Result<(), BootstrapError> {
         let version = self.metadata_version(features)?;
         let minimum = features.minimum_bootstrap;
         if version < minimum {
-            return Err(BootstrapRefusal::BelowMinimum {
+            return Err(BootstrapError::BelowMinimum {
                 source_name: self.source.description(),
                 found: version_name(features, version),
                 minimum: version_name(features, minimum),
@@ -207,8 +210,8 @@ impl BootstrapMetadata {
     pub fn metadata_version(
         &self,
         features: &FeatureTable,
-    ) -> Result<MetadataVersion, BootstrapRefusal> {
-        known_version(features, self.level).map_err(|reason| BootstrapRefusal::UnknownLevel {
+    ) -> Result<MetadataVersion, BootstrapError> {
+        known_version(features, self.level).map_err(|reason| BootstrapError::UnknownLevel {
             source_name: self.source.description(),
             reason,
         })

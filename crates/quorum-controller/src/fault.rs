@@ -2,17 +2,21 @@
 
 use records::OffsetAndEpoch;
 
-use crate::activation::ActivationRefusal;
-use crate::bootstrap::BootstrapRefusal;
+use crate::activation::ActivationError;
+use crate::bootstrap::BootstrapError;
 use crate::offset_control::OffsetError;
 use crate::replay_error::ReplayError;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::NonFatalFault as CountedFault;
 
 /// A fault that terminates the process.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FatalFault {
     /// The activation cannot determine its records.
     #[error("cannot complete the activation of the controller: {0}")]
-    Activation(#[from] ActivationRefusal),
+    Activation(#[from] ActivationError),
     /// The active controller cannot replay one of its own records.
     #[error(
         "cannot apply {record} at offset {offset} on the active controller, in the batch at offset {base_offset}: {reason}"
@@ -76,7 +80,7 @@ pub enum CheckpointError {
     Unreadable(String),
     /// The checkpoint's bootstrap records are not valid.
     #[error(transparent)]
-    Bootstrap(#[from] BootstrapRefusal),
+    Bootstrap(#[from] BootstrapError),
     /// The offset state does not allow the load, for example during another load.
     #[error(transparent)]
     Offsets(#[from] OffsetError),
@@ -84,8 +88,7 @@ pub enum CheckpointError {
 
 /// A non-fatal fault, which Kafka logs and counts in a metric. The controller may renounce leadership as a result.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME NonFatalFault"]
-pub struct CountedFault {
+pub struct NonFatalFault {
     /// The event that was running.
     pub event: String,
     pub text: String,

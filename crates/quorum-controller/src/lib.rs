@@ -78,16 +78,16 @@ mod topic_control;
 mod view;
 mod zk_migration;
 
-pub use activation::{Activation, ActivationRefusal, LogContent};
+pub use activation::{Activation, ActivationError, LogContent};
 pub use api_error::{ApiError, ErrorCode};
-pub use bootstrap::{BootstrapMetadata, BootstrapRefusal, BootstrapSource, LegacyBootstrap};
+pub use bootstrap::{BootstrapError, BootstrapMetadata, BootstrapSource, LegacyBootstrap};
 #[doc(hidden)]
 #[allow(deprecated, reason = "a released path")]
 pub use compat::chance::{self, Chance};
 pub use config::{BackgroundWork, ControllerConfig, ZkMigrationConfig};
 pub use control_state::ControlState;
 pub use controller::{Controller, EventKind};
-pub use fault::{CheckpointError, CountedFault, FatalFault};
+pub use fault::{CheckpointError, FatalFault, NonFatalFault};
 pub use periodic_task::PeriodicTask;
 pub use protocol::{api_error, controller as request};
 pub use registration_manager::{RegistrationConfig, RegistrationManager};

@@ -11,7 +11,7 @@ use crate::broker_partitions::TopicPartition;
 use crate::partition_change::Election;
 use crate::reassignment::{ReassignmentPlan, RevertedReassignment, is_in_progress};
 use crate::replication_control::change_partition;
-use crate::request::{ControllerResponse, FactorChange, PartitionOutcome, Reassign};
+use crate::request::{ControllerResponse, PartitionOutcome, Reassign, ReplicationFactorChange};
 use crate::result::{ControllerResult, WriteFailure, check_record_limit};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
@@ -56,7 +56,7 @@ fn reassign_partition(
     topic: &str,
     index: i32,
     replicas: Option<&[i32]>,
-    factor_change: FactorChange,
+    factor_change: ReplicationFactorChange,
 ) -> ReassignResult {
     let (tp, partition) = match view.find_partition(topic, index) {
         Ok(entry) => entry,
@@ -161,7 +161,7 @@ pub(crate) fn is_fully_cordoned(broker: &RegisterBrokerRecord) -> bool {
 fn check_factor(
     partition: &PartitionRecord,
     replicas: &[i32],
-    factor_change: FactorChange,
+    factor_change: ReplicationFactorChange,
 ) -> Result<(), ApiError> {
     let current: BTreeSet<i32> = partition
         .replicas
@@ -171,10 +171,10 @@ fn check_factor(
         .copied()
         .collect();
     match factor_change {
-        FactorChange::Refused if current.len() != replicas.len() => Err(ApiError::new(
+        ReplicationFactorChange::Refused if current.len() != replicas.len() => Err(ApiError::new(
             ErrorCode::InvalidReplicationFactor,
             format!("the number of replicas is {}", current.len()),
         )),
-        FactorChange::Refused | FactorChange::Allowed => Ok(()),
+        ReplicationFactorChange::Refused | ReplicationFactorChange::Allowed => Ok(()),
     }
 }

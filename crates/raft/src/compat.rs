@@ -1,6 +1,7 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
 use crate::Replica;
+use crate::WaitState;
 use crate::WallClock;
 use determinism::Time;
 #[doc(hidden)]
@@ -25,6 +26,11 @@ impl WallClock {
 
 #[doc(hidden)]
 impl Replica {
+    #[deprecated = "use `wait_state`"]
+    pub fn waiting(&self) -> WaitState {
+        self.wait_state()
+    }
+
     #[deprecated = "use `api_versions_response`"]
     pub fn answer_api_versions(&self) -> crate::message::ApiVersionsResponse {
         self.api_versions_response()

@@ -312,7 +312,7 @@ mod tests {
     fn the_search_for_a_bootstrap_server_starts_at_random() {
         let mut manager = manager();
         let mut draws = Draws::from_java_seed(1);
-        draws.prescribe([1, 1]);
+        draws.override_next([1, 1]);
         let server = manager.find_ready_bootstrap_server(0, &mut draws);
         assert_eq!(server.map(|node| node.id), Some(-3));
         manager.on_request_sent(-3, 1, 0);

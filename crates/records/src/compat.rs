@@ -1,6 +1,7 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
 use crate::DecodeError;
+use crate::feature::FeatureTable;
 use crate::feature::Line;
 use crate::metadata::VersionedRecord;
 use crate::wire::Layout;
@@ -34,5 +35,13 @@ impl Path<'_> {
     #[deprecated = "use `relative_to_root`"]
     pub fn within(&self) -> String {
         self.relative_to_root()
+    }
+}
+
+#[doc(hidden)]
+impl FeatureTable {
+    #[deprecated = "use `for_line`"]
+    pub fn of(line: Line) -> &'static FeatureTable {
+        Self::for_line(line)
     }
 }

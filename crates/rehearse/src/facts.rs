@@ -122,7 +122,8 @@ pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
     };
     let mut levels = vec![(underlying_feature(feature), *level)];
     if let Some(newest) = Line::ALL.last().filter(|_| feature == RELEASE_VERSION) {
-        for (name, level) in FeatureTable::of(*newest).default_levels(MetadataVersion(*level)) {
+        for (name, level) in FeatureTable::for_line(*newest).default_levels(MetadataVersion(*level))
+        {
             if *change != UpgradeType::Upgrade || level > 0 {
                 levels.push((name, level));
             }

@@ -32,6 +32,11 @@ pub enum LossCause {
     Cut,
 }
 
+impl LossCause {
+    /// The standard name of [`Self::Cut`].
+    pub const TRUNCATED: Self = Self::Cut;
+}
+
 pub(super) type LogsByNode = BTreeMap<NodeId, LogBatches>;
 
 /// Whether a batch changes state that the next start would not write again.

@@ -165,6 +165,11 @@ pub enum StartOrder {
     Given(Vec<StartEvent>),
 }
 
+impl StartOrder {
+    /// The standard name of [`Self::ByChance`].
+    pub const RANDOM: Self = Self::ByChance;
+}
+
 /// One entry of an explicit start order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StartEvent {

@@ -77,7 +77,7 @@ impl<'a> PlanRunner<'a> {
         let releases = configured.nodes.iter();
         let releases = releases.map(|node| (node.id(), node.release));
         let preamble = declarations.into_iter().map(Command::Declaration).collect();
-        let supervision = Supervision::OfTheKilled;
+        let supervision = Supervision::RESTART_KILLED;
         PlanRunner::with_cluster(
             plan,
             Cluster::from_run(run, preamble, releases.collect(), supervision),
@@ -236,13 +236,13 @@ impl<'a> PlanRunner<'a> {
         let down: Vec<NodeId> = down.filter(|id| !self.stopped.contains(id)).collect();
         let (mut elapsed, mut delays) = (Time::ZERO, BTreeMap::new());
         match order {
-            StartOrder::ByChance if down.len() > 1 => {
+            &StartOrder::RANDOM if down.len() > 1 => {
                 let purpose = format!("pauses between starts at {now}");
                 let mut pauses = self.run().world().fork_rng(&purpose);
                 let mut pause = || Time::from_micros(pauses.below(START_SPREAD.as_micros()));
                 delays = down.iter().map(|id| (*id, pause())).collect();
             }
-            StartOrder::ByChance => {}
+            &StartOrder::RANDOM => {}
             StartOrder::Given(entries) => {
                 for entry in entries {
                     match entry {
@@ -290,7 +290,7 @@ impl<'a> PlanRunner<'a> {
     }
 
     pub(super) fn configure(&mut self, id: NodeId, config: &NodeConfig) {
-        let before = self.run().setting().properties_of(id);
+        let before = self.run().spec().properties_of(id);
         for declaration in preamble::config_changes(id, &before, &config.server().lines) {
             self.cluster.record_declaration(declaration);
         }

@@ -35,7 +35,7 @@ pub(super) fn rollbacks<'a>(
     let rollback = |release: Release| Rollback {
         release,
         barred_by: facts
-            .unsupported_by(&run.setting().rules(release))
+            .unsupported_by(&run.spec().rules(release))
             .or_else(|| rollback_obstacle(copy(), release, auditor.clone())),
     };
     earlier.map(rollback).collect()

@@ -57,7 +57,7 @@ fn check_command_count(scenario: &Scenario) -> CheckResult {
 fn check_prefix(statement: &Statement) -> CheckResult {
     let (command, prefix) = (&statement.command.value, &statement.demand);
     let message = match prefix.value {
-        ExpectedOutcome::Any if !command.can_lack_effect() => {
+        ExpectedOutcome::Any if !command.allows_try() => {
             "`try` is only for commands that change or configure something"
         }
         ExpectedOutcome::Refusal if !command.can_be_refused() => {

@@ -46,8 +46,7 @@ impl Command {
     }
 
     /// Whether the command may have no effect, so that `try` may precede it.
-    #[deprecated = "RENAME allows_try"]
-    pub fn can_lack_effect(&self) -> bool {
+    pub fn allows_try(&self) -> bool {
         use Declaration::{Release, Set, Unset, With, Without};
         match self {
             Command::Declaration(declaration) => matches!(

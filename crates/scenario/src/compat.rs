@@ -137,3 +137,11 @@ impl LineColumn {
         Self::from_offset(text, offset)
     }
 }
+
+#[doc(hidden)]
+impl Command {
+    #[deprecated = "use `allows_try`"]
+    pub fn can_lack_effect(&self) -> bool {
+        self.allows_try()
+    }
+}

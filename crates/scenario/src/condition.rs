@@ -183,6 +183,13 @@ pub enum Fact {
     Quantified(Quantifier, Box<Fact>),
 }
 
+impl Fact {
+    /// The standard name of [`Self::InStep`].
+    pub const CONVERGED: Self = Self::InStep;
+    /// The standard name of [`Self::Quiet`].
+    pub const QUIESCENT: Self = Self::Quiet;
+}
+
 /// For how many nodes of a group a fact must hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]

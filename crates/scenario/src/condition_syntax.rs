@@ -102,8 +102,8 @@ impl GroupParser {
 fn cluster_facts(input: &mut Input<'_>) -> ParseResult<Fact> {
     alt((
         after_either(["ready", "working"], empty).value(Fact::Working),
-        after_either(["converged", "in-step"], empty).value(Fact::InStep),
-        after_either(["quiescent", "quiet"], empty).value(Fact::Quiet),
+        after_either(["converged", "in-step"], empty).value(Fact::CONVERGED),
+        after_either(["quiescent", "quiet"], empty).value(Fact::QUIESCENT),
         after_either(["requests-completed", "answered"], empty).value(Fact::Answered),
         keyword("writable").value(Fact::Writable),
         keyword("leader-unchanged").value(Fact::LeaderUnchanged),

@@ -68,7 +68,7 @@ impl fmt::Display for Fact {
                 write!(f, "{} {nodes} beyond {offset}", name("moved-on"))
             }
             Fact::CaughtUp(nodes) => write!(f, "caught-up {}", group(nodes)),
-            Fact::InStep => f.write_str(name("in-step")),
+            &Fact::CONVERGED => f.write_str(name("in-step")),
             Fact::Voter(id) => write!(f, "voter {id}"),
             Fact::VoterAt(id, port) => write!(f, "voter {id} port {port}"),
             Fact::NonVoter(id) => write!(f, "non-voter {id}"),
@@ -82,7 +82,7 @@ impl fmt::Display for Fact {
             Fact::Unfenced(nodes) => write!(f, "unfenced {}", group(nodes)),
             Fact::Fenced(nodes) => write!(f, "fenced {}", group(nodes)),
             Fact::Partitions(state, count) => write!(f, "partitions {} {count}", state.name()),
-            Fact::Quiet => f.write_str(name("quiet")),
+            &Fact::QUIESCENT => f.write_str(name("quiet")),
             Fact::Answered => f.write_str(name("answered")),
             Fact::Epoch(count) => write!(f, "epoch {count}"),
             Fact::LogEnd(count, node) => write!(f, "log-end {count}{}", on(node)),

@@ -227,7 +227,7 @@ fn allow_any_outcome(lines: &mut [ScenarioLine], is_selected: fn(&Command) -> bo
         if let ScenarioLine::Statement(statement) = line {
             match &mut statement.command.value {
                 Command::Timing(Timing::Repeat(_, body)) => allow_any_outcome(body, is_selected),
-                command if command.can_lack_effect() && is_selected(command) => {
+                command if command.allows_try() && is_selected(command) => {
                     statement.demand.value = ExpectedOutcome::Any;
                 }
                 _ => {}

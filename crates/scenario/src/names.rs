@@ -26,7 +26,7 @@ pub(super) fn records() -> impl Iterator<Item = &'static str> {
 fn tables() -> impl Iterator<Item = &'static FeatureTable> {
     Line::ALL
         .into_iter()
-        .map(FeatureTable::of)
+        .map(FeatureTable::for_line)
         .chain(Build::all().map(|build| &build.features))
 }
 
@@ -167,7 +167,7 @@ pub fn feature_level(feature: &str, level: &Spanned<String>) -> Result<i16, Prob
         return Ok(number);
     }
     let accepts_version_name = [METADATA_VERSION, RELEASE_VERSION].contains(&feature);
-    let in_line = |line: &Line| FeatureTable::of(*line).metadata_version_named(&level.value);
+    let in_line = |line: &Line| FeatureTable::for_line(*line).metadata_version_named(&level.value);
     let in_jars =
         || Build::all().find_map(|build| build.features.metadata_version_named(&level.value));
     if accepts_version_name

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use determinism::Time;
-use engine::observer::{EventData, JournalEntry, JournalEvent, Weight};
+use engine::observer::{EventData, Importance, JournalEntry, JournalEvent};
 use records::NodeId;
 use scenario::{Command, parse_command};
 use world::TraceEvent;
@@ -179,7 +179,7 @@ fn is_change(entry: &JournalEntry) -> bool {
         entry.what,
         JournalEvent::Started(_) | JournalEvent::DiskChanged
     );
-    is_start || entry.what.weight() == Weight::Headline
+    is_start || entry.what.importance() == Importance::Headline
 }
 
 #[cfg(test)]

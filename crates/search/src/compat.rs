@@ -50,7 +50,7 @@ impl Exploration {
         };
         Comparison::of(
             (failures(outcome), |schedule| rerun(self, schedule)),
-            (failures(&on_baseline.seed(outcome.seed)), |schedule| {
+            (failures(&on_baseline.run_seed(outcome.seed)), |schedule| {
                 rerun(&on_baseline, schedule)
             }),
         )
@@ -116,6 +116,12 @@ impl Faults {
 
 #[doc(hidden)]
 impl ClusterShape {
+    #[deprecated = "use `with_small_snapshots`"]
+    #[must_use]
+    pub fn with_small_checkpoints(self) -> Self {
+        self.with_small_snapshots()
+    }
+
     #[deprecated = "use `with_bug_overrides`"]
     #[must_use]
     pub fn with_quirks(self, bugs: BugOverrides) -> Self {
@@ -125,6 +131,16 @@ impl ClusterShape {
 
 #[doc(hidden)]
 impl Exploration {
+    #[deprecated = "use `active_rules`"]
+    pub fn rules_in_force(&self) -> Vec<ActiveRule> {
+        self.active_rules()
+    }
+
+    #[deprecated = "use `run_seed`"]
+    pub fn seed(&self, seed: u64) -> SeedOutcome {
+        self.run_seed(seed)
+    }
+
     #[deprecated = "use `from_recipe`"]
     pub fn of_recipe(
         recipe: Recipe,

@@ -80,7 +80,7 @@ fn seeds_cover_every_invariant_and_their_scenarios_agree() {
     for (profile, seed) in seeds {
         let exploration = Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default())
             .expect("no bug is named");
-        let outcome = exploration.seed(seed);
+        let outcome = exploration.run_seed(seed);
         let checked = &outcome.remarks.checked;
         assert!(
             outcome
@@ -282,10 +282,10 @@ fn a_voter_may_repeat_its_vote_after_its_log_has_grown() {
         disk_mishaps: 0,
         at_activations: false,
         changes: false,
-        contract: FaultContract::Kept,
+        contract: FaultContract::WITHIN,
     };
     let exploration = Exploration::from_recipe(recipe, &[Release::V4_4_0], BugOverrides::default());
-    let outcome = exploration.expect("the recipe is valid").seed(44);
+    let outcome = exploration.expect("the recipe is valid").run_seed(44);
     let text = outcome.scenario().to_string();
     assert!(text.contains("at 76.017357s start 2"));
     assert_eq!(outcome.violations, []);

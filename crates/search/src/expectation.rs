@@ -14,7 +14,7 @@ use records::NodeId;
 use scenario::action::{Action, ClientAction, Declaration};
 use scenario::condition::Fact;
 use scenario::document::{ScenarioLine, Statement, statements};
-use scenario::verbs::judging::Assertion;
+use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Problem, Scenario, Span};
 use world::DownReason;

@@ -81,7 +81,8 @@ pub(super) fn is_fault(action: &Action) -> bool {
         ),
         Action::Machine(machine) => !matches!(
             machine,
-            MachineAction::Clock(_, ClockChange::Steady) | MachineAction::Disk(_, DiskState::Works)
+            MachineAction::Clock(_, ClockChange::Steady)
+                | MachineAction::Disk(_, DiskState::HEALTHY)
         ),
         Action::Disk(_) | Action::Client(_) => false,
     }

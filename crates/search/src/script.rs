@@ -7,11 +7,11 @@ use determinism::Time;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{
-    Action, ClockChange, Declaration, DiskAction, Format, MachineAction, MessageFate,
+    Action, ClockChange, Declaration, DiskAction, Format, MachineAction, MessageFault,
     NetworkAction, Nodes, ProcessAction,
 };
 use scenario::document::{ScenarioLine, Statement, statements};
-use scenario::verbs::judging::Assertion;
+use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario, Spanned};
 
@@ -347,7 +347,7 @@ fn length_mut(action: &mut Action) -> Option<&mut Time> {
         | Action::Network(
             NetworkAction::Delay(_, length)
             | NetworkAction::Single {
-                fate: MessageFate::Delayed(length) | MessageFate::Stranded(length),
+                fate: MessageFault::Delayed(length) | MessageFault::Stranded(length),
                 ..
             },
         )

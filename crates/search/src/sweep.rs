@@ -142,7 +142,9 @@ impl<'a> Sweep<'a> {
             points: points(&outcome.journal),
             without: classify(&outcome.judgement),
             recovery: Recovery::of(scenario, options, files, &outcome)?,
-            policy: outcome.judgement.policy_with(AddedFaults::SpareRequests),
+            policy: outcome
+                .judgement
+                .policy_with(AddedFaults::RequestsMustSucceed),
             judgement: outcome.judgement,
             warnings: outcome.warnings,
         })
@@ -323,6 +325,9 @@ fn classify(judgement: &Judgement) -> SweepRun {
 }
 
 impl SweepOutcome {
+    /// The standard name of [`Self::Held`].
+    pub const PASSED: Self = Self::Held;
+
     /// Whether the run shows that the scenario does not survive its fault.
     pub fn is_failure(&self) -> bool {
         !matches!(self, SweepOutcome::Held | SweepOutcome::BeforeRestart)

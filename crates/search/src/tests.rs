@@ -11,7 +11,7 @@ fn failing_seed() -> Scenario {
     let exploration = Exploration::new(Profile::Bootstrap, &releases, BugOverrides::default());
     exploration
         .expect("no known bug is named")
-        .seed(1677)
+        .run_seed(1677)
         .scenario()
 }
 

@@ -15,7 +15,7 @@ pub(crate) fn detection_time(run: &Run) -> Time {
     let machines = run.world().machines();
     let sessions = machines
         .filter(|machine| {
-            machine.has_role(ProcessRole::Controller) && !run.setting().brokers.is_empty()
+            machine.has_role(ProcessRole::Controller) && !run.spec().brokers.is_empty()
         })
         .map(|machine| machine.config().server().quorum.broker_session_timeout_ms);
     Time::from_millis(sessions.max().unwrap_or(0).unsigned_abs().into()) + MARGIN

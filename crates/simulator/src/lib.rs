@@ -24,7 +24,7 @@ pub use ::rehearse::upgrade;
 pub use ::search::explore;
 pub use ::world::{
     ADMINISTRATOR, AdminRequest, AdminResponse, Direction, DiskFault, DiskState, DnsResult,
-    DownReason, FaultEffect, FileView, LinkState, Machine, MessageFate, MessageRule, NamePattern,
+    DownReason, FaultEffect, FileView, LinkState, Machine, MessageFault, MessageRule, NamePattern,
     Network, SendOutcome, SimDisk, TraceEvent, TraceOptions, Wire, World,
 };
 pub use compat::FileSight;
@@ -33,8 +33,8 @@ pub use engine::describe;
 pub use search;
 #[doc(hidden)]
 pub use world::{
-    AdministratorAnswer, DnsResult as Resolved, DownReason as Down, Question, SendOutcome as Fate,
-    Sight, TraceOptions as Detail,
+    AdministratorAnswer, DnsResult as Resolved, DownReason as Down, MessageFault as MessageFate,
+    Question, SendOutcome as Fate, Sight, TraceOptions as Detail,
 };
 
 /// The verdict on a finished run.
@@ -43,13 +43,15 @@ pub mod judge {
     pub use self::ExitJustification as ExitExcuse;
     pub use ::invariants::{ExitJustification, ProcessExit, Skip};
     pub use engine::judge::{
-        Accepted, AddedFaults, CheckResult, Checks, Exits, JudgedViolation, Judgement, NotChecked,
-        Policy, Status, Transcript,
+        AcceptedBugs, AddedFaults, CheckResult, Checks, Exits, JudgedViolation, Judgement,
+        NotChecked, Policy, Status, Transcript,
     };
 }
 
 /// Machines, network, disks, and the order of events.
 pub mod world {
+    #[doc(hidden)]
+    pub use self::MessageFault as MessageFate;
     #[doc(hidden)]
     pub use self::{
         DnsResult as Resolved, DownReason as Down, STOP_TIMEOUT as STOP_LIMIT, SendOutcome as Fate,
@@ -58,7 +60,7 @@ pub mod world {
     pub use ::world::{
         ADMINISTRATOR, AdminRequest, AdminResponse, Choice, Direction, DiskFault, DiskState,
         DnsResult, DownReason, EPOCH_MS, EnabledEvent, FaultEffect, FileView, LinkState, Machine,
-        MessageFate, MessageRule, NamePattern, Network, NotEnabled, PendingMessage, SCOPE_TARGET,
+        MessageFault, MessageRule, NamePattern, Network, NotEnabled, PendingMessage, SCOPE_TARGET,
         STOP_TIMEOUT, SendOutcome, SimDisk, TraceEvent, TraceOptions, Wire, World,
     };
     #[doc(hidden)]
@@ -111,11 +113,13 @@ pub mod invariants {
 /// The journal of events.
 pub mod observer {
     #[doc(hidden)]
+    pub use self::Importance as Weight;
+    #[doc(hidden)]
     pub use engine::observer::JournalEvent as Happening;
     pub use engine::observer::{
         ActivationDecision, ActivationRow, BootstrapItem, BootstrapOutcome, Callback, CommandKind,
-        Difference, EventData, JournalEntry, JournalEvent, LogBatches, Observer, ResponseCode,
-        Weight, batches, checkpoint_content, legacy_records, log_reader, source,
+        Difference, EventData, Importance, JournalEntry, JournalEvent, LogBatches, Observer,
+        ResponseCode, batches, checkpoint_content, legacy_records, log_reader, source,
     };
     #[doc(hidden)]
     pub use node::{Callback as Heard, Listener as Hearer};

@@ -90,8 +90,7 @@ pub struct FeatureDependencies {
     /// Name of the level, if the feature is metadata.version.
     pub metadata_version: Option<&'static str>,
     /// The required features, as (name, minimum level, version name). Only metadata.version has a version name.
-    #[deprecated = "RENAME dependencies"]
-    pub needs: Vec<(&'static str, i16, Option<&'static str>)>,
+    pub dependencies: Vec<(&'static str, i16, Option<&'static str>)>,
 }
 
 /// The dependencies of `feature`, which has the form `NAME=LEVEL`.
@@ -123,7 +122,7 @@ pub fn feature_dependencies(
             name: name.to_owned(),
             level,
             metadata_version,
-            needs: Vec::new(),
+            dependencies: Vec::new(),
         });
     }
     let Some(definition) = table.feature(name) else {
@@ -155,7 +154,7 @@ pub fn feature_dependencies(
         name: name.to_owned(),
         level,
         metadata_version: None,
-        needs: dependencies.collect(),
+        dependencies: dependencies.collect(),
     })
 }
 
@@ -201,7 +200,7 @@ mod tests {
         let dependencies = |release: Release| {
             feature_dependencies(&release.rules(), "kraft.version=1")
                 .unwrap()
-                .needs
+                .dependencies
         };
         assert_eq!(
             dependencies(Release::V4_0_1),
@@ -213,7 +212,7 @@ mod tests {
             "eligible.leader.replicas.version=1",
         )
         .unwrap();
-        assert_eq!(elr.needs, [(METADATA_VERSION, 23, Some("4.0-IV1"))]);
+        assert_eq!(elr.dependencies, [(METADATA_VERSION, 23, Some("4.0-IV1"))]);
     }
 
     #[test]

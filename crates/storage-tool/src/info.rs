@@ -12,8 +12,7 @@ use crate::directory_scan::{MetaFile, read_meta};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DirectoryInfo {
     /// The existing directories, sorted.
-    #[deprecated = "RENAME directories"]
-    pub found: Vec<String>,
+    pub directories: Vec<String>,
     /// The content of the first readable `meta.properties`, by key.
     pub metadata: Option<BTreeMap<&'static str, String>>,
     /// The problems in the order in which they were found. If there are any, the tool exits with status 1.
@@ -23,14 +22,14 @@ pub struct DirectoryInfo {
 /// Inspects the configured directories, and writes nothing.
 pub fn info(config: &ServerConfig, disk: &mut impl Disk) -> Result<DirectoryInfo, DiskError> {
     let mut info = DirectoryInfo {
-        found: Vec::new(),
+        directories: Vec::new(),
         metadata: None,
         problems: Vec::new(),
     };
     let mut first: Option<MetaProperties> = None;
     for directory in config.all_directories() {
         match disk.list(&directory) {
-            Ok(_) => info.found.push(directory.clone()),
+            Ok(_) => info.directories.push(directory.clone()),
             Err(DiskError::NotFound { .. }) => {
                 info.problems.push(format!("{directory} does not exist"));
                 continue;
@@ -40,7 +39,7 @@ pub fn info(config: &ServerConfig, disk: &mut impl Disk) -> Result<DirectoryInfo
                 // `size` returns `None` for a directory. A directory that cannot be listed still counts as found.
                 let problem = match disk.size(&directory) {
                     Ok(None) => {
-                        info.found.push(directory.clone());
+                        info.directories.push(directory.clone());
                         format!("{directory} is not formatted, as far as can be seen: {reason}")
                     }
                     Ok(Some(_)) => format!("{directory} is not a directory"),

@@ -61,4 +61,8 @@ pub use feature_queries::{
 pub use info::{DirectoryInfo, info};
 pub use plan::{DirectoryKind, FormatPlan, PlannedDirectory, plan};
 pub use request::{AlreadyFormatted, FormatRequest, QuorumFlag};
-pub use value_source::{Draws, PresetValues, SeededDraws, salt_text};
+pub use value_source::{PresetValues, SeededValues, ValueSource, salt_text};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::ValueSource as Draws;

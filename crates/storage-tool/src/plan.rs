@@ -21,7 +21,7 @@ use crate::dynamic_voters::DynamicVoters;
 use crate::scram::ScramArgument;
 use crate::voters_record::voters_record;
 use crate::{
-    AlreadyFormatted, Draws, FormatError, FormatRequest, QuorumFlag, ValidationError,
+    AlreadyFormatted, FormatError, FormatRequest, QuorumFlag, ValidationError, ValueSource,
     bootstrap_records, levels, version,
 };
 
@@ -128,7 +128,7 @@ pub fn plan(
     config: &ServerConfig,
     request: &FormatRequest,
     disk: &mut impl Disk,
-    values: &mut impl Draws,
+    values: &mut impl ValueSource,
 ) -> Result<FormatPlan, FormatError> {
     check_options(rules, request)?;
     if config.process_roles.is_empty() {
@@ -266,7 +266,7 @@ fn voters(
     rules: &Rules,
     config: &ServerConfig,
     quorum: &QuorumFlag,
-    values: &mut impl Draws,
+    values: &mut impl ValueSource,
 ) -> Result<Option<DynamicVoters>, ValidationError> {
     let flag = match quorum {
         QuorumFlag::Standalone => Some("--standalone"),
@@ -301,7 +301,7 @@ fn voters(
 fn standalone_voter(
     rules: &Rules,
     config: &ServerConfig,
-    values: &mut impl Draws,
+    values: &mut impl ValueSource,
 ) -> Result<DynamicVoters, ValidationError> {
     let listeners =
         config.effective_advertised_controller_listeners(rules.config.unadvertised_controller);
@@ -323,7 +323,7 @@ fn credentials(
     rules: &Rules,
     version: &MetadataVersionInfo,
     arguments: &[String],
-    values: &mut impl Draws,
+    values: &mut impl ValueSource,
 ) -> Result<Vec<VersionedRecord>, ValidationError> {
     if !arguments.is_empty() && !rules.features.supports(version.version, Capability::Scram) {
         return Err(ValidationError::ScramUnsupported {
@@ -344,7 +344,7 @@ fn directories(
     request: &FormatRequest,
     scan: &DirectoryScan,
     voters: Option<&DynamicVoters>,
-    values: &mut impl Draws,
+    values: &mut impl ValueSource,
 ) -> Vec<PlannedDirectory> {
     let mut planned = Vec::new();
     for path in &scan.unformatted {

@@ -6,8 +6,7 @@ use determinism::Rng;
 use records::Uuid;
 
 /// The source of ids, times and salts.
-#[deprecated = "RENAME ValueSource"]
-pub trait Draws {
+pub trait ValueSource {
     /// The id for a directory that is being formatted.
     fn directory_id(&mut self, directory: &str) -> Uuid;
     /// The current time in ms since 1970. It is read once for each timestamp that is written to a file: for each
@@ -22,20 +21,19 @@ pub trait Draws {
 
 /// A deterministic source for simulations, with a seeded RNG and a fixed clock.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME SeededValues"]
-pub struct SeededDraws {
+pub struct SeededValues {
     rng: Rng,
     now_ms: i64,
 }
 
-impl SeededDraws {
+impl SeededValues {
     /// Uses the random numbers of `rng` and the time `now_ms`.
     pub fn new(rng: Rng, now_ms: i64) -> Self {
-        SeededDraws { rng, now_ms }
+        SeededValues { rng, now_ms }
     }
 }
 
-impl Draws for SeededDraws {
+impl ValueSource for SeededValues {
     fn directory_id(&mut self, _directory: &str) -> Uuid {
         loop {
             if let Some(id) = Uuid::generate_from(self.rng.bytes16()) {
@@ -87,7 +85,7 @@ pub struct PresetValues<D> {
     fallback: D,
 }
 
-impl<D: Draws> PresetValues<D> {
+impl<D: ValueSource> PresetValues<D> {
     /// Begins without preset values, so all values come from `fallback`.
     pub fn with_fallback(fallback: D) -> Self {
         PresetValues {
@@ -125,7 +123,7 @@ impl<D: Draws> PresetValues<D> {
     }
 }
 
-impl<D: Draws> Draws for PresetValues<D> {
+impl<D: ValueSource> ValueSource for PresetValues<D> {
     fn directory_id(&mut self, directory: &str) -> Uuid {
         let by_path = self.ids_by_path.remove(directory);
         by_path
@@ -157,7 +155,7 @@ mod tests {
     #[test]
     fn preset_values_take_precedence() {
         let id = |byte: u8| Uuid::from_bytes([byte; 16]);
-        let mut value_source = PresetValues::with_fallback(SeededDraws::new(Rng::from_seed(1), 7));
+        let mut value_source = PresetValues::with_fallback(SeededValues::new(Rng::from_seed(1), 7));
         assert_eq!(value_source.now_ms(), 7);
         value_source.set_directory_id("/b", id(2));
         value_source.push_directory_id(id(1));

@@ -11,7 +11,7 @@ use raft_log::{file, legacy};
 use records::control::KRaftVersionRecord;
 use releases::storage::BootstrapFile;
 
-use crate::Draws;
+use crate::ValueSource;
 use crate::plan::{FormatPlan, PlannedDirectory};
 
 /// The `expect` message for encoding errors, which planning has already ruled out.
@@ -23,7 +23,11 @@ impl FormatPlan {
     /// If the process crashes partway, earlier directories are formatted, and later ones are unchanged. The
     /// current directory may contain a bootstrap file but no `meta.properties`. It counts as unformatted, and
     /// formatting it again replaces the file. A `.tmp` or `.part` file may remain, but no reader uses it.
-    pub fn write(&self, disk: &mut impl Disk, values: &mut impl Draws) -> Result<(), DiskError> {
+    pub fn write(
+        &self,
+        disk: &mut impl Disk,
+        values: &mut impl ValueSource,
+    ) -> Result<(), DiskError> {
         for directory in &self.directories {
             self.write_directory(directory, disk, values)?;
         }
@@ -34,7 +38,7 @@ impl FormatPlan {
         &self,
         directory: &PlannedDirectory,
         disk: &mut impl Disk,
-        values: &mut impl Draws,
+        values: &mut impl ValueSource,
     ) -> Result<(), DiskError> {
         let dir = &directory.path;
         disk.create_dir_all(&path::normalize(dir))?;
@@ -64,7 +68,7 @@ impl FormatPlan {
         &self,
         dir: &str,
         disk: &mut impl Disk,
-        values: &mut impl Draws,
+        values: &mut impl ValueSource,
     ) -> Result<(), DiskError> {
         let quorum = match self.kraft_version {
             0 => KRaftRecords::Absent,

@@ -10,7 +10,7 @@ use raft_log::legacy;
 use releases::raft::VoterRecords;
 use releases::{Release, Rules};
 use storage_tool::{
-    AlreadyFormatted, DirectoryKind, FormatError, FormatRequest, QuorumFlag, SeededDraws,
+    AlreadyFormatted, DirectoryKind, FormatError, FormatRequest, QuorumFlag, SeededValues,
     ValidationError, info, plan,
 };
 
@@ -44,8 +44,8 @@ fn ignore_formatted() -> FormatRequest {
     }
 }
 
-fn value_source(seed: u64) -> SeededDraws {
-    SeededDraws::new(Rng::from_seed(seed), 1_764_000_000_000)
+fn value_source(seed: u64) -> SeededValues {
+    SeededValues::new(Rng::from_seed(seed), 1_764_000_000_000)
 }
 
 fn format(rules: &Rules, disk: &mut impl Disk, request: &FormatRequest) -> Result<(), FormatError> {
@@ -306,7 +306,7 @@ fn info_describes_the_directories() {
     );
     format(&Release::V4_4_0.rules(), &mut disk, &standalone()).unwrap();
     let formatted = info(&config, &mut disk).unwrap();
-    assert_eq!(formatted.found, ["/k/a", "/k/b"]);
+    assert_eq!(formatted.directories, ["/k/a", "/k/b"]);
     assert!(formatted.problems.is_empty());
     let metadata = formatted.metadata.unwrap();
     assert_eq!(

@@ -13,8 +13,7 @@ pub enum Style {
 
 impl Style {
     /// Colours for a terminal, unless `NO_COLOR` has a value that is not empty.
-    #[deprecated = "RENAME detect"]
-    pub fn of(is_terminal: bool, no_color: Option<&OsStr>) -> Self {
+    pub fn detect(is_terminal: bool, no_color: Option<&OsStr>) -> Self {
         if is_terminal && no_color.is_none_or(OsStr::is_empty) {
             Style::Colour
         } else {
@@ -81,10 +80,10 @@ mod tests {
 
     #[test]
     fn colour_needs_a_terminal_without_no_color() {
-        assert_eq!(Style::of(true, None), Style::Colour);
-        assert_eq!(Style::of(true, Some(OsStr::new(""))), Style::Colour);
-        assert_eq!(Style::of(true, Some(OsStr::new("1"))), Style::Plain);
-        assert_eq!(Style::of(false, None), Style::Plain);
+        assert_eq!(Style::detect(true, None), Style::Colour);
+        assert_eq!(Style::detect(true, Some(OsStr::new(""))), Style::Colour);
+        assert_eq!(Style::detect(true, Some(OsStr::new("1"))), Style::Plain);
+        assert_eq!(Style::detect(false, None), Style::Plain);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use engine::run::Run;
 use records::NodeId;
 use scenario::action::Nodes;
 use scenario::command::Command;
-use scenario::verbs::looking::Inspection;
+use scenario::verbs::inspection::Inspection;
 
 use super::replay::Replay;
 

@@ -2,7 +2,7 @@
 
 use engine::describe::visible;
 use engine::judge::{Judgement, Transcript};
-use engine::observer::{EventData, JournalEntry, JournalEvent, Weight};
+use engine::observer::{EventData, Importance, JournalEntry, JournalEvent};
 use engine::playback::{History, Options, Stop};
 use engine::run::{IdPlaceholders, Run};
 use files::json::Secrets;
@@ -43,7 +43,7 @@ impl Replay {
         };
         let mut judgement = history.outcome().judgement.clone();
         judgement.policy.transcript = Transcript::Ignored;
-        judgement.locate(&text);
+        judgement.add_line_numbers(&text);
         ScenarioInputs::new(&scenario, &Options::default(), &load.loaded)
             .attribute(&mut judgement, history.outcome().events);
         Ok(Replay {
@@ -146,10 +146,10 @@ impl Replay {
 }
 
 fn importance(entry: &JournalEntry) -> u8 {
-    match (&entry.what, entry.what.weight()) {
+    match (&entry.what, entry.what.importance()) {
         (JournalEvent::Violation(_), _) => 3,
-        (_, Weight::Headline) => 2,
+        (_, Importance::Headline) => 2,
         (JournalEvent::Saw(_), _) => 0,
-        (_, Weight::Detail) => 1,
+        (_, Importance::Detail) => 1,
     }
 }

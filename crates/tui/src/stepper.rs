@@ -8,7 +8,7 @@ use files::loader::Loader;
 use files::scenarios::{ScenarioText, rebase_paths, write_new};
 use records::NodeId;
 use scenario::command::Command;
-use scenario::verbs::judging::Assertion;
+use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{LineColumn, Problem, check, parse, parse_command};
 use tui_input::Input;

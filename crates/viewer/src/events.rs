@@ -122,7 +122,7 @@ fn attributes(entry: &JournalEntry) -> Option<EventAttributes> {
             aborts: decision.aborted_transaction,
             records: decision.records,
             in_transaction: decision.in_transaction,
-            writes: decision.writes(),
+            writes: decision.describe_writes(),
         },
         (JournalEvent::Acted(command), EventData::Command(CommandKind::Other)) => {
             EventAttributes::Action(action(command)?)

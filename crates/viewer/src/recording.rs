@@ -327,7 +327,7 @@ fn output_mismatches(
 
 /// Whether the run passed. If the scenario has no expected output, only its expectations count.
 fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
-    outcome.verdict() == Verdict::Held
+    outcome.verdict() == Verdict::PASSED
         || (!scenario.has_transcript() && outcome.expectations_hold())
 }
 

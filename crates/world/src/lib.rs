@@ -39,7 +39,7 @@ pub use machine::{DownReason, EPOCH_MS, Machine};
 pub use network::{Direction, DnsResult, LinkState, MessageRule, Network, SendOutcome, Traffic};
 pub use pending_message::PendingMessage;
 pub use process::STOP_TIMEOUT;
-pub use protocol::delivery::{MessageFate, Wire};
+pub use protocol::delivery::{MessageFault, Wire};
 pub use schedule::SCOPE_TARGET;
 pub use trace::{TraceEvent, TraceOptions};
 pub use world::World;

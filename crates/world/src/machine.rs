@@ -174,7 +174,7 @@ impl Machine {
         {
             return config.clone();
         }
-        self.reparsed_config = self.config.read_by(&self.rules).ok().map(Arc::new);
+        self.reparsed_config = self.config.reparse_with(&self.rules).ok().map(Arc::new);
         self.reparsed_config
             .as_ref()
             .unwrap_or(&self.config)

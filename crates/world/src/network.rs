@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::{Rng, Time};
-use protocol::delivery::MessageFate;
+use protocol::delivery::MessageFault;
 use records::NodeId;
 
 /// The limit on head-of-line blocking. After Kafka's default request timeout, the sender opens a new connection.
@@ -42,7 +42,7 @@ pub struct MessageRule {
     pub after: u64,
     /// Number of messages that are lost or late after that; `u64::MAX` means all.
     pub count: u64,
-    pub fate: MessageFate,
+    pub fate: MessageFault,
 }
 
 impl MessageRule {
@@ -309,9 +309,9 @@ impl Network {
             if rule.count_and_apply(direction, kinds) {
                 self.has_applied.0[index.0] = true;
                 match rule.fate {
-                    MessageFate::Dropped => dropped = true,
-                    MessageFate::Delayed(delay) => extra_delay += delay,
-                    MessageFate::Stranded(delay) => delay_after_disconnect = Some(delay),
+                    MessageFault::Dropped => dropped = true,
+                    MessageFault::Delayed(delay) => extra_delay += delay,
+                    MessageFault::Stranded(delay) => delay_after_disconnect = Some(delay),
                 }
             }
         }
@@ -349,8 +349,8 @@ impl Network {
         let rules = self.rules.iter().map(|(rule, _)| rule);
         for rule in rules.filter(|rule| rule.after == 0 && rule.matches(direction, kinds)) {
             match rule.fate {
-                MessageFate::Delayed(delay) => latency += delay,
-                MessageFate::Dropped | MessageFate::Stranded(_) => return None,
+                MessageFault::Delayed(delay) => latency += delay,
+                MessageFault::Dropped | MessageFault::Stranded(_) => return None,
             }
         }
         (self.state(direction) == LinkState::Open).then_some(latency)
@@ -374,7 +374,7 @@ mod tests {
     use determinism::{Rng, Time};
     use records::NodeId;
 
-    use crate::{Direction, LinkState, MessageFate, MessageRule, Network, SendOutcome};
+    use crate::{Direction, LinkState, MessageFault, MessageRule, Network, SendOutcome};
 
     const ONE_TO_TWO: Direction = Direction {
         from: NodeId(1),
@@ -410,7 +410,7 @@ mod tests {
             kind,
             after,
             count,
-            fate: MessageFate::Dropped,
+            fate: MessageFault::Dropped,
         };
         network.add_rule(rule(Some(ONE_TO_TWO), Some("a"), 0, 2));
         network.add_rule(rule(None, Some("b"), 1, 1));
@@ -443,7 +443,7 @@ mod tests {
             kind: Some("a"),
             after: 1,
             count: 1,
-            fate: MessageFate::Delayed(Time::from_secs(1)),
+            fate: MessageFault::Delayed(Time::from_secs(1)),
         });
         let arrivals = ["a", "a", "b"].map(|kind| network.send(Time::ZERO, ONE_TO_TWO, &[kind], 1));
         let at = |micros| SendOutcome::Arrives(Time::from_micros(micros));

@@ -42,7 +42,7 @@ impl World {
         match self.scheduler {
             Scheduler::Seeded(_) => self.transmit(from, sender_rules, &destination, payload),
             Scheduler::Manual(_) => {
-                self.queue_for_manual_delivery(from, sender_rules, destination, payload)
+                self.queue_for_manual_delivery(from, sender_rules, destination, payload);
             }
         }
     }

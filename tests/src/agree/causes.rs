@@ -20,8 +20,7 @@ const SEEDS: &str = "4";
 pub struct DiagnosedOutage {
     pub case_id: String,
     /// When the outage occurred: `phase N` of a golden case, or the `end` of a cluster history.
-    #[deprecated = "RENAME stage"]
-    pub moment: String,
+    pub stage: String,
     /// The outcome in real Kafka: `no leader`, `exited`, `node 3 exited`.
     pub outcome: String,
     pub diagnosis: Diagnosis,
@@ -76,7 +75,7 @@ pub fn diagnose_outages(
         .map(|(index, phase, outcome)| {
             Ok(DiagnosedOutage {
                 case_id: case.id(),
-                moment: format!("phase {}", index + 1),
+                stage: format!("phase {}", index + 1),
                 outcome,
                 diagnosis: diagnose_phase(kraftsim, &unpacked, index, phase)?,
                 recovered_in_kafka: recovered_after(&unpacked, index),
@@ -144,7 +143,7 @@ fn final_outage(
     let diagnosis = diagnose(kraftsim, work.path(), configs.chain(release_args).collect())?;
     Ok(vec![DiagnosedOutage {
         case_id: case.id(),
-        moment: "end".to_owned(),
+        stage: "end".to_owned(),
         outcome: "no leader".to_owned(),
         diagnosis,
         recovered_in_kafka: false,

@@ -91,7 +91,7 @@ fn write_section(page: &mut String, title: &str, group: &[&DiagnosedOutage]) {
         };
         let (outcome, label) = (
             &outage.outcome,
-            format!("`{}`, {}", outage.case_id, outage.moment),
+            format!("`{}`, {}", outage.case_id, outage.stage),
         );
         let columns = format!(
             "{outcome} | {} | {} | {kafka_result}",

@@ -20,7 +20,7 @@ pub(super) fn check(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()>
         case.work_dir().join("formatted"),
         case.work_dir().join("fresh"),
     );
-    let placeholders = PlaceholderValues::of(&case.outcome.volatile, &recorded);
+    let placeholders = PlaceholderValues::collect(&case.outcome.placeholders, &recorded);
     create_node_folders(&recorded, &actual_dir).or_else(|error| differ(error.to_string()))?;
     let step_per_format = steps.iter().flat_map(|step| {
         let times = step.nodes.as_ref().map_or(case.spec.nodes, Vec::len);
@@ -73,7 +73,7 @@ fn replay_format(
     let mut args: Vec<String> = ["format", "-c", &config, "-t", cluster, "--kafka", release]
         .map(str::to_owned)
         .to_vec();
-    args.extend(format.args.iter().map(|arg| placeholders.filled_in(arg)));
+    args.extend(format.args.iter().map(|arg| placeholders.resolve_text(arg)));
     let output = kraftsim.run(&args);
     let expected = format.exit_code;
     if output.exit == Some(expected) {

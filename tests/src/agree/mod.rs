@@ -55,8 +55,7 @@ impl Verdict {
 }
 
 /// Compares kraftsim with one recorded case.
-#[deprecated = "RENAME compare_case"]
-pub fn judge(kraftsim: &Kraftsim, case: &RecordedCase) -> Verdict {
+pub fn compare_case(kraftsim: &Kraftsim, case: &RecordedCase) -> Verdict {
     compare_and_count_exits(kraftsim, case).0
 }
 
@@ -72,8 +71,7 @@ pub fn compare_and_count_exits(kraftsim: &Kraftsim, case: &RecordedCase) -> (Ver
 }
 
 /// Compares only the last phase of a case whose earlier phases ran a release that is not modelled.
-#[deprecated = "RENAME compare_last_phase"]
-pub fn judge_last_phase(kraftsim: &Kraftsim, case: &UnpackedCase) -> Verdict {
+pub fn compare_last_phase(kraftsim: &Kraftsim, case: &UnpackedCase) -> Verdict {
     let Some(last_index) = case.outcome.phases.len().checked_sub(1) else {
         return Verdict::Skip("no server was started".to_owned());
     };

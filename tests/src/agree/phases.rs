@@ -38,7 +38,7 @@ pub(super) fn check(
         let number = index + 1;
         let base = case.work_dir().join(format!("phase-{number}"));
         // Scan the files as they were recorded, before `rehearse` replaces the `@WORK@` placeholder in them.
-        let placeholders = PlaceholderValues::of(&case.outcome.volatile, &base);
+        let placeholders = PlaceholderValues::collect(&case.outcome.placeholders, &base);
         let actual = rehearse(kraftsim, &base, expected, spec)
             .or_else(|error| differ(format!("phase {number}: {error}")))?;
         let comparison = Comparison {

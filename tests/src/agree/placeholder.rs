@@ -76,8 +76,7 @@ pub struct PlaceholderValues {
 impl PlaceholderValues {
     /// Collects the recorded ports and the known directory ids. An id is known if a file below `folder` contains it, as
     /// text or as 16 bytes. All other ids were generated later, and can have any value.
-    #[deprecated = "RENAME collect"]
-    pub fn of(placeholders: &Placeholders, folder: &Path) -> PlaceholderValues {
+    pub fn collect(placeholders: &Placeholders, folder: &Path) -> PlaceholderValues {
         let mut values = BTreeMap::new();
         for (kind, ports) in [
             ("port", &placeholders.ports),
@@ -115,8 +114,7 @@ impl PlaceholderValues {
     }
 
     /// Replaces every known placeholder in a text.
-    #[deprecated = "RENAME resolve_text"]
-    pub fn filled_in(&self, text: &str) -> String {
+    pub fn resolve_text(&self, text: &str) -> String {
         let values = self.values.iter();
         values.fold(text.to_owned(), |text, (name, value)| {
             text.replace(name, &unquoted(value))
@@ -171,7 +169,7 @@ mod tests {
             values: values.into_iter().collect(),
         };
         assert_eq!(
-            known.filled_in("1@host:<port-1>:<dir-1>"),
+            known.resolve_text("1@host:<port-1>:<dir-1>"),
             "1@host:9093:abc"
         );
         assert_eq!(

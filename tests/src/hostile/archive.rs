@@ -111,7 +111,7 @@ fn mutate(sampler: &mut Sampler<'_>, tar: &mut Vec<u8>) {
             tar[byte] = sampler.below(256) as u8;
         }
         3 => {
-            let raw = sampler.raw(BLOCK_SIZE);
+            let raw = sampler.take_bytes(BLOCK_SIZE);
             tar[offset..offset + raw.len()].copy_from_slice(raw);
         }
         _ => mutate_header(sampler, tar),

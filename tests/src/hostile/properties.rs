@@ -113,7 +113,7 @@ pub fn properties(sampler: &mut Sampler<'_>, directory: &str) -> Vec<u8> {
         let index = sampler.below(bytes.len());
         match sampler.below(3) {
             0 => bytes.truncate(index),
-            1 => drop(bytes.splice(index..index, sampler.raw(8).iter().copied())),
+            1 => drop(bytes.splice(index..index, sampler.take_bytes(8).iter().copied())),
             _ => bytes[index] = sampler.below(256) as u8,
         }
         if bytes.is_empty() {

@@ -33,8 +33,7 @@ impl<'a> Sampler<'a> {
     }
 
     /// Consumes up to `max_len` bytes of the fuzzer's input.
-    #[deprecated = "RENAME take_bytes"]
-    pub fn raw(&mut self, max_len: usize) -> &'a [u8] {
+    pub fn take_bytes(&mut self, max_len: usize) -> &'a [u8] {
         let length = self.below(max_len + 1).min(self.bytes.len());
         let (raw, rest) = self.bytes.split_at(length);
         self.bytes = rest;

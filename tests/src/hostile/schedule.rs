@@ -105,7 +105,7 @@ pub fn schedule(sampler: &mut Sampler<'_>) -> Vec<String> {
     }
     let mut lines: Vec<String> = lines.iter().map(Value::to_string).collect();
     if sampler.one_in(4) {
-        let raw = String::from_utf8_lossy(sampler.raw(64)).into_owned();
+        let raw = String::from_utf8_lossy(sampler.take_bytes(64)).into_owned();
         let index = sampler.below(lines.len());
         lines.insert(index, raw.replace(['\n', '\r'], " "));
     }

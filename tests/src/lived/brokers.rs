@@ -90,8 +90,7 @@ fn state(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> S
 }
 
 /// Replays a history. `None` if it has no brokers, or if it interrupts a controller in the middle of a write.
-#[deprecated = "RENAME compare_brokers"]
-pub fn judge_brokers(recording: &Recording) -> Option<BrokerVerdict> {
+pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
     let interrupts = |entry: &RecordedAction| {
         matches!(
             entry.action.operation,
@@ -171,7 +170,7 @@ struct Replay<'r, 'l, 's> {
 impl Replay<'_, '_, '_> {
     /// Replays every action, and returns the first difference.
     fn run(&mut self, verdict: &mut BrokerVerdict) -> StepResult<Option<String>> {
-        let dialect = Dialect::of(&Release::V4_4_0.rules());
+        let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
         let (mut recorded, mut simulated) = (MetadataImage::empty(), MetadataImage::empty());
         let mut is_paused = false;
         for entry in self.recording.actions() {
@@ -182,7 +181,13 @@ impl Replay<'_, '_, '_> {
             is_paused &= !records.any(is_broker_record);
             let before = recorded.clone();
             for batch in entry.records.iter().filter(|batch| !batch.control) {
-                for record in &self.recording.outcome.volatile.resolve_batch(batch).records {
+                for record in &self
+                    .recording
+                    .outcome
+                    .placeholders
+                    .resolve_batch(batch)
+                    .records
+                {
                     apply_record(&mut recorded, record, &dialect)
                         .expect("real Kafka has replayed it");
                 }

@@ -132,7 +132,7 @@ fn content_differences(recording: &Recording) -> Vec<String> {
         let recorded = decoded_records(
             recording,
             &checkpoint.content_key,
-            &recording.outcome.volatile,
+            &recording.outcome.placeholders,
         );
         let simulated = replayed_by_offset.entry(offset).or_insert_with(|| {
             Some(records(

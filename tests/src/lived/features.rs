@@ -87,7 +87,8 @@ pub(super) fn command(args: &[&str]) -> Option<String> {
 
 fn version_name(level: i16) -> String {
     use records::feature::{FeatureTable, Line, MetadataVersion};
-    let lookup = |line: &Line| FeatureTable::of(*line).metadata_version(MetadataVersion(level));
+    let lookup =
+        |line: &Line| FeatureTable::for_line(*line).metadata_version(MetadataVersion(level));
     let info = Line::ALL.iter().rev().find_map(lookup);
     info.map_or_else(|| level.to_string(), |info| info.name.to_owned())
 }

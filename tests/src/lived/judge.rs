@@ -8,7 +8,7 @@ use simulator::scenario::run::{Files, Options, Session, run};
 use simulator::scenario::{VERSION, parse};
 
 use super::align::{DiffOp, align, entries_match};
-use super::brokers::{BrokerVerdict, judge_brokers};
+use super::brokers::{BrokerVerdict, compare_brokers};
 use super::header::header;
 use super::log::{Entry, Log};
 use super::player::Player;
@@ -29,8 +29,7 @@ pub struct ActionVerdict {
 
 /// The result for one cluster history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[deprecated = "RENAME HistoryVerdict"]
-pub struct LivedVerdict {
+pub struct HistoryVerdict {
     pub title: String,
     pub actions: Vec<ActionVerdict>,
     /// Differences that belong to no single action: checkpoints, directories, and process exits.
@@ -48,7 +47,7 @@ pub struct LivedVerdict {
     pub scenario: String,
 }
 
-impl LivedVerdict {
+impl HistoryVerdict {
     /// Number of actions without differences.
     pub fn matching_action_count(&self) -> usize {
         let agrees = |action: &&ActionVerdict| action.differences.is_empty();
@@ -71,9 +70,8 @@ impl LivedVerdict {
 }
 
 /// Repeats a recorded history, and compares the results.
-#[deprecated = "RENAME compare_history"]
-pub fn judge(recording: &Recording) -> LivedVerdict {
-    let mut verdict = judge_against(recording, recording);
+pub fn compare_history(recording: &Recording) -> HistoryVerdict {
+    let mut verdict = compare_against(recording, recording);
     let mut load = |path: &str| load_batches(recording, path);
     // Migrate the scenario to the current format, whose stricter checks expose known Kafka bugs, and expect those violations.
     let current = migrate_scenario(&verdict.scenario, VERSION, &mut load).and_then(|text| {
@@ -89,7 +87,7 @@ pub fn judge(recording: &Recording) -> LivedVerdict {
             .global_differences
             .push(format!("its scenario does not run: {problem}")),
     }
-    verdict.brokers = judge_brokers(recording);
+    verdict.brokers = compare_brokers(recording);
     if let Some(brokers) = &verdict.brokers
         && let Some(difference) = &brokers.difference
     {
@@ -100,15 +98,14 @@ pub fn judge(recording: &Recording) -> LivedVerdict {
 }
 
 /// Repeats a recorded history, and compares the results with another recording of the same actions.
-#[deprecated = "RENAME compare_against"]
-pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
+pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdict {
     let mut load = |path: &str| load_batches(recording, path);
     let session = match Session::begin(&header(recording), &mut load) {
         Ok(session) => session,
         Err(problem) => {
-            return LivedVerdict {
+            return HistoryVerdict {
                 global_differences: vec![problem.to_string()],
-                ..LivedVerdict::default()
+                ..HistoryVerdict::default()
             };
         }
     };
@@ -167,7 +164,7 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
     });
     let injected = injected.filter(|record| !record.is_registration()).count();
     let registrations: usize = player.simulated.registrations.values().map(Vec::len).sum();
-    LivedVerdict {
+    HistoryVerdict {
         title: recording.spec.title.clone(),
         actions: verdicts,
         exits: player.exceptions.compare(other, &mut global_differences),

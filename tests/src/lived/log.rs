@@ -165,7 +165,7 @@ fn is_default(value: &Value) -> bool {
 
 /// The ids and ports of the recording that the simulated cluster also uses: all except those that controllers generate.
 pub(crate) fn shared_placeholders(recording: &Recording) -> Placeholders {
-    let Placeholders { ids, ports } = &recording.outcome.volatile;
+    let Placeholders { ids, ports } = &recording.outcome.placeholders;
     let is_controller_id = |name: &str| {
         let stem = name.split_once(['>', '.']).map_or("", |(stem, _)| stem);
         let mut controllers = recording.controllers().into_iter();

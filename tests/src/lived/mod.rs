@@ -29,8 +29,8 @@ mod replay;
 mod table;
 pub(crate) mod tools;
 
-pub use brokers::{BrokerVerdict, judge_brokers};
-pub use judge::{ActionVerdict, LivedVerdict, judge, judge_against};
+pub use brokers::{BrokerVerdict, compare_brokers};
+pub use judge::{ActionVerdict, HistoryVerdict, compare_against, compare_history};
 pub use log::batches_on;
 pub use recording::Recording;
 pub use table::{KnownDifferences, page};

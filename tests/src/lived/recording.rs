@@ -90,7 +90,7 @@ impl Recording {
 
     /// The value of a port placeholder, such as `<port-1>`.
     pub fn port(&self, name: &str) -> Option<u16> {
-        self.outcome.volatile.ports.get(name).copied()
+        self.outcome.placeholders.ports.get(name).copied()
     }
 }
 

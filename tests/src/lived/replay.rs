@@ -17,7 +17,7 @@ const BYTES_BETWEEN_SNAPSHOTS: u64 = 20 * 1024 * 1024;
 /// the log cannot be replayed.
 pub(super) fn checkpoint_records(recording: &Recording, offset: i64) -> Option<Vec<Record>> {
     let release: Release = recording.version().parse().ok()?;
-    let dialect = Dialect::of(&release.rules());
+    let dialect = Dialect::from_rules(&release.rules());
     let mut image = MetadataImage::empty();
     let mut checkpoint = vec![control_record("SnapshotHeader")];
     let mut quorum: [Option<Record>; 2] = [None, None];
@@ -75,7 +75,7 @@ pub(super) fn apply_record(
 fn recorded_records(recording: &Recording) -> impl Iterator<Item = (i64, Record)> + '_ {
     let batches = recording.actions().iter().flat_map(|entry| &entry.records);
     batches.flat_map(move |batch| {
-        let resolved_batch = recording.outcome.volatile.resolve_batch(batch);
+        let resolved_batch = recording.outcome.placeholders.resolve_batch(batch);
         (batch.offset..).zip(resolved_batch.records)
     })
 }

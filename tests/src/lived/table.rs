@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use super::judge::LivedVerdict;
+use super::judge::HistoryVerdict;
 use crate::recorded::parse_reasons;
 
 /// The accepted differences from real Kafka, with their reasons.
@@ -20,8 +20,7 @@ impl KnownDifferences {
     }
 
     /// The accepted differences in this repository.
-    #[deprecated = "RENAME load"]
-    pub fn of_repository() -> Self {
+    pub fn load() -> Self {
         Self::parse(include_str!("../../lived-differences.tsv"))
     }
 
@@ -31,7 +30,7 @@ impl KnownDifferences {
     }
 
     /// Fails if an unlisted case differs from Kafka, or if a listed case does not.
-    pub fn check_verdict(&self, id: &str, verdict: &LivedVerdict) -> Result<(), String> {
+    pub fn check_verdict(&self, id: &str, verdict: &HistoryVerdict) -> Result<(), String> {
         match (verdict.agrees(), self.reason(id)) {
             (true, None) | (false, Some(_)) => Ok(()),
             (false, None) => Err(verdict.differences().join("\n")),
@@ -43,7 +42,7 @@ impl KnownDifferences {
 }
 
 /// Renders `docs/generated/agreement-lived.md` from the verdicts.
-pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> String {
+pub fn page(verdicts: &[(String, HistoryVerdict)], known: &KnownDifferences) -> String {
     let mut text = String::from(INTRODUCTION);
     text.push_str("\n| case | subject | actions | agree | generated records | injected records | checkpoints: same / at another offset | differences |\n");
     text.push_str("|---|---|--:|--:|--:|--:|--:|--:|\n");
@@ -60,7 +59,7 @@ pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> St
             verdict.injected,
         );
     }
-    let total = |count: fn(&LivedVerdict) -> usize| -> usize {
+    let total = |count: fn(&HistoryVerdict) -> usize| -> usize {
         verdicts.iter().map(|(_, verdict)| count(verdict)).sum()
     };
     let _ = writeln!(
@@ -69,7 +68,7 @@ pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> St
         verdicts.len(),
         total(|verdict| usize::from(verdict.agrees())),
         total(|verdict| verdict.actions.len()),
-        total(LivedVerdict::matching_action_count),
+        total(HistoryVerdict::matching_action_count),
         total(|verdict| verdict.generated),
         total(|verdict| verdict.injected),
         total(|verdict| verdict.checkpoints.0),
@@ -81,7 +80,7 @@ pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> St
     text
 }
 
-fn write_brokers(text: &mut String, verdicts: &[(String, LivedVerdict)]) {
+fn write_brokers(text: &mut String, verdicts: &[(String, HistoryVerdict)]) {
     text.push_str("\n## With simulated brokers\n\n| case | actions | agree | records of brokers and partitions that are not injected |\n|---|--:|--:|--:|\n");
     for (id, verdict) in verdicts {
         if let Some(brokers) = &verdict.brokers {
@@ -98,7 +97,7 @@ fn write_brokers(text: &mut String, verdicts: &[(String, LivedVerdict)]) {
 
 fn write_differences(
     text: &mut String,
-    verdicts: &[(String, LivedVerdict)],
+    verdicts: &[(String, HistoryVerdict)],
     known: &KnownDifferences,
 ) {
     let differing: Vec<_> = verdicts

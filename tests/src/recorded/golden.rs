@@ -90,8 +90,7 @@ pub struct Outcome {
     #[serde(default)]
     pub log: BTreeMap<String, Vec<Segment>>,
     #[serde(rename = "volatile")]
-    #[deprecated = "RENAME placeholders"]
-    pub volatile: Placeholders,
+    pub placeholders: Placeholders,
 }
 
 /// One call of the storage tool.

@@ -68,8 +68,7 @@ pub struct Outcome {
     #[serde(default)]
     pub servers: Vec<Process>,
     #[serde(rename = "volatile")]
-    #[deprecated = "RENAME placeholders"]
-    pub volatile: Placeholders,
+    pub placeholders: Placeholders,
 }
 
 /// An action with its results.

@@ -22,8 +22,7 @@ pub struct Recording {
     pub release: Release,
     pub schedule: Vec<Value>,
     /// One response for each command.
-    #[deprecated = "RENAME responses"]
-    pub answers: Vec<Value>,
+    pub responses: Vec<Value>,
 }
 
 /// Why a recording cannot be used.
@@ -76,8 +75,7 @@ impl Recording {
     }
 
     /// Combines a schedule of `oracle/schedules` with a file of its responses.
-    #[deprecated = "RENAME from_files"]
-    pub fn of_files(schedule: &Path, responses: &Path) -> Result<Self, RecordingError> {
+    pub fn from_files(schedule: &Path, responses: &Path) -> Result<Self, RecordingError> {
         Self::new(
             read_json_lines(schedule)?,
             read_json_lines(responses)?,
@@ -105,7 +103,7 @@ impl Recording {
                 .parse()
                 .map_err(|_| RecordingError::Release(release_name))?,
             schedule,
-            answers: responses,
+            responses,
         })
     }
 
@@ -113,7 +111,7 @@ impl Recording {
     pub fn write(&self, path: &Path) -> io::Result<()> {
         let file = BufWriter::new(fs::File::create(path)?);
         let mut file = GzEncoder::new(file, Compression::best());
-        for (command, response) in self.schedule.iter().zip(&self.answers) {
+        for (command, response) in self.schedule.iter().zip(&self.responses) {
             writeln!(file, "{}", json!({ "c": command, "a": response }))?;
         }
         file.finish()?.flush()

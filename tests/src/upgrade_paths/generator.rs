@@ -28,7 +28,7 @@ pub fn generate_path(seed: u64) -> Path {
     let scope = if rng.chance(1, 2) {
         Scope::Supported
     } else {
-        Scope::Beyond
+        Scope::WITH_UNSUPPORTED
     };
     let mut path = loop {
         let path = Path::generate(rng.next_u64(), scope);
@@ -93,7 +93,7 @@ pub(super) fn path_steps(steps: Vec<Step>) -> Vec<PathStep> {
 /// A step that restarts all nodes on `release`.
 pub(super) fn restart_step(release: Release) -> Step {
     let releases = CONTROLLERS.map(|id| (id, release));
-    Step::Restart(node_changes(releases.into()), StartOrder::ByChance)
+    Step::Restart(node_changes(releases.into()), StartOrder::RANDOM)
 }
 
 /// A step that restarts one node on `release`.

@@ -24,8 +24,7 @@ const PHASE_LIMIT: Time = Time::from_secs(40);
 pub struct PathVerdict {
     pub path: Path,
     /// The outcome on real Kafka.
-    #[deprecated = "RENAME recorded_outcome"]
-    pub real: PathOutcome,
+    pub recorded_outcome: PathOutcome,
     /// The first timing with the same outcome.
     pub predicted_by: Option<Timing>,
     /// The differences from the closest outcome, if no timing has the same one.
@@ -68,14 +67,13 @@ impl PathVerdict {
 /// # Errors
 ///
 /// If the recorded actions do not form a path, or the nodes cannot be created.
-#[deprecated = "RENAME compare_path"]
-pub fn judge(recording: &Recording, max_seed: u64) -> Result<PathVerdict, String> {
+pub fn compare_path(recording: &Recording, max_seed: u64) -> Result<PathVerdict, String> {
     let invalid_path = || format!("{}: its actions are no path", recording.id());
     let (path, phases) = path_of(recording).ok_or_else(invalid_path)?;
     let (mut plan, id_placeholders) = plan(&path, recording)?;
     let mut verdict = PathVerdict {
         path,
-        real: PathOutcome::from_recording(recording, &phases),
+        recorded_outcome: PathOutcome::from_recording(recording, &phases),
         predicted_by: None,
         differences: Vec::new(),
     };
@@ -86,7 +84,7 @@ pub fn judge(recording: &Recording, max_seed: u64) -> Result<PathVerdict, String
         for seed in 1..=max_seed {
             plan.seed = seed;
             let predicted = PathOutcome::from_rehearsal(&rehearse(&plan), &id_placeholders);
-            let differences = verdict.real.differences_from(&predicted);
+            let differences = verdict.recorded_outcome.differences_from(&predicted);
             if differences.is_empty() {
                 verdict.differences.clear();
                 verdict.predicted_by = Some(Timing { seed, network });

@@ -25,8 +25,13 @@ pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> Str
     );
     text.push_str("| path | steps | outcome | schedule |\n|---|---|---|--:|\n");
     for (id, verdict) in verdicts {
-        let mut outcome = verdict.real.phases.last().cloned().unwrap_or_default();
-        if let Some(version) = verdict.real.features.get("metadata.version") {
+        let mut outcome = verdict
+            .recorded_outcome
+            .phases
+            .last()
+            .cloned()
+            .unwrap_or_default();
+        if let Some(version) = verdict.recorded_outcome.features.get("metadata.version") {
             let _ = write!(outcome, ", {version}");
         }
         let timing = verdict.predicted_by.map(|timing| timing.to_string());

@@ -234,7 +234,7 @@ fn release_of(start: &StartNodes) -> Option<Release> {
 }
 
 fn version_named(name: &str, tool: Release) -> Option<MetadataVersion> {
-    let table = FeatureTable::of(tool.rule_set().line());
+    let table = FeatureTable::for_line(tool.rule_set().line());
     Some(table.metadata_version_named(name)?.version)
 }
 

@@ -11,7 +11,7 @@ use crate::agree::{
     DiagnosedOutage, Differences, ExitCounts, Invocation, Kraftsim, RecordedCase, Verdict,
     cases_in, causes_page, compare_and_count_exits, diagnose_outages, page,
 };
-use crate::lived::{self, KnownDifferences, LivedVerdict, Recording};
+use crate::lived::{self, HistoryVerdict, KnownDifferences, Recording};
 use crate::recorded::ReadError;
 
 /// Compares kraftsim with recordings of real Kafka, and prints the first difference of each case
@@ -117,7 +117,7 @@ fn report_causes(args: &Args, outages: &[DiagnosedOutage]) -> io::Result<()> {
         writeln!(
             out,
             "{}, {}: {}",
-            outage.case_id, outage.moment, outage.outcome
+            outage.case_id, outage.stage, outage.outcome
         )?;
         for finding in &outage.diagnosis.findings {
             writeln!(out, "  why: {} ({})", finding.sentence, finding.cause)?;
@@ -143,7 +143,7 @@ fn run_histories(args: &Args, cases: &[RecordedCase]) -> TaskResult {
         .par_iter()
         .map(|case| {
             let recording = Recording::read(case.folder())?;
-            Ok((case.id(), lived::judge(&recording)))
+            Ok((case.id(), lived::compare_history(&recording)))
         })
         .collect();
     let verdicts = results?;
@@ -157,16 +157,16 @@ fn run_histories(args: &Args, cases: &[RecordedCase]) -> TaskResult {
     }
     // Ignore write errors, such as a closed pipe.
     let _ = report_histories(args, &verdicts);
-    let known = KnownDifferences::of_repository();
+    let known = KnownDifferences::load();
     let is_accepted =
-        |(id, verdict): &(String, LivedVerdict)| known.check_verdict(id, verdict).is_ok();
+        |(id, verdict): &(String, HistoryVerdict)| known.check_verdict(id, verdict).is_ok();
     Ok(verdicts.iter().all(is_accepted))
 }
 
-fn report_histories(args: &Args, verdicts: &[(String, LivedVerdict)]) -> io::Result<()> {
+fn report_histories(args: &Args, verdicts: &[(String, HistoryVerdict)]) -> io::Result<()> {
     let mut out = io::stdout().lock();
     if args.table {
-        return out.write_all(lived::page(verdicts, &KnownDifferences::of_repository()).as_bytes());
+        return out.write_all(lived::page(verdicts, &KnownDifferences::load()).as_bytes());
     }
     for (id, verdict) in verdicts {
         let (actions, matching_action_count) =

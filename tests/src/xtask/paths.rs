@@ -16,7 +16,7 @@ use crate::lived::Recording;
 use crate::recorded;
 use crate::repository::root;
 use crate::upgrade_paths::{
-    PathVerdict, describe_path, generate_path, judge, known_differences, page, spec,
+    PathVerdict, compare_path, describe_path, generate_path, known_differences, page, spec,
 };
 
 /// Simulates recorded upgrade paths, and prints the outcomes that no seed predicts
@@ -96,7 +96,7 @@ fn verdicts(args: &Args) -> Result<Vec<(String, PathVerdict)>, Box<dyn Error>> {
     cases.retain(|case| selected_ids.is_empty() || selected_ids.contains(&case.id()));
     let verdicts = cases.par_iter().map(|case| {
         let recording = Recording::read(case.folder()).map_err(|error| error.to_string())?;
-        Ok((case.id(), judge(&recording, args.timings)?))
+        Ok((case.id(), compare_path(&recording, args.timings)?))
     });
     Ok(verdicts.collect::<Result<_, String>>()?)
 }

@@ -9,7 +9,7 @@ use releases::Release;
 use releases::raft::VoterRecords;
 
 use super::TaskResult;
-use crate::agree::{Kraftsim, Verdict, cases_in, judge};
+use crate::agree::{Kraftsim, Verdict, cases_in, compare_case};
 use crate::repository;
 use crate::schedules::{
     EventKind, Generator, Kafka, Profile, Recording, Termination, first_difference,
@@ -119,7 +119,7 @@ fn compare_cases(version: &str, model: Release, folder: &Path) -> TaskResult {
             scratch.path().join("input.tar.gz"),
         )?;
         for copy in cases_in(scratch.path())? {
-            match judge(&Kraftsim::in_process(), &copy) {
+            match compare_case(&Kraftsim::in_process(), &copy) {
                 Verdict::Agree => agreed += 1,
                 Verdict::Skip(_) => skipped += 1,
                 Verdict::Differ(difference) => {
@@ -165,7 +165,7 @@ fn compare_schedules(args: &Args, model: Release, folder: &Path) -> TaskResult {
         let path = folder.join(format!("{seed}@{version}.jsonl.gz"));
         let cached = Recording::read(&path).ok();
         let responses = if let Some(cached) = cached.filter(|cached| cached.schedule == schedule) {
-            cached.answers
+            cached.responses
         } else {
             let kafka = match &mut kafka {
                 Some(kafka) => kafka,
@@ -178,10 +178,10 @@ fn compare_schedules(args: &Args, model: Release, folder: &Path) -> TaskResult {
             let recording = Recording {
                 release: model,
                 schedule: schedule.clone(),
-                answers: output.responses,
+                responses: output.responses,
             };
             recording.write(&path)?;
-            recording.answers
+            recording.responses
         };
         commands += responses.len();
         let Some(difference) = first_difference(&responses, &simulated) else {

@@ -103,7 +103,7 @@ impl Comparison<'_> {
         let recording = Recording {
             release: self.release,
             schedule: schedule.to_vec(),
-            answers: responses,
+            responses,
         };
         save_recording(self.args.record.as_ref(), name, &recording)?;
         if difference.is_some() {
@@ -218,9 +218,13 @@ fn compare_recorded(
             let simulated = simulate_schedule(recording.release, &recording.schedule);
             let count = counts.entry(recording.release).or_default();
             count.commands += recording.schedule.len();
-            count.unfinished +=
-                usize::from(recording.answers.last().is_some_and(reports_infinite_loop));
-            let Some(difference) = first_difference(&recording.answers, &simulated) else {
+            count.unfinished += usize::from(
+                recording
+                    .responses
+                    .last()
+                    .is_some_and(reports_infinite_loop),
+            );
+            let Some(difference) = first_difference(&recording.responses, &simulated) else {
                 count.agreed += 1;
                 continue;
             };

@@ -114,7 +114,7 @@ fn check_bit_flips(coverage: Coverage) {
             let flipped = Bytes::from(bytes);
             read_damaged_batches(&flipped, &context);
             // The checksum does not cover the offset and epoch of a batch. All other changes must be found.
-            let errors = read(&readers::named("batches"), &flipped, &context);
+            let errors = read(&readers::by_name("batches"), &flipped, &context);
             assert_eq!(
                 errors.is_empty(),
                 outside_checksum(file, position),
@@ -146,7 +146,7 @@ fn check_truncations(coverage: Coverage) {
         for position in positions(file, coverage) {
             let context = format!("{} cut at byte {position}", file.origin);
             let truncated = file.content.slice(..position);
-            let errors = read(&readers::named("batches"), &truncated, &context);
+            let errors = read(&readers::by_name("batches"), &truncated, &context);
             assert_eq!(
                 errors.is_empty(),
                 batch_boundaries.contains(&position),

@@ -22,7 +22,7 @@ fn an_event_needs_few_allocations() {
     .map(|exploration| {
         let mut events = 0;
         let allocations = allocation_counter::measure(|| {
-            events = (1..=10).map(|seed| exploration.seed(seed).events).sum();
+            events = (1..=10).map(|seed| exploration.run_seed(seed).events).sum();
         });
         allocations.count_total / events
     });

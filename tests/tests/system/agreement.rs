@@ -1,6 +1,6 @@
 //! Tests that kraftsim reproduces each recorded case of real Kafka, and that `docs/generated/agreement.md` is up to date.
 
-use kraftsim_tests::agree::{Differences, Kraftsim, cases_in, judge, page};
+use kraftsim_tests::agree::{Differences, Kraftsim, cases_in, compare_case, page};
 use kraftsim_tests::repository::{golden, root};
 use rayon::prelude::*;
 
@@ -9,7 +9,7 @@ fn every_golden_case_agrees_and_the_page_is_current() {
     let cases = cases_in(&golden()).expect("the repository carries its cases");
     let verdicts: Vec<_> = cases
         .par_iter()
-        .map(|case| (case.id(), judge(&Kraftsim::in_process(), case)))
+        .map(|case| (case.id(), compare_case(&Kraftsim::in_process(), case)))
         .collect();
     let known_differences = Differences::known();
     let errors = verdicts.iter().filter_map(|(id, verdict)| {

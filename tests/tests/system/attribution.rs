@@ -7,7 +7,7 @@ use kraftsim::upgrade::{
 use kraftsim_tests::bug_search::read_searches;
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::mutants::{RESULTS, mutant_target, searched_mutants};
-use kraftsim_tests::tier::sample_or_whole;
+use kraftsim_tests::tier::sample_or_full;
 use rayon::prelude::*;
 use releases::Mutant;
 use simulator::TraceOptions;
@@ -23,7 +23,7 @@ use crate::support::{elements, split_args, write_file};
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
     let describe_error = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), check(*mutant)?));
     let mutants = searched_mutants();
-    let mutants = mutants.par_iter().step_by(sample_or_whole(6, 1));
+    let mutants = mutants.par_iter().step_by(sample_or_full(6, 1));
     let errors: Vec<String> = mutants.filter_map(describe_error).collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }

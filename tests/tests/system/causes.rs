@@ -28,7 +28,7 @@ fn the_page_lists_the_cause_of_every_outage() {
             outage.has_cause(),
             "{}, {}: {:?}",
             outage.case_id,
-            outage.moment,
+            outage.stage,
             outage.diagnosis
         );
     }

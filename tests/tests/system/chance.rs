@@ -7,7 +7,7 @@ use std::fs;
 use kraftsim_tests::agree::Kraftsim;
 use kraftsim_tests::cli::unpack_golden;
 use kraftsim_tests::repository::root;
-use kraftsim_tests::tier::sample_or_whole;
+use kraftsim_tests::tier::sample_or_full;
 use serde::Deserialize;
 use serde_json::Value;
 use simulator::observer::EventData;
@@ -77,7 +77,7 @@ fn activation_races_with_the_exit_after_a_loader_fault() {
                 "seed {seed} on {release}"
             );
             simulated_outcomes.insert(outcome);
-            if sample_or_whole(simulated_outcomes == recorded, false) {
+            if sample_or_full(simulated_outcomes == recorded, false) {
                 break;
             }
         }

@@ -21,7 +21,7 @@ use records::Uuid;
 use records::control::ControlRecord;
 use records::metadata::MetadataRecord;
 use releases::Release;
-use storage_tool::{Draws, FormatPlan, FormatRequest, plan};
+use storage_tool::{FormatPlan, FormatRequest, ValueSource, plan};
 
 /// The path of a recorded case's directories on the in-memory disk.
 const WORK: &str = "/work";
@@ -94,7 +94,7 @@ fn compare(case: &UnpackedCase, folder: &Path, id: &str, node: &Path) -> Result<
     let request = request(
         case,
         format,
-        &PlaceholderValues::of(&case.outcome.volatile, folder),
+        &PlaceholderValues::collect(&case.outcome.placeholders, folder),
     );
 
     let mut disk = MemDisk::new();
@@ -203,7 +203,7 @@ fn request(
         &format.version,
     ]
     .map(str::to_owned);
-    let args = format.args.iter().map(|arg| recorded_ids.filled_in(arg));
+    let args = format.args.iter().map(|arg| recorded_ids.resolve_text(arg));
     let CliCommand::Format(args) = Cli::try_parse_from(base_args.into_iter().chain(args))
         .unwrap()
         .command
@@ -220,7 +220,7 @@ struct Replay<'a> {
     salts: VecDeque<Vec<u8>>,
 }
 
-impl Draws for Replay<'_> {
+impl ValueSource for Replay<'_> {
     fn directory_id(&mut self, directory: &str) -> Uuid {
         let file = format!("{directory}/meta.properties");
         let (_, bytes) = self

@@ -1,6 +1,6 @@
 //! Tests that each hex dump in `docs/formats.md` matches the recorded file that the dump cites.
 
-use kraftsim_tests::kafka_files::in_archive;
+use kraftsim_tests::kafka_files::read_archive;
 use kraftsim_tests::repository::root;
 
 #[test]
@@ -15,7 +15,7 @@ fn documented_bytes_match_the_files() {
         let (path, name) = location
             .split_once(' ')
             .expect("an archive and a file in it");
-        let files = in_archive(&root().join(path));
+        let files = read_archive(&root().join(path));
         let (_, content) = files
             .iter()
             .find(|(path, _)| path == name)

@@ -13,7 +13,7 @@ use kraftsim::archive;
 use kraftsim::drive::{ScheduleLine, ScheduleSession};
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::hostile::{self, Sampler};
-use kraftsim_tests::tier::sample_or_whole;
+use kraftsim_tests::tier::sample_or_full;
 use releases::Release;
 
 use crate::support::split_args;
@@ -59,7 +59,7 @@ fn archives() {
     let config = format!("{config}log.dirs={}\n", path("unpacked"));
     fs::write(path_of("server.properties"), config).unwrap();
     bolero::check!()
-        .with_iterations(sample_or_whole(30, 150))
+        .with_iterations(sample_or_full(30, 150))
         .with_max_len(2_048)
         .for_each(|input: &[u8]| {
             fs::write(
@@ -132,7 +132,7 @@ fn scenarios() {
     let path = folder.path().join("a.scenario");
     let path_arg = path.display().to_string();
     bolero::check!()
-        .with_iterations(sample_or_whole(80, 400))
+        .with_iterations(sample_or_full(80, 400))
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
             fs::write(&path, hostile::scenario::scenario(&mut Sampler::new(input))).unwrap();
@@ -145,7 +145,7 @@ fn scenarios() {
 #[test]
 fn schedules() {
     bolero::check!()
-        .with_iterations(sample_or_whole(60, 300))
+        .with_iterations(sample_or_full(60, 300))
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
             let mut sampler = Sampler::new(input);
@@ -167,7 +167,7 @@ fn configurations() {
     let data = folder.path().join("data").display().to_string();
     let releases = Release::ALL.map(Release::name);
     bolero::check!()
-        .with_iterations(sample_or_whole(80, 400))
+        .with_iterations(sample_or_full(80, 400))
         .with_max_len(512)
         .for_each(|input: &[u8]| {
             let mut sampler = Sampler::new(input);

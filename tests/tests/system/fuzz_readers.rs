@@ -2,12 +2,12 @@
 //! random inputs. `cargo bolero test fuzz_readers::…` runs one target without a limit.
 
 use bytes::Bytes;
-use kraftsim_tests::readers::{FILE, named, with_valid_checksums};
+use kraftsim_tests::readers::{FILE, by_name, with_valid_checksums};
 
 fn fuzz(reader: &str, input: &[u8]) {
     let bytes = Bytes::copy_from_slice(input);
     for bytes in [with_valid_checksums(input), bytes] {
-        for error in (named(reader).1)(&bytes) {
+        for error in (by_name(reader).1)(&bytes) {
             assert_eq!(error.file, FILE, "{error}");
             assert!(error.position <= bytes.len() as u64, "{error}");
         }

@@ -6,7 +6,8 @@ use std::sync::OnceLock;
 
 use kraftsim_tests::agree::cases_in;
 use kraftsim_tests::lived::{
-    KnownDifferences, LivedVerdict, Recording, judge, judge_against, judge_brokers, page,
+    HistoryVerdict, KnownDifferences, Recording, compare_against, compare_brokers, compare_history,
+    page,
 };
 use kraftsim_tests::recorded::Batch;
 use kraftsim_tests::recorded::lived::{Outcome, RecordedAction};
@@ -14,13 +15,13 @@ use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 use serde_json::json;
 
-fn verdicts() -> &'static [(String, LivedVerdict)] {
-    static VERDICTS: OnceLock<Vec<(String, LivedVerdict)>> = OnceLock::new();
+fn verdicts() -> &'static [(String, HistoryVerdict)] {
+    static VERDICTS: OnceLock<Vec<(String, HistoryVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
         let cases = cases_in(&root().join("tests/lived")).expect("the recordings exist");
         cases
             .par_iter()
-            .map(|case| (case.id(), judge(&recording(&case.id()))))
+            .map(|case| (case.id(), compare_history(&recording(&case.id()))))
             .collect()
     })
 }
@@ -32,7 +33,7 @@ fn recording(id: &str) -> Recording {
 
 #[test]
 fn histories_agree_or_differ_for_a_known_reason() {
-    let known_differences = KnownDifferences::of_repository();
+    let known_differences = KnownDifferences::load();
     let errors: Vec<String> = verdicts()
         .iter()
         .filter_map(|(id, verdict)| {
@@ -46,7 +47,7 @@ fn histories_agree_or_differ_for_a_known_reason() {
 
 #[test]
 fn the_page_is_the_output_of_the_command() {
-    let expected = page(verdicts(), &KnownDifferences::of_repository());
+    let expected = page(verdicts(), &KnownDifferences::load());
     let path = root().join("docs/generated/agreement-lived.md");
     let stored = fs::read_to_string(path).unwrap_or_default();
     assert!(
@@ -73,8 +74,8 @@ fn differences_after(id: &str, change: impl FnOnce(&mut Outcome)) -> Vec<String>
     let original = recording(id);
     let mut modified_recording = original.clone();
     change(&mut modified_recording.outcome);
-    let before = judge(&original).differences();
-    let after = judge_against(&original, &modified_recording).differences();
+    let before = compare_history(&original).differences();
+    let after = compare_against(&original, &modified_recording).differences();
     after
         .into_iter()
         .filter(|difference| !before.contains(difference))
@@ -197,7 +198,7 @@ fn a_changed_response_is_detected() {
     for action in actions {
         action.ok = true;
     }
-    let differences = judge(&modified_recording).differences();
+    let differences = compare_history(&modified_recording).differences();
     assert_mentions(&differences, "<dir-4.2>");
     assert_mentions(&differences, "the answer was NONE there");
 }
@@ -222,7 +223,7 @@ fn a_changed_state_of_a_broker_or_partition_is_detected() {
             batches(&mut modified_recording.outcome).flat_map(|batch| &mut batch.records);
         records.find(|record| record.kind == kind).unwrap().data[field] = value;
         drop(records);
-        let differences = judge_brokers(&modified_recording)
+        let differences = compare_brokers(&modified_recording)
             .unwrap()
             .difference
             .unwrap();

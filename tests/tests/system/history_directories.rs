@@ -8,7 +8,7 @@ use bytes::Bytes;
 use config::ServerConfig;
 use config::properties::Properties;
 use determinism::Time;
-use kraftsim_tests::kafka_files::in_archive;
+use kraftsim_tests::kafka_files::read_archive;
 use kraftsim_tests::lived::{Recording, batches_on};
 use kraftsim_tests::recorded;
 use kraftsim_tests::recorded::golden::Outcome;
@@ -37,7 +37,7 @@ struct SavedDirectory {
 /// The saved directories of a recorded case by label and node.
 fn read_directories(archive_path: &Path) -> BTreeMap<(String, NodeId), SavedDirectory> {
     let mut directories: BTreeMap<(String, NodeId), SavedDirectory> = BTreeMap::new();
-    for (path, content) in in_archive(archive_path) {
+    for (path, content) in read_archive(archive_path) {
         let mut parts = path.splitn(3, '/');
         let (label, node, path) = (parts.next(), parts.next(), parts.next());
         let node = node.and_then(|node| node.strip_prefix("node-")?.parse().ok());

@@ -99,7 +99,7 @@ fn most_requests_of_the_metadata_profile_are_checked() {
     .unwrap();
     let (mut sent_count, mut checked_count) = (0, 0);
     for seed in 1..=10 {
-        let outcome = exploration.seed(seed);
+        let outcome = exploration.run_seed(seed);
         let text = outcome.scenario().to_string();
         sent_count += text.matches("run until answered").count() as u64;
         let replay = attempt(&outcome.scenario(), &Options::default(), &mut |_| {

@@ -3,7 +3,9 @@
 
 use std::fs;
 
-use kraftsim_tests::agree::{Kraftsim, RecordedCase, Verdict, cases_in, judge, judge_last_phase};
+use kraftsim_tests::agree::{
+    Kraftsim, RecordedCase, Verdict, cases_in, compare_case, compare_last_phase,
+};
 use kraftsim_tests::cli::{run_cli, run_line};
 use kraftsim_tests::repository;
 
@@ -15,7 +17,7 @@ fn cases(folder: &str) -> Vec<RecordedCase> {
 fn every_sample_agrees() {
     let cases = cases("samples");
     for case in &cases {
-        let verdict = judge(&Kraftsim::in_process(), case);
+        let verdict = compare_case(&Kraftsim::in_process(), case);
         assert_eq!(verdict, Verdict::Agree, "{}", case.id());
     }
     for release in ["3.7.2", "3.8.1", "3.9.0", "4.1.0", "4.2.2", "4.3.2"] {
@@ -29,7 +31,7 @@ fn a_restart_on_old_directories_agrees() {
     let cases = cases("old-directories");
     assert_eq!(cases.len(), 4, "one for each minor release from 3.3 to 3.6");
     for case in &cases {
-        let verdict = judge_last_phase(&Kraftsim::in_process(), &case.unpack().unwrap());
+        let verdict = compare_last_phase(&Kraftsim::in_process(), &case.unpack().unwrap());
         assert_eq!(verdict, Verdict::Agree, "{}", case.id());
     }
 }
@@ -39,7 +41,7 @@ fn a_lost_old_log_is_detected() {
     let case = cases("old-directories")[0].unpack().unwrap();
     let log = "phase-2/node-1/data/__cluster_metadata-0/00000000000000000000.log";
     fs::remove_file(case.work_dir().join(log)).unwrap();
-    let verdict = judge_last_phase(&Kraftsim::in_process(), &case);
+    let verdict = compare_last_phase(&Kraftsim::in_process(), &case);
     assert!(matches!(verdict, Verdict::Differ(_)), "{verdict:?}");
 }
 

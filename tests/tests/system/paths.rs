@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use kraftsim_tests::agree::cases_in;
 use kraftsim_tests::lived::Recording;
 use kraftsim_tests::repository::root;
-use kraftsim_tests::upgrade_paths::{PathVerdict, judge, known_differences, page};
+use kraftsim_tests::upgrade_paths::{PathVerdict, compare_path, known_differences, page};
 use rayon::prelude::*;
 use records::NodeId;
 
@@ -19,7 +19,7 @@ fn verdicts() -> &'static [(String, PathVerdict)] {
         let cases = cases_in(&root().join("tests/paths")).unwrap();
         let verdicts = cases.par_iter().map(|case| {
             let recording = Recording::read(case.folder()).unwrap();
-            (case.id(), judge(&recording, SEED_COUNT).unwrap())
+            (case.id(), compare_path(&recording, SEED_COUNT).unwrap())
         });
         verdicts.collect()
     })
@@ -54,12 +54,14 @@ fn an_unpredicted_outcome_is_a_difference() {
         .iter()
         .find(|(_, verdict)| verdict.agrees())
         .unwrap();
-    let mut outcome = verdict.real.clone();
+    let mut outcome = verdict.recorded_outcome.clone();
     outcome.voters.push(NodeId(9));
     outcome.log.pop();
     assert_eq!(
-        verdict.real.differences_from(&verdict.real),
+        verdict
+            .recorded_outcome
+            .differences_from(&verdict.recorded_outcome),
         Vec::<String>::new()
     );
-    assert_eq!(verdict.real.differences_from(&outcome).len(), 2);
+    assert_eq!(verdict.recorded_outcome.differences_from(&outcome).len(), 2);
 }

@@ -14,7 +14,7 @@ use records::NodeId;
 use releases::Release;
 use serde::Deserialize;
 use simulator::World;
-use storage_tool::{FormatRequest, SeededDraws};
+use storage_tool::{FormatRequest, SeededValues};
 
 type Properties = BTreeMap<String, String>;
 
@@ -89,7 +89,7 @@ impl Case {
                 scram: self.scram.iter().cloned().collect(),
                 ..FormatRequest::new("a3JhZnRzaW0tb3JhY2xlMQ")
             };
-            let mut random_source = SeededDraws::new(Rng::from_seed(id.unsigned_abs().into()), 0);
+            let mut random_source = SeededValues::new(Rng::from_seed(id.unsigned_abs().into()), 0);
             let disk = world.disk_mut(NodeId(id)).unwrap();
             let plan =
                 storage_tool::plan(&rules, &server, &request, disk, &mut random_source).unwrap();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kraftsim::Exit;
 use kraftsim_tests::agree::{RecordedCase, cases_in};
 use kraftsim_tests::cli::unpack_saved;
-use kraftsim_tests::kafka_files::in_archive;
+use kraftsim_tests::kafka_files::read_archive;
 use kraftsim_tests::recorded::lived::Spec;
 use kraftsim_tests::recorded::{self};
 use kraftsim_tests::repository::root;
@@ -81,7 +81,7 @@ fn directories_of_healthy_clusters_violate_nothing() {
     let saved_states: Vec<(&RecordedCase, String)> = cases
         .iter()
         .flat_map(|case| {
-            let saved_files = in_archive(&case.folder().join("controllers.tar.xz"));
+            let saved_files = read_archive(&case.folder().join("controllers.tar.xz"));
             let labels = saved_files
                 .into_iter()
                 .filter_map(|(path, _)| Some(path.split_once('/')?.0.to_owned()));

@@ -9,7 +9,7 @@ use kafka_protocol::protocol::{
     Decodable as _, Encodable as _, HeaderVersion as _, Request, StrBytes,
 };
 use kraftsim_tests::hostile::Sampler;
-use kraftsim_tests::tier::sample_or_whole;
+use kraftsim_tests::tier::sample_or_full;
 use live::recording::Start;
 use node::Node;
 use protocol::wire::frame::FrameLimit;
@@ -373,7 +373,7 @@ fn fuzzed_streams() {
         valid_frames(),
     );
     bolero::check!()
-        .with_iterations(sample_or_whole(600, 3_000))
+        .with_iterations(sample_or_full(600, 3_000))
         .for_each(|bytes: &[u8]| {
             let mut sampler = Sampler::new(bytes);
             let frame = sampler.pick(&valid);
@@ -383,7 +383,7 @@ fn fuzzed_streams() {
                 let at = sampler.below(stream.len());
                 stream[at] = sampler.below(256) as u8;
             }
-            stream.extend_from_slice(sampler.raw(64));
+            stream.extend_from_slice(sampler.take_bytes(64));
             let mut harness = harness.clone();
             while let Ok(Some(frame)) =
                 FrameLimit(live::limits::MAX_REQUEST_BYTES).next_frame(&mut stream)

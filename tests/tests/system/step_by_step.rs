@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use kraftsim::drive::{ScheduleLine, ScheduleSession};
 use kraftsim_tests::repository;
 use kraftsim_tests::schedules::{Recording, first_difference, is_unavailable, simulate_schedule};
-use kraftsim_tests::tier::sample_or_whole;
+use kraftsim_tests::tier::sample_or_full;
 use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
@@ -19,7 +19,7 @@ fn check(name: &str, recording: &Recording) -> usize {
         None,
         "{name}"
     );
-    if let Some(difference) = first_difference(&recording.answers, &actual) {
+    if let Some(difference) = first_difference(&recording.responses, &actual) {
         let command = &recording.schedule[difference.index];
         panic!("{name}, {command}\n{difference}");
     }
@@ -38,7 +38,7 @@ fn oracle_schedules_match_their_recorded_responses() {
             .into_owned();
         let (schedule, _) = name.split_once('@').unwrap();
         let schedule = folder.join(format!("{schedule}.jsonl"));
-        let recording = Recording::of_files(&schedule, &responses).unwrap();
+        let recording = Recording::from_files(&schedule, &responses).unwrap();
         compared_count += check(&name, &recording);
     }
     assert!(compared_count > 100, "{compared_count} answers compared");
@@ -50,7 +50,7 @@ fn random_schedules_recorded_from_real_kafka() {
     let files = repository::files(&folder, &[".jsonl.gz"]);
     assert!(files.len() >= 10, "recordings are missing");
     // A few very long recordings take half of the time.
-    let max_bytes = sample_or_whole(64 << 10, u64::MAX);
+    let max_bytes = sample_or_full(64 << 10, u64::MAX);
     let files: Vec<&PathBuf> = files
         .iter()
         .filter(|path| path.metadata().unwrap().len() <= max_bytes)
@@ -71,11 +71,11 @@ fn one_changed_number_is_detected() {
     let path = repository::root().join("tests/fixtures/schedules/five@4.4.0.jsonl.gz");
     let mut recording = Recording::read(&path).unwrap();
     let actual = simulate_schedule(recording.release, &recording.schedule);
-    assert!(first_difference(&recording.answers, &actual).is_none());
+    assert!(first_difference(&recording.responses, &actual).is_none());
     let has_poll_delay = |response: &&mut Value| response["next_poll_within"].as_i64() > Some(1);
-    let response = recording.answers.iter_mut().find(has_poll_delay).unwrap();
+    let response = recording.responses.iter_mut().find(has_poll_delay).unwrap();
     response["next_poll_within"] = Value::from(1);
-    assert!(first_difference(&recording.answers, &actual).is_some());
+    assert!(first_difference(&recording.responses, &actual).is_some());
 }
 
 #[test]

@@ -50,7 +50,7 @@ fn documented_outcomes_match_the_library() {
 fn unsupported_paths_have_the_documented_outcome() {
     for seed in 1..=SEEDS {
         // This scope includes operations that Kafka does not support.
-        let outcome = run(&Path::generate(seed, Scope::Beyond), seed);
+        let outcome = run(&Path::generate(seed, Scope::WITH_UNSUPPORTED), seed);
         let is_known = outcome.is_expected() || !outcome.causes().is_empty();
         assert!(is_known, "seed {seed}: {outcome}");
     }

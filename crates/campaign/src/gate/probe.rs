@@ -1,7 +1,7 @@
 //! Reproduces one failure: runs its shrunk scenario or upgrade path under other schedules, on either build.
 //! The suspected build is the build on which the failure was observed.
 
-use engine::judge::{Accepted, Judgement};
+use engine::judge::{AcceptedBugs, Judgement};
 use engine::playback::Options;
 use engine::{TrialEnd, judge_attempt};
 use invariants::{Skip, signature};
@@ -39,10 +39,10 @@ impl<'a> Probe<'a> {
         (event_budget, should_stop): (u64, &(dyn Fn() -> bool + Sync)),
     ) -> Option<Self> {
         if let Some(paths) = suspected.upgrades() {
-            let checker = paths.checker(&Accepted::All);
+            let checker = paths.checker(&AcceptedBugs::All);
             let path = checker
                 .shrink_to(
-                    paths.verdict(seed, &Accepted::All),
+                    paths.verdict(seed, &AcceptedBugs::All),
                     target,
                     event_budget,
                     should_stop,
@@ -52,7 +52,7 @@ impl<'a> Probe<'a> {
             return Some(Probe::Path(checker, Box::new([Some(path), translated])));
         }
         let explorations = [suspected.exploration(seed)?, other.exploration(seed)?];
-        let outcome = explorations[0].seed(seed);
+        let outcome = explorations[0].run_seed(seed);
         let violation = outcome
             .all_violations()
             .find(|violation| signature(violation) == target)?;
@@ -97,7 +97,7 @@ impl<'a> Probe<'a> {
                 Some(Judgement::of(
                     &outcome.violations,
                     outcome.remarks,
-                    engine::judge::Policy::of_random_runs(Accepted::Usual),
+                    engine::judge::Policy::for_random_runs(AcceptedBugs::Standard),
                 ))
             }
             Probe::Path(checker, paths) => {

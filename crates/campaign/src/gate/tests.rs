@@ -1,5 +1,5 @@
 use determinism::Rng;
-use engine::judge::Accepted;
+use engine::judge::AcceptedBugs;
 
 use super::cache::Cache;
 use super::comparison::apply_verdicts;
@@ -163,9 +163,9 @@ fn a_likely_cause_excuses_an_undecided_failure_only_with_evidence() {
 #[test]
 fn accepting_a_signature_keeps_other_violations() {
     let mut build_run = run("ab");
-    assert!(build_run.accept(&Accepted::All).is_empty());
+    assert!(build_run.accept(&AcceptedBugs::All).is_empty());
     assert_eq!(
-        build_run.accept(&Accepted::Only(["a".to_owned()].into())),
+        build_run.accept(&AcceptedBugs::Only(["a".to_owned()].into())),
         ["a"]
     );
     assert_eq!(build_run.violations, run("ab").violations[1..]);

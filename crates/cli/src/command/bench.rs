@@ -102,7 +102,7 @@ impl Benchmark {
                     BugOverrides::default(),
                 );
                 let exploration = exploration.expect("the profile comes with the program");
-                (1..=runs).for_each(|seed| on_run(&RunMetrics::of(&exploration.seed(seed))));
+                (1..=runs).for_each(|seed| on_run(&RunMetrics::of(&exploration.run_seed(seed))));
             }
             Benchmark::All | Benchmark::Upgrade => {
                 let campaign = if self == Benchmark::All {
@@ -128,7 +128,8 @@ fn upgrade_campaign() -> Campaign {
     let generator = Generator::new([Release::V3_9_2], [Release::V4_4_0])
         .voters([3])
         .brokers([Brokers::None]);
-    Campaign::of_upgrades(generator, BugOverrides::default()).expect("this upgrade is supported")
+    Campaign::from_upgrade_generator(generator, BugOverrides::default())
+        .expect("this upgrade is supported")
 }
 
 fn all_profiles_campaign() -> Campaign {

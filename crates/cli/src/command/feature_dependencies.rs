@@ -55,12 +55,12 @@ fn print(dependencies: &FeatureDependencies, console: &mut Console) -> Result<()
         dependencies.level,
         dependencies.metadata_version,
     );
-    if dependencies.needs.is_empty() {
+    if dependencies.dependencies.is_empty() {
         writeln!(console.out, "{name} has no dependencies.")?;
         return Ok(());
     }
     writeln!(console.out, "{name} requires:")?;
-    for (needed, level, metadata_version) in &dependencies.needs {
+    for (needed, level, metadata_version) in &dependencies.dependencies {
         let requirement = describe_level(needed, *level, *metadata_version);
         writeln!(console.out, "    {requirement}")?;
     }
@@ -92,6 +92,6 @@ fn document(dependencies: &FeatureDependencies) -> impl Serialize {
     Entry {
         feature: &dependencies.name,
         level: dependencies.level,
-        requires: dependencies.needs.iter().map(requirement).collect(),
+        requires: dependencies.dependencies.iter().map(requirement).collect(),
     }
 }

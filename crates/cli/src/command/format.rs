@@ -19,8 +19,8 @@ use releases::storage::BootstrapListing;
 use serde::Serialize;
 use serde_json::{Value, json};
 use storage_tool::{
-    AlreadyFormatted, Draws, FormatError, FormatPlan, FormatRequest, PlannedDirectory,
-    PresetValues, QuorumFlag, plan,
+    AlreadyFormatted, FormatError, FormatPlan, FormatRequest, PlannedDirectory, PresetValues,
+    QuorumFlag, ValueSource, plan,
 };
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -195,7 +195,7 @@ fn format(
     config: &ServerConfig,
     request: &FormatRequest,
     disk: &mut StdDisk,
-    id_source: &mut PresetValues<impl Draws>,
+    id_source: &mut PresetValues<impl ValueSource>,
 ) -> Result<Result<FormatPlan, FormatError>, CommandError> {
     let plan = match plan(rules, config, request, disk, id_source) {
         Ok(plan) => plan,

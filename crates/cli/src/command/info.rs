@@ -50,7 +50,7 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
     match args.output.format() {
         OutputFormat::Json => {
             let document = Document {
-                directories: &report.found,
+                directories: &report.directories,
                 metadata: report.metadata,
                 problems: &report.problems,
             };
@@ -62,7 +62,11 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
 }
 
 fn print(info: &DirectoryInfo, console: &mut Console) -> std::io::Result<()> {
-    print_list(console, ["log directory", "log directories"], &info.found)?;
+    print_list(
+        console,
+        ["log directory", "log directories"],
+        &info.directories,
+    )?;
     if let Some(metadata) = &info.metadata {
         let pairs = metadata.iter().map(|(key, value)| format!("{key}={value}"));
         writeln!(console.out, "Found metadata: {{{}}}\n", join(pairs, ", "))?;

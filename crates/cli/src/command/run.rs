@@ -252,7 +252,7 @@ fn run_each(
         }
     }
     let is_unused = |release: &Release| {
-        unreadable == 0 && jvm::Jars::of(*release).is_some_and(|jars| !jars.were_used())
+        unreadable == 0 && jvm::Jars::for_release(*release).is_some_and(|jars| !jars.were_used())
     };
     match args.tested_jars().find(is_unused) {
         Some(release) => Err(Diagnosis::new(format!(

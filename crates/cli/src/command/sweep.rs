@@ -230,7 +230,9 @@ fn reports(
         let report = run::report_on(with_text(source, &text), jars, &options, loader);
         let report = report.map(|mut report| {
             let outcome = &mut report.outcome;
-            outcome.judgement.policy = sweep.judgement.policy_with(AddedFaults::SpareRequests);
+            outcome.judgement.policy = sweep
+                .judgement
+                .policy_with(AddedFaults::RequestsMustSucceed);
             outcome.failures = outcome.judgement.failed_lines().cloned().collect();
             report
         });

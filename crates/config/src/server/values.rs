@@ -401,7 +401,7 @@ fn is_metadata_version(name: &str) -> bool {
         key == *release || versions.into_iter().any(|version| key == version)
     });
     is_before_kraft
-        || FeatureTable::of(Line::V3_9)
+        || FeatureTable::for_line(Line::V3_9)
             .metadata_version_named(name)
             .is_some()
 }

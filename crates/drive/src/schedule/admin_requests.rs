@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use files::json::{Fields, Secrets};
 use files::recorded::{EncodeError, message};
-use protocol::controller::{AclBinding, AlterPartitionForm, ControllerRequest};
+use protocol::controller::{AclBinding, ControllerRequest, TopicAddressing};
 use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
 use protocol::wire::{self, Api, Message};
 use records::feature::Line;
@@ -95,7 +95,7 @@ pub(super) fn read_partial(
     if let Some(ControllerRequest::AlterPartition(request)) = &mut request
         && client_rules.alter_partition_topics == TopicNaming::ByName
     {
-        request.form = AlterPartitionForm::ByName;
+        request.form = TopicAddressing::ByName;
         for (index, topic) in request.topics.iter_mut().enumerate() {
             let name = json["topics"][index]["topicName"].as_str();
             topic.name = name.unwrap_or_default().into();

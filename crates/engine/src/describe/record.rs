@@ -7,7 +7,8 @@ use scenario::is_secret;
 
 /// Describes a feature level, such as `metadata.version 33 (4.4-IV2)` or `group.version 1`.
 pub fn feature_level(name: &str, level: i16) -> String {
-    let lookup = |line: &Line| FeatureTable::of(*line).metadata_version(MetadataVersion(level));
+    let lookup =
+        |line: &Line| FeatureTable::for_line(*line).metadata_version(MetadataVersion(level));
     // Use the newest release line that knows the level, because older lines may have an outdated name for an unstable
     // level.
     match Line::ALL.iter().rev().find_map(lookup) {

@@ -4,11 +4,11 @@ use records::feature::{FeatureTable, Line, MetadataVersion};
 /// The name of a metadata.version, such as `4.4-IV2`, from the newest release line that knows the level. A level that
 /// loaded Kafka jars add or promote to production takes its name from those jars.
 pub fn version_name(version: MetadataVersion) -> String {
-    let in_line = |line: &Line| FeatureTable::of(*line).metadata_version(version);
+    let in_line = |line: &Line| FeatureTable::for_line(*line).metadata_version(version);
     let in_build = |build: &Build| build.features.metadata_version(version);
     let is_promoted = |build: &&Build| {
         build.features.is_production(version)
-            && !FeatureTable::of(build.features.line).is_production(version)
+            && !FeatureTable::for_line(build.features.line).is_production(version)
     };
     let info = Build::all()
         .filter(is_promoted)

@@ -143,8 +143,7 @@ impl Checks {
     }
 
     /// Lines of text that name the invariants that were not checked, or only in part.
-    #[deprecated = "RENAME describe_coverage_gaps"]
-    pub fn gaps(&self) -> Vec<String> {
+    pub fn describe_coverage_gaps(&self) -> Vec<String> {
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (id, result) in self.results() {
             let heading = match result {

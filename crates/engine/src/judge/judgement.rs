@@ -101,7 +101,7 @@ impl Judgement {
     pub fn passed(&self) -> bool {
         self.assertions_hold()
             && self.output_mismatches().next().is_none()
-            && !self.fails_by_warnings()
+            && !self.has_denied_warnings()
     }
 
     /// Like [`Self::passed`], but ignores output and warnings.
@@ -117,8 +117,7 @@ impl Judgement {
     }
 
     /// Whether the run has a warning that the policy denies.
-    #[deprecated = "RENAME has_denied_warnings"]
-    pub fn fails_by_warnings(&self) -> bool {
+    pub fn has_denied_warnings(&self) -> bool {
         self.policy.denies_warnings
             && (!self.warnings.is_empty() || self.with_status(Status::Warning).next().is_some())
     }
@@ -187,7 +186,7 @@ impl Judgement {
                 .iter()
                 .filter(|(_, has_expected_output)| match self.policy.transcript {
                     Transcript::Compared => true,
-                    Transcript::WhereWritten => *has_expected_output,
+                    Transcript::ComparedIfPresent => *has_expected_output,
                     Transcript::Ignored => false,
                 });
         failed.map(|(problem, _)| problem)
@@ -270,8 +269,7 @@ impl Judgement {
     }
 
     /// Adds line numbers to all problems, given the source text of the scenario.
-    #[deprecated = "RENAME add_line_numbers"]
-    pub fn locate(&mut self, text: &str) {
+    pub fn add_line_numbers(&mut self, text: &str) {
         let lines = self.lines.iter_mut().map(|line| &mut line.problem);
         for problem in lines
             .chain(&mut self.warnings)
@@ -302,7 +300,7 @@ impl fmt::Display for Judgement {
             write!(f, "\nwarning: {warning}")?;
         }
         self.checks()
-            .gaps()
+            .describe_coverage_gaps()
             .iter()
             .try_for_each(|gap| write!(f, "\n{gap}"))
     }

@@ -11,4 +11,4 @@ mod policy;
 pub use checks::{CheckResult, Checks, NotChecked};
 pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement, describe_causes};
-pub use policy::{Accepted, AddedFaults, Exits, Policy, Status, Transcript};
+pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript};

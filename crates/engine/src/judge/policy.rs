@@ -17,10 +17,9 @@ pub struct Policy {
     pub exits: Exits,
     /// The exits that are permitted at any time, because the scenario expects them when it runs without added faults.
     pub(crate) permitted_exits: BTreeSet<(NodeId, ExitReason)>,
-    pub accepted: Accepted,
+    pub accepted: AcceptedBugs,
     /// Whether a command fails if it is refused or has no effect.
-    #[deprecated = "RENAME requires_effects"]
-    pub demands_effects: bool,
+    pub requires_effects: bool,
     pub added_faults: AddedFaults,
     pub transcript: Transcript,
     /// Whether a run with a warning fails.
@@ -42,12 +41,10 @@ pub enum Exits {
 /// The known bugs that are tolerated. New failures, and failures from injected bugs, always fail the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
-#[deprecated = "RENAME AcceptedBugs"]
-pub enum Accepted {
+pub enum AcceptedBugs {
     /// Tolerates known bugs only in upgrade rehearsals, and in the exits that version 1 scenarios do not report.
     #[default]
-    #[deprecated = "RENAME Standard"]
-    Usual,
+    Standard,
     All,
     /// Only these known bugs (by id) and findings (by name).
     Only(BTreeSet<String>),
@@ -60,8 +57,7 @@ pub enum AddedFaults {
     /// The scenario runs as it is written.
     None,
     /// Admin requests must still succeed, but other commands may have no effect, as in `sweep`.
-    #[deprecated = "RENAME RequestsMustSucceed"]
-    SpareRequests,
+    RequestsMustSucceed,
     /// A request may also be lost or time out, as in `exhaust`. A definite refusal fails.
     MayLoseRequests,
 }
@@ -73,8 +69,7 @@ pub enum Transcript {
     /// Every command is compared. A command without expected output must print nothing.
     Compared,
     /// Only the commands that have expected output are compared.
-    #[deprecated = "RENAME ComparedIfPresent"]
-    WhereWritten,
+    ComparedIfPresent,
     Ignored,
 }
 
@@ -108,8 +103,8 @@ impl Default for Policy {
         Policy {
             exits: Exits::Unexpected,
             permitted_exits: BTreeSet::new(),
-            accepted: Accepted::Only(BTreeSet::new()),
-            demands_effects: true,
+            accepted: AcceptedBugs::Only(BTreeSet::new()),
+            requires_effects: true,
             added_faults: AddedFaults::None,
             transcript: Transcript::Compared,
             denies_warnings: false,
@@ -129,25 +124,24 @@ impl Policy {
         };
         Policy {
             exits,
-            demands_effects: scenario.requires_effects(),
+            requires_effects: scenario.requires_effects(),
             ..Policy::default()
         }
     }
 
     /// The policy of `explore`. A generated command need not have an effect, and cannot expect an exit that EXIT-1 permits.
-    #[deprecated = "RENAME for_random_runs"]
-    pub fn of_random_runs(accepted: Accepted) -> Self {
+    pub fn for_random_runs(accepted: AcceptedBugs) -> Self {
         Policy {
             exits: Exits::Violations,
             accepted,
-            demands_effects: false,
+            requires_effects: false,
             transcript: Transcript::Ignored,
             ..Policy::default()
         }
     }
 
     /// Whether a failure has known causes that are all accepted and not injected. `is_accepted_by_default` says whether
-    /// [`Accepted::Usual`] covers the failure.
+    /// [`AcceptedBugs::Usual`] covers the failure.
     pub(super) fn accepts(
         &self,
         causes: &[&str],
@@ -156,9 +150,9 @@ impl Policy {
     ) -> bool {
         let is_injected = |cause| injected.iter().any(|id| Rules::known_bug(id) == Ok(cause));
         let is_accepted = |cause: &str| match &self.accepted {
-            Accepted::Usual => is_accepted_by_default,
-            Accepted::All => true,
-            Accepted::Only(names) => names.contains(cause),
+            AcceptedBugs::Standard => is_accepted_by_default,
+            AcceptedBugs::All => true,
+            AcceptedBugs::Only(names) => names.contains(cause),
         };
         !causes.is_empty()
             && causes
@@ -216,10 +210,10 @@ impl Policy {
 
     pub(super) fn fails(&self, line: &FailedLine) -> bool {
         line.requirement.is_none_or(|requirement| {
-            (self.demands_effects || requirement.expects_refusal)
+            (self.requires_effects || requirement.expects_refusal)
                 && match self.added_faults {
                     AddedFaults::None => true,
-                    AddedFaults::SpareRequests => requirement.is_request,
+                    AddedFaults::RequestsMustSucceed => requirement.is_request,
                     AddedFaults::MayLoseRequests => {
                         requirement.is_request && requirement.is_decided
                     }
@@ -236,11 +230,11 @@ mod tests {
     fn every_cause_must_be_accepted_and_none_injected() {
         let (a, b) = ("MISSING-EPOCHS", "KAFKA-20839");
         let [only, all, usual] = [
-            Accepted::Only([a.to_owned()].into()),
-            Accepted::All,
-            Accepted::Usual,
+            AcceptedBugs::Only([a.to_owned()].into()),
+            AcceptedBugs::All,
+            AcceptedBugs::Standard,
         ]
-        .map(Policy::of_random_runs);
+        .map(Policy::for_random_runs);
         assert!(only.accepts(&[a], &[], false) && all.accepts(&[a, b], &[], false));
         assert!(!only.accepts(&[a, b], &[], true) && !all.accepts(&[], &[], true));
         assert!(!all.accepts(&[a, b], &["20839".to_owned()], true));

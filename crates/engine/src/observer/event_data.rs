@@ -94,8 +94,7 @@ pub struct ActivationDecision {
 
 impl ActivationDecision {
     /// Describes the written records, such as `6 bootstrap records from the zero checkpoint, in a transaction, …`.
-    #[deprecated = "RENAME describe_writes"]
-    pub fn writes(&self) -> String {
+    pub fn describe_writes(&self) -> String {
         let aborts = self.aborted_transaction.iter();
         let mut parts: Vec<String> = aborts
             .map(|start| format!("aborts the transaction that began at offset {start}"))
@@ -132,7 +131,7 @@ impl fmt::Display for ActivationDecision {
         } else {
             "log not empty"
         })?;
-        match self.writes() {
+        match self.describe_writes() {
             writes if writes.is_empty() => Ok(()),
             writes => write!(f, ", {writes}"),
         }

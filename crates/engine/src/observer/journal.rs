@@ -84,8 +84,7 @@ pub enum JournalEvent {
 
 /// The importance of an entry, which decides where it is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[deprecated = "RENAME Importance"]
-pub enum Weight {
+pub enum Importance {
     /// The entry is printed below the command during which it happened.
     Headline,
     /// The entry is printed only in the timeline.
@@ -120,8 +119,7 @@ impl JournalEvent {
         }
     }
 
-    #[deprecated = "RENAME importance"]
-    pub fn weight(&self) -> Weight {
+    pub fn importance(&self) -> Importance {
         match self {
             JournalEvent::Refused(_)
             | JournalEvent::Ended(_)
@@ -136,7 +134,7 @@ impl JournalEvent {
             | JournalEvent::Answered { .. }
             | JournalEvent::Broker(_, BrokerState::Running)
             | JournalEvent::BrokerExited(..)
-            | JournalEvent::Violation(_) => Weight::Headline,
+            | JournalEvent::Violation(_) => Importance::Headline,
             JournalEvent::Started(_)
             | JournalEvent::DiskChanged
             | JournalEvent::Acted(_)
@@ -146,7 +144,7 @@ impl JournalEvent {
             | JournalEvent::HighWatermark(_)
             | JournalEvent::Callback(..)
             | JournalEvent::Broker(..)
-            | JournalEvent::Saw(_) => Weight::Detail,
+            | JournalEvent::Saw(_) => Importance::Detail,
         }
     }
 

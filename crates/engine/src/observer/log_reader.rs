@@ -9,6 +9,10 @@ use world::{FileView, Machine, SimDisk};
 use super::listing::Listing;
 use super::log_batches::{LogBatches, LogPart, read_parts};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::LogChecksum as LogContent;
+
 /// An incremental reader of a metadata log.
 #[derive(Clone, Debug, Default)]
 pub struct LogReader {
@@ -40,8 +44,7 @@ struct IndexEntry {
 
 /// An incrementally updated checksum of a log. Equal logs have equal checksums.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME LogChecksum"]
-pub struct LogContent {
+pub struct LogChecksum {
     batches: usize,
     sum: u64,
 }
@@ -72,8 +75,8 @@ impl LogReader {
             .map_or(self.start, |entry| entry.next_offset)
     }
 
-    pub(crate) fn content(&self) -> LogContent {
-        LogContent {
+    pub(crate) fn content(&self) -> LogChecksum {
+        LogChecksum {
             batches: self.batches,
             sum: self.sum,
         }
@@ -244,7 +247,7 @@ fn read_all(machine: &Machine) -> LogReader {
 }
 
 /// The current content of a machine's metadata log.
-pub fn content(machine: &Machine) -> LogContent {
+pub fn content(machine: &Machine) -> LogChecksum {
     read_all(machine).content()
 }
 

@@ -40,7 +40,7 @@ pub use activation::{checkpoint_content, legacy_records, source};
 pub use bootstraps::{BootstrapItem, BootstrapOutcome, Difference};
 pub(crate) use disk_changes::DiskChange;
 pub use event_data::{ActivationDecision, CommandKind, EventData, ResponseCode};
-pub use journal::{JournalEntry, JournalEvent, Weight};
+pub use journal::{Importance, JournalEntry, JournalEvent};
 pub use log_batches::LogBatches;
 pub use log_reader::batches;
 pub use node::Callback;

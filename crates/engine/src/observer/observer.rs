@@ -16,7 +16,7 @@ use super::disk_changes::{DiskChange, differences};
 use super::event_data::{CommandKind, EventData, ResponseCode};
 use super::journal::{JournalEntry, JournalEvent};
 use super::listing::Listing;
-use super::log_reader::{self, LogContent};
+use super::log_reader::{self, LogChecksum};
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
 use super::results::Results;
@@ -197,8 +197,7 @@ impl Observer {
     }
 
     /// Whether all controllers were formatted with the same levels and users.
-    #[deprecated = "RENAME is_uniformly_formatted"]
-    pub fn is_formatted_alike(&self) -> bool {
+    pub fn is_uniformly_formatted(&self) -> bool {
         self.results.bootstraps.is_uniform()
     }
 
@@ -227,7 +226,7 @@ impl Observer {
     }
 
     /// The checksum of a machine's metadata log. The log of a stopped node is reread, because commands may have changed it.
-    pub fn log_content(&self, machine: &Machine) -> LogContent {
+    pub fn log_content(&self, machine: &Machine) -> LogChecksum {
         let state = self.machines.get(&machine.id());
         match state.filter(|state| state.up && machine.process().is_some()) {
             Some(state) => state.log.content(),

@@ -64,7 +64,7 @@ impl MachineObserver<'_> {
         self.inspect(&Inspection::Event {
             now: self.now,
             node,
-            claimed: state.claim_epoch.filter(|_| has_renounced),
+            previous_active_epoch: state.claim_epoch.filter(|_| has_renounced),
             snapshot: state.checked.durable_snapshot,
             has_injected_error,
         });

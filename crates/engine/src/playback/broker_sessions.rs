@@ -8,7 +8,7 @@ use crate::run::Run;
 
 /// A warning at the first condition about partitions, if Kafka would fence a broker that this run leaves unfenced.
 pub(super) fn session_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
-    if !run.setting().brokers.is_empty() {
+    if !run.spec().brokers.is_empty() {
         return None;
     }
     let statements = scenario.all_statements();

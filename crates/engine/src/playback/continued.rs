@@ -3,7 +3,7 @@
 use determinism::Fingerprint;
 use invariants::Violation;
 use scenario::check::check;
-use scenario::verbs::judging::Assertion;
+use scenario::verbs::assertion::Assertion;
 use scenario::{Command, Condition, Problem, Scenario, Span, Spanned, Statement};
 
 use super::executor::{Executor, LoadFiles, Options, coverage_warnings};
@@ -87,8 +87,7 @@ impl PendingChecks {
     /// # Errors
     ///
     /// Fails if the scenario has already failed, or if a deferred command is still waiting.
-    #[deprecated = "RENAME run_scenario"]
-    pub fn after(
+    pub fn run_scenario(
         scenario: &Scenario,
         options: &Options,
         load: &mut LoadFiles<'_>,
@@ -129,8 +128,7 @@ impl PendingChecks {
     }
 
     /// Evaluates the `never` lines. Call it after every event and action.
-    #[deprecated = "RENAME check_never"]
-    pub fn watch(&mut self, run: &Run) {
+    pub fn check_never(&mut self, run: &Run) {
         if !self.0.never.is_empty() {
             self.0.check_never(run);
         }

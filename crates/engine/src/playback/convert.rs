@@ -21,7 +21,6 @@ pub enum Refusals {
     /// Adds `refused` if the command is refused every time, and `try` otherwise.
     Expected,
     /// Adds `try`, except to admin requests, whose refusal then fails the scenario.
-    #[deprecated = "RENAME AllowedExceptRequests"]
     OfRequestsFail,
 }
 

@@ -59,7 +59,7 @@ fn an_unknown_condition_does_not_pass() {
     );
     let text = format!("{PREAMBLE}never {offline}\ncrash all\nrun 1s\n");
     let result = outcome(&text);
-    assert_eq!(result.verdict(), Verdict::Held);
+    assert_eq!(result.verdict(), Verdict::PASSED);
     assert_eq!(lines(&text, &result.warnings), [6]);
 }
 
@@ -148,7 +148,7 @@ fn an_expectation_excuses_only_the_refusal_that_it_is_about() {
 fn a_request_that_another_release_refuses_fails() {
     let text = "version 2\ncontrollers 1\nformat 1 metadata-version 4.0-IV3\nstart 1\nrun until quiet within 10s\n\
                 upgrade-feature metadata.version 4.3-IV0\nrun until answered within 10s\n";
-    assert_eq!(outcome(text).verdict(), Verdict::Held);
+    assert_eq!(outcome(text).verdict(), Verdict::PASSED);
     let older = with_options(text, &on_release(Release::V4_1_2));
     assert_eq!(lines(text, &older.failures), [6]);
     assert!(older.ineffective[0].is_refusal());
@@ -271,7 +271,7 @@ fn a_roll_ends_at_a_node_that_does_not_come_back() {
 
 #[test]
 fn a_transcript_is_absent_or_complete() {
-    assert_eq!(outcome(PREAMBLE).verdict(), Verdict::Held);
+    assert_eq!(outcome(PREAMBLE).verdict(), Verdict::PASSED);
     assert_eq!(
         outcome(&PREAMBLE.replace("version 2", "")).verdict(),
         Verdict::Failed
@@ -279,7 +279,7 @@ fn a_transcript_is_absent_or_complete() {
     let blessed = parse(PREAMBLE)
         .unwrap()
         .bless(PREAMBLE, &outcome(PREAMBLE).printed);
-    assert_eq!(outcome(&blessed).verdict(), Verdict::Held);
+    assert_eq!(outcome(&blessed).verdict(), Verdict::PASSED);
     assert_eq!(outcome(&format!("{blessed}crash 2\n")).mismatches.len(), 1);
 }
 
@@ -311,7 +311,7 @@ fn a_converted_scenario_has_the_same_run_and_passes() {
         let result = outcome(&new);
         assert_eq!(
             (result.verdict(), result.hash),
-            (Verdict::Held, outcome(old).hash)
+            (Verdict::PASSED, outcome(old).hash)
         );
     }
 }

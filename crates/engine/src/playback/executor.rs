@@ -8,8 +8,8 @@ use scenario::action::{
 use scenario::check::check;
 use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement, statements};
-use scenario::verbs::judging::Assertion;
-use scenario::verbs::looking::Inspection;
+use scenario::verbs::assertion::Assertion;
+use scenario::verbs::inspection::Inspection;
 use scenario::verbs::time::Timing;
 use scenario::{Problem, Span, VersionDefault};
 use world::{TraceOptions, Wire};
@@ -203,7 +203,7 @@ impl<'l, 's> Executor<'l, 's> {
         }
         if self
             .run
-            .setting()
+            .spec()
             .has_default(VersionDefault::ConstantConditionsFail)
             && let Some(why) = super::pitfalls::constant_condition(command, &self.run)
         {
@@ -245,9 +245,9 @@ impl<'l, 's> Executor<'l, 's> {
             return Ok(());
         }
         let properties = |run: &Run| {
-            let nodes = run.setting().nodes().into_iter();
+            let nodes = run.spec().nodes().into_iter();
             nodes
-                .map(|id| run.setting().properties_of(id))
+                .map(|id| run.spec().properties_of(id))
                 .collect::<Vec<_>>()
         };
         let before = properties(&self.run);

@@ -34,7 +34,7 @@ impl ScenarioAgent {
             );
         }
         let unmet = self.requirements.take_unmet();
-        if !self.policy.demands_effects {
+        if !self.policy.requires_effects {
             let warned: BTreeSet<usize> = self
                 .warnings
                 .iter()
@@ -161,7 +161,7 @@ fn final_states(run: &Run) -> Vec<FinalNodeState> {
         disk.recover();
         FinalNodeState {
             node: machine.id(),
-            properties: run.setting().properties_of(machine.id()),
+            properties: run.spec().properties_of(machine.id()),
             directories: machine.config().server().all_directories(),
             disk,
         }
@@ -177,7 +177,7 @@ pub(super) fn output_mismatch(span: &Span, printed: &[String]) -> Problem {
 
 /// The statements whose printed output differs from the expected output.
 fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mismatch> {
-    let echo = run.setting().echo;
+    let echo = run.spec().echo;
     let is_real = run.has_used_jars();
     let mask = |line: &String| {
         if echo == Echo::Verbatim {

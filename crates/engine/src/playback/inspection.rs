@@ -5,7 +5,7 @@ use node::NodeView;
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
 use scenario::action::Nodes;
-use scenario::verbs::looking::Inspection;
+use scenario::verbs::inspection::Inspection;
 use world::Machine;
 
 use super::show;

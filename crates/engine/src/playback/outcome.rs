@@ -84,6 +84,11 @@ pub enum Verdict {
     Failed,
 }
 
+impl Verdict {
+    /// The standard name of [`Self::Held`].
+    pub const PASSED: Self = Self::Held;
+}
+
 impl ScenarioOutcome {
     /// The violations that the scenario does not expect.
     pub fn unexpected_violations(&self) -> impl Iterator<Item = &Violation> {

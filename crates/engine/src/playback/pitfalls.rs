@@ -34,7 +34,7 @@ pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
 
 /// The lines that version 3 refuses, because they lack a quantifier.
 pub(super) fn missing_quantifiers(scenario: &Scenario, run: &Run) -> Vec<Problem> {
-    let has_group = run.setting().nodes().len() > 1;
+    let has_group = run.spec().nodes().len() > 1;
     let statements = scenario.all_statements().into_iter().filter(|_| has_group);
     let problems = statements.filter_map(|statement| {
         let (command, span) = (&statement.command.value, &statement.command.span);

@@ -50,14 +50,14 @@ impl Executor<'_, '_> {
 
     fn waits_for_isrs(&self) -> bool {
         self.run
-            .setting()
+            .spec()
             .has_default(VersionDefault::RollWaitsForIsrs)
     }
 
     /// Waits until the other brokers are in sync, and returns whether the roll may stop this node. Scenario versions 1
     /// and 2 warn instead of waiting.
     fn may_stop(&mut self, id: NodeId, span: &Span) -> Result<bool, Problem> {
-        let Some(in_sync) = RollingRestart::lagging_brokers(&self.run, id) else {
+        let Some(in_sync) = RollingRestart::pending_isr_condition(&self.run, id) else {
             return Ok(true);
         };
         if self.waits_for_isrs() {

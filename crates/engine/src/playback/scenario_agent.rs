@@ -6,7 +6,7 @@ use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_
 use scenario::command::Command;
 use scenario::condition::Polarity;
 use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
-use scenario::verbs::judging::Assertion;
+use scenario::verbs::assertion::Assertion;
 use scenario::{Condition, Problem, Span};
 
 use super::never::NeverAssertion;
@@ -17,7 +17,7 @@ use super::saver::{SavePoint, StateSaver};
 use super::trial_end::TrialEnd;
 use crate::describe::visible;
 use crate::judge::{ExpectedFailures, Policy};
-use crate::observer::{CommandKind, Weight};
+use crate::observer::{CommandKind, Importance};
 use crate::run::{ActionOutput, Agent, Effect, Refusal, Run, Truth};
 
 /// A command that waits for its time or its condition.
@@ -38,7 +38,7 @@ pub(super) enum Trigger {
 impl DeferredCommand {
     /// The error for a command whose time or condition never came.
     pub(super) fn never_reached(&self, run: &Run) -> Problem {
-        let command = run.setting().echo(&self.command);
+        let command = run.spec().echo(&self.command);
         Problem::new(
             self.span.clone(),
             format!("the run ended before the condition or time for `{command}` was reached"),
@@ -224,7 +224,7 @@ impl ScenarioAgent {
     ) -> Result<(), Problem> {
         if self.recorder.is_some() {
             let now = run.now();
-            let command = run.setting().echo(action);
+            let command = run.spec().echo(action);
             run.observer_mut()
                 .record_action(now, command, kind_of(action));
         }
@@ -285,7 +285,7 @@ impl ScenarioAgent {
                 self.expect_exits(run, condition);
             }
             self.print_journal(run);
-            self.print(run, &format!("when: {}", run.setting().echo(&command)));
+            self.print(run, &format!("when: {}", run.spec().echo(&command)));
             self.execute(run, &command, &span)?;
             self.end_step(run)?;
         }
@@ -426,7 +426,7 @@ impl ScenarioAgent {
     pub(super) fn print_journal(&mut self, run: &Run) {
         let journal = run.observer().journal();
         for entry in journal.iter().skip(self.printed_entries) {
-            if entry.what.weight() == Weight::Headline
+            if entry.what.importance() == Importance::Headline
                 && let Some(line) = entry.transcript_line(self.is_version_2_or_later)
             {
                 self.print(run, &line);

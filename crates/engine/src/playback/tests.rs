@@ -58,7 +58,7 @@ fn a_valid_scenario_passes_and_is_deterministic() {
     );
     assert_eq!(first.mismatches.len(), 1);
     let blessed = parse(&text).unwrap().bless(&text, &first.printed);
-    assert_eq!(outcome(&blessed).verdict(), Verdict::Held);
+    assert_eq!(outcome(&blessed).verdict(), Verdict::PASSED);
 }
 
 /// The messages of failures, without the simulated time at their end.

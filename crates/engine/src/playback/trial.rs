@@ -62,7 +62,7 @@ pub fn run_to_end_with_warnings(
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<(Run, Vec<Problem>), Problem> {
-    let (mut run, mut checks, warnings) = PendingChecks::after(scenario, options, load)?;
+    let (mut run, mut checks, warnings) = PendingChecks::run_scenario(scenario, options, load)?;
     if let Some(never) = checks.0.never.first() {
         let message = "`never` is not checked beyond the end of the scenario";
         return Err(Problem::new(never.span.clone(), message).with_suggestion("remove this line"));

@@ -134,11 +134,11 @@ pub(super) fn classify_response(response: &AdminResponse) -> AdminOutcome {
                 RequestError::NotController { .. }
                 | RequestError::TimedOut
                 | RequestError::Unknown(_),
-            ) => AdminOutcome::SaysNothing,
+            ) => AdminOutcome::INCONCLUSIVE,
             Err(_) => AdminOutcome::Refused,
         },
         AdminResponse::Raft(_) | AdminResponse::Told(_) | AdminResponse::Disconnected => {
-            AdminOutcome::SaysNothing
+            AdminOutcome::INCONCLUSIVE
         }
     }
 }

@@ -21,7 +21,7 @@ impl Run {
         if !self.spec.is_strict {
             return None;
         }
-        if *admin_request == AdminRequest::Controller(ControllerRequest::MeetBug) {
+        if *admin_request == AdminRequest::Controller(ControllerRequest::INJECT_EXCEPTION) {
             self.observer.record_injected_error(node);
         }
         let process = self.process(node)?;

@@ -96,7 +96,7 @@ impl Run {
 
     pub(super) fn expect_disk_state(&mut self, nodes: &Nodes, id: NodeId, state: DiskState) {
         let before = self.degraded_operations(id);
-        if state != DiskState::Works {
+        if state != DiskState::HEALTHY {
             self.expect_on(nodes, id, Expectation::DiskState(id, before));
         }
     }
@@ -152,7 +152,7 @@ impl Run {
     /// called before and after each action.
     pub(super) fn resolve_pending_effects(&mut self) {
         let mut settings = std::mem::take(&mut self.effects.settings);
-        settings.resolve(self.setting(), &self.world);
+        settings.resolve(self.spec(), &self.world);
         self.effects.settings = settings;
         let (world, now) = (&self.world, self.world.now());
         self.effects.resolve(|expected| match *expected {

@@ -100,7 +100,7 @@ impl Run {
                 | ProcessAction::CrashAt(nodes, point)
                 | ProcessAction::Ignore(nodes, point),
             ) if is_read(point) && any_real(self.select_all(nodes)) => Some("a fault at a read"),
-            Action::Client(ClientAction::MeetBug)
+            Action::Client(ClientAction::INJECT_EXCEPTION)
                 if any_real(self.leader().into_iter().collect()) =>
             {
                 Some("an injected error of the controller")
@@ -114,7 +114,7 @@ impl Run {
     }
 
     fn start_needs_model(&self, id: NodeId, release: Release) -> Option<&'static str> {
-        let (spec, machine) = (self.setting(), self.machine(id)?);
+        let (spec, machine) = (self.spec(), self.machine(id)?);
         let is_read = |fault: &world::DiskFault| {
             fault
                 .operation

@@ -2,7 +2,7 @@
 
 use invariants::Observed;
 use invariants::controller_model::ControllerState;
-use invariants::inspection::{ActiveController, Inspection, Reply};
+use invariants::inspection::{ActiveController, Inspection, ObservedResponse};
 use invariants::observation::AdminOutcome;
 use node::{NodeView, Thread};
 use quorum_controller::ControllerRequest;
@@ -67,7 +67,7 @@ impl Run {
         });
         let possible = possible
             .iter()
-            .map(|change| (change, Some(AdminOutcome::SaysNothing)));
+            .map(|change| (change, Some(AdminOutcome::INCONCLUSIVE)));
         // A validate-only change must never be applied, so it counts as refused.
         let single = single.iter().map(|(change, execution)| {
             (
@@ -102,7 +102,7 @@ impl Run {
         let request = normalized.as_ref().filter(|request| {
             !matches!(
                 request,
-                ControllerRequest::MeetBug | ControllerRequest::UnregisterController(_)
+                &&ControllerRequest::INJECT_EXCEPTION | ControllerRequest::UnregisterController(_)
             )
         });
         let (now, number) = (self.now(), self.world.next_request_number());
@@ -123,7 +123,7 @@ impl Run {
             &Inspection::Sent {
                 number,
                 request,
-                idle,
+                idle_controller: idle,
             },
         );
         self.world.send_admin_request(id, admin_request)
@@ -150,7 +150,7 @@ impl Run {
         let nodes = self.world.machines().filter_map(Machine::last_process);
         let inspection = Inspection::Received {
             number,
-            reply: reply.map(|(outcome, (_, controller))| Reply {
+            response: reply.map(|(outcome, (_, controller))| ObservedResponse {
                 command,
                 outcome,
                 controller,
@@ -183,7 +183,7 @@ impl Run {
         let mut answer = classify_response(admin_response);
         if answer == AdminOutcome::Refused && self.spec.has_auto_join() {
             // An auto-joining controller may have requested the same change, so a refusal is inconclusive.
-            answer = AdminOutcome::SaysNothing;
+            answer = AdminOutcome::INCONCLUSIVE;
         }
         self.observer
             .check(now, node, Observed::Answered { number, answer });

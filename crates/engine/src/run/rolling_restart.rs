@@ -49,9 +49,8 @@ impl RollingRestart {
 
     /// The condition to await before stopping `next`: the other running brokers are in their ISRs. `None` if the condition already holds,
     /// or if no broker runs on `next`.
-    #[deprecated = "RENAME pending_isr_condition"]
-    pub fn lagging_brokers(run: &Run, next: NodeId) -> Option<Condition> {
-        let brokers = run.setting().brokers.iter().copied();
+    pub fn pending_isr_condition(run: &Run, next: NodeId) -> Option<Condition> {
+        let brokers = run.spec().brokers.iter().copied();
         let running: Vec<NodeId> = brokers.filter(|id| run.is_up(*id)).collect();
         let others = Nodes::from_ids(running.iter().copied().filter(|id| *id != next));
         let in_sync = Condition::from(Fact::InIsr(others));

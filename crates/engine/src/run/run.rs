@@ -225,7 +225,7 @@ impl Run {
             .iter()
             .map(|release| self.spec.rules(*release))
             .collect();
-        readers.dedup_by_key(|rules| (rules.features.line, image::Dialect::of(rules)));
+        readers.dedup_by_key(|rules| (rules.features.line, image::Dialect::from_rules(rules)));
         self.observer.audit(&self.world, &readers);
     }
 
@@ -356,8 +356,7 @@ impl Run {
     }
 
     /// The specification of the cluster.
-    #[deprecated = "RENAME spec"]
-    pub fn setting(&self) -> &ClusterSpec {
+    pub fn spec(&self) -> &ClusterSpec {
         &self.spec
     }
 

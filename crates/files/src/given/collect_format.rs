@@ -8,7 +8,7 @@ use disk::tree::SkippedEntry;
 use raft_log::SegmentOffsets;
 use serde::{Deserialize, Serialize};
 
-use crate::segment_end::UnreadReason;
+use crate::segment_end::UnreadableReason;
 
 pub(super) const VERSION: u64 = 1;
 /// The first member, which holds the version as a decimal number.
@@ -122,11 +122,11 @@ pub(super) enum Log {
         #[serde(default)]
         samples: Vec<((i64, i32), u16)>,
     },
-    Unknown(UnreadReason),
+    Unknown(UnreadableReason),
 }
 
-impl From<Result<SegmentOffsets, UnreadReason>> for Log {
-    fn from(summary: Result<SegmentOffsets, UnreadReason>) -> Self {
+impl From<Result<SegmentOffsets, UnreadableReason>> for Log {
+    fn from(summary: Result<SegmentOffsets, UnreadableReason>) -> Self {
         summary.map_or_else(Log::Unknown, |summary| Log::Known {
             offsets: summary.offsets,
             gaps: summary.gaps,
@@ -140,7 +140,7 @@ impl From<Result<SegmentOffsets, UnreadReason>> for Log {
     }
 }
 
-impl From<Log> for Result<SegmentOffsets, UnreadReason> {
+impl From<Log> for Result<SegmentOffsets, UnreadableReason> {
     fn from(log: Log) -> Self {
         match log {
             Log::Unknown(reason) => Err(reason),

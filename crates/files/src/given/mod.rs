@@ -36,7 +36,7 @@ use records::NodeId;
 use releases::Rules;
 use scenario::limits::MAX_NODES;
 use scenario::moment;
-use storage_tool::Draws as _;
+use storage_tool::ValueSource as _;
 use terminal::{CommandError, Console, Diagnosis};
 
 pub use self::container::image::Image;

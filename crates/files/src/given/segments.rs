@@ -12,20 +12,20 @@ use world::ScannedDirectory;
 use super::container::mounts::Mount;
 use super::directories::Directories;
 use crate::archive;
-use crate::segment_end::{self, SegmentEnd, UnreadReason};
+use crate::segment_end::{self, SegmentEnd, UnreadableReason};
 use crate::topic_data::is_partition_file_name;
 
 /// The summaries of a node's partition folders, by path.
 #[derive(Default)]
 pub(super) struct Summaries {
     pub(super) known: BTreeMap<String, SegmentOffsets>,
-    pub(super) unreadable: BTreeMap<String, UnreadReason>,
+    pub(super) unreadable: BTreeMap<String, UnreadableReason>,
 }
 
 impl Summaries {
     /// Sorts the folders by result. If the node has no segment files at all, they were probably not copied, so no offsets are kept.
     fn new(
-        folders: impl Iterator<Item = (String, Result<SegmentOffsets, UnreadReason>)>,
+        folders: impl Iterator<Item = (String, Result<SegmentOffsets, UnreadableReason>)>,
         has_segments: bool,
     ) -> Self {
         let mut summaries = Summaries::default();
@@ -54,7 +54,7 @@ pub(super) struct PartitionFiles {
     /// Whether the folder, its topic id or its leader epochs could not be read.
     pub(super) has_unreadable_file: bool,
     /// The scan result of each segment, by base offset. The results are filled in after the directory walk.
-    segments: BTreeMap<i64, Result<SegmentEnd, UnreadReason>>,
+    segments: BTreeMap<i64, Result<SegmentEnd, UnreadableReason>>,
     /// An index or a producer snapshot shows that the folder was copied completely.
     has_index_or_snapshot: bool,
     producer_snapshot_offset: i64,
@@ -164,7 +164,8 @@ impl PartitionFiles {
             .map(|(offset, extension)| (offset.parse::<i64>(), extension))
         {
             Some((Ok(base @ 0..), "log")) => {
-                self.segments.insert(base, Err(UnreadReason::Unreadable));
+                self.segments
+                    .insert(base, Err(UnreadableReason::Unreadable));
             }
             Some((Ok(offset), "snapshot")) => {
                 self.producer_snapshot_offset = self.producer_snapshot_offset.max(offset);
@@ -198,16 +199,16 @@ impl PartitionFiles {
     }
 
     /// The folder's offsets; `None` if the folder has no partition files.
-    pub(super) fn summary(&self) -> Option<Result<SegmentOffsets, UnreadReason>> {
+    pub(super) fn summary(&self) -> Option<Result<SegmentOffsets, UnreadableReason>> {
         (self.has_files || self.has_unreadable_file).then(|| self.offsets())
     }
 
-    fn offsets(&self) -> Result<SegmentOffsets, UnreadReason> {
+    fn offsets(&self) -> Result<SegmentOffsets, UnreadableReason> {
         if self.has_unreadable_file {
-            return Err(UnreadReason::Unreadable);
+            return Err(UnreadableReason::Unreadable);
         }
         if self.has_swap_file {
-            return Err(UnreadReason::SwapFile);
+            return Err(UnreadableReason::SwapFile);
         }
         let first = self.segments.keys().next().copied().unwrap_or(0);
         let last = self
@@ -215,7 +216,7 @@ impl PartitionFiles {
             .values()
             .try_fold(SegmentEnd::default(), |_, end| *end)?;
         if last.has_wrong_index {
-            return Err(UnreadReason::WrongIndex);
+            return Err(UnreadableReason::WrongIndex);
         }
         let mut offsets = SegmentOffsets::from(first..last.offset);
         let pairs = self.segments.values().zip(self.segments.keys().skip(1));

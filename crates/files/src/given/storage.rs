@@ -6,7 +6,9 @@ use config::meta_properties::{self, MetaProperties};
 use config::{ProcessRole, ServerConfig};
 use determinism::Rng;
 use disk::{Disk as _, path};
-use storage_tool::{AlreadyFormatted, Draws as _, FormatRequest, QuorumFlag, SeededDraws, plan};
+use storage_tool::{
+    AlreadyFormatted, FormatRequest, QuorumFlag, SeededValues, ValueSource as _, plan,
+};
 use world::SimDisk;
 
 use super::container::bitnami;
@@ -28,7 +30,7 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
         .iter()
         .find_map(from_image)
         .unwrap_or_else(|| NEW_CLUSTER_ID.to_owned());
-    let mut random = SeededDraws::new(Rng::from_seed(u64::MAX), 0);
+    let mut random = SeededValues::new(Rng::from_seed(u64::MAX), 0);
     let voter = |(source, config): &(&mut NodeSource, &ServerConfig)| {
         let unadvertised = config.release.rules().config.unadvertised_controller;
         let listener = config
@@ -95,7 +97,7 @@ pub(super) fn format(
         Some((dir.as_str(), meta.ok().and_then(|meta| meta.cluster_id)))
     });
     let stored: Vec<(&str, Option<String>)> = stored.collect();
-    let mut random = SeededDraws::new(Rng::from_seed(config.node_id.0 as u64), clock_ms);
+    let mut random = SeededValues::new(Rng::from_seed(config.node_id.0 as u64), clock_ms);
     let id = cluster_id(source, &stored)?.unwrap_or_else(|| random.directory_id("").to_string());
     let ignores_formatted = matches!(image, None | Some(Image::Bitnami));
     if stored.len() == dirs.len() || !stored.is_empty() && !ignores_formatted {

@@ -23,7 +23,7 @@ use super::not_checked::UncheckedInput;
 use super::segments::SegmentCollector;
 use super::setting::Setting;
 use super::{entry_point, formats, validation};
-use crate::segment_end::UnreadReason;
+use crate::segment_end::UnreadableReason;
 
 // Aliases for backward compatibility.
 #[doc(hidden)]
@@ -36,8 +36,7 @@ pub struct InputNode {
     /// The offsets in the segments of each partition folder, by its path, as far as the input contains them.
     pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
     /// The partition folders whose offsets could not be determined, with the reasons.
-    #[deprecated = "RENAME unreadable_folders"]
-    pub unread_folders: BTreeMap<String, UnreadReason>,
+    pub unreadable_folders: BTreeMap<String, UnreadableReason>,
     /// Set if its directories come from an archive of `collect`.
     pub collection: Option<Collection>,
     /// The node's initial files, before any entry point or start script has run.
@@ -112,7 +111,7 @@ impl InputNode {
             config_path: source.file.clone(),
             loaded,
             segments: summaries.known,
-            unread_folders: summaries.unreadable,
+            unreadable_folders: summaries.unreadable,
             collection: directories.archive().map(CollectArchive::collection),
             found: initial_files,
             has_links,

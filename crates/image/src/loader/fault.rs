@@ -11,6 +11,11 @@ pub enum FaultPolicy {
     Logged,
 }
 
+impl FaultPolicy {
+    /// The standard name of [`Self::EndsProcess`].
+    pub const FATAL: Self = Self::EndsProcess;
+}
+
 /// Why metadata could not be loaded or published.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LoadingFault {

@@ -71,7 +71,7 @@ impl Loader {
             config,
             rules: rules.loader.clone(),
             safeguards: rules.safeguards.clone(),
-            dialect: Dialect::of(rules),
+            dialect: Dialect::from_rules(rules),
             queue: VecDeque::new(),
             batches: BatchLoader::new(rules),
             image: MetadataImage::empty(),
@@ -175,7 +175,7 @@ impl Loader {
     fn handle_fault(&mut self, fault: LoadingFault) -> Result<(), LoadingFault> {
         self.cache.detach();
         match self.config.fault_policy {
-            FaultPolicy::EndsProcess => {
+            FaultPolicy::FATAL => {
                 self.closed = true;
                 self.queue.clear();
                 Err(fault)
@@ -232,7 +232,7 @@ impl Loader {
     ) -> Result<&'a [Batch], LoadingFault> {
         let mut rest = commit;
         // Only loaders with fatal faults use the cache. Other loaders can stop mid-batch and continue, which is not cacheable.
-        while self.config.fault_policy == FaultPolicy::EndsProcess
+        while self.config.fault_policy == FaultPolicy::FATAL
             && let Some((count, bytes)) = self.cache.shared_prefix(rest)
         {
             // The flush between commits also changes the state, so the key includes whether the batches start a commit.
@@ -264,7 +264,7 @@ impl Loader {
         let policy = self.config.fault_policy;
         let mut logged_faults = Vec::new();
         let mut on_fault = |fault| match policy {
-            FaultPolicy::EndsProcess => Err(fault),
+            FaultPolicy::FATAL => Err(fault),
             FaultPolicy::Logged => {
                 logged_faults.push(fault);
                 Ok(())
@@ -274,16 +274,17 @@ impl Loader {
         let dialect = self.dialect;
         let mut outcome = Ok(());
         for batch in uncached_batches {
-            let records = match decode_records_cached(batch, Schemas::of(dialect.features)) {
-                Ok(records) => records,
-                Err(error) => {
-                    outcome = Err(LoadingFault::UnreadableBatch {
-                        image_offset: self.provenance.last_contained_offset,
-                        reason: error.to_string(),
-                    });
-                    break;
-                }
-            };
+            let records =
+                match decode_records_cached(batch, Schemas::for_features(dialect.features)) {
+                    Ok(records) => records,
+                    Err(error) => {
+                        outcome = Err(LoadingFault::UnreadableBatch {
+                            image_offset: self.provenance.last_contained_offset,
+                            reason: error.to_string(),
+                        });
+                        break;
+                    }
+                };
             let mut publish = |loader: &BatchLoader, publication| {
                 self.maybe_publish(now, loader.has_seen_record(), publication, raft)
             };

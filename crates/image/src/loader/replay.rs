@@ -59,7 +59,7 @@ impl LoadedSnapshot {
         let mut apply_all = || {
             let mut index = 0;
             let mut batches = SnapshotRecords::new(reader, safeguards);
-            batches.schemas = Schemas::of(dialect.features);
+            batches.schemas = Schemas::for_features(dialect.features);
             for batch in batches.by_ref() {
                 let (_, records) = batch.map_err(|error| unreadable(error.to_string()))?;
                 for record in records {
@@ -70,7 +70,7 @@ impl LoadedSnapshot {
                             reason,
                         };
                         match policy {
-                            FaultPolicy::EndsProcess => return Err(fault),
+                            FaultPolicy::FATAL => return Err(fault),
                             FaultPolicy::Logged => logged_faults.push(fault),
                         }
                     }

@@ -9,7 +9,7 @@ use releases::Release;
 #[test]
 fn the_directories_of_a_broker_are_sorted_as_signed_numbers() {
     let mut image = MetadataImage::empty();
-    let dialect = Dialect::of(&Release::V4_4_0.rules());
+    let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
     let mut apply = |record| {
         image
             .apply(&record, &dialect, &mut Delta::default())

@@ -230,7 +230,7 @@ proptest! {
     #[test]
     fn an_image_round_trips_through_its_snapshot(records in proptest::collection::vec(any_record(), 0..60)) {
         for (release, level) in [(Release::V3_9_2, 21), (Release::V4_0_2, 25), (Release::V4_4_0, 33)] {
-            let dialect = Dialect::of(&release.rules());
+            let dialect = Dialect::from_rules(&release.rules());
             let mut log = vec![feature_record("metadata.version", level)];
             log.extend(records.iter().cloned());
             let image = replay(&dialect, &log);
@@ -257,7 +257,7 @@ proptest! {
     fn the_incremental_hash_matches_the_content(
         records in proptest::collection::vec(any_record(), 0..60),
     ) {
-        let dialect = Dialect::of(&Release::V4_4_0.rules());
+        let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
         let feature_records = [feature_record("metadata.version", 33), feature_record("eligible.leader.replicas.version", 1)];
         let image = replay(&dialect, &[&records[..], &feature_records].concat());
         let version = image.features().metadata_version().unwrap();
@@ -272,7 +272,7 @@ proptest! {
 
 #[test]
 fn different_entries_have_different_hashes() {
-    let dialect = Dialect::of(&Release::V4_4_0.rules());
+    let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
     let hash = |records: &[VersionedRecord]| replay(&dialect, records).hash();
     let a = feature_record("transaction.version", 1);
     let b = feature_record("transaction.version", 2);
@@ -292,7 +292,7 @@ fn different_entries_have_different_hashes() {
 
 #[test]
 fn invalid_records_are_rejected_as_in_kafka() {
-    let dialect = Dialect::of(&Release::V4_4_0.rules());
+    let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
     let apply_error = |record: VersionedRecord| {
         MetadataImage::empty()
             .apply(&record, &dialect, &mut Delta::default())
@@ -356,7 +356,7 @@ fn kraft_version_and_the_migration_state_are_kept_by_3_9_only() {
         (Release::V4_4_0, 0, 0),
     ] {
         let rules = release.rules();
-        let image = replay(&Dialect::of(&rules), &records);
+        let image = replay(&Dialect::from_rules(&rules), &records);
         assert_eq!(image.features().level("kraft.version"), level, "{release}");
         assert_eq!(
             image.features().zk_migration_state(),
@@ -368,7 +368,7 @@ fn kraft_version_and_the_migration_state_are_kept_by_3_9_only() {
 
 #[test]
 fn snapshots_of_3_9_include_the_migration_state_if_supported() {
-    let dialect = Dialect::of(&Release::V3_9_2.rules());
+    let dialect = Dialect::from_rules(&Release::V3_9_2.rules());
     let names = |level: i16| -> Vec<&'static str> {
         let image = replay(&dialect, &[feature_record("metadata.version", level)]);
         let records = image
@@ -383,7 +383,7 @@ fn snapshots_of_3_9_include_the_migration_state_if_supported() {
 
 #[test]
 fn snapshot_feature_order_matches_kafka() {
-    let dialect = Dialect::of(&Release::V4_4_0.rules());
+    let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
     let features = [
         ("metadata.version", 33),
         ("eligible.leader.replicas.version", 1),

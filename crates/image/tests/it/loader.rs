@@ -34,7 +34,7 @@ impl Fixture {
     }
 
     fn controller(release: Release) -> Self {
-        Self::new(release, FaultPolicy::EndsProcess)
+        Self::new(release, FaultPolicy::FATAL)
     }
 
     /// A 4.4 controller that has published its first image, at offset 0.
@@ -380,7 +380,7 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
         image
             .features()
             .metadata_version()
-            .map(|version| image.snapshot_records(version, &image::Dialect::of(rules)))
+            .map(|version| image.snapshot_records(version, &image::Dialect::from_rules(rules)))
     });
     model == kafka
 }

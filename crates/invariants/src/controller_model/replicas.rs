@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
-    AlterPartition, AlterPartitionForm, AssignReplicas, ElectLeaders, ElectionKind, FactorChange,
-    IsrChange, PartitionState, Reassign,
+    AlterPartition, AssignReplicas, ElectLeaders, ElectionKind, IsrChange, PartitionState,
+    Reassign, ReplicationFactorChange, TopicAddressing,
 };
 use records::Uuid;
 use records::feature::Capability;
@@ -100,7 +100,8 @@ impl<'a> RequestHandler<'a> {
                 .collect::<BTreeSet<_>>()
                 .len();
             require(
-                request.replication_factor == FactorChange::Allowed || factor == target.len(),
+                request.replication_factor == ReplicationFactorChange::Allowed
+                    || factor == target.len(),
                 ErrorCode::InvalidReplicationFactor,
             )?;
             let difference = |left: &[i32], right: &[i32]| -> BTreeSet<i32> {
@@ -172,7 +173,7 @@ impl<'a> RequestHandler<'a> {
     }
 
     pub(super) fn alter_partition(&mut self, request: &AlterPartition) -> Outcome {
-        require(request.form == AlterPartitionForm::ById, NotModelled)?;
+        require(request.form == TopicAddressing::ById, NotModelled)?;
         self.registration(request.broker, request.broker_epoch)?;
         let topic = single_item(&request.topics)?;
         let (name, proposal) = (self.topic_name(topic.id)?, single_item(&topic.partitions)?);

@@ -34,7 +34,7 @@ fn find_breach(
         for record in records {
             log.push(VersionedRecord::new(0, record));
         }
-        ControllerState::new(Time::ZERO, replay(&log, &Dialect::of(&rules)), 0)
+        ControllerState::new(Time::ZERO, replay(&log, &Dialect::from_rules(&rules)), 0)
     };
     let brokers = (1..=3).map(|broker_id| {
         RegisterBrokerRecord {

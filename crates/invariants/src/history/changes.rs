@@ -74,7 +74,7 @@ impl Changes {
         let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
-        let is_inconclusive = outcome == AdminOutcome::SaysNothing;
+        let is_inconclusive = outcome == AdminOutcome::INCONCLUSIVE;
         coverage.mark_if(!is_inconclusive);
         let change = pending.change;
         let was_committed = self.committed[pending.commits_before..].contains(&change);

@@ -4,7 +4,7 @@ use protocol::controller::{ControllerRequest, RequestError};
 
 use crate::Breach;
 use crate::controller_model::{ControllerState, Exchange, Sessions, Verdict};
-use crate::inspection::{ActiveController, Inspection, Reply};
+use crate::inspection::{ActiveController, Inspection, ObservedResponse};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Effects {
@@ -35,14 +35,14 @@ impl Effects {
             Inspection::Sent {
                 number,
                 request,
-                idle: idle_controller,
+                idle_controller,
             } => {
                 self.on_sent(number, request, idle_controller);
                 Ok(())
             }
             Inspection::Received {
                 number,
-                reply: response,
+                response,
                 is_lost,
                 highest_epoch,
             } => self.on_received(number, response, is_lost, highest_epoch),
@@ -80,7 +80,7 @@ impl Effects {
     fn on_received(
         &mut self,
         number: u32,
-        response: Option<Reply<'_>>,
+        response: Option<ObservedResponse<'_>>,
         is_lost: bool,
         highest_epoch: i32,
     ) -> Result<(), Breach> {
@@ -107,7 +107,7 @@ impl Effects {
         }
     }
 
-    fn check(&mut self, pending: &PendingRequest, response: Reply<'_>) -> Verdict {
+    fn check(&mut self, pending: &PendingRequest, response: ObservedResponse<'_>) -> Verdict {
         let after = response.controller;
         let was_idle = after.last_periodic_change < Some(pending.before.next_offset);
         if after.epoch != pending.epoch

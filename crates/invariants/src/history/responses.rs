@@ -250,7 +250,7 @@ impl Responses {
         let is_valid = match response {
             Response::Missing => return Ok(()),
             Response::Code(code)
-                if AdminOutcome::from_code(*code) == AdminOutcome::SaysNothing
+                if AdminOutcome::from_code(*code) == AdminOutcome::INCONCLUSIVE
                     || self.may_reflect_uncommitted_state(&pending.request, *code) =>
             {
                 return Ok(());

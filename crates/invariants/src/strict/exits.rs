@@ -84,7 +84,7 @@ impl Checker for NoUnexpectedError {
         }
         if let Inspection::Event {
             node,
-            claimed: Some(epoch),
+            previous_active_epoch: Some(epoch),
             has_injected_error: false,
             ..
         } = *event

@@ -115,7 +115,7 @@ impl Listing {
 
     /// Registers the feature table and new records of the jars as a [`Build`]. Returns `None` if the jars do not differ from `line`.
     pub(crate) fn declare(&self, line: Line) -> Result<Option<&'static Build>, DriverError> {
-        let published = FeatureTable::of(line);
+        let published = FeatureTable::for_line(line);
         let (features, records) = (self.table(published), self.new_records(line)?);
         Ok((features != *published || !records.is_empty())
             .then(|| Build::declare(features, records)))

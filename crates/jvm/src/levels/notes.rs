@@ -4,7 +4,7 @@ use records::build::Build;
 use records::feature::{FeatureTable, UnstableFeatureVersions};
 
 pub(crate) fn notes(build: &Build) -> Vec<String> {
-    let (actual, published) = (&build.features, FeatureTable::of(build.features.line));
+    let (actual, published) = (&build.features, FeatureTable::for_line(build.features.line));
     let [stable, published_stable] = [actual, published]
         .map(|table| table.supported_features(UnstableFeatureVersions::Disabled));
     let [all, published_all] =

@@ -51,7 +51,9 @@ fn prototype() -> Release {
 }
 
 fn decode(bytes: &[u8]) -> Option<VersionedRecord> {
-    Schemas::of(prototype().features()).decode(bytes).ok()
+    Schemas::for_features(prototype().features())
+        .decode(bytes)
+        .ok()
 }
 
 fn feature(name: &str, feature_level: i16) -> Vec<u8> {
@@ -284,7 +286,7 @@ fn image_checks_resume_once_an_active_controller_shows_an_unknown_record_is_iner
     correct_image
         .apply(
             &decode(&version).unwrap(),
-            &Dialect::of(&rules),
+            &Dialect::from_rules(&rules),
             &mut Delta::default(),
         )
         .unwrap();

@@ -13,7 +13,7 @@ pub fn paths() -> Paths {
 
 /// Generates paths of which most contain one step that Kafka's documentation does not support.
 pub fn any_paths() -> Paths {
-    Paths(Scope::Beyond)
+    Paths(Scope::WITH_UNSUPPORTED)
 }
 
 /// Generates supported paths of clusters with brokers or combined nodes, in both roll orders.

@@ -4,7 +4,7 @@ use determinism::Time;
 use disk::{Disk, DiskError};
 use image::{LoadingFault, MetadataImage};
 use protocol::controller::{
-    AlterPartition, AlterPartitionForm, AssignReplicas, BrokerRegistration, Endpoint,
+    AlterPartition, AssignReplicas, BrokerRegistration, Endpoint, TopicAddressing,
 };
 use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::feature::{Capability, FeatureTable, UnstableFeatureVersions, VersionRange};
@@ -379,7 +379,7 @@ impl Broker {
             ControllerRequest::AlterPartition(AlterPartition {
                 broker,
                 broker_epoch,
-                form: AlterPartitionForm::ById,
+                form: TopicAddressing::ById,
                 topics,
             })
         } else {

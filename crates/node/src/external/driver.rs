@@ -68,8 +68,7 @@ pub struct CommandContext {
 /// A call of the storage tool.
 #[derive(Clone, Debug)]
 pub struct FormatCommand<'a> {
-    #[deprecated = "RENAME context"]
-    pub moment: CommandContext,
+    pub context: CommandContext,
     pub properties: &'a BTreeMap<String, String>,
     /// The directories that the properties name.
     pub directories: Vec<String>,
@@ -82,8 +81,7 @@ pub struct FormatCommand<'a> {
 /// The command that starts a process.
 #[derive(Clone, Debug)]
 pub struct StartCommand<'a> {
-    #[deprecated = "RENAME context"]
-    pub moment: CommandContext,
+    pub context: CommandContext,
     pub properties: &'a BTreeMap<String, String>,
     /// The directories that the properties name.
     pub directories: Vec<String>,
@@ -98,8 +96,7 @@ pub struct StartCommand<'a> {
 /// The command that runs one event of a thread.
 #[derive(Clone, Debug)]
 pub struct Step {
-    #[deprecated = "RENAME context"]
-    pub moment: CommandContext,
+    pub context: CommandContext,
     pub thread: Thread,
     pub input: Option<Input>,
 }

@@ -98,7 +98,7 @@ impl ExternalNode {
             server.effective_advertised_controller_listeners(rules.config.unadvertised_controller);
         let newest_version = |api: Api| Some((api.code(), version_between(api, &rules, &rules)?));
         let command = StartCommand {
-            moment: CommandContext {
+            context: CommandContext {
                 now,
                 wall_ms: start.wall_clock.millis(now),
                 seed: seeds.next_u64(),
@@ -174,7 +174,7 @@ impl ExternalNode {
             self.steps += 1;
             guard.0 = self.steps;
             let step = Step {
-                moment: context,
+                context,
                 thread,
                 input,
             };

@@ -157,7 +157,7 @@ pub(super) fn decode_image(
     metadata: &Metadata,
     rules: &Rules,
 ) -> Result<MetadataImage, DriverError> {
-    let (mut image, dialect) = (MetadataImage::empty(), Dialect::of(rules));
+    let (mut image, dialect) = (MetadataImage::empty(), Dialect::from_rules(rules));
     for record in decode_records(&metadata.records)? {
         if metadata.has_version || record.record.metadata_version().is_none() {
             let result = image.apply(&record, &dialect, &mut Delta::default());

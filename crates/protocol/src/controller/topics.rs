@@ -160,8 +160,7 @@ pub enum ElectionKind {
 
 /// How a request identifies its topics; this depends on its version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME TopicAddressing"]
-pub enum AlterPartitionForm {
+pub enum TopicAddressing {
     /// By name (versions 0 and 1).
     ByName,
     ById,
@@ -174,7 +173,7 @@ pub struct AlterPartition {
     /// The epoch of the broker's registration.
     pub broker_epoch: i64,
     /// Whether topics are identified by name or by id.
-    pub form: AlterPartitionForm,
+    pub form: TopicAddressing,
     pub topics: Vec<AlteredTopic>,
 }
 
@@ -235,15 +234,14 @@ pub(super) type PartitionsById = (Uuid, Vec<i32>);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reassign {
     /// Whether the number of replicas can change.
-    pub replication_factor: FactorChange,
+    pub replication_factor: ReplicationFactorChange,
     /// For each topic, its partitions with their new replicas; `None` cancels a reassignment.
     pub topics: Vec<(String, Vec<ReassignmentTarget>)>,
 }
 
 /// Whether a reassignment can change the number of replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME ReplicationFactorChange"]
-pub enum FactorChange {
+pub enum ReplicationFactorChange {
     Allowed,
     /// The number of replicas cannot change (4.1 and later).
     Refused,

@@ -14,7 +14,7 @@
 //! and ignored when read.
 //!
 //! Overview: [`Api`], [`Kind`], [`Message`]; [`version_for`]; [`encode`], [`decode`] and their `_with_unknown_tags`
-//! variants; [`frame`] (headers and sizes); [`visit`] and [`visit_message`] (named fields); [`as_sent`] (how a server changes
+//! variants; [`frame`] (headers and sizes); [`visit`] and [`visit_message`] (named fields); [`apply_server_rewrites`] (how a server changes
 //! a response before sending it). Internal: `codec` (the type for each API and side).
 //!
 //! ```
@@ -64,7 +64,7 @@ pub use codec::{
 };
 pub use error::{DecodeError, EncodeError};
 pub use message::Message;
-pub use sent::as_sent;
+pub use sent::apply_server_rewrites;
 pub use unknown::UnknownTaggedFields;
 pub use version::{version_between, version_for};
 

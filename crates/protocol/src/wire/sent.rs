@@ -8,8 +8,7 @@ use crate::message::{Errors, FetchSnapshotResponse, Response};
 /// Source: `handleFetchSnapshotRequest` in `4.4:raft/…/KafkaRaftClient.java`, `handleRaftRequest` in
 /// `4.4:core/…/ControllerApis.scala`. For a missing checkpoint, real 3.9.2 and 4.4.0 controllers
 /// respond with `00000007 00 00000000 ffff 01 00`.
-#[deprecated = "RENAME apply_server_rewrites"]
-pub fn as_sent(response: Response) -> Response {
+pub fn apply_server_rewrites(response: Response) -> Response {
     match response {
         Response::FetchSnapshot(FetchSnapshotResponse {
             partition: Some(partition),

@@ -39,13 +39,13 @@ pub(crate) fn requests() -> Vec<ControllerRequest> {
             values: vec![("retention.ms".to_owned(), "1".to_owned())],
         }),
         ControllerRequest::Reassign(Reassign {
-            replication_factor: FactorChange::Refused,
+            replication_factor: ReplicationFactorChange::Refused,
             topics: vec![(name(), vec![(0, None), (1, Some(vec![11, 12]))])],
         }),
         ControllerRequest::AlterPartition(AlterPartition {
             broker: 11,
             broker_epoch: 5,
-            form: AlterPartitionForm::ById,
+            form: TopicAddressing::ById,
             topics: vec![AlteredTopic {
                 name: String::new(),
                 id,

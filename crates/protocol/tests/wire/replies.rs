@@ -85,7 +85,7 @@ fn for_version(mut request: ControllerRequest, version: i16) -> ControllerReques
     match (&mut request, version) {
         (Req::CreateConfiguredTopics(body), 0) => body.execution = Execution::Apply,
         (Req::ElectLeaders(body), 0) => body.kind = ElectionKind::Preferred,
-        (Req::Reassign(body), 0) => body.replication_factor = FactorChange::Allowed,
+        (Req::Reassign(body), 0) => body.replication_factor = ReplicationFactorChange::Allowed,
         (Req::BrokerHeartbeat(body), 0) => body.offline_log_dirs.clear(),
         (Req::CreateAcls(body), 0) => body[0].pattern_type = 3,
         (Req::DeleteAcls(body), 0) => body[0].pattern_type = 3,
@@ -94,7 +94,7 @@ fn for_version(mut request: ControllerRequest, version: i16) -> ControllerReques
             body.updates[0].upgrade_type = UpgradeType::Upgrade;
         }
         (Req::AlterPartition(body), 0 | 1) => {
-            body.form = AlterPartitionForm::ByName;
+            body.form = TopicAddressing::ByName;
             "orders".clone_into(&mut body.topics[0].name);
             body.topics[0].partitions[0].recovery_state = 0;
         }

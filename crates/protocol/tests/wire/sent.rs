@@ -1,6 +1,6 @@
 use bytes::Bytes;
 use protocol::message::{Errors, FetchSnapshotPartitionResponse, FetchSnapshotResponse, Response};
-use protocol::wire::{self, Message, as_sent};
+use protocol::wire::{self, Message, apply_server_rewrites};
 use records::OffsetAndEpoch;
 
 fn response(error_code: Errors) -> Response {
@@ -22,10 +22,10 @@ fn response(error_code: Errors) -> Response {
 
 #[test]
 fn fetch_snapshot_partition_errors_are_sent_as_server_errors() {
-    let sent = as_sent(response(Errors::SNAPSHOT_NOT_FOUND));
+    let sent = apply_server_rewrites(response(Errors::SNAPSHOT_NOT_FOUND));
     let bytes = wire::encode(&Message::Response(sent), 1).unwrap();
     // A real controller responded with the same bytes.
     assert_eq!(bytes[..], [0, 0, 0, 0, 0xff, 0xff, 1, 0]);
     let success = response(Errors::NONE);
-    assert_eq!(as_sent(success.clone()), success);
+    assert_eq!(apply_server_rewrites(success.clone()), success);
 }

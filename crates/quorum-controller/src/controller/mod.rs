@@ -28,7 +28,7 @@ use crate::config::ControllerConfig;
 use crate::control_state::ControlState;
 use crate::deferred_events::DeferredEvents;
 use crate::event_queue::{EventQueue, Rejected};
-use crate::fault::{CountedFault, FatalFault};
+use crate::fault::{FatalFault, NonFatalFault};
 use crate::heartbeats::Heartbeats;
 use crate::offset_control::OffsetControl;
 use crate::periodic_task::{PeriodicTask, TaskSchedule};
@@ -65,7 +65,7 @@ pub struct Controller {
     has_ever_replayed: bool,
     replies: VecDeque<Reply>,
     activations: Vec<Activation>,
-    faults: Vec<CountedFault>,
+    faults: Vec<NonFatalFault>,
     survived_faults: Vec<FatalFault>,
     warnings: Vec<String>,
     next_request: u64,
@@ -88,7 +88,7 @@ impl Controller {
     ) -> Self {
         let rules = rules.into();
         Controller {
-            dialect: Dialect::of(&rules),
+            dialect: Dialect::from_rules(&rules),
             bootstrap,
             queue: EventQueue::default(),
             offsets: OffsetControl::new(
@@ -208,7 +208,7 @@ impl Controller {
         let kind = event.kind();
         match (self.run(now, event, raft), self.config.fatal_faults) {
             (Ok(()), _) => Ok(kind),
-            (Err(fault), FaultPolicy::EndsProcess) => {
+            (Err(fault), FaultPolicy::FATAL) => {
                 tracing::error!("meets a fatal fault: {fault}");
                 self.halted = true;
                 Err(fault)
@@ -241,7 +241,7 @@ impl Controller {
         &self.activations
     }
 
-    pub fn faults(&self) -> &[CountedFault] {
+    pub fn faults(&self) -> &[NonFatalFault] {
         &self.faults
     }
 
@@ -404,7 +404,7 @@ impl Controller {
 
     fn record_non_fatal_fault(&mut self, event: &str, text: String) {
         tracing::warn!(event, "counts a fault: {text}");
-        self.faults.push(CountedFault {
+        self.faults.push(NonFatalFault {
             event: event.to_owned(),
             text,
         });

@@ -242,7 +242,7 @@ impl Controller {
                 done(ControllerResult::atomic(records.clone()))
             }
             // Fault injection: simulates an unexpected exception in the event handler.
-            ControllerRequest::MeetBug => {
+            &ControllerRequest::INJECT_EXCEPTION => {
                 let text = "the controller meets a bug".to_owned();
                 return Err(WriteFailure::Unexpected(text));
             }

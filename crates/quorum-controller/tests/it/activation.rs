@@ -2,7 +2,7 @@
 
 use listener::Event;
 use quorum_controller::{
-    ActivationRefusal, Atomicity, ControllerConfig, LogContent, ZkMigrationConfig,
+    ActivationError, Atomicity, ControllerConfig, LogContent, ZkMigrationConfig,
 };
 use records::metadata::{
     MetadataRecord, NoOpRecord, UserScramCredentialRecord, VersionedRecord, ZkMigrationStateRecord,
@@ -15,7 +15,7 @@ use crate::support::{
 };
 
 fn rejects_migration(env: &mut TestEnv) -> bool {
-    matches!(activation_error(env), ActivationRefusal::ZkMigration(_))
+    matches!(activation_error(env), ActivationError::ZkMigration(_))
 }
 
 fn activate(release: Release, records: Vec<VersionedRecord>) -> TestEnv {

@@ -4,7 +4,7 @@
 use image::feature_record;
 use listener::Event;
 use quorum_controller::{
-    ActivationRefusal, BootstrapMetadata, BootstrapRefusal, Controller, FatalFault,
+    ActivationError, BootstrapError, BootstrapMetadata, Controller, FatalFault,
 };
 use records::metadata::{UserScramCredentialRecord, VersionedRecord};
 use releases::Release;
@@ -116,16 +116,16 @@ fn levels_are_refused_at_start_or_at_activation() {
     // a known level.
     assert!(matches!(
         at_start(Release::V3_9_2, 3),
-        Err(BootstrapRefusal::BelowMinimum { .. })
+        Err(BootstrapError::BelowMinimum { .. })
     ));
     assert!(matches!(
         at_start(Release::V3_9_2, 25),
-        Err(BootstrapRefusal::UnknownLevel { .. })
+        Err(BootstrapError::UnknownLevel { .. })
     ));
     assert!(at_start(Release::V3_9_2, 4).is_ok());
     assert!(matches!(
         at_start(Release::V4_0_0, 4),
-        Err(BootstrapRefusal::UnknownLevel { .. })
+        Err(BootstrapError::UnknownLevel { .. })
     ));
     let text = at_start(Release::V4_0_0, 27).unwrap_err().to_string();
     assert!(
@@ -140,7 +140,7 @@ fn levels_are_refused_at_start_or_at_activation() {
     ] {
         let mut env = TestEnv::new(release, vec![version(level)]);
         assert!(
-            matches!(activation_error(&mut env), ActivationRefusal::Bootstrap(_)),
+            matches!(activation_error(&mut env), ActivationError::Bootstrap(_)),
             "{release}"
         );
         let mut env = TestEnv::new(release, vec![version(level)]);
@@ -184,7 +184,7 @@ fn records_without_a_version_are_refused() {
         );
         assert!(matches!(
             refusal,
-            Err(BootstrapRefusal::NoMetadataVersion { records: 1, .. })
+            Err(BootstrapError::NoMetadataVersion { records: 1, .. })
         ));
     }
 }

@@ -35,7 +35,7 @@ fn publication(release: Release, records: &[VersionedRecord]) -> Publication {
     let (mut image, mut delta) = (MetadataImage::empty(), Delta::default());
     for record in records {
         image
-            .apply(record, &Dialect::of(&rules), &mut delta)
+            .apply(record, &Dialect::from_rules(&rules), &mut delta)
             .unwrap();
     }
     let manifest = Manifest::LogDelta {

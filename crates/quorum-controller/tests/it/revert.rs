@@ -40,7 +40,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 
 /// The reference model: applies all records in order, and rolls back aborted transactions.
 fn naive_replay(rules: &Rules, batches: &[Batch]) -> MetadataImage {
-    let dialect = Dialect::of(rules);
+    let dialect = Dialect::from_rules(rules);
     let mut image = MetadataImage::empty();
     let mut before_transaction = None;
     for batch in batches.iter().filter(|batch| !batch.is_control()) {

@@ -240,8 +240,7 @@ impl Replica {
     }
 
     /// The poll timeout and the wakeup flag of the raft thread.
-    #[deprecated = "RENAME wait_state"]
-    pub fn waiting(&self) -> WaitState {
+    pub fn wait_state(&self) -> WaitState {
         self.shared.schedule.waiting
     }
 }

@@ -88,7 +88,10 @@ impl Replica {
             draws,
             log,
             partition: PartitionState::new(static_voters, rules.safeguards.any_voters_record)
-                .with_record_support(rules.raft.voter_records, Schemas::of(rules.features)),
+                .with_record_support(
+                    rules.raft.voter_records,
+                    Schemas::for_features(rules.features),
+                ),
             requests,
             waiting_fetches: Purgatory::default(),
             uncommitted: Purgatory::default(),

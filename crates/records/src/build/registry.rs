@@ -51,8 +51,7 @@ impl Build {
     }
 
     /// The build that owns this table; `None` for the table of a published release.
-    #[deprecated = "RENAME for_features"]
-    pub fn of(features: &FeatureTable) -> Option<&'static Build> {
+    pub fn for_features(features: &FeatureTable) -> Option<&'static Build> {
         Build::all().find(|build| std::ptr::eq(&raw const build.features, features))
     }
 

@@ -20,9 +20,8 @@ pub enum Schemas {
 
 impl Schemas {
     /// The schemas of a node with these features.
-    #[deprecated = "RENAME for_features"]
-    pub fn of(features: &FeatureTable) -> Self {
-        Build::of(features).map_or(Schemas::Published, Schemas::WithBuild)
+    pub fn for_features(features: &FeatureTable) -> Self {
+        Build::for_features(features).map_or(Schemas::Published, Schemas::WithBuild)
     }
 
     fn builds(self) -> impl Iterator<Item = &'static Build> {

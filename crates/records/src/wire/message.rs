@@ -212,7 +212,7 @@ macro_rules! __message {
     (@exposure) => { $crate::wire::Exposure::Public };
     (@exposure ignorable) => { $crate::wire::Exposure::Public };
     (@exposure secret) => { $crate::wire::Exposure::Secret };
-    (@exposure hidden) => { $crate::wire::Exposure::Beside };
+    (@exposure hidden) => { $crate::wire::Exposure::HIDDEN };
 }
 
 pub use __message as message;

@@ -37,6 +37,9 @@ pub enum Exposure {
 }
 
 impl Exposure {
+    /// The standard name of [`Self::Beside`].
+    pub const HIDDEN: Self = Self::Beside;
+
     pub(super) fn secrecy(self) -> Secrecy {
         match self {
             Exposure::Secret => Secrecy::Secret,

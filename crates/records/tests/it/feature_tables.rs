@@ -27,7 +27,7 @@ fn yes_no(yes: bool) -> &'static str {
 
 /// The feature table and the level of `metadata.version` to which a row refers.
 fn entry(row: &Row, level_column: &str) -> (&'static FeatureTable, &'static MetadataVersionInfo) {
-    let table = FeatureTable::of(line(&row["branch"]));
+    let table = FeatureTable::for_line(line(&row["branch"]));
     let version = MetadataVersion(number(row, level_column));
     let info = table.metadata_version(version);
     (
@@ -40,7 +40,7 @@ fn entry(row: &Row, level_column: &str) -> (&'static FeatureTable, &'static Meta
 fn metadata_versions_match_every_row() {
     let rows = fact_table("metadata_versions.tsv");
     let level_count: usize = records::feature::Line::ALL
-        .map(|line| FeatureTable::of(line).metadata_versions.len())
+        .map(|line| FeatureTable::for_line(line).metadata_versions.len())
         .iter()
         .sum();
     assert_eq!(rows.len(), level_count);
@@ -146,7 +146,7 @@ fn limits_match_every_row() {
     let rows = fact_table("metadata_version_limits.tsv");
     assert_eq!(rows.len(), records::feature::Line::ALL.len());
     for row in &rows {
-        let table = FeatureTable::of(line(&row["branch"]));
+        let table = FeatureTable::for_line(line(&row["branch"]));
         for (column, version) in [
             ("latest_production", table.latest_production),
             ("latest_testing", table.latest_testing),
@@ -170,7 +170,7 @@ fn features_match_every_row() {
     let rows = fact_table("features.tsv");
     let mut levels_by_branch: BTreeMap<String, Vec<(String, i16)>> = BTreeMap::new();
     for row in &rows {
-        let table = FeatureTable::of(line(&row["branch"]));
+        let table = FeatureTable::for_line(line(&row["branch"]));
         let feature = table
             .feature(&row["feature"])
             .expect("the line has the feature");
@@ -216,7 +216,7 @@ fn features_match_every_row() {
         levels.push((row["feature"].clone(), level_id));
     }
     for (branch, expected) in levels_by_branch {
-        let features = FeatureTable::of(line(&branch)).features;
+        let features = FeatureTable::for_line(line(&branch)).features;
         let actual: Vec<(String, i16)> = features
             .iter()
             .flat_map(|feature| {
@@ -277,7 +277,7 @@ fn defaults_match_every_row() {
 fn version_names_resolve_as_in_the_tool() {
     use records::feature::Line::{V3_9, V4_0, V4_1, V4_4};
     let level = |line, text| {
-        FeatureTable::of(line)
+        FeatureTable::for_line(line)
             .metadata_version_named(text)
             .map(|info| info.version.0)
     };
@@ -303,7 +303,7 @@ fn version_names_resolve_as_in_the_tool() {
 #[test]
 fn supported_features_match_recorded_registrations() {
     let registered = |branch: &str, unstable| -> Vec<(&str, i16, i16)> {
-        let table = FeatureTable::of(line(branch));
+        let table = FeatureTable::for_line(line(branch));
         let supported = table.supported_features(unstable);
         supported
             .into_iter()

@@ -179,7 +179,8 @@ fn control_record_schemas_match_every_row() {
 /// The level with this name on `line`, or else on the newest line that has it.
 fn level(line: Line, name: &str) -> i16 {
     let lines = std::iter::once(line).chain(Line::ALL.into_iter().rev());
-    let mut levels = lines.filter_map(|line| FeatureTable::of(line).metadata_version_named(name));
+    let mut levels =
+        lines.filter_map(|line| FeatureTable::for_line(line).metadata_version_named(name));
     levels
         .next()
         .unwrap_or_else(|| panic!("no line knows {name}"))
@@ -202,7 +203,7 @@ fn add_expected_versions(row: &Row, expected: &mut BTreeMap<(Line, i16, RecordKi
         } else {
             level(line, &row["to_mv"])
         };
-        for info in FeatureTable::of(line).metadata_versions {
+        for info in FeatureTable::for_line(line).metadata_versions {
             let level = info.version.0;
             if (from..=to).contains(&level) {
                 let entry = expected.entry((line, level, kind)).or_insert(version);
@@ -239,7 +240,7 @@ fn written_versions_match_every_row() {
         assert_eq!(*expected.entry(key).or_insert(version), version, "{key:?}");
     }
     for line in Line::ALL {
-        for info in FeatureTable::of(line).metadata_versions {
+        for info in FeatureTable::for_line(line).metadata_versions {
             for &kind in RecordKind::ALL {
                 assert_eq!(
                     record_version_for(line, kind, MetadataVersion(info.version.0)),

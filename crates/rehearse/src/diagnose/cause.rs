@@ -30,6 +30,11 @@ pub enum Cause {
 }
 
 impl Cause {
+    /// The standard name of [`Self::OwnWords`].
+    pub const UNCLASSIFIED: Self = Self::OwnWords;
+    /// The standard name of [`Self::LogsApart`].
+    pub const LOGS_DIFFER: Self = Self::LogsApart;
+
     /// The first eleven of [`Cause::all`]. Extending this public array would change its type.
     pub const ALL: [Cause; 11] = [
         Cause::NoVoterKnown,

@@ -73,7 +73,7 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
 
             (Cause::NoMetadataVersion, why.into(), Some(&log))
         }
-        Reason::Other => (Cause::OwnWords, down.to_string(), None),
+        Reason::Other => (Cause::UNCLASSIFIED, down.to_string(), None),
     };
     let finding = exit_finding(cause, &why).with_evidence(evidence.cloned());
     Some(finding.with_procedures(recovery_procedures(quorum, machine, facts, down)))
@@ -106,7 +106,7 @@ fn directory_finding(
                 .with_procedures(format_procedures(quorum, machine))
         }
         DirectoryRefusal::DuplicateDirectoryId { first, second, .. } => {
-            exit_finding(Cause::OwnWords, &error)
+            exit_finding(Cause::UNCLASSIFIED, &error)
                 .with_procedures(remove(second))
                 .with_procedures(remove(first))
         }

@@ -49,5 +49,5 @@ pub(crate) fn resignation_finding(world: &World) -> Option<Finding> {
         which resigned once; if it does repeat, change that broker's number of partitions";
     faults
         .any(|fault| fault.text.ends_with(&empty_append))
-        .then(|| Finding::new(Cause::OwnWords, description))
+        .then(|| Finding::new(Cause::UNCLASSIFIED, description))
 }

@@ -244,7 +244,7 @@ impl<'a> Replay<'a> {
 
     /// The image after replaying all batches as one metadata delta; `None` if a record cannot be applied.
     fn image(&self, rules: &Rules, orphans: &[VersionedRecord]) -> Option<MetadataImage> {
-        let (dialect, mut image) = (Dialect::of(rules), MetadataImage::empty());
+        let (dialect, mut image) = (Dialect::from_rules(rules), MetadataImage::empty());
         for record in self.snapshot.iter().chain(orphans) {
             image.apply(record, &dialect, &mut Delta::default()).ok()?;
         }

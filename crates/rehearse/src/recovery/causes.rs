@@ -48,7 +48,10 @@ pub(super) fn collect(
         findings.extend(diagnose::brokers_without_log(plan, inventory));
     }
     findings.extend(lost_messages(baseline, &findings));
-    if findings.iter().all(|other| other.cause == Cause::LogsApart) {
+    if findings
+        .iter()
+        .all(|other| other.cause == Cause::LOGS_DIFFER)
+    {
         findings.extend(stray_folders(baseline));
     }
     findings.extend_from_slice(&inputs.next_restart.faults);
@@ -71,7 +74,7 @@ pub(super) fn ordered(
         || verdict.has(|kind| matches!(kind, ProblemKind::MajorityBehind(_)));
     let mut shown = diagnose::deduplicate(findings);
     if !logs_matter && is_healthy(verdict.timings) {
-        shown.retain(|finding| finding.cause != Cause::LogsApart);
+        shown.retain(|finding| finding.cause != Cause::LOGS_DIFFER);
     }
     // If nodes exit one after the other, a different node is the last in each run.
     let is_too_few = |finding: &Finding| finding.cause == Cause::TooFewVoters;
@@ -81,9 +84,9 @@ pub(super) fn ordered(
         shown.retain(|finding| !is_too_few(finding));
     }
     shown.sort_by_key(|finding| match finding.cause {
-        Cause::LogsApart if logs_matter => 1,
+        Cause::LOGS_DIFFER if logs_matter => 1,
         Cause::ReplicaBehind | Cause::ReplicasGone => 1,
-        Cause::LogsApart | Cause::OwnWords => 2,
+        Cause::LOGS_DIFFER | Cause::UNCLASSIFIED => 2,
         Cause::TooFewVoters => 3,
         _ => 0,
     });

@@ -21,6 +21,11 @@ pub enum Scope {
     Beyond,
 }
 
+impl Scope {
+    /// The standard name of [`Self::Beyond`].
+    pub const WITH_UNSUPPORTED: Self = Self::Beyond;
+}
+
 /// The disk operations at which a process can crash, at their first to fourth occurrence.
 pub const CRASH_POINTS: [(Operation, &str); 7] = [
     (Operation::Create, "*.log"),
@@ -148,7 +153,7 @@ impl Generator<'_> {
         let node = self.pick(&path.nodes());
         match self.rng.below(20) {
             0..8 => Step::Roll(self.node_changes(path), RollOrder::LeaderLast),
-            8..10 => Step::Restart(self.node_changes(path), StartOrder::ByChance),
+            8..10 => Step::Restart(self.node_changes(path), StartOrder::RANDOM),
             10..13 => update(
                 METADATA_VERSION,
                 state.release.rules().features.latest_production.0,

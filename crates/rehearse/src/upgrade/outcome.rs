@@ -43,6 +43,11 @@ pub enum OutcomeKind {
 }
 
 impl OutcomeKind {
+    /// The standard name of [`Self::AsAsked`].
+    pub const AS_REQUESTED: Self = Self::AsAsked;
+    /// The standard name of [`Self::NotAsAsked`].
+    pub const NOT_AS_REQUESTED: Self = Self::NotAsAsked;
+
     pub const ALL: [OutcomeKind; 7] = [
         Self::AsAsked,
         Self::Refused,

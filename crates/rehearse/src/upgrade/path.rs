@@ -110,7 +110,7 @@ impl Path {
             shape = shape.with_observer(rules.clone());
         }
         if self.checkpoints == Checkpoints::Often {
-            shape = shape.with_small_checkpoints();
+            shape = shape.with_small_snapshots();
         }
         let brokers = vec![self.start.release; topology.brokers];
         shape = shape.with_brokers(&brokers, topology.is_combined);
@@ -121,7 +121,7 @@ impl Path {
         let shape = shape.formatted_by(self.tool, release_version);
         shape
             .with_bug_overrides(bugs.clone())
-            .cluster(Supervision::OfTheKilled)
+            .cluster(Supervision::RESTART_KILLED)
     }
 }
 

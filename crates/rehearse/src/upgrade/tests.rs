@@ -7,7 +7,8 @@ use crate::Step;
 
 #[test]
 fn an_exported_scenario_replays_with_the_same_hash() {
-    for (seed, scope) in (1..=12).flat_map(|seed| [(seed, Scope::Supported), (seed, Scope::Beyond)])
+    for (seed, scope) in
+        (1..=12).flat_map(|seed| [(seed, Scope::Supported), (seed, Scope::WITH_UNSUPPORTED)])
     {
         let outcome = run(&Path::generate(seed, scope), seed);
         let text = outcome.scenario().to_string();
@@ -36,9 +37,12 @@ fn simpler_paths_are_smaller_and_stay_supported() {
 #[test]
 fn display_labels_are_separate_from_stored_names() {
     let texts = |kind: OutcomeKind| [kind.name(), kind.label()];
-    assert_eq!(texts(OutcomeKind::AsAsked), ["as asked", "as requested"]);
     assert_eq!(
-        texts(OutcomeKind::NotAsAsked),
+        texts(OutcomeKind::AS_REQUESTED),
+        ["as asked", "as requested"]
+    );
+    assert_eq!(
+        texts(OutcomeKind::NOT_AS_REQUESTED),
         ["not as asked", "not as requested"]
     );
     assert_eq!(texts(OutcomeKind::NoLeader), ["no leader"; 2]);
@@ -61,7 +65,7 @@ fn display_labels_are_separate_from_stored_names() {
 fn an_unsupported_operation_is_reported() {
     let is_removal = |entry: &PathStep| matches!(entry.step, Step::RemoveVoter(_));
     let example = (0..200).find_map(|seed| {
-        let path = Path::generate(seed, Scope::Beyond);
+        let path = Path::generate(seed, Scope::WITH_UNSUPPORTED);
         let is_wanted = path.expected_state().1 == Some(UnsupportedOperation::StaticVoters);
         (is_wanted && path.legs.last().is_some_and(is_removal)).then_some((seed, path))
     });

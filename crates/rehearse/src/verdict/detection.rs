@@ -103,7 +103,7 @@ pub(super) fn majority_behind(inputs: &Inputs, results: &RunResults) -> Option<P
     let facts = results.endings.first()?.example.phases[0].facts.as_ref()?;
     let behind = inputs.behind(&facts.voters);
     let is_possible =
-        inputs.plans[0].order == StartOrder::ByChance && behind.len() > facts.voters.len() / 2;
+        inputs.plans[0].order == StartOrder::RANDOM && behind.len() > facts.voters.len() / 2;
     is_possible.then_some(ProblemKind::MajorityBehind(behind))
 }
 

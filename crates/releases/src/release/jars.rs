@@ -44,7 +44,7 @@ impl Release {
     /// The feature levels of the release's jars, or else of its release line.
     pub fn features(self) -> &'static FeatureTable {
         let build = self.jars().and_then(|jars| jars.build);
-        build.map_or(FeatureTable::of(self.rule_set().line()), |build| {
+        build.map_or(FeatureTable::for_line(self.rule_set().line()), |build| {
             &build.features
         })
     }

@@ -67,6 +67,11 @@ pub enum ClientAction {
     Metadata(MetadataRequest),
 }
 
+impl ClientAction {
+    /// The standard name of [`Self::MeetBug`].
+    pub const INJECT_EXCEPTION: Self = Self::MeetBug;
+}
+
 /// The allowed direction of a feature change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UpgradeType {

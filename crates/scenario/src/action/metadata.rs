@@ -1,8 +1,8 @@
 //! Requests about topics, configs, security and brokers, with all their options.
 
 use protocol::controller::{
-    AclBinding, AclFilter, ConfigChange, ConfigResource, ElectionKind, Execution, FactorChange,
-    QuotaEntity, RequestedBrokerState,
+    AclBinding, AclFilter, ConfigChange, ConfigResource, ElectionKind, Execution, QuotaEntity,
+    ReplicationFactorChange, RequestedBrokerState,
 };
 use records::{Float64, NodeId};
 
@@ -37,7 +37,7 @@ pub enum MetadataRequest {
     Reassign {
         topic: String,
         partition: i32,
-        target: Option<(Vec<NodeId>, FactorChange)>,
+        target: Option<(Vec<NodeId>, ReplicationFactorChange)>,
     },
     /// `elect-leader TOPIC PARTITION [unclean]`
     ElectLeader {

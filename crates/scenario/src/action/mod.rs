@@ -23,13 +23,17 @@ pub use metadata::{Incarnation, MetadataRequest, WrongEpoch};
 pub use network::{LinkEnds, MessageKind, MessageRange, NetworkAction};
 pub use nodes::{NodeSelector, Nodes};
 pub use process::{DiskPoint, PowerLoss, ProcessAction};
-pub use protocol::delivery::MessageFate;
+pub use protocol::delivery::MessageFault;
 
 // Aliases for backward compatibility.
 #[doc(hidden)]
 pub use self::{
     MessageRange as Which, ReformatPolicy as Formatted, TruncateTo as Keep, UpgradeType as Change,
 };
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::MessageFault as MessageFate;
 
 /// An action that changes the world at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]

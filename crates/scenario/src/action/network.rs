@@ -1,5 +1,5 @@
 use determinism::Time;
-use protocol::delivery::MessageFate;
+use protocol::delivery::MessageFault;
 
 use super::{NodeSelector, Nodes};
 use crate::Spanned;
@@ -39,7 +39,7 @@ pub enum NetworkAction {
     /// `drop|delay|strand KIND [A to B] [by TIME|for TIME] [next N [after K]|number K]`
     Single {
         /// The fault to apply to the matching messages.
-        fate: MessageFate,
+        fate: MessageFault,
         kind: MessageKind,
         /// The link; `None` for all links.
         link: Option<LinkEnds>,

@@ -56,13 +56,13 @@ impl Checker {
             }
             Fact::Partitions(..)
             | Fact::Response(_)
-            | Fact::Quiet
+            | &Fact::QUIESCENT
             | Fact::Answered
             | Fact::Epoch(_)
             | Fact::Working
             | Fact::Writable
             | Fact::LeaderUnchanged
-            | Fact::InStep => Ok(()),
+            | &Fact::CONVERGED => Ok(()),
         }
     }
 }

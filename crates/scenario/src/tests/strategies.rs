@@ -14,7 +14,7 @@ use super::arguments::{
 use super::conditions::condition;
 use crate::action::{
     ClientAction, ClockChange, Declaration, DiskAction, DiskPoint, Format, FormatVoters, LinkEnds,
-    MachineAction, MessageFate, MessageRange, NetworkAction, PowerLoss, ProcessAction, QuorumKind,
+    MachineAction, MessageFault, MessageRange, NetworkAction, PowerLoss, ProcessAction, QuorumKind,
     ReformatPolicy, TruncateTo, UpgradeType,
 };
 use crate::verbs::assertion::Assertion;
@@ -152,9 +152,9 @@ fn network() -> Gen<NetworkAction> {
         (any::<u32>(), 0..9u32).prop_map(|(count, after)| MessageRange::Next { count, after }),
     ];
     let fate = prop_oneof![
-        Just(MessageFate::Dropped),
-        time().prop_map(MessageFate::Delayed),
-        time().prop_map(MessageFate::Stranded),
+        Just(MessageFault::Dropped),
+        time().prop_map(MessageFault::Delayed),
+        time().prop_map(MessageFault::Stranded),
     ];
     let kind = select(MESSAGE_KINDS.map(|(_, kind)| kind).to_vec());
     prop_oneof![
@@ -194,7 +194,7 @@ fn machine() -> Gen<MachineAction> {
         Just(DiskState::Full),
         Just(DiskState::ReadOnly),
         time().prop_map(DiskState::Slow),
-        Just(DiskState::Works),
+        Just(DiskState::HEALTHY),
     ];
     prop_oneof![
         (nodes(), change).prop_map(|(nodes, change)| MachineAction::Clock(nodes, change)),
@@ -230,7 +230,7 @@ fn client() -> Gen<ClientAction> {
         release().prop_map(ClientAction::RegisterBrokers),
         release().prop_map(ClientAction::AmendBrokers),
         Just(ClientAction::DescribeQuorum),
-        Just(ClientAction::MeetBug),
+        Just(ClientAction::INJECT_EXCEPTION),
         node().prop_map(ClientAction::DescribeFeatures),
         id().prop_map(|id| ClientAction::BrokerHeartbeat(id.value)),
         (any_text(), 1..9u32).prop_map(|(name, partitions)| ClientAction::CreateTopic {

@@ -60,7 +60,7 @@ fn topics_and_brokers(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let topic = || text("a topic");
     alt((
         request,
-        after_either(["inject-error", "meet-bug"], empty).value(ClientAction::MeetBug),
+        after_either(["inject-error", "meet-bug"], empty).value(ClientAction::INJECT_EXCEPTION),
         after("start-broker", (node_number, opt(after("on", release))))
             .map(|(id, release)| ClientAction::StartBroker(id.value, release)),
         after("stop-broker", node_number).map(|id| ClientAction::StopBroker(id.value)),
@@ -105,7 +105,7 @@ impl fmt::Display for ClientAction {
                 write!(f, "start-broker {id} on {release}")
             }
             ClientAction::StopBroker(id) => write!(f, "stop-broker {id}"),
-            ClientAction::MeetBug => f.write_str("meet-bug"),
+            &ClientAction::INJECT_EXCEPTION => f.write_str("meet-bug"),
             ClientAction::Metadata(request) => request.fmt(f),
             ClientAction::UpdateFeature {
                 feature,

@@ -1,8 +1,8 @@
 //! Parses a [`MetadataRequest`].
 
 use protocol::controller::{
-    Acl, ConfigChange, ConfigOperation, ElectionKind, Execution, FactorChange, QuotaEntity,
-    RequestedBrokerState,
+    Acl, ConfigChange, ConfigOperation, ElectionKind, Execution, QuotaEntity,
+    ReplicationFactorChange, RequestedBrokerState,
 };
 use records::{Float64, NodeId};
 use winnow::combinator::{alt, cut_err, opt, repeat};
@@ -107,8 +107,11 @@ fn heartbeat(input: &mut Input<'_>) -> ParseResult<ClientAction> {
 }
 
 fn topic_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
-    let factor = opt(keyword("same-factor"))
-        .map(|same| same.map_or(FactorChange::Allowed, |_| FactorChange::Refused));
+    let factor = opt(keyword("same-factor")).map(|same| {
+        same.map_or(ReplicationFactorChange::Allowed, |_| {
+            ReplicationFactorChange::Refused
+        })
+    });
     let target = alt((
         after("to", (brokers, factor)).map(Some),
         keyword("cancel").value(None),

@@ -4,7 +4,7 @@ use std::fmt::{self, Display};
 
 use protocol::controller::{
     AclBinding, AclFilter, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution,
-    FactorChange, QuotaEntity, RequestedBrokerState, ResourceKind,
+    QuotaEntity, ReplicationFactorChange, RequestedBrokerState, ResourceKind,
 };
 use records::NodeId;
 
@@ -169,7 +169,7 @@ impl LineBuilder {
                 match target {
                     Some((replicas, factor)) => self
                         .list("to", replicas)
-                        .flag("same-factor", *factor == FactorChange::Refused),
+                        .flag("same-factor", *factor == ReplicationFactorChange::Refused),
                     None => self.word("cancel"),
                 }
             }

@@ -6,7 +6,7 @@ use std::fmt;
 use winnow::combinator::{alt, opt, separated, terminated};
 use winnow::prelude::*;
 
-use crate::action::{LinkEnds, MessageFate, MessageKind, MessageRange, NetworkAction};
+use crate::action::{LinkEnds, MessageFault, MessageKind, MessageRange, NetworkAction};
 use crate::duration;
 use crate::grammar::{
     Input, ParseResult, after, after_either, bar, keyword, number, one_of, ordinal, time,
@@ -94,7 +94,7 @@ fn links(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
 fn messages(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     alt((
         after("delay", alt((link_delay, message_rule(delay_argument)))),
-        after("drop", message_rule(|_| Ok(MessageFate::Dropped))),
+        after("drop", message_rule(|_| Ok(MessageFault::Dropped))),
         after("strand", message_rule(strand_argument)),
     ))
     .parse_next(input)
@@ -135,19 +135,19 @@ fn bytes_per_second(input: &mut Input<'_>) -> ParseResult<u64> {
     terminated(number("a number"), unit).parse_next(input)
 }
 
-fn delay_argument(input: &mut Input<'_>) -> ParseResult<MessageFate> {
+fn delay_argument(input: &mut Input<'_>) -> ParseResult<MessageFault> {
     let delay = after("by", time);
-    delay.map(MessageFate::Delayed).parse_next(input)
+    delay.map(MessageFault::Delayed).parse_next(input)
 }
 
-fn strand_argument(input: &mut Input<'_>) -> ParseResult<MessageFate> {
+fn strand_argument(input: &mut Input<'_>) -> ParseResult<MessageFault> {
     let delay = after("for", time);
-    delay.map(MessageFate::Stranded).parse_next(input)
+    delay.map(MessageFault::Stranded).parse_next(input)
 }
 
 /// Parses the arguments of `delay`, `drop` or `strand`. `fault` parses the effect on the matching messages.
 fn message_rule<'i>(
-    mut fault: impl FnMut(&mut Input<'i>) -> ParseResult<MessageFate>,
+    mut fault: impl FnMut(&mut Input<'i>) -> ParseResult<MessageFault>,
 ) -> impl FnMut(&mut Input<'i>) -> ParseResult<NetworkAction> {
     move |input| {
         Ok(NetworkAction::Single {
@@ -231,9 +231,9 @@ impl fmt::Display for NetworkAction {
                 which: range,
             } => {
                 let (verb, delay) = match fault {
-                    MessageFate::Dropped => ("drop", None),
-                    MessageFate::Delayed(delay) => ("delay", Some(("by", delay))),
-                    MessageFate::Stranded(delay) => ("strand", Some(("for", delay))),
+                    MessageFault::Dropped => ("drop", None),
+                    MessageFault::Delayed(delay) => ("delay", Some(("by", delay))),
+                    MessageFault::Stranded(delay) => ("strand", Some(("for", delay))),
                 };
                 write!(f, "{verb} {}", kind.name())?;
                 if let Some(link) = link {

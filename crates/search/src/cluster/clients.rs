@@ -79,7 +79,9 @@ impl Clients {
                 })
             }
             7 => self.topic().map(ClientAction::DeleteTopic),
-            11 if self.injects_errors && self.rng.chance(1, 5) => Some(ClientAction::MeetBug),
+            11 if self.injects_errors && self.rng.chance(1, 5) => {
+                Some(ClientAction::INJECT_EXCEPTION)
+            }
             _ => self.topic().map(|topic| ClientAction::SetTopicConfig {
                 topic,
                 key: Spanned::unspanned((*self.rng.pick(&SETTINGS).expect("not empty")).to_owned()),

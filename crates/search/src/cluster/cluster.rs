@@ -6,7 +6,7 @@ use invariants::Skip;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Action, Declaration, Nodes, ProcessAction};
-use scenario::verbs::judging::Assertion;
+use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::{ElseInvariant, Timing};
 use scenario::{Command, Condition, Spanned};
 use world::Machine;

@@ -42,6 +42,13 @@ pub enum Supervision {
     OfTheKilled,
 }
 
+impl Supervision {
+    /// The standard name of [`Self::OfAll`].
+    pub const RESTART_ALL: Self = Self::OfAll;
+    /// The standard name of [`Self::OfTheKilled`].
+    pub const RESTART_KILLED: Self = Self::OfTheKilled;
+}
+
 /// Schedules the actions of a random run: process restarts (the supervisor), faults, and admin and client requests.
 ///
 /// Every action is recorded with its time, so that the run can be replayed as a scenario.
@@ -206,8 +213,8 @@ impl Director {
                 let steady = MachineAction::Clock(Nodes::single(machine.id()), ClockChange::Steady);
                 self.act_at(now, steady);
             }
-            if machine.disk().disk_state() != DiskState::Works {
-                let repair = MachineAction::Disk(Nodes::single(machine.id()), DiskState::Works);
+            if machine.disk().disk_state() != DiskState::HEALTHY {
+                let repair = MachineAction::Disk(Nodes::single(machine.id()), DiskState::HEALTHY);
                 self.act_at(now, repair);
             }
             if machine.process().is_none() {

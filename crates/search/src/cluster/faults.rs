@@ -15,6 +15,13 @@ pub enum FaultTiming {
     AtAnyTime,
 }
 
+impl FaultTiming {
+    /// The standard name of [`Self::AtStages`].
+    pub const AFTER_ELECTIONS: Self = Self::AtStages;
+    /// The standard name of [`Self::AtAnyTime`].
+    pub const RANDOM: Self = Self::AtAnyTime;
+}
+
 /// Whether a run is limited to faults from which a correct cluster must recover (docs/random-testing.md).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultContract {
@@ -22,6 +29,13 @@ pub enum FaultContract {
     Kept,
     /// Outside the contract: every node can lose unsynced data, so the cluster is not required to recover.
     Left,
+}
+
+impl FaultContract {
+    /// The standard name of [`Self::Kept`].
+    pub const WITHIN: Self = Self::Kept;
+    /// The standard name of [`Self::Left`].
+    pub const OUTSIDE: Self = Self::Left;
 }
 
 /// The random fault generator of one run.

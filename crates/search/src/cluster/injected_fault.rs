@@ -7,7 +7,7 @@ use records::NodeId;
 use releases::raft::VoterRecords;
 use scenario::Action;
 use scenario::action::{
-    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, MessageRange,
+    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFault, MessageKind, MessageRange,
     NetworkAction, Nodes, PowerLoss, ProcessAction,
 };
 use world::{DiskState, Machine};
@@ -89,9 +89,9 @@ impl Faults {
                 .machines()
                 .all(|machine| machine.rules().raft.voter_records != VoterRecords::Unsupported),
             risk: match self.contract {
-                FaultContract::Left => UnsyncedRisk::Both,
-                FaultContract::Kept if self.lossy_nodes.contains(&id) => UnsyncedRisk::PowerLoss,
-                FaultContract::Kept => UnsyncedRisk::Crash,
+                FaultContract::OUTSIDE => UnsyncedRisk::Both,
+                FaultContract::WITHIN if self.lossy_nodes.contains(&id) => UnsyncedRisk::PowerLoss,
+                FaultContract::WITHIN => UnsyncedRisk::Crash,
             },
         };
         let (start_actions, end_actions) = match kind {
@@ -174,7 +174,7 @@ impl FaultParams {
             _ if self.coin_flip => DiskState::Full,
             _ => DiskState::ReadOnly,
         };
-        Some((vec![disk(condition)], vec![disk(DiskState::Works)]))
+        Some((vec![disk(condition)], vec![disk(DiskState::HEALTHY)]))
     }
 
     /// Makes the clock jump or drift. Returns `None` instead of setting back a clock that is still behind, which would delay recovery.
@@ -248,13 +248,13 @@ impl FaultParams {
     /// Drops or delays the next few messages on a link. A stranded message arrives late, after its connection has closed.
     fn message_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<NetworkAction> {
         let (id, other) = (self.id, self.other?);
-        let (dropped, late) = (MessageFate::Dropped, MessageFate::Delayed(self.length));
+        let (dropped, late) = (MessageFault::Dropped, MessageFault::Delayed(self.length));
         let count = 1 + self.magnitude as u32 % 3;
         let (fate, kind, count) = match kind {
             FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.magnitude as u32 % 8),
             FaultKind::OvertakenRequests => {
                 let kind = rng.pick(&TARGETED_KINDS).copied()?;
-                (MessageFate::Stranded(self.length), kind, count)
+                (MessageFault::Stranded(self.length), kind, count)
             }
             _ => {
                 let kind = rng.pick(&TARGETED_KINDS).copied()?;

@@ -3,8 +3,8 @@
 use determinism::Rng;
 use image::MetadataImage;
 use quorum_controller::request::{
-    Acl, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution, FactorChange,
-    RequestedBrokerState, ResourceKind,
+    Acl, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution,
+    ReplicationFactorChange, RequestedBrokerState, ResourceKind,
 };
 use records::NodeId;
 use records::metadata::PartitionRecord;
@@ -337,9 +337,9 @@ impl<'a> MetadataRequests<'a> {
         });
         let count = self.pick(&[1, 2, 3, 3, 4]);
         let factor = self.pick(&[
-            FactorChange::Allowed,
-            FactorChange::Allowed,
-            FactorChange::Refused,
+            ReplicationFactorChange::Allowed,
+            ReplicationFactorChange::Allowed,
+            ReplicationFactorChange::Refused,
         ]);
         let target = (!self.rng.chance(if is_reassigning { 6 } else { 1 }, 10))
             .then(|| (self.brokers(count), factor));

@@ -162,7 +162,7 @@ impl Cluster {
     /// The cluster after these declarations and formats. A node is supervised from its first [start](Self::start) on.
     pub(crate) fn from_preamble(preamble: Vec<Command>) -> Self {
         let run = run_preamble(&preamble);
-        Cluster::from_run(run, preamble, [].into(), Supervision::OfTheKilled)
+        Cluster::from_run(run, preamble, [].into(), Supervision::RESTART_KILLED)
     }
 }
 

@@ -33,7 +33,7 @@ fn one_of(rng: &mut Rng, choices: &[&str]) -> Spanned<String> {
 
 /// Draws an arbitrary request; `None` while there is no leader.
 pub(crate) fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
-    let id = *rng.pick(&run.setting().nodes())?;
+    let id = *rng.pick(&run.spec().nodes())?;
     let node = selector(id);
     let voters = run.leading_process()?.voters().voter_keys().count();
     Some(match rng.below(24) {

@@ -306,8 +306,7 @@ impl ClusterShape {
 
     /// Enables snapshots every few seconds.
     #[must_use]
-    #[deprecated = "RENAME with_small_snapshots"]
-    pub fn with_small_checkpoints(mut self) -> Self {
+    pub fn with_small_snapshots(mut self) -> Self {
         self.settings.extend(SMALL_SNAPSHOTS);
         self
     }
@@ -324,7 +323,7 @@ impl ClusterShape {
 
     /// Enables small snapshots and small segments, so that logs begin at a later offset.
     pub(crate) fn with_short_logs(mut self, rules: &[Rules]) -> Self {
-        self = self.with_small_checkpoints();
+        self = self.with_small_snapshots();
         if rules.iter().any(has_segment_key) {
             self.settings.push(SMALL_SEGMENTS);
         } else {

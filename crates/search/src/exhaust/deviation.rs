@@ -8,7 +8,7 @@ use engine::run::{Agent as _, Run};
 use records::NodeId;
 use scenario::Action;
 use scenario::action::{
-    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, MessageRange,
+    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFault, MessageKind, MessageRange,
     NetworkAction, Nodes, PowerLoss, ProcessAction,
 };
 use scenario::verbs::network::MESSAGE_KINDS;
@@ -42,7 +42,7 @@ struct SentMessage {
 }
 
 impl SentMessage {
-    fn action(self, fate: MessageFate) -> Action {
+    fn action(self, fate: MessageFault) -> Action {
         let [from, to] = [self.from, self.to].map(selector);
         let which = MessageRange::Next {
             count: 1,
@@ -134,10 +134,10 @@ pub(super) fn look_ahead(
             add(Kind::Timeout, 1, action.into());
         }
         for message in outgoing() {
-            add(Kind::Drop, 1, message.action(MessageFate::Dropped));
+            add(Kind::Drop, 1, message.action(MessageFault::Dropped));
             let delays = delays(cluster, *message, budget.remaining(Kind::Reordering));
             for (cost, delay) in (1..).zip(delays) {
-                let action = message.action(MessageFate::Delayed(delay));
+                let action = message.action(MessageFault::Delayed(delay));
                 add(Kind::Reordering, cost, action);
             }
         }
@@ -203,7 +203,7 @@ fn delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
         return delays;
     }
     let mut probe = clone_with_tracing(cluster);
-    probe.act(message.action(MessageFate::Delayed(MAX_DELAY + HANDOFF)));
+    probe.act(message.action(MessageFault::Delayed(MAX_DELAY + HANDOFF)));
     let mut journal_position = probe.run.observer().journal().len();
     let mut events = probe.run.world().events();
     let mut last = Time::ZERO;

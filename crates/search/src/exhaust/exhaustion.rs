@@ -4,7 +4,7 @@ use determinism::Time;
 use engine::PendingChecks;
 use engine::judge::AddedFaults;
 use engine::playback::Options;
-use scenario::verbs::judging::Assertion;
+use scenario::verbs::assertion::Assertion;
 use scenario::{Command, Condition, Problem, Scenario, ScenarioLine, Spanned};
 
 use super::bounds::{Bounds, Budget};
@@ -98,14 +98,14 @@ impl ExhaustiveSearch {
         bounds: Bounds,
     ) -> Result<Self, StartError> {
         let (run, mut pending_checks, warnings) =
-            PendingChecks::after(scenario, options, &mut file_loader(files))
+            PendingChecks::run_scenario(scenario, options, &mut file_loader(files))
                 .map_err(StartError::Scenario)?;
         let start_time = run.now();
         let release = |machine: &world::Machine| {
             if machine.starts() > 0 {
                 machine.rules().release
             } else {
-                run.setting().process_release(None)
+                run.spec().process_release(None)
             }
         };
         let releases = run
@@ -113,9 +113,9 @@ impl ExhaustiveSearch {
             .machines()
             .map(|machine| (machine.id(), release(machine)))
             .collect();
-        let mut cluster = Cluster::from_run(run, Vec::new(), releases, Supervision::OfTheKilled);
+        let mut cluster = Cluster::from_run(run, Vec::new(), releases, Supervision::RESTART_KILLED);
         cluster.advance(start_time, |run| {
-            pending_checks.watch(run);
+            pending_checks.check_never(run);
             false
         });
         cluster.director.restart_after(bounds.restart_after);
@@ -180,7 +180,7 @@ impl ExhaustiveSearch {
         let judgement = state
             .pending_checks
             .judge(&state.cluster.run, AddedFaults::None);
-        if !judgement.policy.demands_effects {
+        if !judgement.policy.requires_effects {
             self.warnings.extend(unfired);
         }
         // After a violation, ignore failed commands: the violation probably caused them, and is reported instead.

@@ -126,7 +126,7 @@ impl State {
     /// Advances time up to `deadline`, or until `until` holds, and watches the `never` lines meanwhile.
     pub(super) fn advance(&mut self, deadline: Time, until: impl Fn(&Run) -> bool) {
         self.cluster.advance(deadline, |run| {
-            self.pending_checks.watch(run);
+            self.pending_checks.check_never(run);
             until(run)
         });
     }
@@ -159,7 +159,7 @@ pub(super) fn settled() -> Condition {
         Fact::Working,
         Fact::CaughtUp(Nodes::all()),
         Fact::Answered,
-        Fact::Quiet,
+        Fact::QUIESCENT,
     ])
 }
 
@@ -354,7 +354,7 @@ impl Walk<'_> {
             state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
             deadline = self.settle(&mut state);
         }
-        let brokers = state.cluster.run.setting().brokers.clone();
+        let brokers = state.cluster.run.spec().brokers.clone();
         let unfenced = (!brokers.is_empty())
             .then(|| Condition::from(Fact::Unfenced(Nodes::from_ids(brokers))));
         if let Some(unfenced) = &unfenced

@@ -49,7 +49,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
         let version = (oldest >= releases::Release::V3_9_0).then(|| "3.9-IV0".to_owned());
         shape = shape.formatted_by(oldest, version);
     }
-    let mut cluster = shape.forked_cluster(Supervision::OfAll);
+    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
     set_bootstrap_servers(&mut cluster, &mut rng);
     cluster.start_all(|| Time::from_millis(rng.below(500)));
     let faults = Faults::weighted(cluster.rng("faults"), cluster.ids(), &FAULTS, 5_000);
@@ -71,13 +71,13 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
 /// only one voter.
 pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
     let addresses: Vec<String> = cluster.ids().into_iter().map(address).collect();
-    let setting = cluster.run.setting();
+    let setting = cluster.run.spec();
     if !setting.observers.is_empty() {
         for id in setting.controllers.clone() {
             cluster.declare(set_config(Some(id), SERVERS, &addresses.join(",")));
         }
     }
-    let setting = cluster.run.setting();
+    let setting = cluster.run.spec();
     if let (Some(observer), Some(voter), true) = (
         setting.observers.first(),
         rng.pick(&setting.controllers),

@@ -63,13 +63,13 @@ pub(super) fn run_seed(
     let shape = shape
         .with_brokers(&brokers, is_combined)
         .with_settings(&SETTINGS);
-    let mut cluster = shape.cluster(Supervision::OfAll);
+    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::from_millis(rng.below(3_000)));
     let (voters, others): (Vec<NodeId>, Vec<NodeId>) = cluster
         .ids()
         .into_iter()
         .partition(|id| cluster.run.has_role(*id, ProcessRole::Controller));
-    let faults = Faults::draw(cluster.rng("faults"), voters, FaultTiming::AtStages)
+    let faults = Faults::draw(cluster.rng("faults"), voters, FaultTiming::AFTER_ELECTIONS)
         .allow_data_loss_on(others);
     let description = format!("{shape}; {faults}");
     let mut recovered_in = cluster
@@ -77,7 +77,7 @@ pub(super) fn run_seed(
         .and_then(|_| await_brokers(&mut cluster));
     if recovered_in.is_some() {
         // Every node is registered, so the controller refuses a feature level that one of them lacks.
-        cluster.eventually(Fact::Quiet, CLUSTER_RECOVERS);
+        cluster.eventually(Fact::QUIESCENT, CLUSTER_RECOVERS);
         let [topic, key, value] = ["t0", "min.insync.replicas", &rng.range(1, 4).to_string()]
             .map(|text| Spanned::unspanned(text.to_owned()));
         cluster.act(ClientAction::CreateTopic {
@@ -175,7 +175,7 @@ fn check_prompt_shutdown(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
 fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
     let topics = cluster.run.active_process()?.image().topics();
     let mut clauses = Vec::new();
-    for id in &cluster.run.setting().brokers {
+    for id in &cluster.run.spec().brokers {
         for (topic, number) in (0..TOPICS).flat_map(|topic| {
             (0..MAX_PARTITIONS as i32).map(move |number| (format!("t{topic}"), number))
         }) {
@@ -252,7 +252,7 @@ mod tests {
         let shape = shape
             .with_brokers(&[Release::V4_4_0], false)
             .with_settings(&SETTINGS);
-        let mut cluster = shape.cluster(Supervision::OfAll);
+        let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         cluster.start_all(|| Time::ZERO);
         await_brokers(&mut cluster).unwrap();
         cluster.director.disable_restart(BROKER);

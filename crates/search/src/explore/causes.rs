@@ -111,7 +111,7 @@ impl Rerunnable for SeedRun<'_> {
         let run = self
             .exploration
             .rerun(without, horizon, schedule)
-            .seed(self.outcome.seed);
+            .run_seed(self.outcome.seed);
         let mut result = evidence(
             run.all_violations()
                 .filter(|violation| violation.at < horizon),

@@ -112,7 +112,7 @@ pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
         .world()
         .machines()
         .any(|machine| !machine.rules().release.changes().is_empty());
-    if is_custom && !bootstrap.differences.is_empty() && run.observer().is_formatted_alike() {
+    if is_custom && !bootstrap.differences.is_empty() && run.observer().is_uniformly_formatted() {
         let source = bootstrap
             .source
             .map_or("none", invariants::SourceKind::name);

@@ -133,7 +133,7 @@ mod tests {
         let (mut states, mut mixed_clusters) = (BTreeSet::new(), 0);
         for seed in 0..20 {
             let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
-            let mut cluster = shape.cluster(Supervision::OfAll);
+            let mut cluster = shape.cluster(Supervision::RESTART_ALL);
             prepare(&mut cluster, &shape, seed);
             let state = |machine: &world::Machine| {
                 let has_zero = machine

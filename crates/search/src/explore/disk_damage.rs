@@ -69,7 +69,7 @@ impl PlannedDamage {
     /// Draws damage for this percentage of clusters; always `None` if there are too few voters.
     pub(super) fn draw(cluster: &Cluster, percentage: u64) -> Option<Self> {
         let mut rng = cluster.rng("mishap");
-        let voters = &cluster.run.setting().controllers;
+        let voters = &cluster.run.spec().controllers;
         if !rng.chance(percentage, 100) || voters.len() < MIN_VOTERS {
             return None;
         }
@@ -92,7 +92,7 @@ impl PlannedDamage {
 
     /// Waits until all nodes have the same log, and injects the damage. Returns the time until the node has caught up.
     pub(super) fn inject(mut self, cluster: &mut Cluster) -> Option<Time> {
-        cluster.eventually(Fact::InStep, CLUSTER_RECOVERS)?;
+        cluster.eventually(Fact::CONVERGED, CLUSTER_RECOVERS)?;
         let (victim, committed) = (self.victim, cluster.run.high_watermark());
         match self.kind {
             DiskDamage::Lost => lose_disk(cluster, victim),

@@ -64,9 +64,9 @@ mod tests {
         let (with, without) = (vec!["KAFKA-20839".to_owned()], Vec::new());
         let bugs = BugOverrides { with, without };
         let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], bugs).unwrap();
-        let rules = exploration.rules_in_force();
+        let rules = exploration.active_rules();
         for (seed, hits_the_bug) in [(1, false), (448, true)] {
-            let outcome = exploration.seed(seed);
+            let outcome = exploration.run_seed(seed);
             let effective_rules = outcome.effective_rules(&rules);
             let has = |name: &str| {
                 effective_rules

@@ -128,15 +128,13 @@ impl Exploration {
     }
 
     /// The rules and known bugs of all releases, each of them once.
-    #[deprecated = "RENAME active_rules"]
-    pub fn rules_in_force(&self) -> Vec<ActiveRule> {
+    pub fn active_rules(&self) -> Vec<ActiveRule> {
         let all: BTreeSet<_> = self.rules.iter().flat_map(Rules::active_rules).collect();
         all.into_iter().collect()
     }
 
     /// Runs one seed. The same seed always gives the same outcome.
-    #[deprecated = "RENAME run_seed"]
-    pub fn seed(&self, seed: u64) -> SeedOutcome {
+    pub fn run_seed(&self, seed: u64) -> SeedOutcome {
         let mut outcome = self.run(seed);
         if !outcome.script.iter().any(delta_bugs::is_deletion) {
             outcome
@@ -195,7 +193,7 @@ impl Exploration {
     /// Runs the cluster of a seed with other delays and faults.
     #[doc(hidden)]
     pub fn run_with_schedule(&self, seed: u64, schedule: u64) -> SeedOutcome {
-        self.rerun(&[], Time::MAX, Some(schedule)).seed(seed)
+        self.rerun(&[], Time::MAX, Some(schedule)).run_seed(seed)
     }
 
     /// The bugs that were injected and removed.
@@ -260,15 +258,15 @@ impl Exploration {
         let mut shape = self.shape(seed, FIRST_START_SIZES);
         if profile == Profile::Directories && Rng::from_seed(seed).fork("checkpoints").chance(1, 3)
         {
-            shape = shape.with_small_checkpoints();
+            shape = shape.with_small_snapshots();
         }
         let shape = shape.with_random_chunk_sizes(&self.rules);
-        let mut cluster = shape.cluster(Supervision::OfAll);
+        let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         let states = (profile == Profile::Directories)
             .then(|| format!("; {}", directories::prepare(&mut cluster, &shape, seed)));
         let mut starts = cluster.rng("pauses between starts");
         cluster.start_all(|| Time::from_millis(starts.below(START_SPREAD_MS)));
-        let faults = faults(&cluster, FaultTiming::AtStages);
+        let faults = faults(&cluster, FaultTiming::AFTER_ELECTIONS);
         let description = format!("{shape}{}; {faults}", states.unwrap_or_default());
         let mut rng = cluster.rng("length of the faults");
         let length = Time::from_millis(rng.range(2_000, 20_000));
@@ -285,9 +283,9 @@ impl Exploration {
             .with_random_snapshots(&self.rules)
             .with_random_idle_interval()
             .with_random_chunk_sizes(&self.rules);
-        let mut cluster = shape.cluster(Supervision::OfAll);
+        let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         let mut recovered_in = situation.run(&mut cluster);
-        let mut faults = faults(&cluster, FaultTiming::AtAnyTime);
+        let mut faults = faults(&cluster, FaultTiming::RANDOM);
         if situation == Situation::DiskLost {
             faults = faults.without_data_loss();
         }
@@ -307,9 +305,9 @@ impl Exploration {
             .with_observers(rng.range(1, 2), &self.rules)
             .with_random_snapshots(&self.rules)
             .with_random_chunk_sizes(&self.rules);
-        let mut cluster = shape.cluster(Supervision::OfAll);
+        let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         cluster.start_all(|| Time::ZERO);
-        let faults = faults(&cluster, FaultTiming::AtStages).limit_data_loss_to_one_node();
+        let faults = faults(&cluster, FaultTiming::AFTER_ELECTIONS).limit_data_loss_to_one_node();
         let mut description = format!("{shape}; {faults}");
         let mut recovered_in = cluster.await_controller();
         if recovered_in.is_some() {

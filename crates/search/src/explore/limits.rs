@@ -40,7 +40,7 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
         .collect();
     templates.extend(LIMITS.iter().filter(|_| rng.chance(1, 3)));
     templates.push(LIFE_CYCLES[0][0]);
-    let mut cluster = shape.forked_cluster(Supervision::OfAll);
+    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::ZERO);
     let mut workload = Workload {
         cluster: &mut cluster,

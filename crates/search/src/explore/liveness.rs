@@ -192,7 +192,10 @@ pub(super) fn outcome(
 /// Lets fetches that were lost before the faults ended time out. Returns the leader if its followers have caught up with it.
 fn settled_leader(cluster: &mut Cluster) -> Option<NodeId> {
     cluster.run_for(Time::from_secs(5));
-    cluster.eventually(Condition::all([Fact::Working, Fact::InStep]), ALL_CATCH_UP)?;
+    cluster.eventually(
+        Condition::all([Fact::Working, Fact::CONVERGED]),
+        ALL_CATCH_UP,
+    )?;
     cluster.run.leader()
 }
 
@@ -251,7 +254,7 @@ mod tests {
             ("drop end-quorum-epoch-request", Some(PROMPTNESS)),
         ] {
             let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
-            let mut cluster = shape.cluster(Supervision::OfAll);
+            let mut cluster = shape.cluster(Supervision::RESTART_ALL);
             cluster.start_all(|| Time::ZERO);
             cluster.act(parse_action(fault));
             check_prompt_handover(&mut cluster);

@@ -31,7 +31,7 @@ pub(super) fn check_voter_change(cluster: &mut Cluster, moved_voter: Option<Node
         // The configurations list the moved voter's old address, so leader discovery needs another of the initial voters.
         let is_reachable_voter =
             |id: &NodeId| Some(*id) != moved_voter && voters.iter().any(|voter| voter.id == *id);
-        let initial_voters = &cluster.run.setting().controllers;
+        let initial_voters = &cluster.run.spec().controllers;
         let has_no_reachable_voter = !initial_voters.iter().any(is_reachable_voter);
         if !dynamic {
             return;
@@ -100,7 +100,7 @@ fn asks_bootstrap_servers(rules: &Rules) -> bool {
 /// Whether the leader is missing from the bootstrap servers of some node. Up to 4.1, an observer that loses such a leader never
 /// finds it again. This only affects a static quorum, whose configurations do not list all nodes.
 fn is_leader_undiscoverable(cluster: &Cluster) -> bool {
-    let (leader, setting) = (cluster.run.leader(), cluster.run.setting());
+    let (leader, setting) = (cluster.run.leader(), cluster.run.spec());
     let mut machines = cluster.machines();
     setting.quorum == QuorumKind::Static
         && leader.is_some_and(|id| !setting.controllers.contains(&id))

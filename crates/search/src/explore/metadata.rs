@@ -48,7 +48,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
         let version = rng.pick(&OLD_VERSIONS[if is_static { 0 } else { 2 }..]);
         shape = shape.formatted_by(oldest, version.map(|version| (*version).to_owned()));
     }
-    let mut cluster = shape.forked_cluster(Supervision::OfAll);
+    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::ZERO);
     let result = run_workload(&mut cluster, &mut rng);
     let description = format!(
@@ -155,7 +155,7 @@ fn failover(cluster: &mut Cluster, rng: &mut Rng, request: ClientAction) -> Opti
     match rng.below(4) {
         0 => cluster.act(ProcessAction::Crash(leader)),
         1 => cluster.act(ProcessAction::Crash(Nodes::all())),
-        2 => cluster.act(ClientAction::MeetBug),
+        2 => cluster.act(ClientAction::INJECT_EXCEPTION),
         _ => cluster.act(NetworkAction::Isolate(leader)),
     }
     cluster.run_for(Time::from_secs(4));

@@ -112,9 +112,9 @@ impl Recipe {
     pub(super) fn plan(&self) -> Result<FaultPlan, RecipeError> {
         self.check_numbers()?;
         let timing = if self.at_activations {
-            FaultTiming::AtStages
+            FaultTiming::AFTER_ELECTIONS
         } else {
-            FaultTiming::AtAnyTime
+            FaultTiming::RANDOM
         };
         let pause_ms = self.longest_pause_ms;
         let plan = FaultPlan::new(&self.faults, pause_ms, timing, self.contract);
@@ -137,7 +137,7 @@ impl Recipe {
             shape = shape.with_short_logs(rules);
         }
         shape = shape.with_random_idle_interval();
-        let mut cluster = shape.cluster(Supervision::OfAll);
+        let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         cluster.start_all(|| Time::ZERO);
         let mut faults = Faults::planned(cluster.rng("faults"), cluster.ids(), plan);
         if self.changes {
@@ -145,7 +145,7 @@ impl Recipe {
             faults = faults.limit_data_loss_to_one_node();
         }
         let damage = PlannedDamage::draw(&cluster, self.disk_mishaps)
-            .filter(|_| self.contract == FaultContract::Kept);
+            .filter(|_| self.contract == FaultContract::WITHIN);
         let mut description = format!("{shape}; {faults}");
         if let Some(damage) = &damage {
             description = format!("{description}; at the end {}", damage.description);
@@ -167,7 +167,7 @@ impl Recipe {
             let (min_ms, max_ms) = self.faults_for_ms;
             cluster.director.begin_faults(now, faults);
             cluster.run_for(Time::from_millis(rng.range(min_ms, max_ms + 1)));
-            if self.contract == FaultContract::Left {
+            if self.contract == FaultContract::OUTSIDE {
                 cluster.skip(Skip::Liveness);
                 recovered_in = liveness::recovery(&mut cluster, None);
                 return SeedOutcome::of(cluster, seed, description, recovered_in);

@@ -29,7 +29,7 @@ pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
         return cluster.skip(Skip::StableLeader);
     }
     cluster.run_for(SETTLE_TIME);
-    if cluster.eventually(Fact::InStep, ALL_CATCH_UP).is_none() {
+    if cluster.eventually(Fact::CONVERGED, ALL_CATCH_UP).is_none() {
         return;
     }
     let Some(leader) = cluster.run.leader() else {

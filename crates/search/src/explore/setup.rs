@@ -74,7 +74,7 @@ const ELECTION_BOUND: Time = Time::from_secs(180);
 
 /// Formats a cluster with random storage tool options, and retries until they give a usable quorum.
 fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
-    let mut cluster = shape.cluster(Supervision::OfAll);
+    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
     let default_voters =
         (shape.quorum() == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers);
     let default_format = Format {
@@ -157,7 +157,9 @@ fn draw_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
 
 /// Creates a cluster on an older release. Bugs are injected afterwards, because one could make that release reject the configuration.
 fn cluster_on_release(shape: ClusterShape, release: Release, bugs: &BugOverrides) -> Cluster {
-    let mut cluster = shape.first_started_on(release).cluster(Supervision::OfAll);
+    let mut cluster = shape
+        .first_started_on(release)
+        .cluster(Supervision::RESTART_ALL);
     bugs.declarations()
         .for_each(|declaration| cluster.declare(declaration));
     cluster
@@ -207,7 +209,9 @@ fn with_slow_links(shape: ClusterShape, rng: &mut Rng) -> Cluster {
         ("controller.quorum.election.timeout.ms", "500"),
         ("controller.quorum.election.backoff.max.ms", "100"),
     ];
-    let mut cluster = shape.with_settings(&settings).cluster(Supervision::OfAll);
+    let mut cluster = shape
+        .with_settings(&settings)
+        .cluster(Supervision::RESTART_ALL);
     let delay = Time::from_millis(rng.range(120, 210));
     for from in cluster.ids() {
         for to in cluster.others(from) {

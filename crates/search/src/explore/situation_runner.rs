@@ -170,7 +170,7 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
 
 /// Replaces the disk of a random node. All nodes first catch up, so that losing the node's records and vote is safe.
 fn replace_random_disk(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> Option<Time> {
-    cluster.eventually(Fact::InStep, CLUSTER_RECOVERS)?;
+    cluster.eventually(Fact::CONVERGED, CLUSTER_RECOVERS)?;
     let ids = cluster.ids();
     let victim = rng.pick(&ids).copied().unwrap_or(leader);
     let committed = cluster.run.high_watermark();
@@ -197,7 +197,7 @@ pub(super) fn lose_disk(cluster: &mut Cluster, id: NodeId) {
 
 /// Formats an empty disk, for this cluster or for another one.
 pub(super) fn new_disk(cluster: &Cluster, id: NodeId, cluster_id: Option<&str>) -> DiskAction {
-    let setting = cluster.run.setting();
+    let setting = cluster.run.spec();
     let voters = match setting.quorum {
         QuorumKind::Static => None,
         QuorumKind::Dynamic => Some(FormatVoters::NoInitialControllers),

@@ -18,7 +18,7 @@ const LOG: &str = "00000000000000000000.log";
 
 fn running_cluster(seed: u64) -> Cluster {
     let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
-    let mut cluster = shape.cluster(Supervision::OfAll);
+    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::ZERO);
     let elapsed = cluster.wait(Fact::Working, Time::from_secs(12), None);
     assert!(elapsed.is_some());
@@ -113,7 +113,7 @@ fn a_diverged_image_is_reported() {
 fn long_running_cluster() -> Cluster {
     let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
     let shape = shape.with_settings(&[("metadata.log.max.snapshot.interval.ms", "250000")]);
-    let mut cluster = shape.cluster(Supervision::OfAll);
+    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::ZERO);
     cluster.run_for(Time::from_secs(2_000));
     cluster

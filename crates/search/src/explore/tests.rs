@@ -36,7 +36,7 @@ fn bootstrap(bugs: BugOverrides) -> Exploration {
 fn an_injected_bug_is_found_and_its_seed_passes_with_the_fix() {
     let exploration = bootstrap(with_injected_bug());
     let outcome = INJECTED_BUG_SEEDS
-        .map(|seed| exploration.seed(seed))
+        .map(|seed| exploration.run_seed(seed))
         .find(|outcome| !outcome.violations.is_empty())
         .expect("some seed shows KAFKA-20839");
     let mut violations = outcome.violations.iter();
@@ -45,7 +45,7 @@ fn an_injected_bug_is_found_and_its_seed_passes_with_the_fix() {
             .all(|violation| ["LIVE-1", "BOOT-1", "BOOT-3", "EXIT-1"].contains(&violation.id)),
         "{outcome:?}"
     );
-    let fixed_outcome = bootstrap(BugOverrides::default()).seed(outcome.seed);
+    let fixed_outcome = bootstrap(BugOverrides::default()).run_seed(outcome.seed);
     assert_eq!(fixed_outcome.violations, []);
 }
 
@@ -59,7 +59,7 @@ fn a_sample_of_each_profile_passes() {
             let bugs = with_fixes(&known.map(|bug| bug.id).collect::<Vec<_>>());
             let exploration = explore(profile, &[release], bugs);
             for seed in 1..=10 {
-                let outcome = exploration.seed(seed);
+                let outcome = exploration.run_seed(seed);
                 assert_eq!(outcome.violations, [], "{profile} {release}: {outcome:?}");
             }
         }
@@ -74,23 +74,23 @@ fn a_seed_determines_its_run() {
             &[Release::V4_3_1, Release::V4_4_0],
             with_injected_bug(),
         );
-        let first = exploration.seed(7);
-        assert_eq!(first, exploration.seed(7));
-        assert_ne!(first.hash, exploration.seed(8).hash);
+        let first = exploration.run_seed(7);
+        assert_eq!(first, exploration.run_seed(7));
+        assert_ne!(first.hash, exploration.run_seed(8).hash);
     }
 }
 
 #[test]
 fn profile_membership_finds_voters_after_truncation() {
     let exploration = |bugs| explore(Profile::Membership, &[Release::V4_4_0], bugs);
-    let outcome = exploration(BugOverrides::default()).seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
+    let outcome = exploration(BugOverrides::default()).run_seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
     let mut violations = outcome.violations.iter();
     assert!(
         violations.any(|violation| violation.id == "Q-1"),
         "{outcome:?}"
     );
-    let passing =
-        exploration(with_fixes(&["VOTERS-AFTER-TRUNCATION"])).seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
+    let passing = exploration(with_fixes(&["VOTERS-AFTER-TRUNCATION"]))
+        .run_seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
     assert_eq!(passing.violations, []);
 }
 
@@ -106,7 +106,7 @@ fn selected_parameters_override_the_seed() {
         .with_selection(selection)
         .unwrap();
     for seed in 1..=6 {
-        let description = exploration.seed(seed).drawn;
+        let description = exploration.run_seed(seed).drawn;
         assert!(
             description.starts_with("static quorum of "),
             "{description}"
@@ -139,7 +139,7 @@ fn every_situation_passes_with_three_voters_and_with_five() {
                 quorum: None,
             };
             let exploration = explore(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
-            let outcome = exploration.with_selection(selection).unwrap().seed(3);
+            let outcome = exploration.with_selection(selection).unwrap().run_seed(3);
             assert_eq!(outcome.violations, [], "{}: {outcome:?}", situation.name());
         }
     }
@@ -150,7 +150,7 @@ fn assert_seeds_replay(profile: Profile, seeds: u64) {
     let releases = [Release::V4_3_1, Release::V4_4_0];
     let exploration = explore(profile, &releases, with_injected_bug());
     for seed in 1..=seeds {
-        let outcome = exploration.seed(seed);
+        let outcome = exploration.run_seed(seed);
         let text = outcome.scenario().to_string();
         let render = |problem: Problem| problem.render("seed", &text);
         let scenario = parse(&text).map_err(render).unwrap();

@@ -6,7 +6,7 @@ use records::NodeId;
 use releases::Rules;
 use scenario::Action;
 use scenario::action::{
-    ClientAction, DiskPoint, MessageFate, MessageKind, MessageRange, NetworkAction, Nodes,
+    ClientAction, DiskPoint, MessageFault, MessageKind, MessageRange, NetworkAction, Nodes,
     ProcessAction,
 };
 
@@ -32,9 +32,9 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
             ("metadata.max.idle.interval.ms", "0"),
         ]);
     }
-    let mut cluster = shape.forked_cluster(Supervision::OfAll);
+    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
     set_bootstrap_servers(&mut cluster, &mut rng);
-    for id in cluster.run.setting().observers.clone() {
+    for id in cluster.run.spec().observers.clone() {
         if rng.chance(1, 4) {
             cluster.director.count_fault();
             cluster.act(crash_at_append(Nodes::single(id)));
@@ -93,7 +93,7 @@ fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time>
                 after: rng.below(4) as u32,
             };
             NetworkAction::Single {
-                fate: MessageFate::Dropped,
+                fate: MessageFault::Dropped,
                 kind: MessageKind::FetchResponse,
                 link: None,
                 which,

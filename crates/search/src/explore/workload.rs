@@ -95,7 +95,7 @@ impl Workload {
             ClusterShape::plain(seed, QuorumKind::Dynamic, voters, &Release::V4_4_0.rules())
         };
         let start_cluster = || {
-            let mut cluster = shape(voters).forked_cluster(Supervision::OfAll);
+            let mut cluster = shape(voters).forked_cluster(Supervision::RESTART_ALL);
             cluster.start_all(|| Time::ZERO);
             cluster
         };
@@ -121,7 +121,7 @@ impl Workload {
                 let run = |situation: Situation| {
                     let voters = situation.default_sizes().first().copied().unwrap_or(3);
                     let shape = shape(voters).with_settings(&RAFT_SIMULATION_SETTINGS);
-                    let mut cluster = shape.forked_cluster(Supervision::OfAll);
+                    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
                     cluster.run.change_rules(|rules| {
                         rules.max_fetch_wait_ms = RAFT_SIMULATION_FETCH_WAIT_MS;
                     });

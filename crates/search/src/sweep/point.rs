@@ -8,7 +8,7 @@ use engine::observer::{JournalEntry, JournalEvent};
 use records::NodeId;
 use scenario::Command;
 use scenario::action::{
-    Action, DiskPoint, MessageFate, MessageKind, MessageRange, NetworkAction, Nodes, ProcessAction,
+    Action, DiskPoint, MessageFault, MessageKind, MessageRange, NetworkAction, Nodes, ProcessAction,
 };
 use scenario::verbs::time::Timing;
 use world::TraceEvent;
@@ -121,7 +121,7 @@ impl SweepPoint {
                     after: number - 1,
                 };
                 let drop = NetworkAction::Single {
-                    fate: MessageFate::Dropped,
+                    fate: MessageFault::Dropped,
                     kind: MessageKind::Any,
                     link: None,
                     which,

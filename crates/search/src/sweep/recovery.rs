@@ -11,7 +11,7 @@ use node::ExitReason;
 use records::NodeId;
 use scenario::action::Nodes;
 use scenario::condition::{Count, Fact};
-use scenario::verbs::judging::Assertion;
+use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Problem, Scenario, Span, Spanned};
 use world::{Direction, LinkState, Machine};

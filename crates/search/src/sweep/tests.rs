@@ -10,7 +10,7 @@ const BOOTSTRAP: &str =
 fn every_point_injects_its_fault() {
     let (scenario, files) = (parse(BOOTSTRAP).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    assert_eq!(sweep.without.ending, SweepOutcome::Held);
+    assert_eq!(sweep.without.ending, SweepOutcome::PASSED);
     let crashes = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
     let crashes = sweep.points.iter().filter(crashes).count();
     assert!(
@@ -43,7 +43,7 @@ fn a_request_that_a_fault_prevents_is_a_failure() {
     let text = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 3s\nalter-config cluster set log.retention.ms 1\nrun 3s\n";
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    assert_eq!(sweep.without.ending, SweepOutcome::Held);
+    assert_eq!(sweep.without.ending, SweepOutcome::PASSED);
     assert!(
         sweep
             .points

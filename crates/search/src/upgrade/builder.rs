@@ -37,7 +37,7 @@ impl FeatureLevel {
         let newest_features = Line::ALL
             .last()
             .into_iter()
-            .flat_map(|line| FeatureTable::of(*line).features);
+            .flat_map(|line| FeatureTable::for_line(*line).features);
         let jar_features = Build::all().filter_map(|build| build.features.feature(feature));
         let names: Vec<_> = newest_features
             .chain(jar_features)

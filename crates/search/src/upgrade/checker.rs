@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use engine::judge::{Accepted, Policy, Status};
+use engine::judge::{AcceptedBugs, Policy, Status};
 use engine::run::BugOverrides;
 use invariants::known_failures::KnownFailure;
 use invariants::{CustomInvariant, Symptom};
@@ -26,7 +26,7 @@ const ACCEPTED_SIGNATURE: &str = "an accepted signature";
 #[non_exhaustive]
 #[must_use]
 pub struct Checker {
-    accepted: Accepted,
+    accepted: AcceptedBugs,
     signatures: Vec<String>,
     bugs: BugOverrides,
     invariants: Vec<Arc<dyn CustomInvariant>>,
@@ -36,19 +36,19 @@ pub struct Checker {
 impl Checker {
     /// Creates a checker that fails on any violation, even one that a known Kafka bug causes, like `explore --accept none`.
     pub fn strict() -> Self {
-        Checker::of(Accepted::Only([].into()), BugOverrides::default())
+        Checker::of(AcceptedBugs::Only([].into()), BugOverrides::default())
     }
 
     /// Creates a checker that fails only on new or injected bugs, which is the default of `explore`.
     pub fn accepting_known_hazards() -> Self {
-        Checker::of(Accepted::All, BugOverrides::default())
+        Checker::of(AcceptedBugs::All, BugOverrides::default())
     }
 
     /// Creates a checker from names that the caller has already validated.
     #[doc(hidden)]
-    pub fn of(accepted: Accepted, bugs: BugOverrides) -> Self {
-        let accepted = if accepted == Accepted::Usual {
-            Accepted::All
+    pub fn of(accepted: AcceptedBugs, bugs: BugOverrides) -> Self {
+        let accepted = if accepted == AcceptedBugs::Standard {
+            AcceptedBugs::All
         } else {
             accepted
         };
@@ -64,7 +64,7 @@ impl Checker {
     /// Also accepts the known bug or finding of this name, such as `first-level-too-old`.
     pub fn accept(mut self, hazard: &str) -> Self {
         match (Hazard::named(hazard), &mut self.accepted) {
-            (Some(known), Accepted::Only(names)) => names.extend([known.name.to_owned()]),
+            (Some(known), AcceptedBugs::Only(names)) => names.extend([known.name.to_owned()]),
             (Some(_), _) => {}
             (None, _) => self.reject(format!(
                 "`{hazard}` is no known bug or finding; `kraftsim explain` lists them"
@@ -76,7 +76,7 @@ impl Checker {
     /// Also accepts the violations with exactly this signature, on paths with real nodes. Known bugs cannot be identified in jars.
     pub fn accept_signature(mut self, signature: &str) -> Self {
         self.signatures.push(signature.to_owned());
-        if let Accepted::Only(names) = &mut self.accepted {
+        if let AcceptedBugs::Only(names) = &mut self.accepted {
             names.insert(ACCEPTED_SIGNATURE.to_owned());
         }
         self

@@ -284,7 +284,7 @@ impl ExpectedState {
         let is_separate = self.voters.contains(&id) && !self.setup.broker_ids().contains(&id);
         require(
             is_separate && self.voters.len() >= 3,
-            Unsupported::Indispensable(id),
+            Unsupported::NotRemovable(id),
         )
     }
 

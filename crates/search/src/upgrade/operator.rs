@@ -262,7 +262,7 @@ impl Operator<'_> {
     }
 
     fn restart(&mut self, id: NodeId, release: Release) -> Option<()> {
-        if let Some(in_sync) = RollingRestart::lagging_brokers(&self.cluster.run, id) {
+        if let Some(in_sync) = RollingRestart::pending_isr_condition(&self.cluster.run, id) {
             self.cluster
                 .wait_unless_exited(in_sync, TIMEOUT, BROKER_LIVENESS)
                 .then_some(())?;
@@ -301,7 +301,7 @@ impl Operator<'_> {
             .map(|id| Fact::Committed(offset, Some(selector(*id))));
         // The address that a wildcard listener registers is wrong with or without an upgrade (KAFKA-20380).
         let is_ready = if self.goal.setup.has_wildcard_listener {
-            Fact::Quiet
+            Fact::QUIESCENT
         } else {
             Fact::CaughtUp(Nodes::from_ids(nodes.to_vec()))
         };

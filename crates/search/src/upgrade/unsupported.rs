@@ -42,8 +42,7 @@ pub enum Unsupported {
     StaticQuorum,
     /// Only a separate controller among at least three voters can be retired or replaced.
     #[error("node {0} must be one of at least three voters, and no broker")]
-    #[deprecated = "RENAME NotRemovable"]
-    Indispensable(NodeId),
+    NotRemovable(NodeId),
     /// The step does not apply to the current state, such as a partial roll of all nodes.
     #[error("{0}")]
     NotApplicable(&'static str),

@@ -76,7 +76,7 @@ pub(super) fn probe(run: &Run) -> ClientAction {
 /// A random request, which may be refused; `None` while there is no leader.
 pub(super) fn random(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
     let image = run.leading_process()?.image();
-    let kind = if run.setting().brokers.is_empty() {
+    let kind = if run.spec().brokers.is_empty() {
         rng.below(MetadataRequests::KINDS)
     } else {
         *rng.pick(&MetadataRequests::ADMIN_KINDS)?

@@ -5,7 +5,7 @@ use node::{Node, NodeConfig, RegistrationState};
 use records::NodeId;
 use releases::Release;
 use simulator::run::{ClusterSpec, Run};
-use simulator::{MessageFate, MessageRule, Wire, World};
+use simulator::{MessageFault, MessageRule, Wire, World};
 
 use crate::world::{VOTERS, add_formatted_voters, config_with};
 
@@ -72,7 +72,7 @@ fn assert_follower_catches_up(release: Release) {
         kind: Some("fetch-snapshot-response"),
         after: 1,
         count: 1,
-        fate: MessageFate::Dropped,
+        fate: MessageFault::Dropped,
     });
     run.world_mut().start(FOLLOWER);
     let caught_up = |run: &Run| {

@@ -11,7 +11,7 @@ use releases::Release;
 use simulator::run::{ClusterSpec, Run};
 use simulator::world::Choice;
 use simulator::{DiskFault, DownReason, FaultEffect, NamePattern, World};
-use storage_tool::{FormatRequest, SeededDraws, plan};
+use storage_tool::{FormatRequest, SeededValues, plan};
 
 pub(crate) const VOTERS: [i32; 3] = [1, 2, 3];
 
@@ -56,7 +56,7 @@ pub(crate) fn add_formatted_voters(
     for id in VOTERS {
         let config = config(id);
         world.add(config.clone(), release.rules());
-        let mut rng = SeededDraws::new(Rng::from_seed(id as u64), 1_700_000_000_000);
+        let mut rng = SeededValues::new(Rng::from_seed(id as u64), 1_700_000_000_000);
         let disk = world.disk_mut(NodeId(id)).unwrap();
         let request = FormatRequest::new("cluster");
         let plan = plan(&rules, config.server(), &request, disk, &mut rng).unwrap();

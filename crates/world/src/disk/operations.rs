@@ -202,7 +202,7 @@ impl Disk for SimDisk {
     fn writes_may_fail(&self) -> bool {
         !self.faults.is_empty()
             || self.crash_at_operation.is_some()
-            || self.disk_state != DiskState::Works
+            || self.disk_state != DiskState::HEALTHY
     }
 
     fn reads_may_fail(&self) -> bool {

@@ -153,7 +153,7 @@ impl History {
 
     /// The path and the content of a checkpoint of the first `count` batches.
     fn checkpoint(&self, count: usize) -> (String, Bytes) {
-        let dialect = Dialect::of(&Release::V3_9_2.rules());
+        let dialect = Dialect::from_rules(&Release::V3_9_2.rules());
         let mut image = MetadataImage::empty();
         for batch in &self.batches[..count] {
             for record in batch.data_records().expect("the batch was built here") {

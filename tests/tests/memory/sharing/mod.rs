@@ -69,7 +69,9 @@ fn assert_sharing_is_neutral(case: &str, plan: &Plan) -> Rehearsal {
         let expected = run(&unshared);
         let text = describe(expected.clone());
         for shared in [plan, &deduplicated] {
-            for (actual, expected) in describe(run(shared)).lines().zip(text.lines()) {
+            let actual = describe(run(shared));
+            assert_eq!(actual.lines().count(), text.lines().count());
+            for (actual, expected) in actual.lines().zip(text.lines()) {
                 assert_eq!(actual, expected, "{case}, seed {seed}");
             }
         }

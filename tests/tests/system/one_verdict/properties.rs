@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use campaign::{Accepted, Campaign, Summary};
+use campaign::{AcceptedBugs, Campaign, Summary};
 use kraftsim::judge::{AddedFaults, Judgement, Status};
 use kraftsim::{EventData, Release};
 use kraftsim_tests::bug_search::read_searches;
@@ -34,7 +34,7 @@ const SCENARIO_SUFFIXES: [(&str, bool); 4] = [
 ];
 
 fn case_count(quick_count: usize) -> usize {
-    tier::sample_or_whole(quick_count, 10 * quick_count)
+    tier::sample_or_full(quick_count, 10 * quick_count)
 }
 
 /// Scenarios without a mutant, and then one with each mutant.
@@ -56,11 +56,11 @@ fn with_mutants(
 /// Asserts that `explore` and the other entry points agree on the scenario of `seed`. Known bugs count as failures.
 fn cross_check_with_explore(exploration: Exploration, seed: u64) -> Judgement {
     let text = exploration
-        .seed(seed)
+        .run_seed(seed)
         .scenario_with_all_violations()
         .to_string();
-    let campaign =
-        Campaign::of_faults(exploration, false).accepting(Accepted::Only(BTreeSet::new()));
+    let campaign = Campaign::from_exploration(exploration, false)
+        .accepting(AcceptedBugs::Only(BTreeSet::new()));
     let (result, judgement) = (
         campaign.run_seed(seed, &[]),
         ScenarioFile::new(&text).cross_checked_verdict(),
@@ -83,7 +83,7 @@ fn every_mutant_fails_in_every_entry_point() {
     let searches = read_searches(RESULTS).unwrap();
     for mutant in searched_mutants()
         .into_iter()
-        .step_by(tier::sample_or_whole(8, 1))
+        .step_by(tier::sample_or_full(8, 1))
     {
         let search = &searches[mutant.name()];
         let hits = search
@@ -197,7 +197,9 @@ fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
             };
             let text = trial.scenario.to_string();
             let mut judgement = kraftsim::judge(&text).unwrap();
-            judgement.policy = sweep.judgement.policy_with(AddedFaults::SpareRequests);
+            judgement.policy = sweep
+                .judgement
+                .policy_with(AddedFaults::RequestsMustSucceed);
             assert_eq!(trial.run.ending.is_failure(), !judgement.passed(), "{text}");
             assert_eq!(sweep_judgement.causes(), judgement.causes(), "{text}");
             if is_healthy {

@@ -41,7 +41,7 @@ fn shrink(checker: &Checker, path: &UpgradePath) -> Verdict {
     // The full test suite uses the same shrinking budget as the command line.
     checker.shrink(
         checker.verdict(path).unwrap(),
-        tier::sample_or_whole(60_000, 15_000_000),
+        tier::sample_or_full(60_000, 15_000_000),
         &|| false,
     )
 }
@@ -140,7 +140,7 @@ fn paths_cover_every_release_and_feature() {
 #[test]
 fn a_path_executes_its_steps_and_matches_its_scenario() {
     let mut faults = Vec::new();
-    for seed in 1..=tier::sample_or_whole(60, 1_000) {
+    for seed in 1..=tier::sample_or_full(60, 1_000) {
         let path = any_release_generator().generate(seed).unwrap();
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
         faults.extend(
@@ -224,7 +224,7 @@ fn every_known_bug_runs_or_is_refused() {
 fn a_rule_override_fails_the_same_paths_as_the_buggy_release() {
     let (checker, mut hits) = (Checker::accepting_known_hazards(), 0);
     let modified_release: Release = "4.0.1+legacy_file_level=CheckedAtStart".parse().unwrap();
-    for seed in 1..=tier::sample_or_whole(40, MAX_PATHS) {
+    for seed in 1..=tier::sample_or_full(40, MAX_PATHS) {
         let check = |to| {
             checker.check(
                 &Generator::new([V3_9_2], [to])

@@ -102,7 +102,7 @@ fn an_unsupported_step_is_an_error() {
         (
             dynamic.step(Step::RetireController(NodeId(4))),
             1,
-            Unsupported::Indispensable(NodeId(4)),
+            Unsupported::NotRemovable(NodeId(4)),
         ),
         (
             from_3_9()

@@ -38,7 +38,7 @@ fn the_program_and_the_library_agree_on_every_path() {
     ] {
         let mut failure_count = 0;
         // The document lists a limited number of failures.
-        for first in (1..=tier::sample_or_whole(20, 1_000)).step_by(20) {
+        for first in (1..=tier::sample_or_full(20, 1_000)).step_by(20) {
             let (mut failures, mut passed_count) = (Vec::new(), 0);
             for seed in first..first + 20 {
                 match checker.check(&Generator::new([V3_9_2], [V4_4_0]).generate(seed).unwrap()) {

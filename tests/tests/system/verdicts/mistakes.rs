@@ -8,7 +8,7 @@ use std::path::Path;
 
 use determinism::Rng;
 use image::{Delta, Dialect, MetadataImage, metadata_records};
-use kraftsim_tests::tier::sample_or_whole;
+use kraftsim_tests::tier::sample_or_full;
 use raft_log::batch::read_batches;
 use releases::Release;
 use serde_json::Value;
@@ -37,7 +37,7 @@ fn entities(log: &Path) -> BTreeSet<String> {
         .filter(|batch| batch.base_offset() >= from);
     let (mut image, dialect) = (
         MetadataImage::empty(),
-        Dialect::of(&Release::V4_1_2.rules()),
+        Dialect::from_rules(&Release::V4_1_2.rules()),
     );
     for batch in checkpoint
         .iter()
@@ -245,7 +245,7 @@ fn check(seed: u64) -> Vec<String> {
 #[test]
 fn a_claim_of_no_loss_is_true() {
     let requested_count = std::env::var("KRAFTSIM_MISTAKES").ok();
-    let may_end_early = sample_or_whole(requested_count.is_none(), false);
+    let may_end_early = sample_or_full(requested_count.is_none(), false);
     let count = requested_count.map_or(60, |count| count.parse().unwrap());
     let mut observed_results = BTreeSet::new();
     // These results must occur, so that the property cannot hold vacuously.

@@ -117,7 +117,11 @@ mod tests {
         let silent_causes: Vec<_> = Cause::all().filter(has_no_symptom).collect();
         assert_eq!(
             silent_causes,
-            [Cause::OwnWords, Cause::ReplicasGone, Cause::UnsafeRestart]
+            [
+                Cause::UNCLASSIFIED,
+                Cause::ReplicasGone,
+                Cause::UnsafeRestart
+            ]
         );
     }
 }

@@ -1,6 +1,6 @@
 //! Parses `--accept`, which lists the failure causes that do not fail a campaign.
 
-use campaign::Accepted;
+use campaign::AcceptedBugs;
 use invariants::known_failures::findings;
 use releases::{KNOWN_BUGS, KnownBug};
 
@@ -45,17 +45,17 @@ pub(super) fn parse_cause(text: &str) -> Result<&'static str, String> {
 }
 
 /// The policy for the values of `--accept`; `None` if there are none.
-pub(super) fn policy(names: &[&str]) -> Result<Option<Accepted>, terminal::Diagnosis> {
+pub(super) fn policy(names: &[&str]) -> Result<Option<AcceptedBugs>, terminal::Diagnosis> {
     Ok(Some(match names {
         [] => return Ok(None),
-        [ALL] => Accepted::All,
-        [NONE] => Accepted::Only([].into()),
+        [ALL] => AcceptedBugs::All,
+        [NONE] => AcceptedBugs::Only([].into()),
         _ if names.contains(&ALL) || names.contains(&NONE) => {
             let message = "--accept has `all` or `none` beside another value";
             return Err(
                 terminal::Diagnosis::new(message).advice("give only that word, or only the causes")
             );
         }
-        _ => Accepted::Only(names.iter().map(|name| (*name).to_owned()).collect()),
+        _ => AcceptedBugs::Only(names.iter().map(|name| (*name).to_owned()).collect()),
     }))
 }

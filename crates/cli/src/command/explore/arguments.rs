@@ -285,7 +285,7 @@ impl ExploreArgs {
             .flat_map(|set| &mut set.0)
             .chain(path_releases)
         {
-            if let Some(jars) = jvm::Jars::of(*release) {
+            if let Some(jars) = jvm::Jars::for_release(*release) {
                 // Each build needs a distinct name, because scenarios refer to builds by name.
                 let number = numbers.next().ok_or_else(|| {
                     terminal::Diagnosis::new("--kafka names too many sets of jars")
@@ -376,7 +376,7 @@ impl ExploreArgs {
             let quoted = self.has_jars().then(|| shell::path(releases));
             parts.push(format!("--kafka {}", quoted.as_deref().unwrap_or(releases)));
         }
-        let baseline = self.baseline.and_then(jvm::Jars::of);
+        let baseline = self.baseline.and_then(jvm::Jars::for_release);
         parts.extend(baseline.map(|jars| format!("--baseline {}", shell::path(jars.path()))));
         parts.extend(self.new_only.then(|| "--new-only".to_owned()));
         parts.extend(

@@ -38,7 +38,7 @@ impl ExploreArgs {
             .for_each(|release| *release = baseline);
         let baseline_args = baseline_args.resolve_releases()?;
         let bind = |name, jars| {
-            Jars::of(jars)
+            Jars::for_release(jars)
                 .expect("the option's parser has opened them")
                 .bind(name)
         };
@@ -57,13 +57,13 @@ impl ExploreArgs {
     /// Maps each class that differs from the baseline to whether any run has loaded the class.
     pub(super) fn changed_classes(&self) -> Result<BTreeMap<String, bool>, Diagnosis> {
         let mut classes = BTreeMap::new();
-        let Some(baseline) = self.baseline.and_then(Jars::of) else {
+        let Some(baseline) = self.baseline.and_then(Jars::for_release) else {
             return Ok(classes);
         };
         for jars in self
             .clone()
             .patched_releases()
-            .filter_map(|release| Jars::of(*release))
+            .filter_map(|release| Jars::for_release(*release))
         {
             let read_error = |error| jars_read_error(jars, &error);
             let loaded = jars.loaded_classes().map_err(read_error)?;

@@ -70,11 +70,11 @@ impl ExploreArgs {
         match &self.profile {
             SeedKind::UpgradePath => {
                 let scope = if self.beyond {
-                    Scope::Beyond
+                    Scope::WITH_UNSUPPORTED
                 } else {
                     Scope::Supported
                 };
-                let paths = Campaign::of_paths(releases.to_vec(), scope, overrides);
+                let paths = Campaign::from_upgrade_profile(releases.to_vec(), scope, overrides);
                 Ok(if self.brokers {
                     paths.with_brokers()
                 } else {
@@ -103,7 +103,10 @@ impl ExploreArgs {
                     self.new_only,
                 ))
             }
-            profile => Ok(Campaign::of_faults(exploration(profile)?, self.new_only)),
+            profile => Ok(Campaign::from_exploration(
+                exploration(profile)?,
+                self.new_only,
+            )),
         }
     }
 
@@ -123,7 +126,7 @@ impl ExploreArgs {
                 Brokers::Combined,
             ]);
         }
-        Campaign::of_upgrades(generator, overrides).map_err(|error| {
+        Campaign::from_upgrade_generator(generator, overrides).map_err(|error| {
             let diagnosis = Diagnosis::new(error.to_string()).at(self.title());
             match error {
                 Error::UnsupportedCluster(_) => {

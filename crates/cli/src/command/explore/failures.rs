@@ -410,7 +410,7 @@ impl FailureFolder {
     pub(super) fn commands(&self, args: &ExploreArgs) -> Option<String> {
         let file = shell::path(self.folder.as_ref()?.join(SHRUNK_NAME))
             + &crate::jars_args::binding_flags(&args.jars());
-        let baseline = args.baseline.and_then(jvm::Jars::of);
+        let baseline = args.baseline.and_then(jvm::Jars::for_release);
         let run = baseline.map_or(format!("kraftsim run {file}"), |jars| {
             format!(
                 "kraftsim run {file} --baseline {}",

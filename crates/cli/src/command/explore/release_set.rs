@@ -31,7 +31,7 @@ impl ReleaseSet {
 impl fmt::Display for ReleaseSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = |release: &Release| {
-            Jars::of(*release).map_or(release.to_string(), |jars| {
+            Jars::for_release(*release).map_or(release.to_string(), |jars| {
                 format!("{PREFIX}{}", jars.path().display())
             })
         };

@@ -126,7 +126,7 @@ pub(super) fn arguments(file: &ShardFile, jars: &[Release]) -> Result<ExploreArg
         .args;
     let name = options["profile"].as_str().unwrap_or_default();
     args.profile = match options["profile-file"].as_str() {
-        Some(text) => SeedKind::of_file(name, text)?,
+        Some(text) => SeedKind::from_toml(name, text)?,
         None if SeedKind::names().any(|known| known == name) => SeedKind::named(name)?,
         None => return Err(format!("the unknown profile `{name}`")),
     };
@@ -145,7 +145,7 @@ fn stored_names<'a>(
 ) -> Result<Vec<String>, Diagnosis> {
     let names = releases
         .into_iter()
-        .map(|release| match Jars::of(*release) {
+        .map(|release| match Jars::for_release(*release) {
             Some(jars) => Ok(format!(
                 "{PREFIX}{}",
                 jars.digest()
@@ -168,7 +168,7 @@ fn with_paths(key: &str, value: &str, builds: &[Release]) -> Result<String, Stri
         };
         let jars = builds
             .iter()
-            .filter_map(|release| Jars::of(*release))
+            .filter_map(|release| Jars::for_release(*release))
             .find(|jars| jars.digest().is_ok_and(|actual| actual == digest));
         jars.map(|jars| format!("{PREFIX}{}", jars.path().display()))
             .ok_or_else(|| {

@@ -132,7 +132,7 @@ fn caveats(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
         Vec::from_iter(line("accepted", &summary.excused).filter(|_| !has_hazard_table));
     if args.verbose {
         lines.extend(line("checks skipped", &summary.skipped));
-        lines.extend(summary.checks().gaps());
+        lines.extend(summary.checks().describe_coverage_gaps());
     } else {
         lines.extend(crate::command::checks::gaps(&summary.checks(), "--verbose"));
     }

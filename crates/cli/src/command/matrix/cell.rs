@@ -169,7 +169,7 @@ fn metadata_version(record: &VersionedRecord, server: Release) -> Option<&'stati
         return None;
     };
     let level = MetadataVersion(feature.feature_level);
-    let lookup = |line: &Line| FeatureTable::of(*line).metadata_version(level);
+    let lookup = |line: &Line| FeatureTable::for_line(*line).metadata_version(level);
     let info = Line::ALL
         .iter()
         .rev()

@@ -10,7 +10,7 @@ use node::external::{CommandContext, Driver, FormatCommand, Output, Runner};
 use raft_log::batch::read_batches;
 use releases::{Release, Rules};
 use scenario::action::QuorumKind;
-use storage_tool::{Draws as _, FormatRequest, QuorumFlag, SeededDraws, plan};
+use storage_tool::{FormatRequest, QuorumFlag, SeededValues, ValueSource as _, plan};
 use world::SimDisk;
 
 const DIRECTORY: &str = "/kafka";
@@ -145,7 +145,7 @@ impl Fixture {
             ..FormatRequest::new(CLUSTER)
         };
         // All disks have the same directory id, so that a zero checkpoint can be copied to another disk.
-        let mut id_source = SeededDraws::new(Rng::from_seed(1), NOW_MS);
+        let mut id_source = SeededValues::new(Rng::from_seed(1), NOW_MS);
         let mut disk = SimDisk::new();
         if let Some(driver) = Runner::for_release(formatter) {
             let directory_id = id_source.directory_id(DIRECTORY);
@@ -241,7 +241,7 @@ fn format_with(
         arguments.push(format!("--release-version={name}"));
     }
     let format = FormatCommand {
-        moment: CommandContext {
+        context: CommandContext {
             now: Time::ZERO,
             wall_ms: NOW_MS,
             seed: 1,

@@ -1,6 +1,6 @@
 //! Loads the user's node files, and builds the plans (sequences of upgrade steps) to simulate on them.
 
-use files::collect::UnreadReason;
+use files::collect::UnreadableReason;
 use files::given::node_files::NodeFile;
 use files::given::{EntryPointExit, InputNode, Timestamp, UncheckedInput};
 use rehearse::UnreadFolder;
@@ -87,12 +87,12 @@ fn with_archive_defaults(copies: &CopiesArgs, sources: &[InputNode]) -> CopiesAr
     copies
 }
 
-fn convert_reason(reason: UnreadReason) -> UnreadFolder {
+fn convert_reason(reason: UnreadableReason) -> UnreadFolder {
     match reason {
-        UnreadReason::SwapFile => UnreadFolder::SwapFile,
-        UnreadReason::OldFormat => UnreadFolder::OldFormat,
-        UnreadReason::WrongChecksum => UnreadFolder::WrongChecksum,
-        UnreadReason::WrongIndex => UnreadFolder::WrongIndex,
+        UnreadableReason::SwapFile => UnreadFolder::SwapFile,
+        UnreadableReason::OldFormat => UnreadFolder::OldFormat,
+        UnreadableReason::WrongChecksum => UnreadFolder::WrongChecksum,
+        UnreadableReason::WrongIndex => UnreadFolder::WrongIndex,
         _ => UnreadFolder::Unreadable,
     }
 }
@@ -102,7 +102,7 @@ fn convert_reason(reason: UnreadReason) -> UnreadFolder {
 fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInput {
     let mut node = NodeInput::default();
     node.segments = std::mem::take(&mut source.segments);
-    let unreadable = std::mem::take(&mut source.unread_folders).into_iter();
+    let unreadable = std::mem::take(&mut source.unreadable_folders).into_iter();
     node.unread_folders = unreadable
         .map(|(folder, reason)| (folder, convert_reason(reason)))
         .collect();

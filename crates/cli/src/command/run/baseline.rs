@@ -47,7 +47,7 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failure> {
 
 /// Reruns the scenario on `baseline` and classifies its failures. `None` if none is introduced, shared or fixed.
 pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Change>, Diagnosis> {
-    let jars = Jars::of(baseline).expect("the option's parser has opened them");
+    let jars = Jars::for_release(baseline).expect("the option's parser has opened them");
     let bindings: Vec<Release> = report.jars.iter().map(|name| jars.bind(*name)).collect();
     let baseline_scenario = parse(&report.source.text)
         .expect("this text has just been run")

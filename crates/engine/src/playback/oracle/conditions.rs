@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use determinism::{Digest, Rng, Time};
 use records::NodeId;
 use scenario::action::ClientAction;
-use scenario::verbs::judging::Assertion;
+use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Condition, Problem, parse, parse_command};
 

@@ -118,8 +118,8 @@ impl<'a> Reference<'a> {
             Fact::CaughtUp(nodes) => self.each(nodes, |machine| {
                 Some(machine.node().is_some_and(|node| self.is_caught_up(node)))
             }),
-            Fact::InStep => Some(self.is_in_step()),
-            Fact::Quiet => Some(self.is_quiet()),
+            &Fact::CONVERGED => Some(self.is_in_step()),
+            &Fact::QUIESCENT => Some(self.is_quiet()),
             Fact::Voter(id) => self.is_voter(id.value),
             Fact::VoterAt(id, port) => self.is_voter(id.value).map(|_| {
                 let voter = self

@@ -77,7 +77,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
         if statement.command.span.start < header.len() {
             continue;
         }
-        let (run, spec) = (&executor.run, executor.run.setting());
+        let (run, spec) = (&executor.run, executor.run.spec());
         let is_format = matches!(
             statement.command.value,
             Command::Action(Action::Disk(DiskAction::Format(_)))
@@ -132,7 +132,7 @@ fn changes_state(command: &Command) -> bool {
                     ProcessAction::Disarm(_)
                         | ProcessAction::LoseUnsynced(_, PowerLoss { at: None, .. })
                 )
-                | Action::Machine(MachineAction::Disk(_, DiskState::Works))
+                | Action::Machine(MachineAction::Disk(_, DiskState::HEALTHY))
         ),
         _ => false,
     }

@@ -17,7 +17,7 @@ use crate::run::Run;
 fn commit_time(run: &Run) -> Option<Time> {
     let mut trial = run.clone();
     // `writable` ignores faults that have not fired yet.
-    for id in run.setting().nodes() {
+    for id in run.spec().nodes() {
         trial.world_mut().disk_mut(id)?.disarm();
     }
     let record = VersionedRecord::new(0, NoOpRecord::default());

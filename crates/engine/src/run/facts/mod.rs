@@ -122,8 +122,8 @@ impl Run {
             Fact::CaughtUp(nodes) => self.check_each(nodes, reason, |machine, reason| {
                 self.is_caught_up(machine, reason).into()
             }),
-            Fact::InStep => self.is_converged(reason).into(),
-            Fact::Quiet => self.is_quiescent(reason).into(),
+            &Fact::CONVERGED => self.is_converged(reason).into(),
+            &Fact::QUIESCENT => self.is_quiescent(reason).into(),
             Fact::Voter(id) => self.voter(id.value, reason),
             Fact::VoterAt(id, port) => self.voter_at(id.value, *port, reason),
             Fact::NonVoter(id) => !self.voter(id.value, reason),

@@ -66,7 +66,7 @@ impl Run {
             .keys()
             .rev()
             .take_while(|number| Some(**number) > before);
-        let expected = if *action == ClientAction::MeetBug {
+        let expected = if *action == ClientAction::INJECT_EXCEPTION {
             Expectation::Error
         } else {
             Expectation::Response
@@ -126,7 +126,9 @@ impl Run {
             | ClientAction::SetTopicConfig { .. }
             | ClientAction::DescribeFeatures(_)
             | ClientAction::StopBroker(_)
-            | ClientAction::MeetBug => stateless_request(action).map(AdminRequest::Controller),
+            | &ClientAction::INJECT_EXCEPTION => {
+                stateless_request(action).map(AdminRequest::Controller)
+            }
             ClientAction::UpdateFeature {
                 feature,
                 level,
@@ -153,11 +155,11 @@ impl Run {
     fn tool_features(&self) -> &'static FeatureTable {
         let builds = self
             .machines()
-            .filter_map(|machine| Build::of(machine.rules().features));
+            .filter_map(|machine| Build::for_features(machine.rules().features));
         let newest = builds
             .map(|build| &build.features)
             .max_by_key(|table| table.latest_production);
-        newest.unwrap_or(FeatureTable::of(Line::ALL[Line::ALL.len() - 1]))
+        newest.unwrap_or(FeatureTable::for_line(Line::ALL[Line::ALL.len() - 1]))
     }
 
     fn add_voter(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<AdminRequest> {
@@ -365,7 +367,7 @@ fn stateless_request(action: &ClientAction) -> Option<ControllerRequest> {
                 values: vec![(key.value.clone(), value.value.clone())],
             })
         }
-        ClientAction::MeetBug => ControllerRequest::MeetBug,
+        &ClientAction::INJECT_EXCEPTION => ControllerRequest::INJECT_EXCEPTION,
         _ => return None,
     })
 }

@@ -109,7 +109,7 @@ impl Run {
                 let mut disk = self.disk_of(node.value);
                 disk.power_loss();
                 disk.disarm();
-                disk.set_disk_state(DiskState::Works);
+                disk.set_disk_state(DiskState::HEALTHY);
                 disk.recover();
                 self.backups.insert(name.value.clone(), disk);
                 Ok(())

@@ -5,10 +5,10 @@ use image::MetadataImage;
 use node::{NodeView, broker_features};
 use quorum_controller::ControllerRequest;
 use quorum_controller::request::{
-    AlterClientQuotas, AlterConfigs, AlterPartition, AlterPartitionForm, AlterScramCredentials,
-    AlteredTopic, AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfiguredTopic,
-    CreatePartitions, CreateTopics, ElectLeaders, Endpoint, FactorChange, IsrChange, NewPartitions,
-    NewTopic, Reassign, ScramUpsertion,
+    AlterClientQuotas, AlterConfigs, AlterPartition, AlterScramCredentials, AlteredTopic,
+    AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfiguredTopic, CreatePartitions,
+    CreateTopics, ElectLeaders, Endpoint, IsrChange, NewPartitions, NewTopic, Reassign,
+    ReplicationFactorChange, ScramUpsertion, TopicAddressing,
 };
 use records::feature::UnstableFeatureVersions;
 use records::{NodeId, Uuid};
@@ -179,7 +179,7 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
     Some(ControllerRequest::AlterPartition(AlterPartition {
         broker: sender.0,
         broker_epoch: epoch_of(image, sender) - i64::from(skew(WrongEpoch::OldBroker)),
-        form: AlterPartitionForm::ById,
+        form: TopicAddressing::ById,
         topics: vec![AlteredTopic {
             name: String::new(),
             id: topic_id(image, topic),
@@ -243,7 +243,7 @@ fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
         } => ControllerRequest::Reassign(Reassign {
             replication_factor: target
                 .as_ref()
-                .map_or(FactorChange::Allowed, |(_, factor)| *factor),
+                .map_or(ReplicationFactorChange::Allowed, |(_, factor)| *factor),
             topics: vec![(
                 topic,
                 vec![(partition, target.map(|(replicas, _)| ids(&replicas)))],

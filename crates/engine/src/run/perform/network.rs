@@ -7,7 +7,7 @@ use config::ProcessRole;
 use determinism::Time;
 use records::NodeId;
 use scenario::action::{
-    LinkEnds, MessageFate, MessageKind, MessageRange, NetworkAction, NodeSelector, Nodes,
+    LinkEnds, MessageFault, MessageKind, MessageRange, NetworkAction, NodeSelector, Nodes,
 };
 use scenario::{Span, Spanned};
 use world::{Direction, DnsResult, LinkState, Machine, MessageRule};
@@ -283,7 +283,7 @@ impl Run {
 
     fn add_rule(
         &mut self,
-        fate: MessageFate,
+        fate: MessageFault,
         kind: MessageKind,
         link: Option<&LinkEnds>,
         which: MessageRange,
@@ -298,11 +298,11 @@ impl Run {
             MessageRange::All => (0, u64::MAX),
             MessageRange::Next { count, after } => (u64::from(after), u64::from(count)),
         };
-        if count == 0 || fate == MessageFate::Delayed(Time::ZERO) {
+        if count == 0 || fate == MessageFault::Delayed(Time::ZERO) {
             let warning = match fate {
-                MessageFate::Dropped => "nothing is dropped",
-                MessageFate::Delayed(_) => "nothing is delayed",
-                MessageFate::Stranded(_) => "nothing is stranded",
+                MessageFault::Dropped => "nothing is dropped",
+                MessageFault::Delayed(_) => "nothing is delayed",
+                MessageFault::Stranded(_) => "nothing is stranded",
             };
             self.warn(span, warning.to_owned());
         }

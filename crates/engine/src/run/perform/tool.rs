@@ -12,7 +12,7 @@ use records::Uuid;
 use records::feature::MetadataVersionInfo;
 use releases::Rules;
 use storage_tool::{
-    AlreadyFormatted, Draws as _, FormatRequest, PresetValues, QuorumFlag, SeededDraws,
+    AlreadyFormatted, FormatRequest, PresetValues, QuorumFlag, SeededValues, ValueSource as _,
 };
 use world::{EPOCH_MS, SimDisk};
 
@@ -43,7 +43,7 @@ impl Tool<'_> {
             return self.run_model(disk);
         };
         let format = FormatCommand {
-            moment: CommandContext {
+            context: CommandContext {
                 now: Time::ZERO,
                 wall_ms: EPOCH_MS,
                 seed: self.rng.next_u64(),
@@ -53,7 +53,7 @@ impl Tool<'_> {
             arguments: arguments(self.request),
             first_directory: self
                 .directory
-                .unwrap_or_else(|| SeededDraws::new(self.rng.clone(), EPOCH_MS).directory_id("")),
+                .unwrap_or_else(|| SeededValues::new(self.rng.clone(), EPOCH_MS).directory_id("")),
         };
         let before = (disk.operations(), disk.errors());
         let outputs = driver.format(&format, disk);
@@ -67,7 +67,7 @@ impl Tool<'_> {
     }
 
     fn run_model(self, disk: &mut SimDisk) -> ToolResult {
-        let mut ids = PresetValues::with_fallback(SeededDraws::new(self.rng, EPOCH_MS));
+        let mut ids = PresetValues::with_fallback(SeededValues::new(self.rng, EPOCH_MS));
         if let Some(id) = self.directory {
             ids.push_directory_id(id);
         }

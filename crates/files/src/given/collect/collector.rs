@@ -17,7 +17,7 @@ use flate2::write::GzEncoder;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use releases::Release;
-use storage_tool::Draws as _;
+use storage_tool::ValueSource as _;
 use terminal::Diagnosis;
 
 use super::activity::Activity;

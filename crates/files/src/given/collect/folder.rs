@@ -9,7 +9,7 @@ use disk::regular;
 use crate::given::collect_format::{Folder, Log};
 use crate::given::segments::PartitionFiles;
 use crate::limits::MAX_CONFIG_BYTES;
-use crate::segment_end::UnreadReason;
+use crate::segment_end::UnreadableReason;
 
 /// The number of attempts to read a changing folder before it is reported as unreadable.
 pub(super) const ATTEMPTS: usize = 5;
@@ -75,7 +75,7 @@ fn scan_with(
         previous = scan;
     }
     name.clone_into(&mut previous.folder.name);
-    previous.folder.log = Some(Log::Unknown(UnreadReason::Unreadable));
+    previous.folder.log = Some(Log::Unknown(UnreadableReason::Unreadable));
     previous
 }
 
@@ -136,7 +136,7 @@ mod tests {
     /// Scans a two-record log, calling `change` after each listing. Returns (start offset, end offset, end offset of a torn batch).
     fn scan_while_changing(
         change: impl Fn(&Path, usize),
-    ) -> Result<(i64, i64, Option<i64>), UnreadReason> {
+    ) -> Result<(i64, i64, Option<i64>), UnreadableReason> {
         let (temp, mut listings) = (tempfile::tempdir().unwrap(), 0);
         write_segment(temp.path(), 0, 200);
         let scan = scan_with(temp.path(), "orders-0", true, || {
@@ -166,7 +166,7 @@ mod tests {
         );
         assert_eq!(
             scan_while_changing(|path, listing| write_segment(path, 0, 250 + 100 * listing)),
-            Err(UnreadReason::Unreadable)
+            Err(UnreadableReason::Unreadable)
         );
     }
 
@@ -196,7 +196,7 @@ mod tests {
         ];
         assert_eq!(
             changes.map(scan_while_changing),
-            [Err(UnreadReason::Unreadable); 3]
+            [Err(UnreadableReason::Unreadable); 3]
         );
     }
 }

@@ -50,7 +50,7 @@ fn a_seed_of_every_profile_can_be_stopped() {
     for profile in Profile::all() {
         let exploration =
             Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default()).unwrap();
-        assert_stoppable(profile.name(), || exploration.seed(1).hash);
+        assert_stoppable(profile.name(), || exploration.run_seed(1).hash);
     }
 }
 

@@ -5,8 +5,8 @@ use std::fmt::Debug;
 use super::status::{ResponseResult, Status, check_request_wide_error, status};
 use super::validation::{DecodeResult, require_same_keys, unexpected};
 use crate::controller::{
-    AlterPartition, AlterPartitionForm, AssignReplicas, ControllerResponse, ElectLeaders,
-    FactorChange, PartitionOutcome, PartitionOutcomes, PartitionState, Reassign,
+    AlterPartition, AssignReplicas, ControllerResponse, ElectLeaders, PartitionOutcome,
+    PartitionOutcomes, PartitionState, Reassign, ReplicationFactorChange, TopicAddressing,
 };
 use crate::message::Errors;
 use crate::wire::controller_rpc::{
@@ -86,9 +86,9 @@ pub(super) fn reassigned_partitions(
     });
     Ok(ControllerResponse::Reassigned {
         replication_factor: if data.allow_replication_factor_change {
-            FactorChange::Allowed
+            ReplicationFactorChange::Allowed
         } else {
-            FactorChange::Refused
+            ReplicationFactorChange::Refused
         },
         topics: collect_topics(request, response_items)?,
     })
@@ -104,8 +104,8 @@ pub(super) fn altered_partitions(
         let name = &topic.topic_name;
         // Versions 0 and 1 identify a topic by name, so look up its id in the request.
         let id = match request.form {
-            AlterPartitionForm::ById => topic.topic_id,
-            AlterPartitionForm::ByName => {
+            TopicAddressing::ById => topic.topic_id,
+            TopicAddressing::ByName => {
                 let requested_topic = request
                     .topics
                     .iter()

@@ -11,12 +11,12 @@ use super::{
     ElectLeadersRequest, IncrementalAlterConfigsRequest, IsrPartition, UpdateFeaturesRequest,
 };
 use crate::controller::{
-    Acl, AlterClientQuotas, AlterConfigs, AlterPartition, AlterPartitionForm,
-    AlterScramCredentials, AlteredTopic, AssignReplicas, BrokerHeartbeat, BrokerRegistration,
-    ConfigChange, ConfigOperation, ConfigResource, ConfiguredTopic, ControllerRequest,
-    CreatePartitions, CreateTopics, ElectLeaders, ElectionKind, Endpoint, Execution, FactorChange,
-    FeatureUpdate, IsrChange, NewPartitions, NewTopic, Reassign, RequestedBrokerState,
-    ResourceKind, ScramUpsertion, UpdateFeatures, UpgradeType,
+    Acl, AlterClientQuotas, AlterConfigs, AlterPartition, AlterScramCredentials, AlteredTopic,
+    AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfigChange, ConfigOperation,
+    ConfigResource, ConfiguredTopic, ControllerRequest, CreatePartitions, CreateTopics,
+    ElectLeaders, ElectionKind, Endpoint, Execution, FeatureUpdate, IsrChange, NewPartitions,
+    NewTopic, Reassign, ReplicationFactorChange, RequestedBrokerState, ResourceKind,
+    ScramUpsertion, TopicAddressing, UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
@@ -243,9 +243,9 @@ fn reassign(data: AlterPartitionReassignmentsRequest) -> ControllerRequest {
     });
     ControllerRequest::Reassign(Reassign {
         replication_factor: if data.allow_replication_factor_change {
-            FactorChange::Allowed
+            ReplicationFactorChange::Allowed
         } else {
-            FactorChange::Refused
+            ReplicationFactorChange::Refused
         },
         topics,
     })
@@ -280,9 +280,9 @@ fn alter_partition(data: AlterPartitionRequest) -> ControllerRequest {
         broker: data.broker_id,
         broker_epoch: data.broker_epoch,
         form: if has_names {
-            AlterPartitionForm::ByName
+            TopicAddressing::ByName
         } else {
-            AlterPartitionForm::ById
+            TopicAddressing::ById
         },
         topics,
     })

@@ -7,8 +7,8 @@ use super::resources_to_wire::{data, entity_parts, map_all, message};
 use super::*;
 use crate::api_error::ApiError;
 use crate::controller::{
-    AclBinding, ConfigResource, ConfigSource, ControllerResponse, CreatedTopic, FactorChange,
-    PartitionOutcome, PartitionState, QuotaEntity, RequestError,
+    AclBinding, ConfigResource, ConfigSource, ControllerResponse, CreatedTopic, PartitionOutcome,
+    PartitionState, QuotaEntity, ReplicationFactorChange, RequestError,
 };
 use crate::message::Errors;
 use crate::payload::error_code;
@@ -80,7 +80,8 @@ impl ControllerMessage {
                 replication_factor,
                 topics,
             } => message!(AlterPartitionReassignmentsResponse {
-                allow_replication_factor_change: *replication_factor == FactorChange::Allowed,
+                allow_replication_factor_change: *replication_factor
+                    == ReplicationFactorChange::Allowed,
                 responses: map_all(topics, reassigned_topic),
             }),
             Resp::ReplicasAssigned(directories) => message!(AssignReplicasToDirsResponse {

@@ -15,9 +15,9 @@ use super::{
     UnregisterControllerRequest, UpdateFeaturesRequest,
 };
 use crate::controller::{
-    AlterPartition, AlterPartitionForm, AssignReplicas, BrokerHeartbeat, BrokerRegistration,
-    ControllerRequest, ElectionKind, Endpoint, Execution, FactorChange, Reassign,
-    RequestedBrokerState, UpdateFeatures, UpgradeType,
+    AlterPartition, AssignReplicas, BrokerHeartbeat, BrokerRegistration, ControllerRequest,
+    ElectionKind, Endpoint, Execution, Reassign, ReplicationFactorChange, RequestedBrokerState,
+    TopicAddressing, UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
@@ -49,7 +49,7 @@ impl ControllerApi {
             ControllerRequest::UnregisterController(_) => Self::UnregisterController,
             ControllerRequest::RegisterController(_)
             | ControllerRequest::WriteRecords(_)
-            | ControllerRequest::MeetBug => return None,
+            | &ControllerRequest::INJECT_EXCEPTION => return None,
         })
     }
 }
@@ -110,7 +110,7 @@ impl ControllerMessage {
             }),
             ControllerRequest::RegisterController(_)
             | ControllerRequest::WriteRecords(_)
-            | ControllerRequest::MeetBug => return None,
+            | &ControllerRequest::INJECT_EXCEPTION => return None,
         };
         message.reduce(version).ok()?;
         Some(message)
@@ -171,7 +171,7 @@ fn update_features(update: &UpdateFeatures, version: i16) -> ControllerMessage {
 }
 
 fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMessage> {
-    if (alter.form == AlterPartitionForm::ByName) != (version < 2) {
+    if (alter.form == TopicAddressing::ByName) != (version < 2) {
         return None;
     }
     let topics = map_all(&alter.topics, |topic| {
@@ -219,7 +219,8 @@ fn reassign(reassignment: &Reassign) -> ControllerMessage {
         })
     });
     message!(AlterPartitionReassignmentsRequest {
-        allow_replication_factor_change: reassignment.replication_factor == FactorChange::Allowed,
+        allow_replication_factor_change: reassignment.replication_factor
+            == ReplicationFactorChange::Allowed,
         topics,
     })
 }

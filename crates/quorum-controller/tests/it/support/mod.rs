@@ -10,8 +10,8 @@ use listener::{
     SnapshotReader, UpgradeError, UpgradeMode,
 };
 use quorum_controller::{
-    ActivationRefusal, BootstrapMetadata, Controller, ControllerConfig, ControllerRequest,
-    EventKind, FatalFault, LegacyBootstrap, RequestId,
+    ActivationError, BootstrapMetadata, Controller, ControllerConfig, ControllerRequest, EventKind,
+    FatalFault, LegacyBootstrap, RequestId,
 };
 use raft_log::batch::{Batch, BatchBuilder};
 use raft_log::checkpoint::{CheckpointWriter, KRaftRecords, snapshot_file_name};
@@ -238,7 +238,7 @@ pub(crate) fn active_env(release: Release, level: i16) -> TestEnv {
     env
 }
 
-pub(crate) fn activation_error(env: &mut TestEnv) -> ActivationRefusal {
+pub(crate) fn activation_error(env: &mut TestEnv) -> ActivationError {
     match env.become_leader(1).unwrap_err() {
         FatalFault::Activation(refusal) => refusal,
         other => panic!("{other}"),
