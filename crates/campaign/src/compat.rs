@@ -1,5 +1,6 @@
 //! Handles the strings that cannot change because stored files contain them, and keeps older method names.
 
+use determinism::deprecated_aliases;
 use search::explore::{FaultContract, Recipe};
 
 use crate::profile::SeedKind;
@@ -72,26 +73,20 @@ impl SeedKind {
 
 #[doc(hidden)]
 impl Seeds {
-    pub fn are_without_end(self) -> bool {
-        self.is_unbounded()
+    deprecated_aliases! {
+        growing => doubling_batches(self, max: u64) -> impl Iterator<Item = Seeds>;
     }
 
-    #[deprecated = "use `doubling_batches`"]
-    pub fn growing(self, max: u64) -> impl Iterator<Item = Seeds> {
-        self.doubling_batches(max)
+    pub fn are_without_end(self) -> bool {
+        self.is_unbounded()
     }
 }
 
 #[doc(hidden)]
 impl SeedKind {
-    #[deprecated = "use `from_toml`"]
-    pub fn of_file(name: &str, text: &str) -> Result<Self, String> {
-        Self::from_toml(name, text)
-    }
-
-    #[deprecated = "use `exceeds_fault_tolerance`"]
-    pub fn leaves_contract(&self) -> bool {
-        self.exceeds_fault_tolerance()
+    deprecated_aliases! {
+        of_file => from_toml(name: &str, text: &str) -> Result<Self, String>;
+        leaves_contract => exceeds_fault_tolerance(&self) -> bool;
     }
 }
 

@@ -4,6 +4,7 @@
 mod tests;
 
 use campaign::ViolationRecord;
+use determinism::deprecated_aliases;
 use engine::run::BugOverrides;
 use terminal::Diagnosis;
 
@@ -12,17 +13,15 @@ use crate::release_args::OverrideArgs;
 
 #[doc(hidden)]
 impl OutputArgs {
-    #[deprecated = "use `format`"]
-    pub fn form(&self) -> OutputFormat {
-        self.format()
+    deprecated_aliases! {
+        form => format(&self) -> OutputFormat;
     }
 }
 
 #[doc(hidden)]
 impl OverrideArgs {
-    #[deprecated = "use `overrides`"]
-    pub fn quirks(&self) -> Result<BugOverrides, Diagnosis> {
-        self.overrides()
+    deprecated_aliases! {
+        quirks => overrides(&self) -> Result<BugOverrides, Diagnosis>;
     }
 }
 

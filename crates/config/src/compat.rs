@@ -4,6 +4,7 @@ use crate::ConfigError;
 use crate::Listener;
 use crate::ServerConfig;
 use crate::properties::Properties;
+use determinism::deprecated_aliases;
 use releases::Rules;
 
 #[deprecated = "use `MAX_ITEMS`"]
@@ -62,9 +63,8 @@ fn the_frozen_text_keeps_the_wording_of_transcripts() {
 
 #[doc(hidden)]
 impl Properties {
-    #[deprecated = "use `iter_with_line_numbers`"]
-    pub fn numbered(&self) -> impl Iterator<Item = (usize, &str, &str)> {
-        self.iter_with_line_numbers()
+    deprecated_aliases! {
+        numbered => iter_with_line_numbers(&self) -> impl Iterator<Item = (usize, &str, &str)>;
     }
 
     #[deprecated = "use `filter_map`"]
@@ -76,21 +76,15 @@ impl Properties {
 
 #[doc(hidden)]
 impl ServerConfig {
-    #[deprecated = "use `reparse_with`"]
-    pub fn read_by(&self, rules: &Rules) -> Result<ServerConfig, ConfigError> {
-        self.reparse_with(rules)
-    }
-
-    #[deprecated = "use `startup_error`"]
-    pub fn start_problem(&self) -> Option<String> {
-        self.startup_error()
+    deprecated_aliases! {
+        read_by => reparse_with(&self, rules: &Rules) -> Result<ServerConfig, ConfigError>;
+        start_problem => startup_error(&self) -> Option<String>;
     }
 }
 
 #[doc(hidden)]
 impl Listener {
-    #[deprecated = "use `binds_all_interfaces`"]
-    pub fn binds_everywhere(&self) -> bool {
-        self.binds_all_interfaces()
+    deprecated_aliases! {
+        binds_everywhere => binds_all_interfaces(&self) -> bool;
     }
 }

@@ -32,3 +32,22 @@ impl Time {
         self.format_with_unit()
     }
 }
+
+/// Defines deprecated methods that forward to their replacements. Each row is `old_name => new_name(parameters) -> Output;`.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! deprecated_aliases {
+    ($($old:ident => $new:ident $parameters:tt $(-> $output:ty)?;)*) => {
+        $($crate::deprecated_aliases!(@parse [$old $new $($output)?] $parameters);)*
+    };
+    (@parse $row:tt (&mut self $($rest:tt)*)) => { $crate::deprecated_aliases!(@define $row self: &mut Self $($rest)*); };
+    (@parse $row:tt (&self $($rest:tt)*)) => { $crate::deprecated_aliases!(@define $row self: &Self $($rest)*); };
+    (@parse $row:tt (self $($rest:tt)*)) => { $crate::deprecated_aliases!(@define $row self: Self $($rest)*); };
+    (@parse $row:tt ($($parameters:tt)*)) => { $crate::deprecated_aliases!(@define $row $($parameters)*); };
+    (@define [$old:ident $new:ident $($output:ty)?] $($name:ident: $type:ty),*) => {
+        #[deprecated = concat!("use `", stringify!($new), "`")]
+        pub fn $old($($name: $type),*) $(-> $output)? {
+            Self::$new($($name),*)
+        }
+    };
+}

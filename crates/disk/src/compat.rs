@@ -7,6 +7,7 @@ pub use crate::tree::LimitExceeded as Excess;
 use crate::tree::ReadFile;
 use crate::tree::SkippedEntry;
 use crate::tree::TreeContents;
+use determinism::deprecated_aliases;
 use std::fmt;
 
 #[deprecated = "use `MAX_PATH_BYTES`"]
@@ -24,39 +25,24 @@ pub const MOST_DEPTH: usize = crate::tree::MAX_DEPTH;
 
 #[doc(hidden)]
 impl Budget {
-    #[deprecated = "use `charge_entry`"]
-    pub fn entry(&mut self) -> std::result::Result<(), LimitExceeded> {
-        self.charge_entry()
-    }
-
-    #[deprecated = "use `charge_file`"]
-    pub fn file(&mut self, size: u64) -> std::result::Result<(), LimitExceeded> {
-        self.charge_file(size)
+    deprecated_aliases! {
+        entry => charge_entry(&mut self) -> std::result::Result<(), LimitExceeded>;
+        file => charge_file(&mut self, size: u64) -> std::result::Result<(), LimitExceeded>;
     }
 }
 
 #[doc(hidden)]
 impl ReadFile {
-    #[deprecated = "use `without_content`"]
-    pub fn named(path: String, size: u64) -> Self {
-        Self::without_content(path, size)
+    deprecated_aliases! {
+        named => without_content(path: String, size: u64) -> Self;
     }
 }
 
 #[doc(hidden)]
 impl TreeContents {
-    #[deprecated = "use `into_complete_files`"]
-    pub fn whole(self) -> std::result::Result<Vec<ReadFile>, Vec<SkippedEntry>> {
-        self.into_complete_files()
-    }
-
-    #[deprecated = "use `into_parts`"]
-    pub fn parts(self) -> (Vec<ReadFile>, Vec<SkippedEntry>) {
-        self.into_parts()
-    }
-
-    #[deprecated = "use `add_skipped`"]
-    pub fn leave_out(&mut self, path: impl Into<String>, reason: impl fmt::Display) {
-        self.add_skipped(path, reason);
+    deprecated_aliases! {
+        whole => into_complete_files(self) -> std::result::Result<Vec<ReadFile>, Vec<SkippedEntry>>;
+        parts => into_parts(self) -> (Vec<ReadFile>, Vec<SkippedEntry>);
+        leave_out => add_skipped(&mut self, path: impl Into<String>, reason: impl fmt::Display);
     }
 }

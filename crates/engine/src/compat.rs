@@ -10,7 +10,7 @@ use crate::run::BugOverrides;
 use crate::run::ClusterSpec;
 use crate::run::Files;
 use crate::run::IdPlaceholders;
-use determinism::Time;
+use determinism::{Time, deprecated_aliases};
 use records::NodeId;
 use scenario::Condition;
 use scenario::Span;
@@ -33,85 +33,22 @@ use crate::run::{Phrase, Run};
 
 #[doc(hidden)]
 impl Run {
-    #[deprecated = "use `spec`"]
-    pub fn setting(&self) -> &ClusterSpec {
-        self.spec()
-    }
-
-    #[deprecated = "use `explain`"]
-    pub fn found(&self, condition: &Condition) -> String {
-        self.explain(condition)
-    }
-
-    #[deprecated = "use `run_while`"]
-    pub fn stay(
-        &mut self,
-        condition: &Condition,
-        length: Time,
-        invariant: Option<&str>,
-        agent: &mut (impl Agent + ?Sized),
-    ) -> Result<Result<(), String>, Problem> {
-        self.run_while(condition, length, invariant, agent)
-    }
-
-    #[deprecated = "use `send_request`"]
-    pub fn ask(&mut self, node: NodeId, admin_request: AdminRequest, command: String) {
-        self.send_request(node, admin_request, command);
-    }
-
-    #[deprecated = "use `checked_request_count`"]
-    pub fn judged_requests(&self) -> u64 {
-        self.checked_request_count()
-    }
-
-    #[deprecated = "use `with_world`"]
-    pub fn over(world: World, spec: ClusterSpec) -> Self {
-        Self::with_world(world, spec)
-    }
-
-    #[deprecated = "use `send_unrecorded`"]
-    pub fn ask_quietly(&mut self, node: NodeId, admin_request: AdminRequest) {
-        self.send_unrecorded(node, admin_request);
-    }
-
-    #[deprecated = "use `take_unrecorded_responses`"]
-    pub fn take_quiet_answers(&mut self) -> Vec<AdminResponse> {
-        self.take_unrecorded_responses()
-    }
-
-    #[deprecated = "use `add_input_files`"]
-    pub fn give(&mut self, path: &str, files: Files) {
-        self.add_input_files(path, files);
-    }
-
-    #[deprecated = "use `observe`"]
-    pub fn look(&mut self, id: NodeId) {
-        self.observe(id);
-    }
-
-    #[deprecated = "use `placeholders`"]
-    pub fn roles(&self) -> &IdPlaceholders {
-        self.placeholders()
-    }
-
-    #[deprecated = "use `responses`"]
-    pub fn answers(&self) -> &[(String, AdminResponse)] {
-        self.responses()
-    }
-
-    #[deprecated = "use `last_request_succeeded`"]
-    pub fn is_granted(&self) -> bool {
-        self.last_request_succeeded()
-    }
-
-    #[deprecated = "use `selector_matches`"]
-    pub fn means(&self, selector: NodeSelector, id: NodeId) -> bool {
-        self.selector_matches(selector, id)
-    }
-
-    #[deprecated = "use `record_trace`"]
-    pub fn keep_sights(&mut self, detail: TraceOptions) {
-        self.record_trace(detail);
+    deprecated_aliases! {
+        setting => spec(&self) -> &ClusterSpec;
+        found => explain(&self, condition: &Condition) -> String;
+        stay => run_while(&mut self, condition: &Condition, length: Time, invariant: Option<&str>, agent: &mut (impl Agent + ?Sized)) -> Result<Result<(), String>, Problem>;
+        ask => send_request(&mut self, node: NodeId, admin_request: AdminRequest, command: String);
+        judged_requests => checked_request_count(&self) -> u64;
+        over => with_world(world: World, spec: ClusterSpec) -> Self;
+        ask_quietly => send_unrecorded(&mut self, node: NodeId, admin_request: AdminRequest);
+        take_quiet_answers => take_unrecorded_responses(&mut self) -> Vec<AdminResponse>;
+        give => add_input_files(&mut self, path: &str, files: Files);
+        look => observe(&mut self, id: NodeId);
+        roles => placeholders(&self) -> &IdPlaceholders;
+        answers => responses(&self) -> &[(String, AdminResponse)];
+        is_granted => last_request_succeeded(&self) -> bool;
+        means => selector_matches(&self, selector: NodeSelector, id: NodeId) -> bool;
+        keep_sights => record_trace(&mut self, detail: TraceOptions);
     }
 
     pub fn sights(&self) -> u64 {
@@ -133,9 +70,8 @@ impl Run {
 
 #[doc(hidden)]
 impl Session<'_, '_> {
-    #[deprecated = "use `execute`"]
-    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
-        self.execute(commands)
+    deprecated_aliases! {
+        say => execute(&mut self, commands: &str) -> Result<Vec<String>, Problem>;
     }
 }
 
@@ -196,95 +132,73 @@ impl Phrase<'_> {
 
 #[doc(hidden)]
 impl BootstrapOutcome {
-    #[deprecated = "use `describe_differences`"]
-    pub fn compared(&self) -> Vec<String> {
-        self.describe_differences()
+    deprecated_aliases! {
+        compared => describe_differences(&self) -> Vec<String>;
     }
 }
 
 #[doc(hidden)]
 impl Observer {
-    #[deprecated = "use `is_uniformly_formatted`"]
-    pub fn is_formatted_alike(&self) -> bool {
-        self.is_uniformly_formatted()
-    }
-
-    #[deprecated = "use `observe`"]
-    pub fn look(&mut self, now: Time, machine: &Machine) {
-        self.observe(now, machine);
+    deprecated_aliases! {
+        is_formatted_alike => is_uniformly_formatted(&self) -> bool;
+        look => observe(&mut self, now: Time, machine: &Machine);
     }
 }
 
 #[doc(hidden)]
 impl JournalEntry {
-    #[deprecated = "use `transcript_line`"]
-    pub fn worded(&self, is_version_2: bool) -> Option<String> {
-        self.transcript_line(is_version_2)
+    deprecated_aliases! {
+        worded => transcript_line(&self, is_version_2: bool) -> Option<String>;
     }
 }
 
 #[doc(hidden)]
 impl ExternalRun {
-    #[deprecated = "use `observe`"]
-    pub fn look(&mut self) {
-        self.observe();
+    deprecated_aliases! {
+        look => observe(&mut self);
     }
 }
 
 #[doc(hidden)]
 impl Session<'_, '_> {
-    #[deprecated = "use `add_comment`"]
-    pub fn remark(&mut self, text: &str) {
-        self.add_comment(text);
-    }
-
-    #[deprecated = "use `responses`"]
-    pub fn answers(&self) -> &[(String, AdminResponse)] {
-        self.responses()
+    deprecated_aliases! {
+        remark => add_comment(&mut self, text: &str);
+        answers => responses(&self) -> &[(String, AdminResponse)];
     }
 }
 
 #[doc(hidden)]
 impl ClusterSpec {
-    #[deprecated = "use `override_bugs`"]
-    pub fn force_quirks(&mut self, quirks: &BugOverrides) {
-        self.override_bugs(quirks);
-    }
-
-    #[deprecated = "use `apply`"]
-    pub fn take(&mut self, declaration: &Declaration, span: &Span) {
-        self.apply(declaration, span);
+    deprecated_aliases! {
+        force_quirks => override_bugs(&mut self, quirks: &BugOverrides);
+        take => apply(&mut self, declaration: &Declaration, span: &Span);
     }
 }
 
 #[doc(hidden)]
 impl crate::judge::Judgement {
-    #[deprecated = "use `output_mismatches`"]
-    pub fn other_output(&self) -> impl Iterator<Item = &Problem> {
-        self.output_mismatches()
+    deprecated_aliases! {
+        other_output => output_mismatches(&self) -> impl Iterator<Item = &Problem>;
     }
 }
 
 #[doc(hidden)]
 impl crate::run::RollingRestart {
-    #[deprecated = "use `broker_recovery_facts`"]
-    pub fn broker_is_back(run: &Run, id: NodeId) -> Vec<scenario::condition::Fact> {
-        Self::broker_recovery_facts(run, id)
+    deprecated_aliases! {
+        broker_is_back => broker_recovery_facts(run: &Run, id: NodeId) -> Vec<scenario::condition::Fact>;
     }
 }
 
 #[doc(hidden)]
 impl ActivationDecision {
-    #[deprecated = "use `describe_writes`"]
-    pub fn writes(&self) -> String {
-        self.describe_writes()
+    deprecated_aliases! {
+        writes => describe_writes(&self) -> String;
     }
 }
 
 #[doc(hidden)]
 impl JournalEvent {
-    #[deprecated = "use `importance`"]
-    pub fn weight(&self) -> Importance {
-        self.importance()
+    deprecated_aliases! {
+        weight => importance(&self) -> Importance;
     }
 }

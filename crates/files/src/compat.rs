@@ -6,6 +6,7 @@ use crate::inspect::InspectReport;
 use crate::limits;
 use crate::new_folder::WriteError;
 pub use crate::scenarios::find_one as one;
+use determinism::deprecated_aliases;
 use terminal::Diagnosis;
 
 #[deprecated = "use `MAX_LISTED`"]
@@ -31,29 +32,22 @@ pub const MOST_FAILURES_KEPT: usize = limits::MAX_FAILURES_KEPT;
 
 #[doc(hidden)]
 impl crate::given::Setting {
-    #[deprecated = "use `location`"]
-    pub fn place(&self) -> String {
-        self.location()
+    deprecated_aliases! {
+        place => location(&self) -> String;
     }
 }
 
 #[doc(hidden)]
 impl InspectReport {
-    #[deprecated = "use `is_complete`"]
-    pub fn is_whole(&self) -> bool {
-        self.is_complete()
-    }
-
-    #[deprecated = "use `damaged_count`"]
-    pub fn damaged(&self) -> usize {
-        self.damaged_count()
+    deprecated_aliases! {
+        is_whole => is_complete(&self) -> bool;
+        damaged => damaged_count(&self) -> usize;
     }
 }
 
 #[doc(hidden)]
 impl WriteError {
-    #[deprecated = "use `to_diagnosis`"]
-    pub fn of_option(&self, option: &str) -> Diagnosis {
-        self.to_diagnosis(option)
+    deprecated_aliases! {
+        of_option => to_diagnosis(&self, option: &str) -> Diagnosis;
     }
 }

@@ -6,41 +6,34 @@ use crate::MetadataImage;
 use crate::parts::configs::ConfigsImage;
 use crate::parts::topics::TopicImage;
 use crate::parts::topics::TopicsImage;
+use determinism::deprecated_aliases;
 use records::Uuid;
 use releases::Rules;
 #[doc(hidden)]
 impl MetadataImage {
-    #[deprecated = "use `delta_from_empty`"]
-    pub fn delta_from_nothing(&self) -> Delta {
-        self.delta_from_empty()
+    deprecated_aliases! {
+        delta_from_nothing => delta_from_empty(&self) -> Delta;
     }
 }
 
 #[doc(hidden)]
 impl ConfigsImage {
-    #[deprecated = "use `for_resource`"]
-    pub fn of(&self, resource_type: i8, resource_name: &str) -> impl Iterator<Item = (&str, &str)> {
-        self.for_resource(resource_type, resource_name)
+    deprecated_aliases! {
+        of => for_resource(&self, resource_type: i8, resource_name: &str) -> impl Iterator<Item = (&str, &str)>;
     }
 }
 
 #[doc(hidden)]
 impl TopicsImage {
-    #[deprecated = "use `by_name`"]
-    pub fn named(&self, name: &str) -> Option<&TopicImage> {
-        self.by_name(name)
-    }
-
-    #[deprecated = "use `by_id`"]
-    pub fn with_id(&self, id: Uuid) -> Option<&TopicImage> {
-        self.by_id(id)
+    deprecated_aliases! {
+        named => by_name(&self, name: &str) -> Option<&TopicImage>;
+        with_id => by_id(&self, id: Uuid) -> Option<&TopicImage>;
     }
 }
 
 #[doc(hidden)]
 impl Dialect {
-    #[deprecated = "use `from_rules`"]
-    pub fn of(rules: &Rules) -> Self {
-        Self::from_rules(rules)
+    deprecated_aliases! {
+        of => from_rules(rules: &Rules) -> Self;
     }
 }

@@ -7,7 +7,7 @@ use crate::controller_model::Verdict;
 use crate::logs::Logs;
 use crate::observation::AdminOutcome;
 use crate::replica_log::ReplicaLog;
-use determinism::Time;
+use determinism::{Time, deprecated_aliases};
 use protocol::controller::ControllerRequest;
 use raft::message::Errors;
 use records::NodeId;
@@ -35,24 +35,11 @@ pub mod told_features {
 
 #[doc(hidden)]
 impl Invariants {
-    #[deprecated = "use `effect_check_counts`"]
-    pub fn exact_checks(&self) -> (u64, u64) {
-        self.effect_check_counts()
-    }
-
-    #[deprecated = "use `report_no_progress`"]
-    pub fn judge(&mut self, now: Time, id: &str, unmet: String) -> bool {
-        self.report_no_progress(now, id, unmet)
-    }
-
-    #[deprecated = "use `report_liveness`"]
-    pub fn judge_as(&mut self, now: Time, id: &str, breach: Breach) -> bool {
-        self.report_liveness(now, id, breach)
-    }
-
-    #[deprecated = "use `resolve_id`"]
-    pub fn named(id: &str) -> Vec<&'static str> {
-        Self::resolve_id(id)
+    deprecated_aliases! {
+        exact_checks => effect_check_counts(&self) -> (u64, u64);
+        judge => report_no_progress(&mut self, now: Time, id: &str, unmet: String) -> bool;
+        judge_as => report_liveness(&mut self, now: Time, id: &str, breach: Breach) -> bool;
+        named => resolve_id(id: &str) -> Vec<&'static str>;
     }
 
     #[deprecated = "each exit has its own circumstances: see `process_exits`"]
@@ -104,46 +91,31 @@ pub fn standard_wording(what: &str) -> String {
 
 #[doc(hidden)]
 impl Sessions {
-    #[deprecated = "use `are_affected_by`"]
-    pub fn depend_on(request: &ControllerRequest) -> bool {
-        Self::are_affected_by(request)
-    }
-
-    #[deprecated = "use `check`"]
-    pub fn judge(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
-        self.check(exchange, command)
+    deprecated_aliases! {
+        depend_on => are_affected_by(request: &ControllerRequest) -> bool;
+        judge => check(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict;
     }
 }
 
 #[doc(hidden)]
 impl Logs {
-    #[deprecated = "use `replica`"]
-    pub fn of(&self, node: NodeId) -> Option<&ReplicaLog> {
-        self.replica(node)
-    }
-
-    #[deprecated = "use `pruned_epoch_at`"]
-    pub fn forgotten_epoch_at(&self, offset: i64) -> Option<i32> {
-        self.pruned_epoch_at(offset)
-    }
-
-    #[deprecated = "use `pruned_before`"]
-    pub fn forgotten_before(&self) -> i64 {
-        self.pruned_before()
+    deprecated_aliases! {
+        of => replica(&self, node: NodeId) -> Option<&ReplicaLog>;
+        forgotten_epoch_at => pruned_epoch_at(&self, offset: i64) -> Option<i32>;
+        forgotten_before => pruned_before(&self) -> i64;
     }
 }
 
 #[doc(hidden)]
 impl AdminOutcome {
-    #[deprecated = "use `from_code`"]
-    pub fn of(code: Errors) -> Self {
-        Self::from_code(code)
+    deprecated_aliases! {
+        of => from_code(code: Errors) -> Self;
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use determinism::Time;
+    use determinism::{Time, deprecated_aliases};
     use listener::BrokenContract;
 
     use super::{PHRASES, standard_wording};

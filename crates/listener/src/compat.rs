@@ -2,17 +2,11 @@
 
 use crate::Contract;
 pub use crate::ContractViolation as BrokenContract;
-use determinism::Time;
+use determinism::{Time, deprecated_aliases};
 
 #[doc(hidden)]
 impl Contract {
-    #[deprecated = "use `observe_leadership`"]
-    pub fn observe_sides(
-        &mut self,
-        now: Time,
-        raft_leader_epoch: Option<i32>,
-        active_epoch: Option<i32>,
-    ) {
-        self.observe_leadership(now, raft_leader_epoch, active_epoch);
+    deprecated_aliases! {
+        observe_sides => observe_leadership(&mut self, now: Time, raft_leader_epoch: Option<i32>, active_epoch: Option<i32>);
     }
 }

@@ -3,7 +3,7 @@
 use config::ConfigError;
 use std::sync::Arc;
 
-use determinism::{Digest, Time};
+use determinism::{Digest, Time, deprecated_aliases};
 use quorum_controller::{ControllerResponse, ControllerRng, RequestError};
 use raft::Address;
 use records::Uuid;
@@ -62,45 +62,23 @@ impl<'a> NodeView<'a> {
 
 #[doc(hidden)]
 impl Broker {
-    #[deprecated = "use `from_registration`"]
-    pub fn of_registration(
-        record: &RegisterBrokerRecord,
-        rules: Option<Arc<Rules>>,
-        template: (Arc<NodeConfig>, &'static FeatureTable),
-        ids: [Uuid; 2],
-        now: Time,
-    ) -> Self {
-        Self::from_registration(record, rules, template, ids, now)
-    }
-
-    #[deprecated = "use `on_response`"]
-    pub fn answered(
-        &mut self,
-        now: Time,
-        number: u32,
-        outcome: Option<&Result<ControllerResponse, RequestError>>,
-    ) {
-        self.on_response(now, number, outcome);
+    deprecated_aliases! {
+        of_registration => from_registration(record: &RegisterBrokerRecord, rules: Option<Arc<Rules>>, template: (Arc<NodeConfig>, &'static FeatureTable), ids: [Uuid; 2], now: Time) -> Self;
+        answered => on_response(&mut self, now: Time, number: u32, outcome: Option<&Result<ControllerResponse, RequestError>>);
     }
 }
 
 #[doc(hidden)]
 impl BrokerState {
-    #[deprecated = "use `description`"]
-    pub fn words(self) -> &'static str {
-        self.description()
+    deprecated_aliases! {
+        words => description(self) -> &'static str;
     }
 }
 
 #[doc(hidden)]
 impl NodeConfig {
-    #[deprecated = "use `reparse_with`"]
-    pub fn read_by(&self, rules: &Rules) -> Result<NodeConfig, ConfigError> {
-        self.reparse_with(rules)
-    }
-
-    #[deprecated = "use `match_address`"]
-    pub fn reached_at(&self, address: &Address) -> AddressMatch {
-        self.match_address(address)
+    deprecated_aliases! {
+        read_by => reparse_with(&self, rules: &Rules) -> Result<NodeConfig, ConfigError>;
+        reached_at => match_address(&self, address: &Address) -> AddressMatch;
     }
 }

@@ -11,56 +11,47 @@ use crate::payload::Payload;
 use crate::payload::RequestId;
 use crate::wire::Api;
 use crate::wire::controller_rpc::ControllerApi;
+use determinism::deprecated_aliases;
 
 #[doc(hidden)]
 impl ControllerRequest {
-    #[deprecated = "use `to_general_variant`"]
-    pub fn general_form(&self) -> Option<ControllerRequest> {
-        self.to_general_variant()
+    deprecated_aliases! {
+        general_form => to_general_variant(&self) -> Option<ControllerRequest>;
     }
 }
 
 #[doc(hidden)]
 impl Errors {
-    #[deprecated = "use `from_name`"]
-    pub fn named(name: &str) -> Option<Errors> {
-        Self::from_name(name)
+    deprecated_aliases! {
+        named => from_name(name: &str) -> Option<Errors>;
     }
 }
 
 #[doc(hidden)]
 impl VoterChangeResponse {
-    #[deprecated = "use `with_message`"]
-    pub fn because(error_code: Errors, message: String) -> Self {
-        Self::with_message(error_code, message)
+    deprecated_aliases! {
+        because => with_message(error_code: Errors, message: String) -> Self;
     }
 }
 
 #[doc(hidden)]
 impl Payload {
-    #[deprecated = "use `in_reply_to`"]
-    pub fn answers(&self) -> Option<RequestId> {
-        self.in_reply_to()
-    }
-
-    #[deprecated = "use `subkind`"]
-    pub fn narrower_kind(&self) -> Option<&'static str> {
-        self.subkind()
+    deprecated_aliases! {
+        answers => in_reply_to(&self) -> Option<RequestId>;
+        narrower_kind => subkind(&self) -> Option<&'static str>;
     }
 }
 
 #[doc(hidden)]
 impl Api {
-    #[deprecated = "use `from_code`"]
-    pub fn of_code(code: i16) -> Option<Api> {
-        Self::from_code(code)
+    deprecated_aliases! {
+        of_code => from_code(code: i16) -> Option<Api>;
     }
 }
 
 #[doc(hidden)]
 impl ControllerApi {
-    #[deprecated = "use `for_request`"]
-    pub fn of(request: &ControllerRequest) -> Option<Self> {
-        Self::for_request(request)
+    deprecated_aliases! {
+        of => for_request(request: &ControllerRequest) -> Option<Self>;
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::BootstrapSource;
 use crate::{Controller, ControllerRng, FatalFault};
+use determinism::deprecated_aliases;
 
 pub mod chance {
     pub use crate::rng::{ControllerRng, IdSource as Ids};
@@ -30,8 +31,7 @@ impl Controller {
 
 #[doc(hidden)]
 impl BootstrapSource {
-    #[deprecated = "use `description`"]
-    pub fn described(&self) -> String {
-        self.description()
+    deprecated_aliases! {
+        described => description(&self) -> String;
     }
 }

@@ -3,32 +3,26 @@
 use crate::FileKind;
 use crate::batch::BatchRange;
 use crate::log::MetadataLog;
+use determinism::deprecated_aliases;
 use std::ops::Range;
 #[doc(hidden)]
 impl BatchRange {
-    #[deprecated = "use `indexes_in_file`"]
-    pub fn in_file(&self) -> Range<usize> {
-        self.indexes_in_file()
+    deprecated_aliases! {
+        in_file => indexes_in_file(&self) -> Range<usize>;
     }
 }
 
 #[doc(hidden)]
 impl FileKind {
-    #[deprecated = "use `from_name`"]
-    pub fn of_name(name: &str) -> FileKind {
-        Self::from_name(name)
-    }
-
-    #[deprecated = "use `from_content`"]
-    pub fn of_content(content: &[u8]) -> FileKind {
-        Self::from_content(content)
+    deprecated_aliases! {
+        of_name => from_name(name: &str) -> FileKind;
+        of_content => from_content(content: &[u8]) -> FileKind;
     }
 }
 
 #[doc(hidden)]
 impl MetadataLog {
-    #[deprecated = "use `shift_deletion_deadlines`"]
-    pub fn move_deletions(&mut self, by_ms: i64) {
-        self.shift_deletion_deadlines(by_ms);
+    deprecated_aliases! {
+        move_deletions => shift_deletion_deadlines(&mut self, by_ms: i64);
     }
 }

@@ -6,6 +6,7 @@ use crate::feature::Line;
 use crate::metadata::VersionedRecord;
 use crate::wire::Layout;
 use crate::wire::Path;
+use determinism::deprecated_aliases;
 #[doc(hidden)]
 impl Line {
     #[deprecated = "use `is_at_least`"]
@@ -16,9 +17,8 @@ impl Line {
 
 #[doc(hidden)]
 impl VersionedRecord {
-    #[deprecated = "use `decode_without_string_limit`"]
-    pub fn decode_unwritable(bytes: &[u8]) -> Result<Self, DecodeError> {
-        Self::decode_without_string_limit(bytes)
+    deprecated_aliases! {
+        decode_unwritable => decode_without_string_limit(bytes: &[u8]) -> Result<Self, DecodeError>;
     }
 }
 
@@ -32,16 +32,14 @@ impl Layout {
 
 #[doc(hidden)]
 impl Path<'_> {
-    #[deprecated = "use `relative_to_root`"]
-    pub fn within(&self) -> String {
-        self.relative_to_root()
+    deprecated_aliases! {
+        within => relative_to_root(&self) -> String;
     }
 }
 
 #[doc(hidden)]
 impl FeatureTable {
-    #[deprecated = "use `for_line`"]
-    pub fn of(line: Line) -> &'static FeatureTable {
-        Self::for_line(line)
+    deprecated_aliases! {
+        of => for_line(line: Line) -> &'static FeatureTable;
     }
 }

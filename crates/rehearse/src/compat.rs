@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use determinism::deprecated_aliases;
 use records::NodeId;
 use releases::Release;
 
@@ -87,14 +88,9 @@ impl Beyond {
 
 #[doc(hidden)]
 impl Trial {
-    #[deprecated = "use `always_has_leader`"]
-    pub fn always_leads(&self) -> bool {
-        self.always_has_leader()
-    }
-
-    #[deprecated = "use `improves_on`"]
-    pub fn helps_after(&self, before: &Trial) -> bool {
-        self.improves_on(before)
+    deprecated_aliases! {
+        always_leads => always_has_leader(&self) -> bool;
+        helps_after => improves_on(&self, before: &Trial) -> bool;
     }
 
     pub fn is_well(&self) -> bool {
@@ -104,9 +100,8 @@ impl Trial {
 
 #[doc(hidden)]
 impl RecoveryProcedure {
-    #[deprecated = "use `affected_nodes`"]
-    pub fn touched(&self, plan: &Plan) -> BTreeSet<NodeId> {
-        self.affected_nodes(plan)
+    deprecated_aliases! {
+        touched => affected_nodes(&self, plan: &Plan) -> BTreeSet<NodeId>;
     }
 
     pub fn tried_on(&self, plan: &Plan) -> Plan {
@@ -120,32 +115,28 @@ impl RecoveryProcedure {
 
 #[doc(hidden)]
 impl Cause {
-    #[deprecated = "use `description`"]
-    pub fn meaning(self) -> &'static str {
-        self.description()
+    deprecated_aliases! {
+        meaning => description(self) -> &'static str;
     }
 }
 
 #[doc(hidden)]
 impl NodeFacts {
-    #[deprecated = "use `finalized_metadata_version`"]
-    pub fn finalized(&self) -> Option<&(FileLocation, i16)> {
-        self.finalized_metadata_version()
+    deprecated_aliases! {
+        finalized => finalized_metadata_version(&self) -> Option<&(FileLocation, i16)>;
     }
 }
 
 #[doc(hidden)]
 impl ProblemKind {
-    #[deprecated = "use `is_top_level`"]
-    pub fn is_on_top(&self) -> bool {
-        self.is_top_level()
+    deprecated_aliases! {
+        is_on_top => is_top_level(&self) -> bool;
     }
 }
 
 #[doc(hidden)]
 impl crate::upgrade::Finding {
-    #[deprecated = "use `matches`"]
-    pub fn shows_in(&self, rehearsal: &Rehearsal) -> bool {
-        self.matches(rehearsal)
+    deprecated_aliases! {
+        shows_in => matches(&self, rehearsal: &Rehearsal) -> bool;
     }
 }

@@ -1,6 +1,6 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
-use determinism::Time;
+use determinism::{Time, deprecated_aliases};
 use records::NodeId;
 use releases::Release;
 
@@ -30,34 +30,23 @@ pub const MOST_PRINTED_BYTES: usize = limits::MAX_PRINTED_BYTES;
 
 #[doc(hidden)]
 impl crate::action::Format {
-    #[deprecated = "use `new`"]
-    pub fn plain(
-        nodes: impl IntoIterator<Item = NodeId>,
-        release: Option<Release>,
-        voters: Option<FormatVoters>,
-    ) -> Self {
-        Self::new(nodes, release, voters)
+    deprecated_aliases! {
+        plain => new(nodes: impl IntoIterator<Item = NodeId>, release: Option<Release>, voters: Option<FormatVoters>) -> Self;
     }
 }
 
 #[doc(hidden)]
 impl Nodes {
-    #[deprecated = "use `single`"]
-    pub fn one(id: NodeId) -> Self {
-        Self::single(id)
-    }
-
-    #[deprecated = "use `from_ids`"]
-    pub fn some(ids: impl IntoIterator<Item = NodeId>) -> Self {
-        Self::from_ids(ids)
+    deprecated_aliases! {
+        one => single(id: NodeId) -> Self;
+        some => from_ids(ids: impl IntoIterator<Item = NodeId>) -> Self;
     }
 }
 
 #[doc(hidden)]
 impl Checker {
-    #[deprecated = "use `check_part`"]
-    pub fn part(&mut self, scenario: &Scenario) -> Result<(), Problem> {
-        self.check_part(scenario)
+    deprecated_aliases! {
+        part => check_part(&mut self, scenario: &Scenario) -> Result<(), Problem>;
     }
 }
 
@@ -71,54 +60,27 @@ impl Count {
 
 #[doc(hidden)]
 impl Statement {
-    #[deprecated = "use `new`"]
-    pub fn made(command: Command) -> Self {
-        Self::new(command)
+    deprecated_aliases! {
+        made => new(command: Command) -> Self;
     }
 }
 
 #[doc(hidden)]
 impl Scenario {
-    #[deprecated = "use `from_commands`"]
-    pub fn made(comment: &str, script: &[Command]) -> Self {
-        Self::from_commands(comment, script)
-    }
-
-    #[deprecated = "use `with_outcomes_unchecked`"]
-    #[must_use]
-    pub fn without_demands(&self) -> Self {
-        self.with_outcomes_unchecked()
-    }
-
-    #[deprecated = "use `with_only_requests_checked`"]
-    #[must_use]
-    pub fn with_demands_on_requests(&self) -> Self {
-        self.with_only_requests_checked()
-    }
-
-    #[deprecated = "use `requires_effects`"]
-    pub fn demands_effects(&self) -> bool {
-        self.requires_effects()
+    deprecated_aliases! {
+        made => from_commands(comment: &str, script: &[Command]) -> Self;
+        without_demands => with_outcomes_unchecked(&self) -> Self;
+        with_demands_on_requests => with_only_requests_checked(&self) -> Self;
+        demands_effects => requires_effects(&self) -> bool;
     }
 }
 
 #[doc(hidden)]
 impl Problem {
-    #[deprecated = "use `with_suggestion`"]
-    #[must_use]
-    pub fn suggesting(self, suggestion: impl Into<String>) -> Self {
-        self.with_suggestion(suggestion)
-    }
-
-    #[deprecated = "use `with_line`"]
-    #[must_use]
-    pub fn located(self, text: &str) -> Self {
-        self.with_line(text)
-    }
-
-    #[deprecated = "use `position`"]
-    pub fn place(&self, text: &str) -> LineColumn {
-        self.position(text)
+    deprecated_aliases! {
+        suggesting => with_suggestion(self, suggestion: impl Into<String>) -> Self;
+        located => with_line(self, text: &str) -> Self;
+        place => position(&self, text: &str) -> LineColumn;
     }
 }
 
@@ -132,16 +94,14 @@ impl<T> Spanned<T> {
 
 #[doc(hidden)]
 impl LineColumn {
-    #[deprecated = "use `from_offset`"]
-    pub fn of(text: &str, offset: usize) -> LineColumn {
-        Self::from_offset(text, offset)
+    deprecated_aliases! {
+        of => from_offset(text: &str, offset: usize) -> LineColumn;
     }
 }
 
 #[doc(hidden)]
 impl Command {
-    #[deprecated = "use `allows_try`"]
-    pub fn can_lack_effect(&self) -> bool {
-        self.allows_try()
+    deprecated_aliases! {
+        can_lack_effect => allows_try(&self) -> bool;
     }
 }

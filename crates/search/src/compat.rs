@@ -12,7 +12,7 @@ use crate::explore::Recipe;
 use crate::explore::RecipeError;
 use crate::explore::Selection;
 use crate::explore::Situation;
-use determinism::Rng;
+use determinism::{Rng, deprecated_aliases};
 use engine::playback::InputFiles;
 use engine::playback::Options;
 use engine::playback::ScenarioOutcome;
@@ -59,6 +59,12 @@ impl Exploration {
 
 #[doc(hidden)]
 impl Director {
+    deprecated_aliases! {
+        hold => disable_restart(&mut self, id: NodeId);
+        next_runs => set_next_release(&mut self, id: NodeId, release: Release);
+        faults_done => fault_count(&self) -> u64;
+    }
+
     pub fn let_go(&mut self, at: Time, id: NodeId) {
         self.allow_restart(at, id);
     }
@@ -66,153 +72,71 @@ impl Director {
     pub fn begin_strikes(&mut self, faults: Faults) {
         self.begin_stage_faults(faults);
     }
-
-    #[deprecated = "use `disable_restart`"]
-    pub fn hold(&mut self, id: NodeId) {
-        self.disable_restart(id);
-    }
-
-    #[deprecated = "use `set_next_release`"]
-    pub fn next_runs(&mut self, id: NodeId, release: Release) {
-        self.set_next_release(id, release);
-    }
-
-    #[deprecated = "use `fault_count`"]
-    pub fn faults_done(&self) -> u64 {
-        self.fault_count()
-    }
 }
 
 #[doc(hidden)]
 impl Cluster {
-    #[deprecated = "use `from_run`"]
-    pub fn over(
-        run: Run,
-        preamble: Vec<Command>,
-        releases: BTreeMap<NodeId, Release>,
-        supervision: Supervision,
-    ) -> Self {
-        Self::from_run(run, preamble, releases, supervision)
-    }
-
-    #[deprecated = "use `record_declaration`"]
-    pub fn note(&mut self, declaration: Declaration) {
-        self.record_declaration(declaration);
-    }
-
-    #[deprecated = "use `crash_without_restart`"]
-    pub fn hold_down(&mut self, id: NodeId) {
-        self.crash_without_restart(id);
+    deprecated_aliases! {
+        over => from_run(run: Run, preamble: Vec<Command>, releases: BTreeMap<NodeId, Release>, supervision: Supervision) -> Self;
+        note => record_declaration(&mut self, declaration: Declaration);
+        hold_down => crash_without_restart(&mut self, id: NodeId);
     }
 }
 
 #[doc(hidden)]
 impl Faults {
-    #[deprecated = "use `isolating_leaders`"]
-    pub fn of_leaders(rng: Rng) -> Self {
-        Self::isolating_leaders(rng)
+    deprecated_aliases! {
+        of_leaders => isolating_leaders(rng: Rng) -> Self;
     }
 }
 
 #[doc(hidden)]
 impl ClusterShape {
-    #[deprecated = "use `with_small_snapshots`"]
-    #[must_use]
-    pub fn with_small_checkpoints(self) -> Self {
-        self.with_small_snapshots()
-    }
-
-    #[deprecated = "use `with_bug_overrides`"]
-    #[must_use]
-    pub fn with_quirks(self, bugs: BugOverrides) -> Self {
-        self.with_bug_overrides(bugs)
+    deprecated_aliases! {
+        with_small_checkpoints => with_small_snapshots(self) -> Self;
+        with_quirks => with_bug_overrides(self, bugs: BugOverrides) -> Self;
     }
 }
 
 #[doc(hidden)]
 impl Exploration {
-    #[deprecated = "use `active_rules`"]
-    pub fn rules_in_force(&self) -> Vec<ActiveRule> {
-        self.active_rules()
-    }
-
-    #[deprecated = "use `run_seed`"]
-    pub fn seed(&self, seed: u64) -> SeedOutcome {
-        self.run_seed(seed)
-    }
-
-    #[deprecated = "use `from_recipe`"]
-    pub fn of_recipe(
-        recipe: Recipe,
-        releases: &[Release],
-        bugs: BugOverrides,
-    ) -> Result<Self, RecipeError> {
-        Self::from_recipe(recipe, releases, bugs)
-    }
-
-    #[deprecated = "use `with_selection`"]
-    pub fn with(self, selection: Selection) -> Result<Self, ImpossibleSelection> {
-        self.with_selection(selection)
-    }
-
-    #[deprecated = "use `coverage_goals`"]
-    pub fn to_reach(&self) -> BTreeSet<CoverageEvent> {
-        self.coverage_goals()
-    }
-
-    #[deprecated = "use `bug_overrides`"]
-    pub fn quirks(&self) -> &BugOverrides {
-        self.bug_overrides()
+    deprecated_aliases! {
+        rules_in_force => active_rules(&self) -> Vec<ActiveRule>;
+        seed => run_seed(&self, seed: u64) -> SeedOutcome;
+        of_recipe => from_recipe(recipe: Recipe, releases: &[Release], bugs: BugOverrides) -> Result<Self, RecipeError>;
+        with => with_selection(self, selection: Selection) -> Result<Self, ImpossibleSelection>;
+        to_reach => coverage_goals(&self) -> BTreeSet<CoverageEvent>;
+        quirks => bug_overrides(&self) -> &BugOverrides;
     }
 }
 
 #[doc(hidden)]
 impl SeedOutcome {
-    #[deprecated = "use `effective_rules`"]
-    pub fn rules_taken(&self, rules: &[ActiveRule]) -> Vec<ActiveRule> {
-        self.effective_rules(rules)
+    deprecated_aliases! {
+        rules_taken => effective_rules(&self, rules: &[ActiveRule]) -> Vec<ActiveRule>;
     }
 }
 
 #[doc(hidden)]
 impl Situation {
-    #[deprecated = "use `description`"]
-    pub fn words(self) -> &'static str {
-        self.description()
-    }
-
-    #[deprecated = "use `supports_voters`"]
-    pub fn takes(self, voters: u64) -> bool {
-        self.supports_voters(voters)
+    deprecated_aliases! {
+        words => description(self) -> &'static str;
+        takes => supports_voters(self, voters: u64) -> bool;
     }
 }
 
 #[doc(hidden)]
 impl Failure {
-    #[deprecated = "use `matches_known`"]
-    pub fn is_of(&self, row: &KnownFailure) -> bool {
-        self.matches_known(row)
+    deprecated_aliases! {
+        is_of => matches_known(&self, row: &KnownFailure) -> bool;
     }
 }
 
 #[doc(hidden)]
 impl Sweep<'_> {
-    #[deprecated = "use `files`"]
-    pub fn given(&self) -> &InputFiles {
-        self.files()
-    }
-
-    #[deprecated = "use `scenario_with_fault`"]
-    pub fn with(&self, point: &SweepPoint) -> Scenario {
-        self.scenario_with_fault(point)
-    }
-
-    #[deprecated = "use `run_with_options`"]
-    pub fn run_under(
-        &self,
-        point: &SweepPoint,
-        options: &Options,
-    ) -> (SweepRun, Option<ScenarioOutcome>) {
-        self.run_with_options(point, options)
+    deprecated_aliases! {
+        given => files(&self) -> &InputFiles;
+        with => scenario_with_fault(&self, point: &SweepPoint) -> Scenario;
+        run_under => run_with_options(&self, point: &SweepPoint, options: &Options) -> (SweepRun, Option<ScenarioOutcome>);
     }
 }

@@ -2,21 +2,19 @@
 
 use crate::Diagnosis;
 use crate::Style;
+use determinism::deprecated_aliases;
 use disk::tree::SkippedEntry;
 use std::ffi::OsStr;
 #[doc(hidden)]
 impl Diagnosis {
-    #[deprecated = "use `with_unreadable`"]
-    #[must_use]
-    pub fn found_each(self, unreadable: &[SkippedEntry]) -> Self {
-        self.with_unreadable(unreadable)
+    deprecated_aliases! {
+        found_each => with_unreadable(self, unreadable: &[SkippedEntry]) -> Self;
     }
 }
 
 #[doc(hidden)]
 impl Style {
-    #[deprecated = "use `detect`"]
-    pub fn of(is_terminal: bool, no_color: Option<&OsStr>) -> Self {
-        Self::detect(is_terminal, no_color)
+    deprecated_aliases! {
+        of => detect(is_terminal: bool, no_color: Option<&OsStr>) -> Self;
     }
 }
