@@ -213,10 +213,12 @@ impl TreeContents {
         &self.directories
     }
 
+    /// Records a directory of the tree.
     pub fn add_directory(&mut self, path: impl Into<String>) {
         self.directories.push(path.into());
     }
 
+    /// Records a file of the tree.
     pub fn add(&mut self, file: ReadFile) {
         self.files.push(file);
     }

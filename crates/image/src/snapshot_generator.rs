@@ -16,6 +16,7 @@ pub struct SnapshotTriggers {
     pub max_interval: Option<Time>,
 }
 
+/// Why a snapshot is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotReason {
     /// Enough bytes were published since the last snapshot.
@@ -24,6 +25,7 @@ pub enum SnapshotReason {
     Interval,
 }
 
+/// What the generator decides about a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotDecision {
     NotDue,

@@ -1,26 +1,17 @@
 //! Makes batches and observations for the tests of the invariants.
 
-use image::{Delta, Dialect, MetadataImage};
 use raft_log::batch::{Batch, BatchBuilder};
 use records::NodeId;
 use records::control::{ControlRecord, Voter, VotersRecord};
 use records::metadata::{
-    AbortTransactionRecord, BeginTransactionRecord, EndTransactionRecord, FeatureLevelRecord,
-    NoOpRecord, VersionedRecord,
+    AbortTransactionRecord, BeginTransactionRecord, EndTransactionRecord, NoOpRecord,
+    VersionedRecord,
 };
 
 use super::logs::Logs;
 use super::observation::AdminChange;
+pub(super) use super::test_images::{metadata_version, replay};
 use super::{Checker, Context, Coverage, Observation, Observed};
-
-pub(super) fn metadata_version(level: i16) -> VersionedRecord {
-    let record = FeatureLevelRecord {
-        name: "metadata.version".to_owned(),
-        feature_level: level,
-        ..FeatureLevelRecord::default()
-    };
-    VersionedRecord::new(0, record)
-}
 
 pub(super) fn begin() -> VersionedRecord {
     let record = BeginTransactionRecord {
@@ -50,15 +41,6 @@ pub(super) fn data(offset: i64, epoch: i32, records: &[VersionedRecord]) -> Batc
         builder.append_value(&value);
     }
     builder.finish()
-}
-
-/// Replays `records` into an empty image.
-pub(super) fn replay(records: &[VersionedRecord], dialect: &Dialect) -> MetadataImage {
-    let mut image = MetadataImage::default();
-    for record in records {
-        image.apply(record, dialect, &mut Delta::default()).unwrap();
-    }
-    image
 }
 
 pub(super) fn voters_record(ids: &[i32]) -> VotersRecord {

@@ -17,7 +17,8 @@ const MAX_NAMED: usize = 5;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BrokerOutcome {
-    /// The brokers that serve no clients at the end of the phase, with the reason. Nodes whose process exited are not included.
+    /// The brokers that serve no clients at the end of the phase, with the reason.
+    /// An exited broker is included only if it was simulated from its registration; the exits of input nodes are reported separately.
     pub not_serving: BTreeMap<NodeId, String>,
     /// Non-fatal errors that a broker logged, except those already reported for an earlier phase.
     pub warnings: BTreeSet<(NodeId, String)>,

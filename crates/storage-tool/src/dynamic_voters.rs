@@ -55,6 +55,7 @@ pub enum DynamicVotersError {
 }
 
 impl DynamicVoters {
+    /// Looks up a voter by its node id.
     pub fn get(&self, id: NodeId) -> Option<&DynamicVoter> {
         self.0.get(&id)
     }

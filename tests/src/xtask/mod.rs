@@ -2,7 +2,7 @@
 
 mod agree;
 mod dist;
-mod museum;
+mod known_bugs;
 mod mutants;
 mod paths;
 mod release;
@@ -26,7 +26,8 @@ enum Task {
     Paths(paths::Args),
     Schedules(schedules::Args),
     Release(release::Args),
-    Museum(museum::Args),
+    #[command(name = "museum")]
+    KnownBugs(known_bugs::Args),
     Mutants(mutants::Args),
     /// Builds the static program with the in-page simulator in target/dist, an archive with completions and manual pages, and checksums
     Dist,
@@ -39,13 +40,13 @@ pub fn main() -> ExitCode {
         Task::Paths(args) => paths::run(&args),
         Task::Schedules(args) => schedules::run(&args),
         Task::Release(args) => release::run(&args),
-        Task::Museum(args) => museum::run(args),
+        Task::KnownBugs(args) => known_bugs::run(args),
         Task::Mutants(args) => mutants::run(&args),
         Task::Dist => dist::run(),
     })
 }
 
-/// The program `agree`, which is `cargo xtask agree`.
+/// Runs the program `agree`. Like `cargo xtask agree`, it compares the model with recordings of Kafka.
 pub fn agree() -> ExitCode {
     exit(agree::run(&agree::Args::parse()))
 }

@@ -22,6 +22,7 @@ use crate::{Alignment, Dialect, MetadataImage, Provenance, ReplayCache};
 /// How long the loader waits before it checks again whether it has caught up, if there are new publishers.
 const NEW_PUBLISHER_RETRY: Time = Time::from_millis(100);
 
+/// The settings of a metadata loader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LoaderConfig {
     pub listener: ListenerId,

@@ -9,7 +9,7 @@ use records::{NodeId, ReplicaKey};
 use releases::{Release, Rules};
 use scenario::action::{ClientAction, UpgradeType};
 
-use super::{Cluster, Faults, selector, update_feature};
+use super::{Faults, selector, update_feature};
 
 /// A simulated administrator that takes random actions at random intervals.
 #[derive(Clone, Debug)]
@@ -31,8 +31,7 @@ pub(crate) enum AdminAction {
 }
 
 impl Administration {
-    pub(crate) fn draw(cluster: &Cluster, faults: &Faults, rules: &[Rules]) -> Self {
-        let mut rng = cluster.rng("administration");
+    pub(crate) fn draw(mut rng: Rng, faults: &Faults, rules: &[Rules]) -> Self {
         let max_interval_ms = *rng.pick(&[800, 3_000]).expect("the list is not empty");
         Administration {
             rng,

@@ -315,7 +315,8 @@ impl Exploration {
             if let Some(id) = moved_voter {
                 description = format!("{description}; node {id} moves");
             }
-            let administration = Administration::draw(&cluster, &faults, &self.rules);
+            let administration =
+                Administration::draw(cluster.rng("administration"), &faults, &self.rules);
             let length = *rng.pick(&[15, 15, 70]).expect("the list is not empty");
             let length = Time::from_secs(length);
             let now = cluster.run.now();

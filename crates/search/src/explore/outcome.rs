@@ -29,9 +29,9 @@ pub struct SeedOutcome {
     pub events: u64,
     pub messages: u64,
     pub simulated: Time,
-    /// The exits that are not among the violations, and the checks that were skipped.
+    /// The skipped checks, and further violations that are kept apart from `violations` so that the hash does not cover them.
     pub remarks: Remarks,
-    /// The final catch-up waits, which follow `script` and are excluded from the hash.
+    /// The commands after `script`, which wait until the nodes have caught up. The hash does not cover them.
     #[doc(hidden)]
     pub tail: Vec<Command>,
 }

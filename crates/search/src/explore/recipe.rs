@@ -154,7 +154,8 @@ impl Recipe {
         if recovered_in.is_some() {
             let now = cluster.run.now();
             if self.changes {
-                let administration = Administration::draw(&cluster, &faults, rules);
+                let administration =
+                    Administration::draw(cluster.rng("administration"), &faults, rules);
                 cluster.director.begin_administration(now, administration);
             }
             if let Some(damage) = &damage {

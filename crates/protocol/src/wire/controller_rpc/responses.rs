@@ -77,11 +77,10 @@ impl ControllerMessage {
             }),
             Resp::PartitionsAltered(topics) => self.altered_partitions(topics),
             Resp::Reassigned {
-                replication_factor,
+                replication_factor: change,
                 topics,
             } => message!(AlterPartitionReassignmentsResponse {
-                allow_replication_factor_change: *replication_factor
-                    == ReplicationFactorChange::Allowed,
+                allow_replication_factor_change: *change == ReplicationFactorChange::Allowed,
                 responses: map_all(topics, reassigned_topic),
             }),
             Resp::ReplicasAssigned(directories) => message!(AssignReplicasToDirsResponse {

@@ -1,0 +1,22 @@
+//! Builds metadata images for tests.
+
+use image::{Delta, Dialect, MetadataImage};
+use records::metadata::{FeatureLevelRecord, VersionedRecord};
+
+pub(super) fn metadata_version(level: i16) -> VersionedRecord {
+    let record = FeatureLevelRecord {
+        name: "metadata.version".to_owned(),
+        feature_level: level,
+        ..FeatureLevelRecord::default()
+    };
+    VersionedRecord::new(0, record)
+}
+
+/// Replays `records` into an empty image.
+pub(super) fn replay(records: &[VersionedRecord], dialect: &Dialect) -> MetadataImage {
+    let mut image = MetadataImage::default();
+    for record in records {
+        image.apply(record, dialect, &mut Delta::default()).unwrap();
+    }
+    image
+}
