@@ -141,7 +141,7 @@ impl Policy {
     }
 
     /// Whether a failure has known causes that are all accepted and not injected. `is_accepted_by_default` says whether
-    /// [`AcceptedBugs::Usual`] covers the failure.
+    /// [`AcceptedBugs::Standard`] covers the failure.
     pub(super) fn accepts(
         &self,
         causes: &[&str],
