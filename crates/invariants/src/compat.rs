@@ -115,7 +115,7 @@ impl AdminOutcome {
 
 #[cfg(test)]
 mod tests {
-    use determinism::{Time, deprecated_aliases};
+    use determinism::Time;
     use listener::BrokenContract;
 
     use super::{PHRASES, standard_wording};
