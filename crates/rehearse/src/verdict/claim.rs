@@ -119,9 +119,6 @@ impl Claim {
         let metadata = match (self.metadata, self.uncertainty) {
             (MetadataState::Kept, _) => "the metadata is kept",
             (MetadataState::Lost, _) => "metadata is lost",
-            (_, Some(Uncertainty::VoterNotGiven)) if self.messages == MessageState::Kept => {
-                "the given logs are kept; not every voter was checked"
-            }
             (_, Some(Uncertainty::VoterNotGiven | Uncertainty::BrokerNotGiven)) => {
                 "the given metadata is kept"
             }

@@ -58,7 +58,7 @@ fn a_lossless_verdict_requires_the_logs_of_all_voters() {
         let line = format!("{command} --on 4.4.0 --seeds 2");
         env.check(&line, 0, &["nothing is lost"]);
         let output = env.run_with(&line, &env.configs[..2], &[]);
-        assert_output(&output, 0, &["the given logs are kept"]);
+        assert_output(&output, 0, &["the given metadata is kept"]);
         assert!(!output.out.contains("nothing is lost"), "{}", output.out);
     }
 }
