@@ -406,12 +406,13 @@ fn displaced(
         .collect()
 }
 
+/// The node id in the first readable `meta.properties`, if it differs from the configured id.
 fn other_owner(node: &PlannedNode) -> Option<NodeId> {
-    let dir = node.server().log_dirs.first()?;
-    let file = path::join(dir, meta_properties::FILE_NAME);
-    let owner = MetaProperties::parse(&file, &node.disk.peek(&file)?)
-        .ok()?
-        .node_id?;
+    let owner = node.server().log_dirs.iter().find_map(|dir| {
+        let file = path::join(dir, meta_properties::FILE_NAME);
+        let meta = MetaProperties::parse(&file, &node.disk.peek(&file)?);
+        meta.ok()?.node_id
+    })?;
     (owner != node.id()).then_some(owner)
 }
 
