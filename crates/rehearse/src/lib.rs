@@ -27,10 +27,10 @@ mod quiet;
 pub mod recovery;
 mod rollback;
 mod run;
+mod run_results;
 mod serial;
 mod step_audit;
 mod text;
-mod timings;
 mod tools;
 mod trial;
 pub mod upgrade;
@@ -57,8 +57,8 @@ pub use plan::{
 pub use raft_log::SegmentOffsets;
 pub(crate) use run::rehearse_in;
 pub use run::{first_leader, rehearse, rehearse_against};
+pub use run_results::{RunGroup, RunKey, RunResults};
 pub use text::{describe_releases, join_ids};
-pub use timings::{RunGroup, RunKey, RunResults};
 pub use tools::ToolOutput;
 pub use world::{EntryFilter, LoadedNode, ScannedDirectory, load};
 

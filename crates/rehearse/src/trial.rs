@@ -6,7 +6,7 @@ use crate::inventory::Entity;
 use crate::loss::Loss;
 use crate::messages::Messages;
 use crate::outcome::PhaseOutcome;
-use crate::timings::RunResults;
+use crate::run_results::RunResults;
 
 /// A summary of the runs of one plan with several seeds.
 #[derive(Clone, Debug, PartialEq, Eq)]

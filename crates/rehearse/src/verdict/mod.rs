@@ -56,12 +56,12 @@ pub struct Verdict<'a> {
 }
 
 impl<'a> Verdict<'a> {
-    /// Derives the verdict from `timings`, the runs of one of the plans of `inputs`.
-    pub fn of(inputs: &Inputs, plan: &'a Plan, timings: &'a RunResults) -> Self {
-        let messages = Trial::of(timings).messages;
-        let obligations = inputs.inventory.obligations_after(&timings.audits());
+    /// Derives the verdict from `results`, the runs of one of the plans of `inputs`.
+    pub fn of(inputs: &Inputs, plan: &'a Plan, results: &'a RunResults) -> Self {
+        let messages = Trial::of(results).messages;
+        let obligations = inputs.inventory.obligations_after(&results.audits());
         let mut not_checked = unchecked::all(inputs, &obligations, &messages);
-        not_checked.extend(unchecked::on_real_nodes(timings));
+        not_checked.extend(unchecked::on_real_nodes(results));
         let unknown = obligations.iter().filter(|log| {
             matches!(
                 log.uncertainty(),
@@ -71,7 +71,7 @@ impl<'a> Verdict<'a> {
         let unknown: Vec<_> = unknown.filter_map(Obligation::node).collect();
         let mut verdict = Verdict {
             plan,
-            timings,
+            timings: results,
             problems: Vec::new(),
             not_checked,
             messages,
@@ -80,14 +80,14 @@ impl<'a> Verdict<'a> {
             fails_from: Status::Failed,
         };
         verdict.add((!unknown.is_empty()).then(|| ProblemKind::UnknownLogs(unknown).into()));
-        verdict.add(detection::run_problems(plan, timings));
+        verdict.add(detection::run_problems(plan, results));
         verdict.add(detection::input_problems(inputs, plan));
-        let observers = inputs.observers(plan, timings);
+        let observers = inputs.observers(plan, results);
         verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));
         if verdict.is_lossless() {
-            verdict.add(detection::majority_behind(inputs, timings).map(Problem::from));
+            verdict.add(detection::majority_behind(inputs, results).map(Problem::from));
         }
-        verdict.add((timings.count() == 0).then_some(ProblemKind::Interrupted.into()));
+        verdict.add((results.count() == 0).then_some(ProblemKind::Interrupted.into()));
         verdict
     }
 
