@@ -97,15 +97,21 @@ fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
             .chain(mounted)
             .collect::<Vec<_>>()
     });
+    let mut advice = "give each node its own directory or volume; for nodes on other hosts, name each one's copy with --data";
     let shared = match (&a.2, &b.2) {
         (Directories::Archive(archive, _), Directories::Archive(other, _)) => {
+            // An archive also has the nearby directories that carry its node's id, even if its configuration lacks them.
+            advice = "check log.dirs of both nodes and node.id in the directory's meta.properties, then collect again";
             archive.shared_with(other)?
         }
         _ => paths_a.iter().find(|path| paths_b.contains(path))?,
     };
-    let error = Diagnosis::new(format!("nodes {} and {} have the same directory", a.1.node_id, b.1.node_id))
-        .at(shared)
-        .advice("give each node its own directory or volume; for nodes on other hosts, name each one's copy with --data");
+    let error = Diagnosis::new(format!(
+        "nodes {} and {} have the same directory",
+        a.1.node_id, b.1.node_id
+    ))
+    .at(shared)
+    .advice(advice);
     Some(error)
 }
 
