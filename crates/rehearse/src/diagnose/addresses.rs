@@ -234,7 +234,7 @@ fn finding(
     let location = source.voters.as_ref().map(|(location, _)| location.clone());
     finding
         .with_evidence(location)
-        .with_procedures([move_listeners(quorum, voters)])
+        .with_procedures(move_listeners(quorum, voters))
 }
 
 /// A procedure that sets `controller.quorum.voters` to `voters`; `None` if a voter has no known address.
@@ -282,8 +282,9 @@ pub(super) fn set_static_voters(
     Some(RecoveryProcedure::new(title, edits.collect()))
 }
 
-/// A procedure that moves the controller listener of each unreachable voter to the address in the voters record.
-fn move_listeners(quorum: &Quorum<'_>, voters: &Voters) -> RecoveryProcedure {
+/// A procedure that moves the controller listener of each unreachable voter to the address in the voters record; `None` if none of
+/// them is in the input.
+fn move_listeners(quorum: &Quorum<'_>, voters: &Voters) -> Option<RecoveryProcedure> {
     let (mut edits, mut title) = (Vec::new(), Vec::new());
     for (id, address) in voters
         .iter()
@@ -302,7 +303,7 @@ fn move_listeners(quorum: &Quorum<'_>, voters: &Voters) -> RecoveryProcedure {
         "let the controllers be reached where the voters record says, by listeners or by DNS: {}",
         title.join(", ")
     );
-    RecoveryProcedure::new(title, edits)
+    (!edits.is_empty()).then(|| RecoveryProcedure::new(title, edits))
 }
 
 /// The controllers of a static quorum that advertise their host name, which resolves locally but may not resolve on their peers.

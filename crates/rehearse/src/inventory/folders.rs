@@ -11,7 +11,7 @@ use super::contents::Contents;
 use super::entity::Entity;
 use super::salvage::{DamageKind, FileDamage};
 use super::stored_log::StoredLog;
-use crate::messages::Partitions;
+use crate::messages::{Partitions, owner_of};
 use crate::plan::PlannedNode;
 
 /// A folder such as `orders-0`.
@@ -133,7 +133,10 @@ impl Folder {
         };
         let is_read = |dir: &String| *dir == self.dir || path::clean(dir) == self.dir;
         if server.has_role(ProcessRole::Broker) && server.log_dirs.iter().any(is_read) {
-            partition.replicas.contains(&server.node_id.0)
+            // A broker exits without touching a directory that has another node's id.
+            let owner = machine.and_then(|machine| owner_of(machine.disk(), &self.dir));
+            let is_replica = |id: NodeId| partition.replicas.contains(&id.0);
+            is_replica(server.node_id) || owner.is_some_and(is_replica)
         } else {
             // Another replica must be on a broker. A node that is not in the input is assumed to be one.
             let is_broker = |id: &i32| {

@@ -8,6 +8,7 @@ use super::comparison::{LogStatus, Uncertainty};
 use super::contents::Contents;
 use super::stored_log::StoredLog;
 use crate::Plan;
+use crate::messages::other_owner;
 
 /// A proof obligation: a part of the metadata whose survival must be verified, and the result.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,4 +66,15 @@ pub(super) fn voters(plan: &Plan, logs: &[StoredLog], contents: &[Contents]) -> 
         voters.extend(formatted.voters.into_keys());
     }
     voters
+}
+
+/// Whether the disk of a voter is missing from the input. A node with a wrong `node.id` counts as the voter whose disk it has.
+pub(super) fn lacks_voter(plan: &Plan, voters: &BTreeSet<NodeId>) -> bool {
+    let is_unconfigured = |id: &NodeId| voters.contains(id) && plan.node(*id).is_none();
+    let owner = |node| {
+        other_owner(node)
+            .filter(is_unconfigured)
+            .unwrap_or(node.id())
+    };
+    !voters.is_subset(&plan.nodes.iter().map(owner).collect())
 }

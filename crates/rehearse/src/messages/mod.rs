@@ -26,7 +26,7 @@ use records::NodeId;
 pub(crate) use self::copies::CopySummaries;
 pub use self::copies::Segments;
 pub(crate) use self::elections::{Candidacy, Stage};
-pub(crate) use self::partitions::{Metadata, Partitions, has_new_disks};
+pub(crate) use self::partitions::{Metadata, Partitions, has_new_disks, other_owner, owner_of};
 pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;
 pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};

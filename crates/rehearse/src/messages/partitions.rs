@@ -6,6 +6,7 @@ use config::meta_properties::{self, MetaProperties};
 use disk::path;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
+use world::SimDisk;
 
 use super::copies::CopySummaries;
 use super::directory::{FileAnomalies, read_directory};
@@ -248,11 +249,15 @@ impl Partitions {
             && !self.stopped.contains(node)
             && partition.record.partition_epoch == 0
             && !partition.has_files_on(*node);
+        // If only a wrong `node.id` makes the node look like this broker, the broker's real disk is not in the input.
+        let has_wrong_id = self.misplaced.iter().any(|(owner, holder)| {
+            holder == node && *owner != broker && self.absent_brokers.contains(owner)
+        });
         match partition.on_disk.iter().position(is_loaded) {
             Some(index) => {
                 Origin::OnDisk(partition.on_disk[index].catches_up_with.unwrap_or(index))
             }
-            None if is_too_new || self.not_copied.contains(node) => Origin::Unknown,
+            None if is_too_new || has_wrong_id || self.not_copied.contains(node) => Origin::Unknown,
             None => Origin::Empty,
         }
     }
@@ -406,13 +411,18 @@ fn displaced(
         .collect()
 }
 
+/// The node id in the `meta.properties` of `dir`, or `None` if that file is missing or unreadable.
+pub(crate) fn owner_of(disk: &SimDisk, dir: &str) -> Option<NodeId> {
+    let file = path::join(dir, meta_properties::FILE_NAME);
+    MetaProperties::parse(&file, &disk.peek(&file)?)
+        .ok()?
+        .node_id
+}
+
 /// The node id in the first readable `meta.properties`, if it differs from the configured id.
-fn other_owner(node: &PlannedNode) -> Option<NodeId> {
-    let owner = node.server().log_dirs.iter().find_map(|dir| {
-        let file = path::join(dir, meta_properties::FILE_NAME);
-        let meta = MetaProperties::parse(&file, &node.disk.peek(&file)?);
-        meta.ok()?.node_id
-    })?;
+pub(crate) fn other_owner(node: &PlannedNode) -> Option<NodeId> {
+    let mut dirs = node.server().log_dirs.iter();
+    let owner = dirs.find_map(|dir| owner_of(&node.disk, dir))?;
     (owner != node.id()).then_some(owner)
 }
 

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use config::meta_properties;
+use config::{ProcessRole, meta_properties};
 use disk::path;
 use raft_log::offset_checkpoint;
 use records::NodeId;
@@ -35,9 +35,16 @@ pub(super) fn remove_unverifiable(
         });
     }
     if partitions.lacks_metadata {
-        // Newly formatted voters would outvote the one that may have the only log.
-        let is_format = |edit: &Edit| matches!(edit, Edit::Format(_));
-        procedures.retain(|verified| !verified.procedure.edits.iter().any(is_format));
+        // Newly formatted voters could outvote the absent one, which may have the only copy of a committed record.
+        let is_broker_only = |id: &NodeId| {
+            let node = inputs.plans[0].node(*id);
+            node.is_some_and(|node| !node.server().has_role(ProcessRole::Controller))
+        };
+        let is_unsafe = |edit: &Edit| {
+            matches!(edit, Edit::Format(_))
+                && (inputs.inventory.is_new_cluster() || !edit.nodes().iter().all(is_broker_only))
+        };
+        procedures.retain(|verified| !verified.procedure.edits.iter().any(is_unsafe));
     }
     procedures.retain(|VerifiedProcedure { schedule, .. }| {
         let affected = AffectedPartitions::new(schedule);

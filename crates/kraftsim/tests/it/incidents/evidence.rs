@@ -175,3 +175,32 @@ fn a_log_with_a_missing_or_foreign_batch_is_never_kept() {
         );
     }
 }
+
+/// Kafka exits before it opens a log if `node.id` differs from `meta.properties`, whichever other nodes are in the input.
+#[test]
+fn a_wrong_node_id_is_no_loss() {
+    for (node, id, withheld) in [(2, 9, 0), (1, 9, 3), (2, 3, 3), (3, 1, 1)] {
+        let incident = Incident::new("seed-6004");
+        incident.shell(&format!(
+            "echo node.id={id} >> {node}.properties; rm -f {withheld}.properties"
+        ));
+        let document = incident.json("diagnose --on 4.4.0 --seeds 1");
+        assert_eq!(document["verdict"]["status"], "unhealthy", "{node} {id}");
+        assert_eq!(document["verdict"]["messages"]["losses"], json!([]));
+        let is_kept = document["ways_out"][0]["then"]["messages"]["state"] == "kept";
+        assert_eq!(is_kept, withheld == 0, "{node} {id}");
+    }
+}
+
+#[test]
+fn without_a_voter_only_a_broker_may_be_formatted() {
+    for (node, has_procedure) in [(11, true), (2, false)] {
+        let incident = Incident::new("tiered-storage-without-plugin");
+        incident.shell(&format!(
+            "rm 3.properties; mkdir extra; echo log.dirs=data-{node},extra >> {node}.properties"
+        ));
+        let document = incident.json("diagnose --on 4.3.1 --seeds 1");
+        let kinds = strings_at(&document["procedures"], "kind");
+        assert_eq!(kinds.contains(&"format-missing"), has_procedure, "{node}");
+    }
+}

@@ -226,15 +226,18 @@ impl<'a> Script<'a> {
         } else {
             ("are", "have")
         };
+        // Kafka's tools show the ids with which the nodes run after the edits.
+        let mut new_ids: Vec<_> = ids.iter().map(|id| self.plan.renumbered(*id)).collect();
+        new_ids.sort_unstable();
         let text = match condition {
-            Condition::Leader => format!("{} {has} a leader", nodes(ids)),
+            Condition::Leader => format!("{} {has} a leader", nodes(&new_ids)),
             Condition::Unfenced => {
                 self.serving.extend(ids);
-                format!("{} {is} unfenced", named_brokers(ids))
+                format!("{} {is} unfenced", named_brokers(&new_ids))
             }
             Condition::Fenced => format!(
                 "{} {is} fenced: one broker.session.timeout.ms after a controller became active",
-                named_brokers(ids)
+                named_brokers(&new_ids)
             ),
             Condition::PartitionLeaders => "these partitions have leaders".to_owned(),
             Condition::Checkpoint => "each node has a new snapshot".to_owned(),
