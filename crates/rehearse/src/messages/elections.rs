@@ -125,10 +125,16 @@ impl Partitions {
                         .log(self.origin(partition, id, placement))
                         .is_empty()
             };
-            partition.replicas().any(|id| empty.contains(&id))
+            // If only one of a broker's disks was replaced, not even a checkpoint file names its partitions.
+            let is_on_new_disk = |id| {
+                empty.contains(&id)
+                    || self.origin(partition, id, placement) == Origin::Empty
+                        && !partition.has_files_on(placement.original_id(id))
+            };
+            partition.replicas().any(is_on_new_disk)
                 && partition
                     .replicas()
-                    .all(|id| empty.contains(&id) || is_empty_follower(id))
+                    .all(|id| is_on_new_disk(id) || is_empty_follower(id))
                 && partition.replicas().any(is_started)
         };
         let all = self.all.iter().filter(is_new);
