@@ -260,7 +260,7 @@ impl Campaign {
             recovery_us: outcome.recovered_in.map(determinism::Time::as_micros),
             ..SeedResult::default()
         };
-        if exploration.releases().any(Release::is_jars) {
+        if exploration.releases().any(Release::runs_on_jars) {
             let releases: Vec<_> = exploration.releases().collect();
             result.record_jar_violations(&judgement, &releases, self.accepted());
         }

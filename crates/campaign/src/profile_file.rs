@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_key_is_named() {
+    fn a_missing_key_is_reported() {
         let missing = recipe("voters = [1]\n").unwrap_err();
         assert!(
             missing.contains("the key `faults-for` is missing; it is two times"),

@@ -106,7 +106,7 @@ impl Upgrades {
             ..SeedResult::default()
         };
         let releases = verdict.path.releases();
-        if releases.iter().any(|release| release.is_jars()) {
+        if releases.iter().any(|release| release.runs_on_jars()) {
             result.record_jar_violations(judgement, &releases, accepted);
         }
         result

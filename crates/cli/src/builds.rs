@@ -62,7 +62,7 @@ impl Builds {
     pub(crate) fn new(releases: impl IntoIterator<Item = Release>) -> Self {
         let releases: Vec<_> = releases
             .into_iter()
-            .filter(|release| release.is_jars())
+            .filter(|release| release.runs_on_jars())
             .collect();
         let jvm_guard = JvmGuard::new(releases.iter().copied());
         Builds {

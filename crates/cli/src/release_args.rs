@@ -84,7 +84,7 @@ impl OverrideArgs {
     }
 
     fn reject_overrides_on_jars(&self, release: Release) -> Result<(), Diagnosis> {
-        if release.is_jars() && !self.overrides()?.is_empty() {
+        if release.runs_on_jars() && !self.overrides()?.is_empty() {
             return Err(crate::builds::overrides_on_jars_error());
         }
         Ok(())

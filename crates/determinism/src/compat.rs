@@ -1,35 +1,21 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
-use crate::Draws;
-use crate::Time;
+use crate::{Draws, Time};
+
 #[doc(hidden)]
 impl Draws {
-    #[deprecated = "use `override_next`"]
-    pub fn prescribe(&mut self, values: impl IntoIterator<Item = i32>) {
-        self.override_next(values);
-    }
-
-    #[deprecated = "use `take_unused_overrides`"]
-    pub fn take_prescribed(&mut self) -> Vec<i32> {
-        self.take_unused_overrides()
-    }
-
-    #[deprecated = "use `from_java_seed`"]
-    pub fn like_java(seed: i64) -> Self {
-        Self::from_java_seed(seed)
-    }
-
-    #[deprecated = "use `enable_log`"]
-    pub fn keep_log(&mut self) {
-        self.enable_log();
+    crate::deprecated_aliases! {
+        prescribe => override_next(&mut self, values: impl IntoIterator<Item = i32>);
+        take_prescribed => take_unused_overrides(&mut self) -> Vec<i32>;
+        like_java => from_java_seed(seed: i64) -> Self;
+        keep_log => enable_log(&mut self);
     }
 }
 
 #[doc(hidden)]
 impl Time {
-    #[deprecated = "use `format_with_unit`"]
-    pub fn with_unit(self) -> String {
-        self.format_with_unit()
+    crate::deprecated_aliases! {
+        with_unit => format_with_unit(self) -> String;
     }
 }
 

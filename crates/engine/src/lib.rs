@@ -14,5 +14,5 @@ pub mod run;
 // These are internal. They are exported here because the facade crates re-export everything in `playback`.
 pub use playback::continued::{Continuation, PendingChecks, run_continued};
 pub use playback::convert::{migrate_scenario, with_expected_violations};
-pub use playback::partial::{judge_attempt, trial_until};
+pub use playback::partial::{judge_until_error, run_partially};
 pub use playback::trial_end::TrialEnd;

@@ -98,7 +98,7 @@ impl<const K: u8> ImageChecker<K> {
         let replays = logs.replays();
         let offset = view.offset;
         // Kafka's controller keeps delegation tokens in a cache that a publisher fills, and not in its own state.
-        if K == BOOT_2 && view.rules.release.is_jars() && replays.has_token_records() {
+        if K == BOOT_2 && view.rules.release.runs_on_jars() && replays.has_token_records() {
             return Ok(());
         }
         let result = replays.result_at(view);

@@ -136,7 +136,7 @@ impl ImageReplays {
                 self.is_disabled |= replay.has_unsupported_config;
                 self.plain_history.catch_up(committed, shared_end);
                 self.compare_with_plain_state(committed, view);
-                self.has_real_nodes |= view.rules.release.is_jars();
+                self.has_real_nodes |= view.rules.release.runs_on_jars();
                 if self.has_real_nodes {
                     self.find_differing_record(committed, ranges, view);
                 }

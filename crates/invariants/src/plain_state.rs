@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn differences_are_named() {
+    fn differences_are_reported() {
         let first = PlainState::from_records(&[metadata_version(20)]);
         let other = PlainState::from_records(&[metadata_version(21)]);
         let empty = PlainState::default();

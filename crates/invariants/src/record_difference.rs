@@ -51,7 +51,7 @@ mod tests {
     use crate::testing::{metadata_version, replay};
 
     #[test]
-    fn the_differing_record_is_named_without_its_secret() {
+    fn the_differing_record_is_reported_without_its_secret() {
         let dialect = Dialect::from_rules(&Release::V4_0_2.rules());
         let image = |password: Option<&str>| {
             let config = password.map(|password| ConfigRecord {

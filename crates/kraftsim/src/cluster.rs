@@ -104,7 +104,7 @@ impl Cluster {
     /// Executes commands of the scenario language, one per line, and returns their output.
     ///
     /// # Errors
-    /// If a command is not understood or impossible, an expectation fails, a wait times out, or the condition of an earlier
+    /// If a command cannot be parsed or executed, an expectation fails, a wait times out, or the condition of an earlier
     /// `never` holds. The error has the number of the line in `commands`.
     pub fn execute(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
         let result = self.with_expectations(|session| session.execute(commands));
@@ -192,7 +192,7 @@ impl Cluster {
         let wait = |cluster: &mut Self, id| {
             let mut facts = vec![
                 Fact::Running(Nodes::single(id)),
-                Fact::Working,
+                Fact::READY,
                 Fact::QUIESCENT,
             ];
             facts.extend(RollingRestart::broker_recovery_facts(

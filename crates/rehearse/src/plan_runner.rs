@@ -363,7 +363,8 @@ impl<'a> PlanRunner<'a> {
         self.cluster.act(action);
         // The request must be sent first, because an unsent request counts as answered.
         self.cluster.run_for(Time::ZERO);
-        self.cluster.wait(Fact::Answered, RESPONSE_TIMEOUT, None);
+        self.cluster
+            .wait(Fact::REQUESTS_COMPLETED, RESPONSE_TIMEOUT, None);
     }
 
     fn kill(&mut self, id: NodeId) {

@@ -42,6 +42,11 @@ impl Release {
         self.with_jars(number)
     }
 
+    #[deprecated = "use `runs_on_jars`"]
+    pub fn is_jars(self) -> bool {
+        self.runs_on_jars()
+    }
+
     #[deprecated = "use `parse_jars_name`"]
     pub fn with_jars_suffix(name: &str) -> Option<Release> {
         Self::parse_jars_name(name)

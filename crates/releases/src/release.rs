@@ -172,7 +172,7 @@ impl Release {
                 "kip-1170: KIP-1170 as first drafted, over 4.4 in what the drafts leave open"
                     .to_owned()
             }
-            Release::Custom(_) if self.is_jars() => format!("{self}: Kafka's own classes"),
+            Release::Custom(_) if self.runs_on_jars() => format!("{self}: Kafka's own classes"),
             Release::Custom(custom) => format!(
                 "{self}: {} with other rules; no release of Kafka",
                 custom.base

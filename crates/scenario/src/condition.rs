@@ -188,6 +188,10 @@ impl Fact {
     pub const CONVERGED: Self = Self::InStep;
     /// The standard name of [`Self::Quiet`].
     pub const QUIESCENT: Self = Self::Quiet;
+    /// The standard name of [`Self::Working`].
+    pub const READY: Self = Self::Working;
+    /// The standard name of [`Self::Answered`].
+    pub const REQUESTS_COMPLETED: Self = Self::Answered;
 }
 
 /// For how many nodes of a group a fact must hold.

@@ -101,10 +101,10 @@ impl GroupParser {
 
 fn cluster_facts(input: &mut Input<'_>) -> ParseResult<Fact> {
     alt((
-        after_either(["ready", "working"], empty).value(Fact::Working),
+        after_either(["ready", "working"], empty).value(Fact::READY),
         after_either(["converged", "in-step"], empty).value(Fact::CONVERGED),
         after_either(["quiescent", "quiet"], empty).value(Fact::QUIESCENT),
-        after_either(["requests-completed", "answered"], empty).value(Fact::Answered),
+        after_either(["requests-completed", "answered"], empty).value(Fact::REQUESTS_COMPLETED),
         keyword("writable").value(Fact::Writable),
         keyword("leader-unchanged").value(Fact::LeaderUnchanged),
     ))

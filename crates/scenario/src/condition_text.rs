@@ -63,7 +63,7 @@ impl fmt::Display for Fact {
             Fact::Claimed(node) => write!(f, "claimed{}", suffix(" ", node)),
             Fact::Leader(node) => write!(f, "leader{}", suffix(" ", node)),
             Fact::Leads(id, epoch) => write!(f, "leads {id} epoch {epoch}"),
-            Fact::Working => f.write_str(name("working")),
+            &Fact::READY => f.write_str(name("working")),
             Fact::MovedOn(nodes, offset) => {
                 write!(f, "{} {nodes} beyond {offset}", name("moved-on"))
             }
@@ -83,7 +83,7 @@ impl fmt::Display for Fact {
             Fact::Fenced(nodes) => write!(f, "fenced {}", group(nodes)),
             Fact::Partitions(state, count) => write!(f, "partitions {} {count}", state.name()),
             &Fact::QUIESCENT => f.write_str(name("quiet")),
-            Fact::Answered => f.write_str(name("answered")),
+            &Fact::REQUESTS_COMPLETED => f.write_str(name("answered")),
             Fact::Epoch(count) => write!(f, "epoch {count}"),
             Fact::LogEnd(count, node) => write!(f, "log-end {count}{}", on(node)),
             Fact::Committed(count, node) => write!(f, "committed {count}{}", on(node)),

@@ -216,7 +216,7 @@ fn starts_jars(command: &Command) -> bool {
     match command {
         Command::Declaration(Declaration::Release(release))
         | Command::Action(Action::Process(ProcessAction::Start(_, Some(release)))) => {
-            release.is_jars()
+            release.runs_on_jars()
         }
         _ => command.deferred().is_some_and(starts_jars),
     }

@@ -94,6 +94,7 @@ impl Faults {
 impl ClusterShape {
     deprecated_aliases! {
         with_small_checkpoints => with_small_snapshots(self) -> Self;
+        audited => with_strict_checks_and_snapshots(self) -> Self;
         with_quirks => with_bug_overrides(self, bugs: BugOverrides) -> Self;
     }
 }

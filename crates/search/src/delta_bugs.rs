@@ -15,7 +15,7 @@ pub const DELTA_BUGS: [&str; 3] = [
 
 /// The delta bugs that these rules have and the user did not request. Bugs cannot be removed from jars.
 pub(crate) fn to_remove(rules: &[Rules], bugs: &BugOverrides) -> Vec<String> {
-    let has_jars = rules.iter().any(|rules| rules.release.is_jars());
+    let has_jars = rules.iter().any(|rules| rules.release.runs_on_jars());
     let is_removed = |id: &&str| {
         let mut active_bugs = rules.iter().flat_map(Rules::active_bugs);
         let is_injected = bugs.with.iter().any(|bug| Rules::known_bug(bug) == Ok(id));

@@ -2,7 +2,7 @@
 
 use engine::judge::{Judgement, Status};
 use engine::playback::{InputFiles, Options};
-use engine::{TrialEnd, judge_attempt};
+use engine::{TrialEnd, judge_until_error};
 use scenario::action::Declaration;
 use scenario::{Command, Problem, Scenario};
 
@@ -47,7 +47,7 @@ impl<'a> ScenarioInputs<'a> {
     }
 
     fn attempt(self) -> Result<(Judgement, u64), Problem> {
-        judge_attempt(self.scenario, self.options, &mut file_loader(self.files))
+        judge_until_error(self.scenario, self.options, &mut file_loader(self.files))
     }
 
     /// Finds the known causes of the failures and unexpected exits in `judgement`. `events` is the event count of the
@@ -61,7 +61,11 @@ impl<'a> ScenarioInputs<'a> {
     /// Like [`Self::attribute`], for the violations with this status. Runs on real Kafka jars get no causes.
     pub fn attribute_status(self, judgement: &mut Judgement, status: Status, events: u64) {
         let has_jars = || {
-            self.scenario.has_jars() || self.options.release.is_some_and(releases::Release::is_jars)
+            self.scenario.has_jars()
+                || self
+                    .options
+                    .release
+                    .is_some_and(releases::Release::runs_on_jars)
         };
         if judgement.with_status(status).next().is_none() || has_jars() {
             return;

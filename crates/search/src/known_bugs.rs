@@ -134,7 +134,7 @@ pub(crate) fn evidence<'a>(
 
 impl Rerunnable for RerunnableScenario<'_> {
     fn has_jars(&self) -> bool {
-        self.options.release.is_some_and(Release::is_jars) || self.scenario.has_jars()
+        self.options.release.is_some_and(Release::runs_on_jars) || self.scenario.has_jars()
     }
 
     fn may_reach(&self, bug: &KnownBug) -> bool {

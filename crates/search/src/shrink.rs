@@ -3,7 +3,7 @@
 use determinism::Time;
 use engine::playback::{InputFiles, Options, Trial};
 use engine::run::Files;
-use engine::{TrialEnd, trial_until};
+use engine::{TrialEnd, run_partially};
 use invariants::Violation;
 use scenario::{Problem, Scenario, VersionDefault};
 
@@ -183,7 +183,7 @@ fn run(
     files: &InputFiles,
 ) -> Result<Trial, Problem> {
     let (scenario, options) = (script.scenario_in(version), Options::default());
-    trial_until(
+    run_partially(
         &scenario,
         &options,
         (end, max_events),

@@ -191,7 +191,7 @@ impl<'a> Sweep<'a> {
         self.run_with_options(point, &self.options).0
     }
 
-    /// Like [`Self::run`], with other options. Also returns the whole outcome unless a command is impossible.
+    /// Like [`Self::run`], with other options. Also returns the whole outcome unless a command cannot be executed.
     pub fn run_with_options(
         &self,
         point: &SweepPoint,

@@ -337,7 +337,7 @@ fn an_authorizer_can_survive_a_roll_and_block_the_next_full_restart() {
 }
 
 #[test]
-fn removed_properties_are_named_from_the_release_that_ignores_them() {
+fn removed_properties_are_reported_from_the_release_that_ignores_them() {
     let server = variant("removed-properties", "acme.setting=1\ncordoned.log.dirs=").server(1);
     let warnings: Vec<_> = removed_properties(&server)
         .iter()

@@ -3,7 +3,7 @@
 
 use engine::judge::{AcceptedBugs, Judgement};
 use engine::playback::Options;
-use engine::{TrialEnd, judge_attempt};
+use engine::{TrialEnd, judge_until_error};
 use invariants::{Skip, signature};
 use node::ExitReason;
 use releases::Release;
@@ -110,6 +110,6 @@ impl<'a> Probe<'a> {
 }
 
 fn run_scenario(scenario: &Scenario) -> Option<Judgement> {
-    let attempt = judge_attempt(scenario, &Options::default(), &mut |_| Err(String::new()));
+    let attempt = judge_until_error(scenario, &Options::default(), &mut |_| Err(String::new()));
     attempt.ok().map(|(judgement, _)| judgement)
 }

@@ -45,7 +45,7 @@ impl RerunArgs {
 
     /// The release of `--kafka`, if it runs real jars. Callers must bind it, because the scenario text has no class path.
     pub(crate) fn jars(&self) -> Option<Release> {
-        self.kafka.filter(|release| release.is_jars())
+        self.kafka.filter(|release| release.runs_on_jars())
     }
 
     /// Writes the options into the scenario text, so that a saved copy runs without them.

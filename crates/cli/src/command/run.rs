@@ -200,7 +200,7 @@ impl RunArgs {
             .bound
             .iter()
             .copied()
-            .chain(self.kafka.filter(|release| release.is_jars()))
+            .chain(self.kafka.filter(|release| release.runs_on_jars()))
     }
 }
 

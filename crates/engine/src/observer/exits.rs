@@ -113,7 +113,10 @@ impl MachineObserver<'_> {
         let (Some(reason), Some(down)) = (machine.exit_reason(), machine.down_reason()) else {
             return;
         };
-        if !self.results.is_strict && rules.release.is_jars() && reason == ExitReason::EndlessLoop {
+        if !self.results.is_strict
+            && rules.release.runs_on_jars()
+            && reason == ExitReason::EndlessLoop
+        {
             self.results.looping_nodes.insert(self.id);
         }
         let levels = match reason {

@@ -31,7 +31,7 @@ pub enum Refusals {
 ///
 /// # Errors
 ///
-/// If the scenario is invalid, or a command is impossible.
+/// If the scenario is invalid, or a command cannot be executed.
 pub fn convert_scenario(
     text: &str,
     options: &Options,
@@ -75,7 +75,7 @@ fn failed_assertions(outcome: &ScenarioOutcome) -> usize {
 ///
 /// # Errors
 ///
-/// If the scenario is invalid, or a command is impossible.
+/// If the scenario is invalid, or a command cannot be executed.
 pub fn migrate_scenario(
     text: &str,
     version: u32,

@@ -23,7 +23,7 @@ pub struct Trial {
 }
 
 /// Runs a scenario up to `end`. It is an error if that takes more than `max_events` events.
-pub fn trial_until(
+pub fn run_partially(
     scenario: &Scenario,
     options: &Options,
     (end, max_events): (TrialEnd, u64),
@@ -50,15 +50,15 @@ pub fn trial_until(
     })
 }
 
-/// Judges the violations and assertions of a scenario up to its first impossible command. Also returns the number of events.
-pub fn judge_attempt(
+/// Runs a scenario until a command cannot be executed. Returns the verdict so far and the number of events.
+pub fn judge_until_error(
     scenario: &Scenario,
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<(Judgement, u64), Problem> {
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
-    // A violation can be the reason why a later command is impossible.
+    // A violation can be the reason why a later command cannot be executed.
     let _ = executor.execute_lines(&scenario.lines);
     Ok((
         executor.agent.judge(&executor.run, &[]),

@@ -191,7 +191,7 @@ fn partial_group_warning(run: &Run, fact: &Fact) -> Option<String> {
 
 fn no_quorum_warning(run: &Run, fact: &Fact) -> Option<String> {
     let controller = match fact.unquantified() {
-        Fact::Working | Fact::Active(None) => run.active_process()?,
+        &Fact::READY | Fact::Active(None) => run.active_process()?,
         Fact::Active(Some(node)) => {
             let named = run.select(node.value).into_iter();
             let processes = named.filter_map(|id| run.process(id));

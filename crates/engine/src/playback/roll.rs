@@ -76,7 +76,7 @@ impl Executor<'_, '_> {
     }
 
     fn recovery_condition(&self, id: NodeId, until: Option<&Condition>) -> Condition {
-        let mut facts = vec![Fact::CaughtUp(Nodes::single(id)), Fact::Working];
+        let mut facts = vec![Fact::CaughtUp(Nodes::single(id)), Fact::READY];
         facts.extend(RollingRestart::broker_recovery_facts(&self.run, id));
         if until.is_some() || !self.waits_for_isrs() {
             facts.retain(|fact| !matches!(fact, Fact::InIsr(_)));

@@ -7,7 +7,7 @@ use scenario::document::Scenario;
 use super::continued::PendingChecks;
 use super::executor::{Executor, LoadFiles, Options};
 pub use super::partial::Trial;
-use super::partial::trial_until;
+use super::partial::run_partially;
 use super::trial_end::TrialEnd;
 use crate::judge::AddedFaults;
 use crate::run::Run;
@@ -28,7 +28,7 @@ pub fn trial(
     load: &mut LoadFiles<'_>,
 ) -> Result<Trial, Problem> {
     let end = invariant.map_or(TrialEnd::AnyViolation, |id| TrialEnd::Violation(id, None));
-    trial_until(scenario, options, (end, max_events), load)
+    run_partially(scenario, options, (end, max_events), load)
 }
 
 /// Runs a scenario up to the first command that cannot be executed. The flag is true if it ran to the end.

@@ -264,7 +264,7 @@ impl Run {
             Breach::ClockBehind { unmet }
         } else if self.active().is_none() {
             Breach::NoActiveController { unmet }
-        } else if !self.holds(&Fact::Working.into()) {
+        } else if !self.holds(&Fact::READY.into()) {
             Breach::NoVersionCommitted { unmet }
         } else if condition.clauses.iter().any(needs_stopped_node) {
             Breach::NodeStopped { unmet }

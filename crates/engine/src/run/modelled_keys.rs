@@ -97,7 +97,7 @@ pub(super) fn is_modelled(
     {
         return false;
     }
-    let is_real = release.is_jars() && is_controller;
+    let is_real = release.runs_on_jars() && is_controller;
     if UNTYPED_KEYS.contains(&key)
         || may_reject(&config) && SECURITY_KEYS.contains(&split_listener_prefix(key).1)
         || is_real

@@ -120,7 +120,7 @@ impl Run {
                 .operation
                 .is_some_and(|operation| !operation.changes_disk())
         };
-        if !release.is_jars() || !machine.has_role(ProcessRole::Controller) {
+        if !release.runs_on_jars() || !machine.has_role(ProcessRole::Controller) {
             None
         } else if spec.changes_rules() {
             Some("a known bug or a rule that is switched on or off")
@@ -145,7 +145,7 @@ impl Run {
         let bound_release = self.spec.tool_release(Some(named));
         if bound_release.runner().is_none() {
             self.spec.bind(release);
-        } else if release.is_jars() && bound_release != release {
+        } else if release.runs_on_jars() && bound_release != release {
             let problem = Problem::new(0..0, format!("{release} stands for other jars already"));
             return Err(problem.with_suggestion("give each build a name of its own"));
         }
@@ -199,7 +199,10 @@ impl Run {
             }
             _ => Vec::new(),
         };
-        for release in releases.into_iter().filter(|release| release.is_jars()) {
+        for release in releases
+            .into_iter()
+            .filter(|release| release.runs_on_jars())
+        {
             if Runner::for_release(release).is_none() {
                 return Err(missing_jars_error(release, span));
             }

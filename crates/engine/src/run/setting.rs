@@ -299,7 +299,7 @@ impl ClusterSpec {
         };
         // Real jars bypass the cache, because they can share a name with a modelled release. Changing a rule must not
         // unbind the jars.
-        let Ok(mut rules) = if release.is_jars() {
+        let Ok(mut rules) = if release.runs_on_jars() {
             build().map(|mut rules| {
                 rules.release = release;
                 rules
@@ -358,7 +358,10 @@ impl ClusterSpec {
         lines: BTreeMap<String, String>,
     ) -> Result<ServerConfig, ConfigError> {
         thread_local!(static CACHE: RecentResults<ServerConfig> = const { RecentResults::new() });
-        if !self.changes.is_empty() || self.variation != Variation::default() || release.is_jars() {
+        if !self.changes.is_empty()
+            || self.variation != Variation::default()
+            || release.runs_on_jars()
+        {
             return ServerConfig::parse(&self.rules(release), lines);
         }
         let mut key = self.rules_key(release);

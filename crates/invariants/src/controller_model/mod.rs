@@ -98,7 +98,7 @@ impl Sessions {
         let (mut expected, request) = (handler.run(), command.to_owned());
         if let (Ok(Response::Heartbeat(heartbeat)), Ok(Response::Heartbeat(actual))) =
             (&mut expected, &actual_response)
-            && exchange.config.release.is_jars()
+            && exchange.config.release.runs_on_jars()
         {
             // A real heartbeat response has no `in_controlled_shutdown` field, so a controlled shutdown shows only in the metadata.
             heartbeat.in_controlled_shutdown = actual.in_controlled_shutdown;

@@ -88,7 +88,7 @@ pub struct Response {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Error {
-    /// A command is impossible or has no effect, an expectation failed, or a wait timed out.
+    /// A command cannot be executed or has no effect, an expectation failed, or a wait timed out.
     Failed(Problem),
     /// A request got an error code.
     Refused(Response),

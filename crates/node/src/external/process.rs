@@ -66,7 +66,7 @@ impl StartFailure {
 impl ExternalNode {
     /// Whether a node with this configuration and release runs real Kafka classes. A node that is only a broker stays modelled.
     pub fn is_needed(config: &NodeConfig, rules: &Rules) -> bool {
-        rules.release.is_jars() && config.server().has_role(ProcessRole::Controller)
+        rules.release.runs_on_jars() && config.server().has_role(ProcessRole::Controller)
     }
 
     /// Starts a process that runs real Kafka jars.

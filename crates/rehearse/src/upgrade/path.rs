@@ -115,7 +115,7 @@ impl Path {
         let brokers = vec![self.start.release; topology.brokers];
         shape = shape.with_brokers(&brokers, topology.is_combined);
         if topology.is_audited {
-            shape = shape.audited();
+            shape = shape.with_strict_checks_and_snapshots();
         }
         let release_version = self.metadata_version.map(version_name);
         let shape = shape.formatted_by(self.tool, release_version);

@@ -137,7 +137,7 @@ impl Inputs {
         // Only the first violation of an invariant is reported. Disable the bugs that findings already cover, so that they hide no
         // other violation.
         for plan in &mut plans {
-            let is_real = |node| plan.starts(node).any(|(_, release)| release.is_jars());
+            let is_real = |node| plan.starts(node).any(|(_, release)| release.runs_on_jars());
             if !plan.nodes.iter().any(is_real) {
                 let bugs = next_restart.reported_bugs.iter();
                 plan.quirks.without.extend(bugs.map(|id| (*id).to_owned()));

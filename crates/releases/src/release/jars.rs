@@ -50,7 +50,7 @@ impl Release {
     }
 
     /// Whether the release's controllers run real Kafka classes instead of the model.
-    pub fn is_jars(self) -> bool {
+    pub fn runs_on_jars(self) -> bool {
         self.jars().is_some()
     }
 
@@ -88,7 +88,7 @@ mod tests {
         let unbound = Release::V4_0_2.with_jars(2);
         let bound = unbound.bound_to(&RUNNERS[0]);
         assert_eq!(Release::parse_jars_name(bound.name()), Some(unbound));
-        assert!(unbound.is_jars() && unbound.runner().is_none());
+        assert!(unbound.runs_on_jars() && unbound.runner().is_none());
         assert_eq!(bound.runner().unwrap().downcast_ref(), Some(&1_u8));
         assert_ne!(bound, unbound.bound_to(&RUNNERS[1]));
         assert_ne!(Release::V4_0_2.bound_to(&RUNNERS[0]), Release::V4_0_2);

@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn only_releases_of_the_same_line_are_named() {
+    fn only_releases_of_the_same_line_are_reported() {
         for (input, line) in [
             ("7.9.0", "3.9"),
             ("cp-7.7.1", "3.7"),

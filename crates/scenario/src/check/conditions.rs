@@ -57,9 +57,9 @@ impl Checker {
             Fact::Partitions(..)
             | Fact::Response(_)
             | &Fact::QUIESCENT
-            | Fact::Answered
+            | &Fact::REQUESTS_COMPLETED
             | Fact::Epoch(_)
-            | Fact::Working
+            | &Fact::READY
             | Fact::Writable
             | Fact::LeaderUnchanged
             | &Fact::CONVERGED => Ok(()),

@@ -63,7 +63,7 @@ pub(super) fn condition() -> Gen<Condition> {
         nodes().prop_map(Fact::Unfenced),
         nodes().prop_map(Fact::Fenced),
         Just(Fact::QUIESCENT),
-        Just(Fact::Answered),
+        Just(Fact::REQUESTS_COMPLETED),
         count().prop_map(Fact::Epoch),
         (count(), on()).prop_map(|(count, on)| Fact::LogEnd(count, on)),
         (count(), on()).prop_map(|(count, on)| Fact::Committed(count, on)),
@@ -79,7 +79,7 @@ pub(super) fn condition() -> Gen<Condition> {
     ];
     let other_fact = prop_oneof![
         (id(), any::<i32>()).prop_map(|(id, epoch)| Fact::Leads(id, epoch)),
-        Just(Fact::Working),
+        Just(Fact::READY),
         (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
         Just(Fact::CONVERGED),
         Just(Fact::Writable),

@@ -106,7 +106,7 @@ const B: &str = "RECORD-AFTER-CHECKPOINT";
 const C: &str = "ABORTED-RECORDS";
 
 #[test]
-fn several_bugs_are_named_whether_they_act_together_or_alone() {
+fn several_bugs_are_reported_whether_they_act_together_or_alone() {
     let both = BTreeSet::from([A, B]);
     let causes = |symptom_of: SymptomFn| MockRun::new(&[A, B, C], symptom_of).causes();
     assert_eq!(causes(|has| has(A).then_some(ImageDiffers)), [A].into());

@@ -32,7 +32,7 @@ impl ClusterShape {
         let without_seed = &preamble[1..];
         let key: Vec<String> = without_seed.iter().map(ToString::to_string).collect();
         // Runs with real jars bypass the cache: its key has only release names, and different jars can share a name.
-        if self.releases().any(|(_, release)| release.is_jars()) {
+        if self.releases().any(|(_, release)| release.runs_on_jars()) {
             let run = run_preamble(without_seed).fork(self.world_seed);
             return self.wrap_run(run, preamble, supervision);
         }
@@ -44,7 +44,7 @@ impl ClusterShape {
 
     fn wrap_run(&self, mut run: Run, preamble: Vec<Command>, supervision: Supervision) -> Cluster {
         run.stop_at(self.horizon);
-        if self.releases().any(|(_, release)| release.is_jars()) {
+        if self.releases().any(|(_, release)| release.runs_on_jars()) {
             run.stop_at_endless_loop();
         }
         let releases = self.releases().chain(self.brokers.iter().copied());
@@ -72,7 +72,7 @@ impl ClusterShape {
         declarations.push(Declaration::RandomDelays);
         declarations.extend(self.is_strict.then_some(Declaration::Strict));
         declarations.extend(self.is_pedantic.then_some(Declaration::Pedantic));
-        declarations.extend(self.small_appends.map(Declaration::SmallAppends));
+        declarations.extend(self.bootstrap_batch_size.map(Declaration::SmallAppends));
         if self.first_release.is_none() {
             declarations.extend(self.bugs.declarations());
         }

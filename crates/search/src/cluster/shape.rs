@@ -30,7 +30,7 @@ pub struct ClusterShape {
     /// Whether controllers outside the voter set add themselves, in releases that support this.
     pub(super) auto_join: AutoJoin,
     /// Number of records in a batch of the bootstrap transaction, if it has several batches.
-    pub(super) small_appends: Option<u32>,
+    pub(super) bootstrap_batch_size: Option<u32>,
     pub(super) bugs: BugOverrides,
     pub(super) seed: u64,
     /// The release whose tool formats the directories. Without it, the oldest release is used, so that all nodes can
@@ -41,7 +41,7 @@ pub struct ClusterShape {
     /// Whether the run declares `strict`.
     pub(super) is_strict: bool,
     pub(super) is_pedantic: bool,
-    /// An older release on which the cluster first starts. The caller declares the known bugs when it leaves this release.
+    /// An older release on which the cluster first starts. If set, the caller adds the bug overrides at the upgrade.
     pub(super) first_release: Option<Release>,
     /// The seed for delays and faults. It differs from `seed` only when the same cluster is rerun with another schedule.
     pub(crate) world_seed: u64,
@@ -140,7 +140,7 @@ impl ClusterShape {
     pub(super) fn log_dirs(&self) -> impl Iterator<Item = (NodeId, &'static str)> {
         let mut rng = Rng::from_seed(self.seed).fork("log.dirs");
         self.releases()
-            .filter(|(_, release)| self.has_several_directories && release.is_jars())
+            .filter(|(_, release)| self.has_several_directories && release.runs_on_jars())
             .filter_map(move |(id, _)| Some((id, *rng.pick(&LOG_DIRS)?)))
     }
 
@@ -186,7 +186,7 @@ impl ClusterShape {
             settings: Vec::new(),
             has_several_directories: false,
             auto_join: AutoJoin::Disabled,
-            small_appends: None,
+            bootstrap_batch_size: None,
             bugs: BugOverrides::default(),
             seed,
             tool: None,
@@ -293,7 +293,7 @@ impl ClusterShape {
 
     /// Declares `strict`, and writes a snapshot after every few dozen requests.
     #[must_use]
-    pub fn audited(mut self) -> Self {
+    pub fn with_strict_checks_and_snapshots(mut self) -> Self {
         self.is_strict = true;
         self.settings.insert(0, (SMALL_SNAPSHOTS[0].0, "4000"));
         self
@@ -347,9 +347,9 @@ impl ClusterShape {
             .flat_map(Rules::active_bugs)
             .any(|bug| is_transaction_bug(bug.id));
         let is_bug_injected = self.bugs.with.iter().any(|id| is_transaction_bug(id));
-        let is_modelled = rules.iter().all(|rules| !rules.release.is_jars());
+        let is_modelled = rules.iter().all(|rules| !rules.release.runs_on_jars());
         if small_appends && is_modelled && (are_bugs_fixed || is_bug_injected) {
-            self.small_appends = Some(records);
+            self.bootstrap_batch_size = Some(records);
         }
         for key in FETCH_SIZE_KEYS {
             let has_key = |rules: &Rules| Definitions::of(rules.release).get(key).is_some();
@@ -420,7 +420,7 @@ impl fmt::Display for ClusterShape {
         if self.settings.contains(&LONG_IDLE_INTERVAL) {
             f.write_str(", mostly silent")?;
         }
-        if let Some(records) = self.small_appends {
+        if let Some(records) = self.bootstrap_batch_size {
             write!(f, ", transactions in batches of {records}")?;
         }
         Ok(())
@@ -444,7 +444,7 @@ mod tests {
                 assert!(
                     shape
                         .releases()
-                        .any(|(node, release)| node == id && release.is_jars())
+                        .any(|(node, release)| node == id && release.runs_on_jars())
                 );
                 layouts.insert(directories);
             }

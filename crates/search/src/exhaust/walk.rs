@@ -156,9 +156,9 @@ pub(super) struct Walk<'a> {
 /// The condition for a settled cluster. `caught-up` alone is not enough: it holds for a node that does not know that it lags.
 pub(super) fn settled() -> Condition {
     Condition::all([
-        Fact::Working,
+        Fact::READY,
         Fact::CaughtUp(Nodes::all()),
-        Fact::Answered,
+        Fact::REQUESTS_COMPLETED,
         Fact::QUIESCENT,
     ])
 }
@@ -326,7 +326,7 @@ impl Walk<'_> {
         let now = state.cluster.run.now();
         let length = now.since(std::mem::replace(&mut state.recorded_until, now));
         state.cluster.director.record(Timing::RunFor(length).into());
-        state.require(Fact::Working.into(), "LIVE-1");
+        state.require(Fact::READY.into(), "LIVE-1");
         state.require(settled(), "LIVE-3");
     }
 

@@ -74,7 +74,9 @@ impl SeedRun<'_> {
 
 impl Rerunnable for SeedRun<'_> {
     fn has_jars(&self) -> bool {
-        self.exploration.releases().any(releases::Release::is_jars)
+        self.exploration
+            .releases()
+            .any(releases::Release::runs_on_jars)
     }
 
     fn may_reach(&self, bug: &KnownBug) -> bool {

@@ -221,7 +221,7 @@ impl Exploration {
     pub(crate) fn with_jars(&self, jars: Release) -> Self {
         let mut other = self.clone();
         for rules in &mut other.rules {
-            if rules.release.is_jars() {
+            if rules.release.runs_on_jars() {
                 *rules = jars.rules();
             }
         }

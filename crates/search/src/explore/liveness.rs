@@ -42,7 +42,7 @@ impl Cluster {
     }
 
     pub(super) fn await_controller(&mut self) -> Option<Time> {
-        self.eventually(Fact::Working, CLUSTER_RECOVERS)
+        self.eventually(Fact::READY, CLUSTER_RECOVERS)
     }
 }
 
@@ -55,7 +55,7 @@ pub(super) fn check_recovery(cluster: &mut Cluster) -> Option<Time> {
 pub(super) fn recovery(cluster: &mut Cluster, invariant: Option<&str>) -> Option<Time> {
     cluster.director.end_faults(&cluster.run);
     let start = cluster.run.now();
-    cluster.wait(Fact::Working, LIVENESS_BOUND, invariant)?;
+    cluster.wait(Fact::READY, LIVENESS_BOUND, invariant)?;
     let next_offset = greater_than(cluster.run.high_watermark());
     cluster.wait(
         Fact::Committed(next_offset, None),
@@ -72,7 +72,7 @@ pub(super) fn send_and_wait(
 ) -> Option<Time> {
     cluster.act(request);
     cluster.run_for(Time::ZERO);
-    cluster.eventually(Fact::Answered, ALL_CATCH_UP)
+    cluster.eventually(Fact::REQUESTS_COMPLETED, ALL_CATCH_UP)
 }
 
 pub(super) fn greater_than(offset: i64) -> Count {
@@ -162,7 +162,7 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
         .iter()
         .map(|node| Fact::Committed(offset, Some(node.clone())));
     let facts = std::iter::once(Fact::CaughtUp(nodes.clone())).chain(committed);
-    let caught_up = Condition::all(facts.chain([Fact::Answered]));
+    let caught_up = Condition::all(facts.chain([Fact::REQUESTS_COMPLETED]));
     cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_CATCH_UP))
 }
 
@@ -192,10 +192,7 @@ pub(super) fn outcome(
 /// Lets fetches that were lost before the faults ended time out. Returns the leader if its followers have caught up with it.
 fn settled_leader(cluster: &mut Cluster) -> Option<NodeId> {
     cluster.run_for(Time::from_secs(5));
-    cluster.eventually(
-        Condition::all([Fact::Working, Fact::CONVERGED]),
-        ALL_CATCH_UP,
-    )?;
+    cluster.eventually(Condition::all([Fact::READY, Fact::CONVERGED]), ALL_CATCH_UP)?;
     cluster.run.leader()
 }
 

@@ -36,7 +36,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     let settings =
         SETTINGS.map(|(key, values)| (key, rng.pick(values).copied().unwrap_or_default()));
     let mut shape = shape.with_settings(&settings);
-    if rules.iter().any(|rules| rules.release.is_jars()) {
+    if rules.iter().any(|rules| rules.release.runs_on_jars()) {
         // A real controller fences the scripted brokers when their sessions expire.
         shape = shape
             .with_short_logs(rules)

@@ -58,7 +58,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
     let recovered_in = cluster
         .violations()
         .is_empty()
-        .then(|| cluster.wait(Fact::Working, ELECTION_BOUND, Some(CLUSTER_RECOVERS)))
+        .then(|| cluster.wait(Fact::READY, ELECTION_BOUND, Some(CLUSTER_RECOVERS)))
         .flatten();
     let commit_time = recovered_in.and_then(|_| {
         cluster.director.end_faults(&cluster.run);

@@ -44,7 +44,7 @@ impl Situation {
             cut_links(cluster, &order, INITIAL_CUTS_3_NODES, INITIAL_CUTS_5_NODES);
         }
         cluster.start_all(|| Time::ZERO);
-        let has_leader = Condition::all([Fact::Working, Fact::Leader(None)]);
+        let has_leader = Condition::all([Fact::READY, Fact::Leader(None)]);
         cluster.eventually(has_leader, CLUSTER_RECOVERS)?;
         let leader = cluster.run.leader()?;
         match self {
@@ -182,7 +182,7 @@ fn replace_random_disk(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> 
 /// Waits until the quorum works and the log of node `id` has grown past `offset`.
 pub(super) fn await_log_past(cluster: &mut Cluster, id: NodeId, offset: i64) -> Option<Time> {
     let caught_up = Condition::all([
-        Fact::Working,
+        Fact::READY,
         Fact::Running(Nodes::single(id)),
         Fact::LogEnd(greater_than(offset), Some(selector(id))),
     ]);

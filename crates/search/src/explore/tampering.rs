@@ -20,7 +20,7 @@ fn running_cluster(seed: u64) -> Cluster {
     let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
     let mut cluster = shape.cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::ZERO);
-    let elapsed = cluster.wait(Fact::Working, Time::from_secs(12), None);
+    let elapsed = cluster.wait(Fact::READY, Time::from_secs(12), None);
     assert!(elapsed.is_some());
     cluster.run_for(Time::from_secs(3));
     cluster

@@ -107,7 +107,7 @@ impl Workload {
         match self {
             Workload::Activate3 => {
                 let mut cluster = start_cluster();
-                let settled = Condition::all([Fact::Working, Fact::Registered(Nodes::all())]);
+                let settled = Condition::all([Fact::READY, Fact::Registered(Nodes::all())]);
                 cluster.wait(
                     settled,
                     Time::from_secs(12),

@@ -52,7 +52,7 @@ impl Stage {
             _ => Nodes::from_ids(ids),
         };
         Some(match self {
-            Stage::Quorum => Condition::all([Fact::Working, Fact::Writable]),
+            Stage::Quorum => Condition::all([Fact::READY, Fact::Writable]),
             Stage::Brokers => Fact::Unfenced(nodes).into(),
             Stage::Nodes => {
                 // `caught-up` alone holds for a node that does not know that it lags.

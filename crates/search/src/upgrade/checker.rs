@@ -169,7 +169,7 @@ impl Checker {
             return Err(Error::InvalidArgument(message));
         }
         for release in releases {
-            if release.is_jars() && !bugs.is_empty() {
+            if release.runs_on_jars() && !bugs.is_empty() {
                 return Err(Error::InvalidArgument(format!(
                     "known bugs and rules cannot be switched in the jars of {release}"
                 )));

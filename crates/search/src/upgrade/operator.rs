@@ -59,7 +59,7 @@ impl Operator<'_> {
                 for registration in workload::broker_upgrades(&self.cluster.run) {
                     self.cluster.perform(registration);
                 }
-                self.wait([Fact::Answered], CATCH_UP_LIVENESS)?;
+                self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
             }
             _ => {}
         }
@@ -141,7 +141,7 @@ impl Operator<'_> {
         let voter = self.rng.pick(&Vec::from_iter(voters)).map(|id| **id);
         let node = selector(voter.expect("a quorum has a voter"));
         self.cluster.perform(ClientAction::DescribeFeatures(node));
-        self.wait([Fact::Answered], CATCH_UP_LIVENESS)?;
+        self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
         self.cluster.audit();
         Some(())
     }
@@ -158,7 +158,7 @@ impl Operator<'_> {
         }
         for _ in 0..if self.goal.setup.has_clients { 8 } else { 0 } {
             self.send_client_request();
-            self.wait([Fact::Answered], CATCH_UP_LIVENESS)?;
+            self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
         }
         let has_history = |run: &Run, id: NodeId| {
             let process = run.world().machine(id).and_then(world::Machine::process);
@@ -361,7 +361,7 @@ impl Operator<'_> {
                 self.wait([Fact::Writable], QUORUM_LIVENESS)?;
             }
             self.cluster.perform(request.clone());
-            self.wait([Fact::Answered], CATCH_UP_LIVENESS)?;
+            self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
             if self.cluster.run.holds(goal) || self.cluster.run.holds(&response("NONE").into()) {
                 break;
             }

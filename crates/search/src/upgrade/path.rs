@@ -140,7 +140,7 @@ impl UpgradePath {
     }
 
     pub(super) fn has_jars(&self) -> bool {
-        self.releases().into_iter().any(Release::is_jars)
+        self.releases().into_iter().any(Release::runs_on_jars)
     }
 
     /// The releases that the path uses, oldest first.

@@ -90,7 +90,7 @@ fn a_check_without_input_is_reported_as_not_checked() {
 }
 
 #[test]
-fn a_failing_seed_names_its_finding_and_can_be_shrunk() {
+fn a_failing_seed_reports_its_finding_and_can_be_shrunk() {
     for version in [2, 3] {
         let file = ScenarioFile::new(&format!(
             "version {version}\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\nrun until quiet within 10s\n\

@@ -71,7 +71,7 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
 }
 
 #[test]
-fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
+fn every_upgrade_hazard_is_reported_and_shrinks_to_five_steps() {
     for (name, from, to, seed) in HAZARDS {
         assert!(*seed <= MAX_PATHS);
         let path = Generator::new([*from], [*to]).generate(*seed).unwrap();

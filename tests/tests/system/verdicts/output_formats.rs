@@ -94,7 +94,7 @@ fn the_number_of_jobs_changes_nothing() {
 }
 
 #[test]
-fn an_unmet_requirement_is_named_once() {
+fn an_unmet_requirement_is_reported_once() {
     let env = TestEnv::with_brokers("path-002");
     let output = env.run("rehearse --on 3.9.2 --seeds 1 --roll-brokers 4.4.0 --require available --require available");
     assert_output(&output, 1, &["--require available is not met", "why: "]);

@@ -147,7 +147,7 @@ fn requested_changes_are_not_reported_as_loss() {
 
 /// Kafka 4.1.2 wrote the input directory. Real Kafka 4.4.0 rejected the upgrade until the proposed remedy was applied.
 #[test]
-fn a_retired_observer_is_named_and_its_remedy_works() {
+fn a_retired_observer_is_reported_and_its_remedy_works() {
     let mut env = TestEnv::from_case("retired-controller");
     let diagnosis = env.json("diagnose --on 4.4.0");
     assert_eq!(problems(&diagnosis), [LEFTOVER]);

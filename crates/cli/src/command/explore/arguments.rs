@@ -264,7 +264,7 @@ impl ExploreArgs {
     pub(super) fn resolve_releases(&self) -> Result<Self, terminal::Diagnosis> {
         let mut args = self.clone();
         if let Some((_, mut to)) = self.upgrade.sources_and_targets() {
-            for release in to.0.iter_mut().filter(|release| !release.is_jars()) {
+            for release in to.0.iter_mut().filter(|release| !release.runs_on_jars()) {
                 *release = self.quirks.apply_rules(*release)?;
             }
             (args.profile, args.upgrade.to) = (SeedKind::UpgradePath, Some(to));
@@ -278,7 +278,7 @@ impl ExploreArgs {
         let lists = args.upgrade.from.iter_mut().chain(&mut args.upgrade.to);
         let path_releases = lists
             .flat_map(|list| &mut list.0)
-            .filter(|release| release.is_jars());
+            .filter(|release| release.runs_on_jars());
         for release in args
             .kafka
             .iter_mut()

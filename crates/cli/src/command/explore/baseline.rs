@@ -20,7 +20,7 @@ impl ExploreArgs {
             .iter_mut()
             .flat_map(|set| &mut set.0)
             .chain(targets)
-            .filter(|release| release.is_jars())
+            .filter(|release| release.runs_on_jars())
     }
 
     /// Builds the regression check against the baseline; `None` without `--baseline`.

@@ -24,7 +24,7 @@ impl ExploreArgs {
         let lists = self.upgrade.from.iter().chain(&self.upgrade.to);
         let path_releases = lists.flat_map(|list| list.0.clone());
         let all = self.kafka_releases().into_iter().chain(path_releases);
-        all.filter(|release| release.is_jars()).collect()
+        all.filter(|release| release.runs_on_jars()).collect()
     }
 
     pub(super) fn has_jars(&self) -> bool {
@@ -56,7 +56,7 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         .upgrade
         .sources_and_targets()
         .map_or(args.has_jars(), |(_, to)| {
-            to.0.iter().all(|release| release.is_jars())
+            to.0.iter().all(|release| release.runs_on_jars())
         });
     if args.baseline.is_some() && !has_patched_build {
         return Err(

@@ -17,11 +17,15 @@ impl RealCells {
     pub(super) fn new(matrix: &Matrix) -> Self {
         let mut result = RealCells::default();
         for cell in &matrix.formatters {
-            if cell.row.is_jars() || cell.server.is_jars() {
+            if cell.row.runs_on_jars() || cell.server.runs_on_jars() {
                 result.add(&format!("formatted by {}", cell.row), cell);
             }
         }
-        for cell in matrix.states.iter().filter(|cell| cell.server.is_jars()) {
+        for cell in matrix
+            .states
+            .iter()
+            .filter(|cell| cell.server.runs_on_jars())
+        {
             result.add(&format!("state {}", cell.row.number()), cell);
         }
         result

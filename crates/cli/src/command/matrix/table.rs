@@ -98,7 +98,7 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
 
 /// The release name, followed by one line for each changed rule.
 fn label(release: Release) -> String {
-    if release.is_jars() {
+    if release.runs_on_jars() {
         return release.to_string();
     }
     let changes = release.changes().iter();

@@ -61,7 +61,7 @@ impl LoadedCluster {
         copies: &CopiesArgs,
         console: &mut Console,
     ) -> Result<Self, CommandError> {
-        if copies.on.iter().any(|entry| entry.release.is_jars()) {
+        if copies.on.iter().any(|entry| entry.release.runs_on_jars()) {
             let error = Diagnosis::new(
                 "diagnose needs the model, whose exits tell it the cause and the recovery procedure",
             );

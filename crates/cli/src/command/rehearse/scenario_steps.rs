@@ -52,7 +52,7 @@ pub(super) fn parse(line: &str) -> Result<Vec<StepArg>, String> {
         _ => Err(ONLY_IN_SCENARIOS.to_owned()),
     }?;
     let mut releases = steps.iter().filter_map(StepArg::release);
-    if releases.any(releases::Release::is_jars) {
+    if releases.any(releases::Release::runs_on_jars) {
         let error = "a file cannot name jars; give this step as an option, such as --roll jars:DIR";
         return Err(error.to_owned());
     }

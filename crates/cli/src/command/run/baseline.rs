@@ -53,7 +53,7 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
         .expect("this text has just been run")
         .with_jars(&bindings);
     let rebind = |release: Release| {
-        if release.is_jars() {
+        if release.runs_on_jars() {
             jars.bind(release)
         } else {
             release

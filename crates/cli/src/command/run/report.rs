@@ -188,7 +188,10 @@ impl RunReport {
 
     /// The jars of `--jars` and of `--kafka`.
     pub(crate) fn all_jars(&self) -> Vec<releases::Release> {
-        let override_release = self.options.release.filter(|release| release.is_jars());
+        let override_release = self
+            .options
+            .release
+            .filter(|release| release.runs_on_jars());
         self.jars.iter().copied().chain(override_release).collect()
     }
 

@@ -364,7 +364,7 @@ fn run_seed(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
             watcher.begin_never(&mut run);
         }
         watcher.observe(&run);
-        // An impossible command, such as an edit of a missing file, is left out.
+        // A command that cannot be executed, such as an edit of a missing file, is left out.
         watcher
             .execute(&mut run, &parse_command(line).unwrap())
             .ok();

@@ -107,7 +107,7 @@ impl<'a> Reference<'a> {
                     leaders().any(|node| (node.id(), node.epoch()) == (id.value, *epoch));
                 Some(leads_epoch && leaders().all(|node| node.epoch() <= *epoch))
             }
-            Fact::Working => Some(self.running().filter(|node| is_active(node)).any(|node| {
+            &Fact::READY => Some(self.running().filter(|node| is_active(node)).any(|node| {
                 committed_image(node)
                     .is_some_and(|image| image.features().metadata_version().is_some())
             })),
@@ -140,7 +140,7 @@ impl<'a> Reference<'a> {
                 *count,
                 partitions(self.loaded_image()?, *state),
             )),
-            Fact::Answered => Some(self.run.world().pending_admin_requests() == 0),
+            &Fact::REQUESTS_COMPLETED => Some(self.run.world().pending_admin_requests() == 0),
             Fact::Response(code) => Some(self.response()? == code),
             Fact::Epoch(count) => Some(count_matches(
                 *count,

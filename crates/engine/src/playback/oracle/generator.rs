@@ -1,4 +1,4 @@
-//! Generates scenarios with one command in each line. Many of their commands have no effect, and some are impossible.
+//! Generates scenarios with one command in each line. Many of their commands have no effect, and some cannot be executed.
 
 use determinism::Rng;
 

@@ -68,7 +68,7 @@ fn each_obstacle_prevents_a_commit() {
     for fault in harmless.iter().chain(&obstacles) {
         let scenario = parse(&format!("{start};{fault}").replace(';', "\n")).unwrap();
         let (run, is_complete) = attempt(&scenario, &Options::default(), &mut no_files).unwrap();
-        assert!(is_complete && run.holds(&Fact::Working.into()), "{fault}");
+        assert!(is_complete && run.holds(&Fact::READY.into()), "{fault}");
         let results = [
             run.holds(&Fact::Writable.into()),
             commit_time(&run).is_some(),
@@ -88,7 +88,7 @@ fn writable_predicts_a_commit_in_generated_runs() {
         let (scenario, mut load) = (parse(&(header + &lines.join("\n"))).unwrap(), no_files);
         let mut executor = Executor::new(&scenario, &Options::default(), &mut load).unwrap();
         for statement in scenario.statements() {
-            // An impossible command is left out.
+            // A command that cannot be executed is left out.
             executor.execute(statement).ok();
             let run = &executor.run;
             // A pending request can change the voters before the write arrives.

@@ -117,7 +117,7 @@ impl Run {
                 }
             }),
             Fact::Leads(id, epoch) => self.leads(id.value, *epoch, reason).into(),
-            Fact::Working => self.is_ready(reason).into(),
+            &Fact::READY => self.is_ready(reason).into(),
             Fact::MovedOn(nodes, offset) => self.has_advanced(nodes, *offset, reason),
             Fact::CaughtUp(nodes) => self.check_each(nodes, reason, |machine, reason| {
                 self.is_caught_up(machine, reason).into()
@@ -147,7 +147,7 @@ impl Run {
                 self.is_fenced(machine, reason)
             }),
             Fact::Partitions(state, count) => self.partitions(*state, *count, reason),
-            Fact::Answered => self.all_requests_completed(reason).into(),
+            &Fact::REQUESTS_COMPLETED => self.all_requests_completed(reason).into(),
             Fact::Epoch(count) => self.epoch(*count, reason),
             Fact::LogEnd(count, on) => self.log_end(*count, on, reason),
             Fact::Committed(count, on) => self.committed(*count, on, reason),

@@ -206,7 +206,7 @@ fn the_advice_for_a_broker_among_the_voters_works() {
 
 #[test]
 #[ignore = "a minute in a debug build"]
-fn a_loop_over_ten_thousand_records_names_its_finding() {
+fn diagnose_reports_the_resignation_loop_at_10_000_records() {
     for (topics, loops) in [(10, true), (9, false)] {
         let case = Case::empty();
         let mut scenario = "version 2\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n".to_owned();
