@@ -112,7 +112,7 @@ fn row(bug: &KnownBug, searches: &Searches) -> String {
     format!("| {id} | {summary} | {releases} | {scenario} | {search_result} |\n")
 }
 
-/// The published releases with the bug, as ranges. A fix can reach an older line before a newer one.
+/// The published releases with the bug, as ranges. A backport can be released before the fix for a newer minor version.
 fn releases_of(bug: &KnownBug) -> String {
     if bug.affects.is_empty() {
         return bug.source.split(':').next().unwrap_or_default().to_owned();

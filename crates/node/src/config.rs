@@ -14,7 +14,7 @@ pub struct NodeConfig {
     small_appends: Option<u32>,
 }
 
-/// Which addresses in `advertised.listeners` lead to the node.
+/// Determines which addresses in `advertised.listeners` are routed to the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AdvertisedRouting {
     /// An advertised address is reachable only if the node listens on its port.

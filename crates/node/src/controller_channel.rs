@@ -37,7 +37,7 @@ pub(crate) struct RequestChannel<T> {
     pending: Option<PendingRequest<T>>,
     controller: Option<NodeId>,
     timeout: Time,
-    /// The number of the last request that was sent. Responses with another number are stale.
+    /// The correlation id of the last request sent. Responses with any other id are stale.
     last_number: u32,
 }
 

@@ -91,7 +91,7 @@ impl Node {
     ) {
         let api = request.api();
         if self.rules.raft.api_versions.versions(api.code()).is_none() {
-            // The sender's network client finds no version of this API, and makes the response itself.
+            // The receiver lacks this API. In Kafka, the sender's network client synthesizes this error response.
             self.outbox
                 .push_back(requester.respond(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
             return;

@@ -14,15 +14,15 @@ use releases::bootstrap::LegacyFileDeletion;
 
 /// Whether this process has tried to delete the file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Deletion {
+pub(crate) enum DeletionState {
     #[default]
     Waiting,
-    /// There was no file, or an error. The next process tries again.
+    /// The file was missing, or deleting it failed. The deletion is retried after a restart.
     Attempted,
     Done,
 }
 
-impl Deletion {
+impl DeletionState {
     /// Deletes the file once the rules require it. Called after each loader event. Only a simulated crash is returned as an error.
     pub(crate) fn poll(
         &mut self,
@@ -36,19 +36,19 @@ impl Deletion {
             LegacyFileDeletion::AfterCommit => loader.provenance().last_contained_offset >= 0,
             LegacyFileDeletion::AfterSnapshot => loader.has_loaded_snapshot(),
         };
-        if *self != Deletion::Waiting
+        if *self != DeletionState::Waiting
             || !is_due
             || loader.image().features().metadata_version().is_none()
         {
             return Ok(());
         }
-        *self = Deletion::Attempted;
+        *self = DeletionState::Attempted;
         for dir in server.all_directories() {
             let file = path::join(&dir, legacy::FILE_NAME);
             let result = disk.size(&file).and_then(|size| {
                 if size.is_some() {
                     disk.remove(&file)?;
-                    *self = Deletion::Done;
+                    *self = DeletionState::Done;
                     disk.sync_dir(&dir)?;
                 }
                 Ok(())

@@ -20,7 +20,7 @@ pub(crate) struct Metadata {
     pub(crate) broker: Option<Box<Broker>>,
     pub(crate) snapshots: Snapshots,
     pub(crate) features: PublishedFeatures,
-    pub(crate) deletion: crate::legacy_file::Deletion,
+    pub(crate) deletion: crate::legacy_file::DeletionState,
 }
 
 /// The finalized features that the process reports to clients (`4.4:metadata/…/publisher/FeaturesPublisher.java`).

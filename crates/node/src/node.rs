@@ -53,7 +53,7 @@ pub struct Node {
     pub(crate) lifecycle: Lifecycle,
     pub(crate) inbound: VecDeque<(Time, Inbound)>,
     pub(crate) outbox: VecDeque<(Destination, Payload)>,
-    /// Requests of raft that wait for a response, with their receivers and APIs.
+    /// In-flight outbound raft requests, each with its destination and API.
     pub(crate) in_flight: BTreeMap<i32, (raft::message::Node, ApiKey)>,
     /// Received requests that wait for a response from raft, by token.
     pub(crate) raft_requesters: BTreeMap<u64, Requester>,

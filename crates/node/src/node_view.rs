@@ -80,7 +80,7 @@ getters! {
     log_end_offset -> i64 { node => node.replica().log_end_offset(), node.reported.state.log_end }
     /// Whether the raft thread polls without waiting.
     is_spinning -> bool { node => node.replica().is_spinning(), node.reported.state.idle_polls >= SPIN_THRESHOLD_POLLS }
-    /// Whether a fetch waits for new records.
+    /// Whether the fetch purgatory holds a request.
     has_waiting_fetch -> bool { node => node.replica().has_waiting_fetch(), node.reported.state.waiting_fetches > 0 }
     /// The newest voter set, committed or not.
     voters -> &'a VoterSet { node => node.replica().voters(), &node.reported.voters }

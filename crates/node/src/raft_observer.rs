@@ -14,7 +14,7 @@ use crate::Listener;
 
 /// Observes the calls between raft and its listeners while a thread runs. `()` ignores all of them.
 pub trait RaftObserver {
-    /// Called when raft has told a listener about an event. The listener's thread handles the event later.
+    /// Called when raft has dispatched an event to a listener. The listener's thread handles the event later.
     fn told(&mut self, _listener: Listener, _event: &Event) {}
 
     /// Called when the controller has asked raft to append, resign or upgrade.

@@ -58,7 +58,7 @@ impl Registrar {
             .min()
     }
 
-    /// Does the work that is due. Returns the next registration with its receiver and its number. `leader` is the
+    /// Runs any due work. Returns the next registration request with its destination and correlation id. `leader` is the
     /// leader that raft knows.
     pub(crate) fn poll(
         &mut self,
@@ -77,7 +77,7 @@ impl Registrar {
         }
     }
 
-    /// Handles the response to the registration with this number; `None` means a lost connection.
+    /// Handles the response to the registration request with this correlation id; `None` means a lost connection.
     pub(crate) fn on_response(
         &mut self,
         now: Time,

@@ -21,7 +21,7 @@ use releases::bootstrap::{BothFiles, LegacyControlRecords, MissingFile};
 use crate::components::{Components, Listeners};
 use crate::config::endpoint_of;
 use crate::directories::{self, DirectoriesError, DirectoryRefusal};
-use crate::legacy_file::{Deletion, has_log, zero_checkpoint_has_records};
+use crate::legacy_file::{DeletionState, has_log, zero_checkpoint_has_records};
 use crate::metadata::{Metadata, PublishedFeatures};
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
@@ -221,7 +221,7 @@ fn start_loader(
         broker: None,
         snapshots: Snapshots::new(now, &config.server().metadata_log, rules),
         features: PublishedFeatures::default(),
-        deletion: Deletion::default(),
+        deletion: DeletionState::default(),
     }
 }
 

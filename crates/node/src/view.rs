@@ -28,7 +28,7 @@ impl Node {
         self.listeners
             .metadata
             .as_ref()
-            .is_some_and(|metadata| metadata.deletion == crate::legacy_file::Deletion::Done)
+            .is_some_and(|metadata| metadata.deletion == crate::legacy_file::DeletionState::Done)
     }
 
     pub fn config(&self) -> &NodeConfig {

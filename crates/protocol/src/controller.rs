@@ -85,7 +85,7 @@ pub enum ControllerRequest {
 }
 
 impl ControllerRequest {
-    /// The standard name of [`Self::MeetBug`].
+    /// The preferred alias for [`Self::MeetBug`].
     pub const INJECT_EXCEPTION: Self = Self::MeetBug;
 
     /// Converts `CreateTopics` and `SetConfigs` to their general variants; `None` for all other requests.
@@ -174,7 +174,7 @@ impl UpgradeType {
     }
 }
 
-/// Whether a request is carried out or only checked.
+/// Whether a request is applied or only validated (Kafka's `validateOnly`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Execution {
     Apply,

@@ -181,7 +181,7 @@ pub fn request_frame(
     frame.encode()
 }
 
-/// The frame of a response in the version of its request, with its size.
+/// Encodes a response in the API version of its request, including the size prefix.
 pub fn response_frame(
     version: i16,
     correlation_id: i32,

@@ -1,4 +1,4 @@
-//! An index of the partitions for which a broker is in sync, or for which it is an eligible leader
+//! Maps each broker to the partitions whose ISR or ELR contains that broker
 //! (`4.4:…/controller/BrokersToIsrs.java`, `BrokersToElrs.java`).
 
 use std::collections::BTreeMap;

@@ -29,9 +29,9 @@ pub struct ControlState {
     pub(crate) image: MetadataImage,
     /// The offset of the latest registration of each broker.
     pub(crate) registration_offsets: TimelineTable<NodeId, i64>,
-    /// The partitions for which a broker is in sync.
+    /// For each broker, the partitions whose ISR contains that broker.
     pub(crate) isr_index: BrokerPartitions,
-    /// The partitions for which a broker is an eligible leader without being in sync.
+    /// For each broker, the partitions whose ELR (eligible leader replicas) contains that broker.
     pub(crate) elr_index: BrokerPartitions,
     /// Topic names that contain `.` or `_`, grouped by their normalized name. Such names can collide in metrics.
     pub(crate) colliding_names: OrdMap<String, OrdSet<String>>,

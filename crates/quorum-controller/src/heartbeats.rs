@@ -128,7 +128,7 @@ impl Heartbeats {
     /// Handles a new or changed registration.
     pub(crate) fn register(&mut self, now: Time, id: NodeId, fenced: bool) {
         let previous = self.brokers.get(&id);
-        // Kafka keeps the offset only if the broker becomes fenced or unfenced.
+        // Kafka resets the broker's metadata offset to -1 unless the fenced state changes.
         let metadata_offset = previous
             .filter(|broker| broker.fenced != fenced)
             .map_or(-1, |broker| broker.metadata_offset);

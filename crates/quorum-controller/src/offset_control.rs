@@ -22,7 +22,7 @@ pub enum OffsetError {
         /// Id of the snapshot that is being loaded.
         current: OffsetAndEpoch,
     },
-    /// The end of a snapshot without its beginning.
+    /// A snapshot load was ended, but none was in progress.
     #[error("no snapshot is being read")]
     NoSnapshot,
     /// A snapshot contains a transaction record.
@@ -37,7 +37,7 @@ pub enum OffsetError {
     /// A record ends or aborts a transaction, but there is no open transaction.
     #[error("a {record} at offset {offset} without an open transaction")]
     NoOpenTransaction { record: &'static str, offset: i64 },
-    /// There is no state for a revert.
+    /// An in-memory snapshot operation failed, such as a revert to an offset that has no snapshot.
     #[error(transparent)]
     Timeline(#[from] TimelineError),
 }

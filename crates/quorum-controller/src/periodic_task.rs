@@ -12,7 +12,7 @@ pub enum PeriodicTask {
     /// Fences a broker whose session has expired.
     MaybeFenceStaleBroker,
     ElectPreferred,
-    /// Elects leaders for partitions without one, if the loss of data is allowed.
+    /// Elects leaders for leaderless partitions that have unclean leader election enabled.
     ElectUnclean,
     ExpireDelegationTokens,
     /// Logs statistics about event processing times.

@@ -35,7 +35,7 @@ pub(crate) fn alter_quotas(
     for (entity, changes) in &request.entries {
         let position = *positions.entry(entity).or_insert(results.len());
         if let Some((_, outcome)) = results.get_mut(position) {
-            // As in Kafka, the records of the first entry are written although the entity gets an error.
+            // A duplicate entity gets an error. As in Kafka, the records for its first occurrence are still written.
             *outcome = invalid("the request names the entity twice");
             continue;
         }

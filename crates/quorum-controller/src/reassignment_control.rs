@@ -66,7 +66,7 @@ fn reassign_partition(
         None => cancel_reassignment(view, topic, tp, partition),
         Some(replicas) => {
             let validation = check_replicas(view, replicas)
-                .and_then(|()| check_factor(partition, replicas, factor_change));
+                .and_then(|()| check_replication_factor(partition, replicas, factor_change));
             if let Err(error) = validation {
                 return Ok(Err(error));
             }
@@ -158,7 +158,7 @@ pub(crate) fn is_fully_cordoned(broker: &RegisterBrokerRecord) -> bool {
     !broker.log_dirs.is_empty() && broker.log_dirs.iter().all(|id| cordoned.contains(id))
 }
 
-fn check_factor(
+fn check_replication_factor(
     partition: &PartitionRecord,
     replicas: &[i32],
     factor_change: ReplicationFactorChange,

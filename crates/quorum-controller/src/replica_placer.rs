@@ -1,4 +1,4 @@
-//! Chooses the brokers for the replicas of new partitions. Replicas are distributed over racks and brokers in turn
+//! Chooses the brokers for the replicas of new partitions. Replicas are assigned round-robin across racks and brokers
 //! (`4.4:metadata/…/metadata/placement/StripedReplicaPlacer.java`).
 
 use determinism::Draws;
@@ -246,7 +246,7 @@ mod tests {
     proptest! {
         /// Every partition must have the requested number of different replicas, and the first must be on an unfenced broker.
         #[test]
-        fn replicas_are_different_and_the_first_can_lead(
+        fn replicas_are_distinct_and_the_first_is_unfenced(
             brokers in proptest::collection::vec((0..3_u8, any::<bool>()), 1..12),
             factor in 1..5_i32,
             partitions in 1..20_usize,

@@ -69,7 +69,7 @@ pub(crate) fn change_partition(
     Ok(change.build())
 }
 
-/// Appends the partition changes that follow from a change of a broker.
+/// Appends the partition change records that a broker state transition causes.
 pub(crate) fn apply_broker_transition(
     view: View<'_>,
     transition: BrokerTransition,

@@ -271,7 +271,7 @@ impl Accumulator {
         }
     }
 
-    /// Whether no append waits for the end of its linger time.
+    /// Whether the accumulator counts as empty, which is the case when the linger timer is not running.
     pub(crate) fn is_empty(&self) -> bool {
         self.linger_deadline_ms.is_none()
     }

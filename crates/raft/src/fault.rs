@@ -15,7 +15,7 @@ pub enum RaftFault {
     Open(OpenError),
     #[error(transparent)]
     Record(#[from] raft_log::batch::RecordError),
-    /// The batches do not continue the log.
+    /// The batches cannot be appended, for example because they do not start at the log end offset.
     #[error(transparent)]
     Append(LogAppendError),
     /// The truncation would remove committed records.

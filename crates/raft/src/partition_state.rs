@@ -215,7 +215,8 @@ impl PartitionState {
     fn check_overlap(&self, next: &VoterSet) -> Result<(), RaftFault> {
         match self.voters.last() {
             Some((0.., last))
-                if !self.allows_any_voter_change.is_present() && !last.overlaps(next) =>
+                if !self.allows_any_voter_change.is_present()
+                    && !last.has_overlapping_majority(next) =>
             {
                 Err(RaftFault::illegal(format!(
                     "the voters {next} differ from the voters {last} in more than one voter"

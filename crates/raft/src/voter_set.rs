@@ -206,7 +206,7 @@ impl VoterSet {
     /// common with every majority of the other.
     ///
     /// Source: `hasOverlappingMajority` in `4.4:raft/…/VoterSet.java`.
-    pub(crate) fn overlaps(&self, other: &VoterSet) -> bool {
+    pub(crate) fn has_overlapping_majority(&self, other: &VoterSet) -> bool {
         let missing_count = |from: &VoterSet, set: &VoterSet| {
             let keys = set.iter().filter(|node| !from.is_voter(node.voter_key));
             keys.count()

@@ -81,7 +81,7 @@ impl PlanRunner<'_> {
                         !self.is_controller(**id) && !starts_node(later, **id, Some(*release))
                     }));
                 } else {
-                    // A broker that is known only from its registration is always started on the release, or the roll stops.
+                    // Skip brokers that are simulated from their registrations: if one fails to start on the release, the roll stops.
                     ids.retain(|id| self.run().world().machine(*id).is_some());
                 }
                 ids.into_iter()
@@ -212,7 +212,7 @@ fn missing_level(step: &Step, step_feature: &str, facts: &QuorumFacts) -> Option
         .find_map(|(feature, requested)| {
             let level = match feature {
                 METADATA_VERSION => facts.metadata_version?,
-                // A dynamic quorum is only a side effect of `--release-version`.
+                // `--release-version` raises kraft.version only as a side effect, so that level is not required.
                 KRAFT_VERSION if step_feature != KRAFT_VERSION => return None,
                 _ => facts.level(feature),
             };

@@ -47,7 +47,7 @@ impl PlanRunner<'_> {
             return Vec::new();
         };
         let mut requested = step.map(requested_levels).unwrap_or_default();
-        // A level that the active controller lacks is refused whatever the registrations say.
+        // If the active controller does not support the level, the update is rejected regardless of the registrations.
         let is_possible = requested.iter().all(|(feature, level)| {
             supported_range(feature, active.rules()).is_some_and(|range| range.contains(*level))
         });

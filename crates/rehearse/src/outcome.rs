@@ -194,7 +194,7 @@ impl NodeOutcome {
 /// One activation of a controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActivationOutcome {
-    /// The epoch that was claimed.
+    /// The leader epoch in which the controller became active.
     pub epoch: i32,
     /// Where the bootstrap records came from.
     pub source: SourceKind,

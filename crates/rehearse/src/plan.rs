@@ -133,7 +133,7 @@ pub enum Edit {
         from: String,
         to: String,
     },
-    /// The node starts only if, and when, the others have an active controller.
+    /// The node's start is delayed until the other nodes have an active controller.
     StartLast(NodeId),
     /// The node does not start at all.
     KeepStopped(NodeId),

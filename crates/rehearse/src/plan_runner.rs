@@ -208,7 +208,7 @@ impl<'a> PlanRunner<'a> {
                 level,
                 change,
             } => self.send_with_retries(&update_request(feature, level.to_string(), *change)),
-            // A controller that has just lost its leader counts as behind for a moment.
+            // Retry, because a controller that has just lost its leader is briefly rejected as not caught up.
             Step::AddVoter(id) => self.send_with_retries(&ClientAction::AddVoter(selector(*id))),
             Step::UnregisterController(id) => {
                 self.send(ClientAction::UnregisterController(selector(*id)));
@@ -338,7 +338,7 @@ impl<'a> PlanRunner<'a> {
         true
     }
 
-    /// Waits until the cluster is quiet, which includes the changes of ISRs. Returns whether the node serves then.
+    /// Waits until the cluster state, including the ISRs, stops changing. Returns whether the node is then serving.
     fn recovers(&mut self, id: NodeId) -> bool {
         self.settle();
         let run = self.run();
@@ -361,7 +361,7 @@ impl<'a> PlanRunner<'a> {
 
     pub(super) fn send(&mut self, action: ClientAction) {
         self.cluster.act(action);
-        // The request must be sent first, because an unsent request counts as answered.
+        // Let the request be sent before waiting, because the condition that all requests are answered holds until then.
         self.cluster.run_for(Time::ZERO);
         self.cluster
             .wait(Fact::REQUESTS_COMPLETED, RESPONSE_TIMEOUT, None);

@@ -51,7 +51,7 @@ pub trait Rerunnable {
         false
     }
 
-    /// Whether the run may take the branch of this bug.
+    /// Whether the run may execute the code path that contains this bug.
     fn may_reach(&self, bug: &KnownBug) -> bool;
     /// Whether a power loss discarded records that a process had found unsynced in its log.
     fn loses_unsynced_tail(&self) -> bool;

@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_violation_of_the_whole_cluster_has_the_changes_of_all_nodes() {
+    fn the_causes_of_a_cluster_wide_violation_include_changes_on_all_nodes() {
         let mut journal = vec![
             entry(1, 1, JournalEvent::Leads(1)),
             entry(1, 3, JournalEvent::Leads(7)),

@@ -6,7 +6,7 @@ use releases::Rules;
 use scenario::action::{ClientAction, Declaration, MetadataRequest};
 use scenario::{Action, Command};
 
-/// The known bugs that the fault profiles other than `limits` have only on request.
+/// The known bugs that are disabled in every fault profile except `limits`, unless the user requests them.
 pub const DELTA_BUGS: [&str; 3] = [
     "CONFIG-OF-A-DELETED-TOPIC",
     "LOST-SCRAM-USERS",

@@ -213,7 +213,7 @@ fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
 }
 
 #[test]
-fn a_harmless_command_switches_no_check_off() {
+fn a_harmless_command_does_not_disable_any_check() {
     let copy = "copy 2:meta.properties as saved";
     for (option, command) in [
         (" cluster-id AAECAwQFBgcICQoLDA0ODw", "run 1ms"),
@@ -265,7 +265,7 @@ fn the_reference_model_accepts_what_kafka_does() {
     }
 }
 
-/// In this seed, the loser of an election restarts as a candidate, and asks its voter again.
+/// In this seed, the loser of an election restarts as a candidate, and again requests a vote that it was already granted.
 #[test]
 fn a_voter_may_repeat_its_vote_after_its_log_has_grown() {
     let recipe = Recipe {

@@ -1,6 +1,6 @@
 //! Shrinks a scenario in which an expectation fails.
 //!
-//! Nearly every expectation fails in a cluster that never started, or that had no time. A shorter scenario therefore has
+//! Nearly every expectation fails trivially if the cluster never starts or runs too briefly. A shorter scenario therefore has
 //! to fail in the same [`FailureContext`], and keeps the commands that the expectation may rely on.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -106,7 +106,7 @@ fn is_violated(trial: &Trial) -> bool {
     trial.judgement.failures().next().is_some()
 }
 
-/// Whether the scenario would fail by a violation or an exit without this line.
+/// Whether this line expects an invariant violation or a process exit that would otherwise fail the scenario.
 fn expects_failure(command: &Command) -> bool {
     match command {
         Command::Judging(Assertion::Expect(condition, _)) => {
@@ -154,8 +154,8 @@ impl FailureContext {
         }
     }
 
-    /// Whether the run of these statements gives the expectation no new reason to fail.
-    fn adds_no_cause_to(&self, original: &Self, statements: &[Statement]) -> bool {
+    /// Whether this run matches `original` in controller activation and responses, and has no additional node down.
+    fn has_no_new_failure_cause(&self, original: &Self, statements: &[Statement]) -> bool {
         let actions = statements
             .iter()
             .filter_map(|statement| action_of(&statement.command.value));
@@ -245,7 +245,7 @@ impl Search<'_> {
         let failure = trial.failures.first()?;
         let is_same = failure.span == self.span && without_time(&failure.message) == self.message;
         let is_comparable =
-            |original| FailureContext::of(&trial).adds_no_cause_to(original, statements);
+            |original| FailureContext::of(&trial).has_no_new_failure_cause(original, statements);
         (is_same && !is_violated(&trial) && self.context.as_ref().is_none_or(is_comparable))
             .then_some(trial)
     }

@@ -60,7 +60,7 @@ pub struct SweepTrial {
     pub outcome: Option<ScenarioOutcome>,
     /// The scenario with the fault and with [`Self::recovery`].
     pub scenario: Scenario,
-    /// The commands that plan the fault. Their restart can differ from that of [`SweepPoint::commands`].
+    /// The commands that schedule the fault. The node's restart time can differ from that in [`SweepPoint::commands`].
     pub fault: Vec<Command>,
     /// The commands that wait for the recovery.
     pub recovery: Vec<Command>,
@@ -75,7 +75,7 @@ pub struct Sweep<'a> {
     scenario: &'a Scenario,
     files: &'a InputFiles,
     options: Options,
-    /// The faults are planned before this line, which starts the first process.
+    /// The line that starts the first process. The commands that schedule a fault are inserted before this line.
     line: usize,
     pub points: Vec<SweepPoint>,
     /// The result of the scenario without a fault.

@@ -53,7 +53,7 @@ impl World {
         voter_sets.collect::<BTreeSet<_>>().len() > 1
     }
 
-    /// The error with which a request fails, if the receiver does not admit its sender.
+    /// The error for a request that the receiver rejects because of its listener, authentication or authorization settings.
     pub(super) fn rejection(
         &self,
         direction: Direction,

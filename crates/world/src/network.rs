@@ -129,7 +129,7 @@ pub struct Network {
     links: BTreeMap<Direction, Link>,
     /// The active rules, each with its index in `has_applied`.
     rules: Vec<(MessageRule, Statistics<usize>)>,
-    /// For each rule that was ever added: whether it has lost or delayed a message.
+    /// For each rule that was ever added: whether the rule has dropped or delayed a message.
     has_applied: Statistics<Vec<bool>>,
     /// The random numbers for additional delays, and the maximum of these delays.
     jitter: Option<(Rng, Time)>,
@@ -303,7 +303,7 @@ impl Network {
             Some((rng, max_jitter)) => Time::from_micros(rng.below(max_jitter.as_micros() + 1)),
             None => Time::ZERO,
         };
-        // Every rule counts every matching message, even if another rule loses it.
+        // Every rule counts every matching message, even if another rule drops the message.
         let (mut dropped, mut extra_delay, mut delay_after_disconnect) = (false, Time::ZERO, None);
         for (rule, index) in &mut self.rules {
             if rule.count_and_apply(direction, kinds) {

@@ -115,7 +115,7 @@ fn common_release(changes: &NodeChanges) -> Release {
     recorded_release(*first.expect("a generated path names every node's release"))
 }
 
-/// The release of the same line that real servers run.
+/// The release in [`RELEASES`] that has the same minor version.
 fn recorded_release(release: Release) -> Release {
     let line = |release: Release| release.rule_set().line();
     let same_line = RELEASES

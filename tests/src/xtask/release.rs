@@ -62,7 +62,7 @@ fn nearest_release(version: &str) -> Option<Release> {
     let distances = Release::ALL.into_iter().filter_map(|release| {
         let [model_major, model_minor, model_patch] = version_parts(release.name())?;
         let lines = (major - model_major) * 10 + minor - model_minor;
-        // A new line continues the last patch release of the previous one.
+        // A new minor version is closest to the last patch release of the previous minor version.
         let patches = if lines == 0 {
             (patch - model_patch).abs()
         } else {

@@ -102,7 +102,7 @@ fn a_sweep_continues_runs_that_end_before_their_restart() {
 }
 
 #[test]
-fn the_causes_contain_the_fault() {
+fn the_causal_trace_includes_the_injected_fault() {
     let start = "controllers 1 2 3\nsmall appends 3\nset controller.quorum.fetch.max.bytes 100\n\
                  format all with 4.3.1 scram alice\nstart all on 4.4.0\nwhen log-end at-least 4 on 2";
     // Record messages and commands in the journal, as a report does.

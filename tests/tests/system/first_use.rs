@@ -70,7 +70,7 @@ fn examples_run_by_name_with_their_files() {
 }
 
 #[test]
-fn kafka_and_on_are_the_same_flag() {
+fn the_kafka_flag_and_the_on_flag_are_aliases() {
     for command in [
         "explore --seeds 1",
         "version-mapping",

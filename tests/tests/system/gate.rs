@@ -107,7 +107,7 @@ fn every_cause_of_a_failure_must_be_accepted() {
 }
 
 #[test]
-fn a_documented_exit_is_counted_and_fails_on_request() {
+fn a_known_process_exit_is_counted_and_fails_with_accept_none() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("exit.scenario").display().to_string();
     let seeds = "--profile membership --kafka 4.3.1 --new-only --seeds";

@@ -18,7 +18,7 @@ fn the_page_names_every_mutant() {
 
 /// Each listed mutant fails within a few seeds of any range.
 #[test]
-fn some_mutants_are_found_soon() {
+fn selected_mutants_are_detected_within_a_few_seeds() {
     for (mutant, invariant) in [
         (Mutant::VoteNotStored, "DUR-2"),
         (Mutant::EpochNotStored, "DUR-2"),

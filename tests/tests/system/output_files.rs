@@ -143,7 +143,7 @@ fn log_dirs_cannot_escape() {
 }
 
 #[test]
-fn nothing_that_exists_is_touched() {
+fn existing_files_are_not_overwritten() {
     let folder = tempfile::tempdir().unwrap();
     let path_of = |name: &str| folder.path().join(name);
     fs::write(path_of("a.scenario"), "controllers 1\n").unwrap();

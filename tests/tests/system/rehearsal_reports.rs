@@ -254,7 +254,7 @@ fn damage_reveals_no_secret() {
 }
 
 #[test]
-fn copies_with_secrets_are_private() {
+fn copied_files_with_secrets_have_mode_0600() {
     let node = Node::with_no_ops(0);
     for command in [
         &format!("{REHEARSE} --keep"),
@@ -312,7 +312,7 @@ fn a_run_that_cannot_be_exported_is_omitted() {
 }
 
 #[test]
-fn a_node_without_directories_can_be_written() {
+fn a_rehearsal_of_an_unformatted_node_exports_as_a_scenario() {
     let node = Node::with_no_ops(0);
     fs::remove_dir_all(node.path("data")).unwrap();
     let output = node.run(&format!("{REHEARSE} --unformatted 1 --write @/out"));

@@ -72,7 +72,7 @@ fn a_log_that_is_not_cleaned_is_reported() {
 /// A stall needs a distinct symptom. Otherwise `shrink` would reduce it to a scenario that lacks a start or a write, and so
 /// times out trivially.
 #[test]
-fn a_stall_differs_from_an_impossible_wait() {
+fn a_stall_is_distinguished_from_an_unsatisfiable_wait_condition() {
     for (fault, offset, symptom) in [
         ("isolate leader", 1, Symptom::NodeBehind),
         ("crash 3", 1, Symptom::NodeStopped),

@@ -104,7 +104,7 @@ fn a_path_file_is_equivalent_to_options() {
 }
 
 #[test]
-fn every_order_of_a_roll_is_a_run_of_its_own() {
+fn each_restart_order_is_simulated_separately() {
     let (_tmp, configs) = three_controllers();
     let output = rehearse_line(&configs, "--on 3.9.2 --roll 4.0.2 every-order --seeds 1");
     assert_eq!(output.code, 0, "{}", output.err);
@@ -270,7 +270,7 @@ fn a_crash_at_every_point_of_a_restart_loses_nothing() {
 }
 
 #[test]
-fn a_report_has_a_case_for_each_phase() {
+fn junit_and_markdown_reports_have_an_entry_per_phase() {
     let (_tmp, configs) = three_controllers();
     let quick_args = [&TO_4_4[..], &["--seeds", "1"]].concat();
     let junit = rehearse(&configs, &[&quick_args[..], &["--junit"]].concat());

@@ -65,7 +65,7 @@ pub struct CommandContext {
     pub seed: u64,
 }
 
-/// A call of the storage tool.
+/// An invocation of `kafka-storage format`.
 #[derive(Clone, Debug)]
 pub struct FormatCommand<'a> {
     pub context: CommandContext,
@@ -173,7 +173,7 @@ pub struct ActivationReport {
     pub records: Vec<Bytes>,
 }
 
-/// A call of a fault handler, an uncaught exception, or an endless loop.
+/// A fault handler invocation, an uncaught exception, or an infinite loop.
 #[derive(Clone, Debug)]
 pub struct Fault {
     pub severity: Severity,

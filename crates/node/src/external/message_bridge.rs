@@ -28,7 +28,7 @@ const TIMEOUT_MS: i32 = 60_000;
 /// An input and the thread that handles it; `None` if there is nothing to deliver.
 type ThreadInput = Option<(Thread, Input)>;
 
-/// A request of another process that waits for its response.
+/// An inbound request that has not been answered yet.
 #[derive(Clone, Debug)]
 struct PendingRequest {
     from: Destination,
@@ -397,7 +397,7 @@ impl MessageBridge {
     }
 }
 
-/// The response that the sender's network client makes if it finds no version for a request.
+/// The error response that the sender's network client synthesizes when version negotiation fails.
 fn unsupported_version(sender: Sender<'_>, request: &Payload) -> Option<(Destination, Payload)> {
     let (node, connection) = (sender.node, sender.connection);
     if let Payload::RaftRequest {

@@ -140,7 +140,7 @@ errors! {
     /// The receiver does not know the sender's epoch yet.
     UNKNOWN_LEADER_EPOCH = 75,
     UNSUPPORTED_COMPRESSION_TYPE = 76,
-    /// The broker uses an earlier registration.
+    /// The broker epoch in the request does not match the broker's current registration.
     STALE_BROKER_EPOCH = 77 => StaleBrokerEpoch "StaleBrokerEpochException",
     OFFSET_NOT_AVAILABLE = 78,
     MEMBER_ID_REQUIRED = 79,
@@ -180,7 +180,7 @@ errors! {
     INCONSISTENT_CLUSTER_ID = 104,
     TRANSACTIONAL_ID_NOT_FOUND = 105,
     FETCH_SESSION_TOPIC_ID_ERROR = 106,
-    /// A replica is not allowed to be in sync.
+    /// The proposed ISR contains a replica that is not eligible to join the ISR.
     INELIGIBLE_REPLICA = 107 => IneligibleReplica "IneligibleReplicaException",
     /// The change caused the election of another leader.
     NEW_LEADER_ELECTED = 108 => NewLeaderElected "NewLeaderElectedException",

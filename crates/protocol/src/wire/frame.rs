@@ -1,4 +1,4 @@
-//! Messages with their size and their header, as a connection transports them.
+//! Wire framing: each message is preceded by a size prefix and a header.
 //!
 //! ```text
 //! request                                    response
@@ -54,7 +54,7 @@ impl FrameLimit {
     }
 
     /// Removes the next frame from the front of the received bytes, and returns it without its size prefix. `None` if the
-    /// frame is not complete yet. A wrong size gives an error as soon as the size field is there.
+    /// frame is not complete yet. An invalid size is rejected as soon as the size prefix has been received.
     pub fn next_frame(self, received: &mut BytesMut) -> Result<Option<Bytes>, DecodeError> {
         let Some(prefix) = received.first_chunk::<SIZE_BYTES>() else {
             return Ok(None);

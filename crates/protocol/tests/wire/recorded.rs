@@ -101,7 +101,7 @@ fn recorded_bytes_round_trip() {
 }
 
 #[test]
-fn fields_have_the_names_and_values_that_kafka_shows() {
+fn field_names_and_values_match_kafka_json() {
     for sample in all() {
         if let Ok((_, bytes, kafka_json)) = &sample.encoded {
             let actual = json::from_wire(sample.kind, sample.version, bytes);
@@ -130,7 +130,7 @@ fn normalize_vote_fields(json: &Value) -> Value {
 }
 
 #[test]
-fn headers_are_the_same_bytes() {
+fn headers_match_the_recorded_bytes() {
     for sample in all() {
         let Ok((header, bytes, _)) = &sample.encoded else {
             continue;

@@ -122,7 +122,7 @@ impl Controller {
         self
     }
 
-    /// The random number generator, from which a caller can read the log of generated numbers.
+    /// The random number generator, exposed so that a caller can inspect the values drawn so far.
     pub fn rng_mut(&mut self) -> &mut ControllerRng {
         &mut self.rng
     }
@@ -214,14 +214,14 @@ impl Controller {
                 Err(fault)
             }
             (Err(fault), FaultPolicy::Logged) => {
-                self.survive_fault(fault, raft);
+                self.record_fault_and_renounce(fault, raft);
                 Ok(kind)
             }
         }
     }
 
     /// Records a fatal fault and renounces leadership, as Kafka does if its fault handler does not exit the process.
-    fn survive_fault(&mut self, fault: FatalFault, raft: &mut impl RaftClient) {
+    fn record_fault_and_renounce(&mut self, fault: FatalFault, raft: &mut impl RaftClient) {
         tracing::error!("outlives a fatal fault: {fault}");
         self.survived_faults.push(fault);
         if self.is_active()

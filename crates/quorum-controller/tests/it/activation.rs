@@ -154,7 +154,7 @@ fn an_open_transaction_is_aborted() {
 }
 
 #[test]
-fn a_partial_bootstrap_transaction_without_a_version_starts_again_from_4_1_on() {
+fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
     let mut env = TestEnv::new(Release::V4_3_1, vec![version(30)]);
     env.raft.replicate(1, &[begin()]);
     env.become_leader(2).unwrap();

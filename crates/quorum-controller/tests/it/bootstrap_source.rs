@@ -190,7 +190,7 @@ fn records_without_a_version_are_refused() {
 }
 
 #[test]
-fn without_a_file_there_is_a_default() {
+fn a_missing_bootstrap_file_falls_back_to_default_records() {
     let default_source = |release: Release, configured: Option<&str>| {
         let bootstrap = BootstrapMetadata::at_start(&release.rules(), None, configured).unwrap();
         (bootstrap.source().description(), bootstrap.source().kind())

@@ -178,7 +178,7 @@ fn the_stable_offset_stays_before_an_open_transaction() {
 }
 
 #[test]
-fn a_half_committed_transaction_counts_as_stable_on_its_writer() {
+fn the_active_controller_treats_a_partly_committed_transaction_as_stable() {
     // `OffsetControlManager` uses the transactions that were replayed, not those that were committed (3.9 to 4.4).
     // Here the end of a transaction is replayed before its first half is committed. If the controller then loses the
     // leadership, half a transaction stays in memory. The next leader writes an abort, which finds no open

@@ -8,7 +8,7 @@ use records::{EncodeError, OffsetAndEpoch};
 
 use crate::batch::{BATCH_OVERHEAD, Batch, BatchBuilder, MAX_BATCH_SIZE_BYTES};
 
-/// The records about the quorum in a checkpoint.
+/// The `KRaftVersionRecord` and `VotersRecord` control records of a checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KRaftRecords {
     /// No records: kraft.version is 0, or the file is a `bootstrap.checkpoint`.

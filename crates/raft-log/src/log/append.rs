@@ -120,7 +120,7 @@ impl MetadataLog {
         too_large || too_old || !active_segment.can_hold(last_offset)
     }
 
-    /// Begins a new segment. Kafka syncs the old segment in the background; in this model the next flush syncs it.
+    /// Rolls a new segment. Kafka syncs the old segment in the background; this model does so at the next flush.
     pub(super) fn roll(
         &mut self,
         disk: &mut dyn Disk,

@@ -16,7 +16,7 @@ pub struct ValidOffsetAndEpoch {
     pub offset_and_epoch: OffsetAndEpoch,
 }
 
-/// The relation between a position in another replica's log and this log.
+/// The outcome of validating a replica's fetch offset and last fetched epoch against this log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Validity {
     /// Both logs are equal up to this position.

@@ -164,7 +164,7 @@ impl MetadataLog {
         };
         let start = match steps.keep_old_segments {
             Step::Done => start,
-            Step::Omitted => start.max(self.end_of_old_segments(now_ms)),
+            Step::Omitted => start.max(self.expired_segments_end_offset(now_ms)),
         };
         let segments = self.advance_log_start(disk, start, now_ms)?;
         let snapshot_count = self.snapshots.len();
@@ -178,7 +178,7 @@ impl MetadataLog {
 
     /// The offset after the committed segments that the default topic retention would delete (KAFKA-14238). The last
     /// segment does not count.
-    fn end_of_old_segments(&self, now_ms: i64) -> i64 {
+    fn expired_segments_end_offset(&self, now_ms: i64) -> i64 {
         let oldest_ms = now_ms.saturating_sub(TOPIC_RETENTION_MS);
         let expired_pairs = self.segments.windows(2).take_while(|pair| {
             pair[1].base_offset() <= self.high_watermark

@@ -18,7 +18,7 @@ use crate::accumulator::BatchOrigin;
 use crate::role::{EpochState, Leader, State};
 
 impl Leader {
-    /// Appends the batches that the accumulator releases. Returns the time until there is more to append, in ms.
+    /// Drains the accumulator into the log if a drain is due. Returns the time until the next drain, in ms.
     pub(super) fn maybe_append_batches(
         &mut self,
         shared: &mut Shared,

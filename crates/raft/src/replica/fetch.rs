@@ -138,7 +138,7 @@ impl Leader {
         let latest_snapshot = shared
             .log
             .latest_snapshot_id()
-            .filter(|id| shared.is_replicated(*id));
+            .filter(|id| shared.is_snapshot_fetchable(*id));
         let offers_snapshot = shared.rules.safeguards.snapshot_for_empty_log.is_present();
         let (validity, offset_and_epoch) = match latest_snapshot {
             // An empty replica catches up faster from a snapshot.
@@ -208,7 +208,7 @@ impl Leader {
 
 impl Shared {
     /// Whether other replicas can fetch this checkpoint.
-    pub(super) fn is_replicated(&self, id: OffsetAndEpoch) -> bool {
+    pub(super) fn is_snapshot_fetchable(&self, id: OffsetAndEpoch) -> bool {
         id != BOOTSTRAP_SNAPSHOT_ID
             || self.rules.raft.zero_checkpoint_offer == ZeroCheckpointOffer::Offered
     }

@@ -90,9 +90,9 @@ impl Leader {
         context: &RequestContext,
         request: &FetchSnapshotRequest,
     ) -> Result<FetchSnapshotResponse, RaftFault> {
-        let is_replicated = shared.is_replicated(request.snapshot_id);
+        let is_snapshot_fetchable = shared.is_snapshot_fetchable(request.snapshot_id);
         let checkpoint = shared.log.read_snapshot(cx.disk, request.snapshot_id)?;
-        let Some(checkpoint) = checkpoint.filter(|_| is_replicated) else {
+        let Some(checkpoint) = checkpoint.filter(|_| is_snapshot_fetchable) else {
             return Ok(empty_response(self, context, Errors::SNAPSHOT_NOT_FOUND));
         };
         let size = checkpoint.size() as i64;

@@ -176,7 +176,7 @@ impl Replica {
         let jump_ms = clock.millis(now).saturating_sub(config.clock.millis(now));
         let safeguards = &self.shared.rules.safeguards;
         if jump_ms < 0 && safeguards.raft_time_is_monotonic.is_present() {
-            // Raft adopts the new drift, but continues from its own current time.
+            // Raft's clock is monotonic here, so ignore the backward jump and apply only the new drift.
             config.clock = clock.shifted_by(jump_ms.saturating_neg());
             return;
         }
@@ -234,7 +234,7 @@ impl Replica {
         schedule.waiting.timeout_ms == Some(0) && schedule.due > schedule.since && self.is_running()
     }
 
-    /// Whether a fetch waits for new records.
+    /// Whether the fetch purgatory holds a request.
     pub fn has_waiting_fetch(&self) -> bool {
         self.shared.waiting_fetches.next_deadline_ms().is_some()
     }

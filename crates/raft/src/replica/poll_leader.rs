@@ -53,7 +53,7 @@ impl Leader {
                 HashTable::new().sort(&mut keys, ReplicaKey::hash_code);
                 keys
             }
-            BeginQuorumEpochTargets::SilentVoters => self.silent_voters(cx.now_ms),
+            BeginQuorumEpochTargets::SilentVoters => self.voters_without_recent_fetch(cx.now_ms),
             BeginQuorumEpochTargets::UnacknowledgedVoters => {
                 let unacked_voters = self
                     .voter_states()

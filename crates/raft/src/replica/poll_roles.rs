@@ -55,7 +55,9 @@ impl Prospective {
         let remaining_ms = match shared.shutdown_remaining_ms(cx.now_ms) {
             Some(remaining_ms) => remaining_ms,
             None if self.election_timer.is_expired(cx.now_ms) => {
-                return Ok(PollOutcome::Change(self.role_after_loss(&shared.rules)));
+                return Ok(PollOutcome::Change(
+                    self.role_after_lost_pre_vote(&shared.rules),
+                ));
             }
             None => self.election_timer.remaining_ms(cx.now_ms),
         };
@@ -65,7 +67,7 @@ impl Prospective {
     }
 
     /// The role after a lost pre-vote: Follower if the endpoints of the leader are known, or else Unattached.
-    pub(super) fn role_after_loss(&self, rules: &Rules) -> RoleChange {
+    pub(super) fn role_after_lost_pre_vote(&self, rules: &Rules) -> RoleChange {
         if mutant!(rules, LostPreVoteIsIgnored) {
             return RoleChange::Candidate;
         }

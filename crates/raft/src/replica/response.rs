@@ -109,7 +109,7 @@ impl Replica {
             .leader
             .filter(|_| self.role.leader().is_none() || lacks_address)
         {
-            // A response that also contains batches is used immediately after the transition.
+            // Return `None` for a successful response, so that the API's handler still processes it.
             self.transition_to_follower(cx, hint.epoch, leader, endpoints)?;
             return Ok((error != Errors::NONE).then_some(ResponseOutcome::Handled));
         }

@@ -36,7 +36,7 @@ pub(crate) struct Shared {
     pub(super) uncommitted: Purgatory<CompletedBatch>,
     pub(super) buffers: BufferPool,
     pub(super) listeners: Vec<Dispatcher>,
-    /// Number of listeners that already receive events. The others follow at the end of the next poll.
+    /// Number of listeners that receive events. Newly registered listeners are activated at the end of the next poll.
     pub(super) active_listener_count: usize,
     pub(super) shutdown: Option<Shutdown>,
     pub(super) cleanup_timer: Timer,

@@ -51,7 +51,7 @@ impl Replica {
         let listener = self.shared.config.listener_name.clone();
         let address = match self.shared.rules.raft.update_voter_leader_address {
             UpdateVoterLeaderAddress::WhenPresent => response.leader_address,
-            // These releases invert the check for a leader address, so they never use it.
+            // These releases invert the presence check, so they never use the leader address in the response.
             UpdateVoterLeaderAddress::WhenAbsent => None,
         };
         let leader = (response.leader_id >= 0).then_some(NodeId(response.leader_id));

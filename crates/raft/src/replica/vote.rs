@@ -172,7 +172,7 @@ impl Prospective {
             VoteState::Rejected | VoteState::Unrecorded => self
                 .election
                 .is_vote_rejected()
-                .then(|| self.role_after_loss(rules)),
+                .then(|| self.role_after_lost_pre_vote(rules)),
         })
     }
 }

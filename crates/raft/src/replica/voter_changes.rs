@@ -163,7 +163,7 @@ impl Leader {
         Ok(())
     }
 
-    /// Handles the response of the new voter with its supported versions, or the failure to reach it.
+    /// Handles the `API_VERSIONS` response of the voter that is being added, or a failure to reach that voter.
     pub(super) fn handle_api_versions_response(
         &mut self,
         shared: &mut Shared,

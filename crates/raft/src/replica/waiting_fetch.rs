@@ -1,7 +1,7 @@
 use super::request_context::RequestContext;
 use crate::message::{FetchRequest, FetchResponse};
 
-/// A fetch that waits for new records.
+/// A fetch request that is held in the fetch purgatory.
 #[derive(Clone, Debug)]
 pub(super) struct WaitingFetch {
     pub(super) context: RequestContext,

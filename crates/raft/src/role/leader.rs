@@ -200,7 +200,7 @@ impl Leader {
     }
 
     /// Voters that have not fetched for half a fetch timeout.
-    pub(crate) fn silent_voters(&self, now_ms: i64) -> Vec<ReplicaKey> {
+    pub(crate) fn voters_without_recent_fetch(&self, now_ms: i64) -> Vec<ReplicaKey> {
         let mut keys: Vec<ReplicaKey> = self
             .other_voters()
             .filter(|state| now_ms - state.last_fetch_ms >= self.begin_quorum_epoch_timeout_ms())

@@ -9,7 +9,7 @@ pub enum Capability {
     NoOpRecord,
     /// The controller writes a `BrokerRegistrationChangeRecord` to fence or unfence a broker.
     BrokerRegistrationChangeRecord,
-    /// Brokers announce their shutdown.
+    /// Broker registrations record whether the broker is in controlled shutdown.
     InControlledShutdown,
     /// A migration from `ZooKeeper` is possible.
     ZkMigration,
@@ -27,7 +27,7 @@ pub enum Capability {
     ElrRecords,
     /// Brokers report the log directories that accept no new replicas.
     CordonedLogDirs,
-    /// An access control entry may contain a range of addresses.
+    /// The host of an ACL may be a CIDR block.
     CidrAcl,
     ControllerUnregistration,
 }

@@ -128,7 +128,7 @@ impl FeatureTable {
         version <= self.latest_production
     }
 
-    /// Whether this line has `capability` at `version`.
+    /// Whether this release line supports `capability` at the given metadata.version.
     pub fn supports(&self, version: MetadataVersion, capability: Capability) -> bool {
         capability
             .since(self.line)

@@ -18,7 +18,7 @@ const MAX_VERSIONS: &[(RecordKind, Line, i16)] = &[
     (RecordKind::UnregisterController, Line::V4_4, 0),
 ];
 
-/// The lowest and highest version of `kind` in the schemas of `line`. `None` if the line does not know the record;
+/// The lowest and highest version of `kind` in this release line. `None` if the release line lacks the record type;
 /// reading it is then fatal.
 pub fn valid_versions(line: Line, kind: RecordKind) -> Option<(i16, i16)> {
     let mut rows = MAX_VERSIONS

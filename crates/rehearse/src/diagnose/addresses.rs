@@ -222,7 +222,7 @@ fn finding(
     );
     let finding = Finding::new(Cause::OtherAddress, description).with_key(Some(voter.0), "");
     if quorum.is_static(source.node) && source.kraft_version == 0 {
-        // If the list has an unknown id, the node that listens at that address is probably meant.
+        // If the list has an unknown id, the operator probably meant the id of the node that listens at that address.
         let intended = voters.iter().map(|voter| {
             let other =
                 other_owner(quorum, voter).filter(|_| quorum.world.machine(voter.0).is_none());
@@ -261,7 +261,7 @@ pub(super) fn set_static_voters(
     };
     let entries: Option<Vec<String>> = voters.iter().map(address).collect();
     let value = entries.filter(|entries| !entries.is_empty())?.join(",");
-    // A controller that is not in its own list exits, and with its old list it could join a second quorum.
+    // Keep unlisted controllers stopped: they would exit with the new list, and could form a second quorum with the old one.
     let controllers = quorum.controllers();
     let is_listed = |id: &NodeId| voters.contains(id) || !controllers.contains(id);
     let ids = quorum.world.machines().map(Machine::id);

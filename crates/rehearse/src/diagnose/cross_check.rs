@@ -25,7 +25,7 @@ use crate::plan::{Plan, Step};
 use crate::plan_runner::PlanRunner;
 use crate::text::join_ids;
 
-/// The highest offset of a formatted voters record, in the zero checkpoint and in the log that the first leader writes.
+/// The highest offset at which the voters record from `kafka-storage format` can appear, in the zero checkpoint or the log.
 const LAST_FORMATTED_OFFSET: i64 = 2;
 
 /// The contradictions and assumptions in the files and configurations of a plan, after its edits and before any node starts.

@@ -218,7 +218,7 @@ pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<R
             .all(|file| !file.name.contains('/'))
     };
     if new.iter().any(is_empty) {
-        let condition = empty_condition(&[format!("{names} of node {id}")]);
+        let condition = empty_dirs_precondition(&[format!("{names} of node {id}")]);
         for procedure in &mut procedures {
             procedure.only_if = Some(condition.clone());
         }
@@ -226,7 +226,7 @@ pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<R
     procedures
 }
 
-pub(super) fn empty_condition(dirs: &[String]) -> String {
+pub(super) fn empty_dirs_precondition(dirs: &[String]) -> String {
     let prefix = if dirs.len() > 1 { "each of " } else { "" };
     format!(
         "{prefix}{} is meant to be empty, and is not a wrong path or a volume that failed to mount",

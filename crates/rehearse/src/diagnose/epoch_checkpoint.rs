@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_shifted_and_foreign_epochs_are_wrong() {
+    fn missing_shifted_and_unknown_epoch_entries_are_mismatches() {
         assert_eq!(mismatch(&[(99, 0)], &[]), Some((0, 1)));
         assert_eq!(mismatch(&[(1, 0), (4, 20)], &[]), Some((10, 3)));
         assert_eq!(mismatch(&[(1, 0), (3, 8)], &[]), Some((9, 1)));

@@ -17,7 +17,8 @@ use super::facts::{FileLocation, NodeFacts};
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::{Quorum, directory_id, meta_property};
 use super::shared_procedures::{
-    meta_properties, missing_version_procedures, move_away, newer_release, raise_before,
+    meta_properties, missing_version_procedures, move_away, newer_release,
+    raise_level_on_older_release,
 };
 use crate::facts::unsupported;
 use crate::plan::Edit;
@@ -213,7 +214,7 @@ fn recovery_procedures(
     let mut procedures = Vec::new();
     if let Reason::Level(_, level, _) = reason(quorum, machine, facts, down) {
         procedures.extend(newer_release(release, level));
-        procedures.extend(raise_before(quorum, release, level));
+        procedures.extend(raise_level_on_older_release(quorum, release, level));
     }
     for (location, _) in &facts.damage {
         procedures.extend(remove_damaged_file(facts, location));

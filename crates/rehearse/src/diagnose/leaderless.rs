@@ -58,7 +58,7 @@ fn node_findings(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
         return findings;
     }
     if voters.is_empty() {
-        findings.push(no_voter(quorum, node));
+        findings.push(no_known_voter_finding(quorum, node));
         return findings;
     }
     findings.extend(unreachable_voters(quorum, node));
@@ -104,7 +104,7 @@ fn rewrite_cluster_id(machine: &Machine, cluster: Option<&str>) -> Option<Recove
     procedures.reduce(|all, next| all.and(&next))
 }
 
-fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
+fn no_known_voter_finding(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
     let id = node.id();
     let log = quorum.facts[&id].log_location();
     if node.log_end_offset() == 0 {
@@ -127,7 +127,7 @@ fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
         node.log_kraft_version()
     );
     let mut voters = quorum.facts[&id].led_voters.clone();
-    // Retention removes the last leader change from a long epoch.
+    // If the epoch has lasted long, retention may have deleted the last leader change record, which lists the voters.
     if voters.is_empty()
         && node.config().server().quorum_bootstrap_servers.len() == quorum.controllers().len()
     {

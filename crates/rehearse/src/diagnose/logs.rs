@@ -6,7 +6,7 @@ use raft_log::quorum_state;
 use records::NodeId;
 
 use super::cause::Cause;
-use super::directories::{empty_condition, format_action, mismatched_node_id};
+use super::directories::{empty_dirs_precondition, format_action, mismatched_node_id};
 use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::{Quorum, directory_id, meta_property_in, voter_directory};
@@ -171,14 +171,14 @@ pub(super) fn restore_log(
     }
     after.dedup();
     procedure.edits = [before, procedure.edits, after].concat();
-    procedure.only_if = (!empty.is_empty()).then(|| empty_condition(&empty));
+    procedure.only_if = (!empty.is_empty()).then(|| empty_dirs_precondition(&empty));
     let title = format!("move {} of all nodes aside", quorum_state::FILE_NAME);
-    let vote_removal = RecoveryProcedure::new(title, forget_votes(quorum).collect());
+    let vote_removal = RecoveryProcedure::new(title, remove_quorum_state_files(quorum).collect());
     let without_votes = procedure.and(&vote_removal);
     [procedure, without_votes]
 }
 
-pub(super) fn forget_votes(quorum: &Quorum<'_>) -> impl Iterator<Item = Edit> {
+pub(super) fn remove_quorum_state_files(quorum: &Quorum<'_>) -> impl Iterator<Item = Edit> {
     quorum.facts.values().map(|facts| Edit::Remove {
         node: facts.node,
         file: disk::path::join(&facts.log_location().file, quorum_state::FILE_NAME),

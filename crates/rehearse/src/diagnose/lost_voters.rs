@@ -8,7 +8,7 @@ use scenario::action::{Format, Nodes};
 use super::created_node::CreatedNode;
 use super::directories::format_action;
 use super::finding::RecoveryProcedure;
-use super::logs::forget_votes;
+use super::logs::remove_quorum_state_files;
 use super::quorum::Quorum;
 use crate::plan::Edit;
 
@@ -58,7 +58,7 @@ pub(super) fn recreate_voters(
         to: *to,
     };
     // A former leader that has lost its election state exits when another node names it as leader.
-    let vote_removals = forget_votes(quorum);
+    let vote_removals = remove_quorum_state_files(quorum);
     let mut procedure = RecoveryProcedure::new(
         title,
         absent.iter().map(copy).chain(vote_removals).collect(),

@@ -70,19 +70,19 @@ pub(super) fn newer_release(current: Release, level: i16) -> Option<RecoveryProc
 }
 
 /// A procedure that starts an older release that still supports the level, raises the level, and returns to the requested release.
-pub(super) fn raise_before(
+pub(super) fn raise_level_on_older_release(
     quorum: &Quorum<'_>,
     current: Release,
     level: i16,
 ) -> Option<RecoveryProcedure> {
     let older = published().take_while(|release| *release != current);
     let last = older.filter(|release| supports(*release, level)).last()?;
-    raise_on(quorum, last)
+    raise_level_on_release(quorum, last)
 }
 
-/// Like `raise_before`, on a specific release. A level in the log is replayed at every start until a snapshot covers it, so the older
+/// Like `raise_level_on_older_release`, on a specific release. A level in the log is replayed at every start until a snapshot covers it, so the older
 /// release must write one.
-fn raise_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
+fn raise_level_on_release(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
     let to = supported_range(METADATA_VERSION, &older.rules())?.max;
     let releases: BTreeMap<NodeId, Release> = quorum.releases();
     let mut edits: Vec<Edit> = quorum
@@ -139,7 +139,7 @@ pub(super) fn missing_version_procedures(
 ) -> impl Iterator<Item = RecoveryProcedure> {
     newest_release(current)
         .into_iter()
-        .chain(raise_on(quorum, Release::V3_9_2))
+        .chain(raise_level_on_release(quorum, Release::V3_9_2))
 }
 
 pub(super) fn newest_release(current: Release) -> Option<RecoveryProcedure> {

@@ -291,7 +291,7 @@ impl Contents {
 
 pub(super) struct Lookup<'a> {
     image: &'a MetadataImage,
-    /// The entities that the image cannot find by their names.
+    /// An index of the entities that cannot be looked up by name in the image, such as quotas and tokens.
     listed: BTreeMap<Entity, i64>,
 }
 

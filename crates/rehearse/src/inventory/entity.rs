@@ -18,7 +18,7 @@ pub enum Entity {
         topic: String,
         id: Uuid,
     },
-    /// A folder with messages that the metadata does not assign to its node. A broker sets it aside as stray, or deletes it.
+    /// A folder with messages that the metadata does not assign to its node. The broker renames it to `-stray`, or deletes it.
     PartitionFolder {
         name: String,
         node: NodeId,

@@ -138,7 +138,7 @@ impl Folder {
             let is_replica = |id: NodeId| partition.replicas.contains(&id.0);
             is_replica(server.node_id) || owner.is_some_and(is_replica)
         } else {
-            // Another replica must be on a broker. A node that is not in the input is assumed to be one.
+            // The partition needs a replica on another broker. A node that is not in the input is assumed to be a broker.
             let is_broker = |id: &i32| {
                 world
                     .machine(NodeId(*id))

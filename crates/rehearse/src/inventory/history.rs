@@ -65,7 +65,7 @@ impl History {
             if relation.fork.is_some() {
                 return false;
             }
-            // A prefix of one member agrees with the others as far as that member does.
+            // If `log` is a prefix of an undamaged member, it is compatible with the other members too.
             if relation.is_prefix() && !member.is_corrupt() && member.end >= log.end {
                 break;
             }
@@ -130,7 +130,7 @@ impl History {
             }
             next = next.max(end);
         }
-        // Stray bytes after a log hold no committed record if most logs end right before them.
+        // Trailing invalid bytes cannot be a committed record if a majority of the logs ends just before them.
         let shorter_logs = self
             .member_logs(logs)
             .filter(|log| !log.is_corrupt() && log.end == end - 1);

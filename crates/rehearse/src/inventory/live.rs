@@ -128,12 +128,12 @@ fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &Store
         }));
         disk.put(&file, leader_epochs::to_bytes(&entries));
     }
-    follow_election(disk, log, from, ahead);
+    copy_newer_quorum_state(disk, log, from, ahead);
     disk.sync_all();
 }
 
 /// Copies a newer `quorum-state`. A node that won an election after it was copied would otherwise exit when its peers name it as leader.
-fn follow_election(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
+fn copy_newer_quorum_state(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
     let file = |log: &StoredLog| path::join(&log.folder(), quorum_state::FILE_NAME);
     let read = |disk: &SimDisk, file: &str| QuorumStateFile::parse(file, &disk.peek(file)?).ok();
     let progress = |state: &QuorumStateFile| (state.leader_epoch, state.leader_id.is_some());

@@ -179,8 +179,11 @@ impl Inventory {
         if inventory.has_complete_log() {
             let batches = inventory.histories[0].batches.values();
             inventory.first_checked_image = replay_hazards::last_correction(batches).unwrap_or(0);
-            inventory.later_records =
-                log_end::trace_of_later_records(&inventory.sources, &voters, &inventory.partitions);
+            inventory.later_records = log_end::evidence_of_later_records(
+                &inventory.sources,
+                &voters,
+                &inventory.partitions,
+            );
         }
         inventory
     }

@@ -22,7 +22,7 @@ pub(crate) const FAILED_REPLAY: &str = "KAFKA-19497";
 /// The effects of these three bugs on one log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReplayHazards {
-    /// The topics and keys of the configs that return to an existing topic.
+    /// The topic and key of each config that an existing topic wrongly inherits from a deleted topic of the same name.
     pub(crate) inherited: BTreeSet<(String, String)>,
     /// The configs of deleted topics, which a new topic of the same name would inherit.
     pub(crate) orphaned: BTreeSet<(String, String)>,

@@ -41,7 +41,7 @@ impl StoredLog {
             .filter(|offsets| *offsets.end() > 0)
     }
 
-    /// The metadata below `offset`, which must be in [`Self::known_states`]. Like a node, it begins with the newest snapshot.
+    /// The metadata below `offset`, which must be in [`Self::known_states`]. Replay starts at the newest snapshot, as on a node.
     pub(super) fn contents_at(&self, offset: i64) -> Contents {
         let mut contents = Contents::default();
         contents.partitions = Some(BTreeMap::new());

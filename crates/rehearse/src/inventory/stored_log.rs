@@ -384,7 +384,7 @@ impl StoredLog {
         });
         let was_leader = leader.is_some_and(|(id, _)| id == self.node);
         self.followed_epoch = leader.filter(|_| !was_leader).map(|(_, epoch)| epoch);
-        // A leader appends a record at once.
+        // A new leader appends a record immediately, so a former leader's log must have reached offset 1.
         let traces = traces.chain(was_leader.then_some((1, state_file)));
         let reached = traces.chain(epoch.map(|offset| (offset, file))).max();
         if let Some((offset, file)) = reached.filter(|(offset, _)| *offset > self.end) {

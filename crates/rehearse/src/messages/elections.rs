@@ -30,7 +30,7 @@ pub(crate) enum Candidacy {
 /// A partition in which a replica that lacks records can be elected without an unclean election.
 struct PartitionAtRisk<'a> {
     partition: &'a Partition,
-    /// The replicas that lack records of the best one, and whether those are known to be committed.
+    /// The replicas that lack records of the most complete replica, each with whether those records are known to be committed.
     behind: BTreeMap<NodeId, bool>,
 }
 

@@ -48,7 +48,7 @@ impl Messages {
     ) -> Self {
         // A recovery procedure can give a node its registered id back.
         let is_absent = |id| !placement.brokers.contains_key(id);
-        // Without a broker, the partitions of the metadata are only counted.
+        // If the input has no broker, the partitions are counted as unchecked, and are not listed individually.
         let unlisted = input.unlisted.iter().filter(|_| input.without_brokers == 0);
         let names: BTreeSet<&String> = unlisted.clone().map(|(_, name)| name).collect();
         let unknown = unlisted.map(|(node, name)| UnknownReplica {

@@ -158,7 +158,7 @@ impl Partitions {
                 if partition.is_electable(node) {
                     distrusted.insert(node);
                 } else if self.shutdown(node) != Shutdown::Clean {
-                    // A marker of its last registration would show that the broker was only stopped early.
+                    // A clean shutdown marker with the latest broker epoch would show that the broker was stopped early, not restored.
                     older.insert(node);
                 }
             }
@@ -176,7 +176,7 @@ impl Partitions {
             .unwrap_or(Shutdown::Unclean)
     }
 
-    /// Writes a clean shutdown marker for each broker in an ELR whose shutdown is unknown, because it has released its locks. The
+    /// Assumes a clean shutdown, and writes its marker, for each broker in an ELR that has neither a marker nor lock files. The
     /// messages that depend on this assumption are reported as unknown.
     pub(crate) fn assume_clean_shutdowns(&self, plan: &mut Plan) {
         for node in &mut plan.nodes {
@@ -214,7 +214,7 @@ impl Partitions {
         !partition.on_disk.is_empty() && nodes.all(|node| self.restored.contains(&node))
     }
 
-    /// The log with which a broker starts. It renames a folder without a topic id to `-stray`, and creates an empty one.
+    /// The log with which a broker starts. The broker renames a folder without a topic id to `-stray`, and creates an empty log.
     pub(super) fn origin(
         &self,
         partition: &Partition,

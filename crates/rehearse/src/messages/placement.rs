@@ -13,7 +13,7 @@ use crate::plan::{Edit, Plan};
 pub(crate) struct Placement {
     /// Maps each broker's id after the edits to its id in the input and its `log.dirs`.
     pub(super) brokers: BTreeMap<NodeId, (NodeId, Vec<String>)>,
-    /// Folders that get a new `partition.metadata`, or their name back.
+    /// The folders that get a new `partition.metadata`, or are renamed to their original name.
     pub(super) repaired: BTreeSet<(NodeId, String)>,
     /// The settings that decide which messages each broker deletes.
     retention: BTreeMap<NodeId, BTreeMap<String, String>>,
@@ -67,7 +67,7 @@ impl Placement {
             && !is_removed(path::parent(file))
     }
 
-    /// The id in the input configuration of the broker that starts with this id.
+    /// Maps a broker's id after the edits to its id in the input configuration.
     pub(crate) fn original_id(&self, id: NodeId) -> NodeId {
         self.brokers.get(&id).map_or(id, |(original, _)| *original)
     }

@@ -25,13 +25,13 @@ pub(crate) struct Replication {
     placement: Placement,
     /// The logs that followers have fetched, by the index of the partition and the broker.
     fetched: BTreeMap<(usize, NodeId), Origin>,
-    /// The partitions whose replicas differ. In a healthy cluster there are none, and nothing needs to be followed.
+    /// The partitions whose replicas differ. Replication is modelled only for these; a healthy cluster has none.
     differing: Vec<usize>,
     /// The digest of the metadata and the broker states at the last observation.
     last_digest: u64,
     reported: BTreeSet<MessageLoss>,
     first_images: FirstImages,
-    /// The partitions of which a replica in the ISR was renamed. Whether it then leads depends on the order in which sessions expire.
+    /// The partitions with an in-sync replica that was renamed as stray. The order of session expiry decides if that replica leads.
     at_risk: BTreeSet<usize>,
     /// By the name of the partition, the replicas that lack committed records, and that nothing keeps from being elected.
     behind: BTreeMap<String, Vec<(NodeId, Candidacy)>>,

@@ -51,7 +51,7 @@ pub(super) fn remove_unverifiable(
         let mut missing = partitions.unread_replicas(&schedule.placement, |name, node| {
             affected.includes(name, node)
         });
-        // An unclean election takes the first replica that runs, and one that is not in the input may be the best or the worst.
+        // An unclean election picks the first live replica, and the log of a replica that is not in the input is unknown.
         missing.extend(partitions.absent_replicas(&schedule.placement, &affected.elected));
         let is_supported = missing.is_empty();
         unread.extend(missing);

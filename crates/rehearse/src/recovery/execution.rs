@@ -112,7 +112,7 @@ impl Execution<'_, '_> {
             ids.push(id);
         }
         let mut order = std::mem::take(&mut self.order);
-        // The step lasts until the nodes that the order leaves for the end have started too.
+        // Append the nodes that the start order omits, so that the step also waits for them to start.
         if let StartOrder::Given(events) = &mut order {
             let late: Vec<StartEvent> = ids
                 .iter()

@@ -49,7 +49,7 @@ pub struct Diagnosis<'a> {
     /// For each node, the partitions whose log ends a procedure needs, and that were not read from its files. No procedure that
     /// concerns them is offered.
     pub unread_replicas: BTreeMap<NodeId, BTreeSet<String>>,
-    /// A stop and a backup of everything, for a cluster without a procedure.
+    /// The commands that stop and back up all nodes, for use when no recovery procedure was found.
     pub backup: Vec<Instruction>,
 }
 
@@ -278,7 +278,7 @@ fn leaders(trial: &Trial) -> String {
     }
 }
 
-/// Whether a problem remains after any procedure: none restores the missing end of a log, and all restart the nodes.
+/// Whether no procedure can fix the problem. Procedures cannot restore the missing end of a log, or avoid an unsafe restart.
 fn survives_recovery(kind: &ProblemKind) -> bool {
     match kind {
         ProblemKind::Fault(finding) => finding.cause == Cause::UnsafeRestart,

@@ -176,7 +176,7 @@ impl Search<'_> {
             || candidate.trial.offline < self.baseline.offline
             || after < before
             || !candidate.trial.has_losses();
-        // If a log has everything, a procedure that keeps it exists, even if none was found.
+        // If one log has all the metadata, a lossless procedure exists, so reject lossy ones even if the search finds no other.
         let loses_avoidably =
             !candidate.trial.losses.is_empty() && self.inputs.inventory.has_complete_log();
         (helps && !is_worse && !loses_avoidably).then_some(candidate)
@@ -268,7 +268,7 @@ impl Search<'_> {
                 trial.losses.extend(worst.losses);
                 trial.missing.extend(worst.missing);
             }
-            // A log with a higher epoch wins in the end, but until then such a majority is a second cluster.
+            // A majority of lagging voters could elect its own leader, and act as a second cluster until a higher epoch wins.
             let voters = &results.endings[0].example.phases[0].facts.as_ref()?.voters;
             let mut behind = self.inputs.behind(voters);
             behind.retain(|id| procedure.votes_with_current_log(*id));
@@ -382,7 +382,7 @@ impl Search<'_> {
         Some(combine(&parts))
     }
 
-    /// The least destructive procedure that removes its own finding, and the findings after it.
+    /// Returns the least destructive procedure that resolves the finding that proposed it, and the findings that remain.
     fn next_part(
         &self,
         parts: &[RecoveryProcedure],

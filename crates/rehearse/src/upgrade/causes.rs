@@ -128,7 +128,7 @@ impl Outcome {
     }
 
     /// The causes of the path up to a step that formats a node during an outage, if that step is needed for the failure.
-    fn before_format_in_outage(
+    fn causes_before_reformat_during_outage(
         &self,
         failure: &Failure,
         depth: usize,
@@ -192,7 +192,7 @@ impl Outcome {
                 ids.clear();
             }
             if ids.is_empty() {
-                ids = self.before_format_in_outage(failure, depth)?;
+                ids = self.causes_before_reformat_during_outage(failure, depth)?;
                 if !ids.iter().any(|id| is_bug(id)) {
                     ids.extend(bugs_that_exit_first(self, &run, failure));
                 }

@@ -130,7 +130,7 @@ impl Generator<'_> {
             let is_supported = next.apply(&step).is_ok();
             if self.accepts(is_supported) {
                 *state = next;
-                // A majority must keep all records while a directory is empty or a voter is new.
+                // Inject no fault during a reformat or a voter change, because a majority must keep all records.
                 let needs_majority = matches!(
                     step,
                     Step::Reformat(_) | Step::AddVoter(_) | Step::RemoveVoter(_)

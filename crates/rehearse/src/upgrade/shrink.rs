@@ -8,7 +8,7 @@ use super::path::{Checkpoints, Path, PathStep};
 use crate::{PhaseFault, Step};
 
 impl Path {
-    /// Takes the first [simpler](Self::simpler) path for which `fails` is true, until there is none.
+    /// Repeatedly replaces the path with the first [simpler](Self::simpler) one for which `fails` is true, until none fails.
     #[must_use]
     pub fn shrink(mut self, mut fails: impl FnMut(&Path) -> bool) -> Path {
         while let Some(simpler) = self.simpler().into_iter().find(&mut fails) {

@@ -76,7 +76,7 @@ fn without_volume(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Pr
     };
     let step = plan.starts(node).position(changes);
     let is_replaced = step.is_some();
-    // A new cluster has data by the time of its first step.
+    // Report an empty directory too if a step replaces the container, because the node will have written data by then.
     (has_data || is_replaced).then_some(Problem {
         step,
         ..ProblemKind::NoVolume {

@@ -126,7 +126,7 @@ impl<'a> Verdict<'a> {
             (Requirement::Active, kind) => matches!(kind, Kind::NoController | Kind::RollStopped),
             // `unproven` decides whether the requirement fails. The matching problem only supplies the message.
             (Requirement::NoLoss | Requirement::Messages | Requirement::Metadata, kind) => {
-                unproven.is_some() && (kind.is_loss() || self.hides_loss(problem))
+                unproven.is_some() && (kind.is_loss() || self.may_hide_loss(problem))
             }
             (Requirement::Rollback, kind) => {
                 matches!(kind, Kind::NoRollback(_) | Kind::NoController)
@@ -157,7 +157,7 @@ impl<'a> Verdict<'a> {
         self.claim().metadata
     }
 
-    fn hides_loss(&self, problem: &Problem) -> bool {
+    fn may_hide_loss(&self, problem: &Problem) -> bool {
         match &problem.kind {
             ProblemKind::NoController | ProblemKind::NotCompared => {
                 problem.step == Some(self.plan.steps.len())
@@ -229,7 +229,7 @@ impl<'a> Verdict<'a> {
         let root_cause = match &worst.kind {
             Kind::Violation(_) => all().find(|problem| matches!(problem.kind, Kind::Fault(_))),
             kind if kind.status() == Status::Unhealthy && !kind.is_loss() => {
-                all().find(|problem| self.hides_loss(problem))
+                all().find(|problem| self.may_hide_loss(problem))
             }
             _ => None,
         };

@@ -170,7 +170,7 @@ fn a_failure_is_new_unless_each_condition_holds() {
 }
 
 #[test]
-fn a_finding_needs_its_circumstances_and_no_injected_bug() {
+fn a_finding_is_the_cause_only_if_its_preconditions_hold_without_injected_bugs() {
     let mut simulation = MockRun::new(&[], |_| Some(ProcessExits));
     assert!(simulation.causes().is_empty());
     simulation.circumstances.insert(Circumstance::SmallSegments);

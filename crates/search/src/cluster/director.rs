@@ -187,7 +187,7 @@ impl Director {
         self.restart_delay = pause;
     }
 
-    /// Adds the state that determines the director's later actions. Valid only without faults, administrator and clients.
+    /// Hashes the state that determines later actions. Valid only if there are no random faults, admin actions or clients.
     pub(crate) fn fingerprint(&self, fingerprint: &mut Fingerprint) {
         fingerprint.add(&(&self.nodes, &self.restart_disabled, &self.starting));
         self.tasks

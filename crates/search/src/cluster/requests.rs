@@ -94,7 +94,7 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         ])?,
         _ => *rng.pick(&[0, 0, 1, 1, 1, 2, 3])?,
     };
-    // The controller does not check a node that is not registered, and that node would never start again.
+    // The controller validates the level only against registered nodes, so an unregistered node could become unable to start.
     let feature = if name == RELEASE_VERSION {
         METADATA_VERSION
     } else {

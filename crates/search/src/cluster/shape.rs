@@ -25,7 +25,7 @@ pub struct ClusterShape {
     pub(super) is_combined: bool,
     /// Lines for the `server.properties` of every node.
     pub(super) settings: Vec<(&'static str, &'static str)>,
-    /// Whether the real nodes have several directories.
+    /// Whether the nodes that run real Kafka jars have several log directories.
     has_several_directories: bool,
     /// Whether controllers outside the voter set add themselves, in releases that support this.
     pub(super) auto_join: AutoJoin,
@@ -332,7 +332,7 @@ impl ClusterShape {
         self
     }
 
-    /// For some seeds, makes logs and snapshots arrive in many pieces, and lets the bootstrap transaction have several batches.
+    /// For some seeds, lowers the fetch size limits, and splits the bootstrap transaction into several batches.
     ///
     /// Kafka does not survive a log that ends within the bootstrap transaction. Therefore all of [`TRANSACTION_BUGS`] must be
     /// removed, or one of them must be added by name, which shows that the user wants to find it.

@@ -12,7 +12,7 @@ pub struct Bounds {
     pub drops: u32,
     /// How often another message or a timer of the same node overtakes a message.
     pub reorderings: u32,
-    /// How often the raft timers of a node expire at once.
+    /// The number of times that a node's Raft timers can be forced to expire early.
     pub timeouts: u32,
     /// How long a killed process stays down.
     pub restart_after: Time,

@@ -93,7 +93,7 @@ fn a_counterexample_is_a_scenario_with_the_same_hash() {
 }
 
 #[test]
-fn a_fault_that_stays_in_force_is_a_counterexample_by_itself() {
+fn an_unhealed_scenario_fault_is_a_counterexample_without_deviations() {
     let window = determinism::Time::from_millis(2);
     for (fault, invariant) in [
         ("isolate 1\nisolate 2", "LIVE-1"),
@@ -111,7 +111,7 @@ fn a_fault_that_stays_in_force_is_a_counterexample_by_itself() {
 }
 
 #[test]
-fn a_node_that_is_stuck_in_a_cluster_at_rest_is_a_counterexample() {
+fn a_stalled_node_in_an_idle_cluster_is_a_counterexample() {
     let stuck = |first: &str, last: &str, drops| {
         let text = format!(
             "controllers 1 2 3\n{first}\nformat all\nstart all\nrun until quiet within 20s\n{last}\n"

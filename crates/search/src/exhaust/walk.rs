@@ -171,7 +171,7 @@ fn fingerprint(cluster: &Cluster) -> Fingerprint {
 }
 
 impl Walk<'_> {
-    /// Whether a path ends in this state. The instant after a deviation always runs, and a restart is awaited.
+    /// Whether a path ends in this state. A path never ends directly after a deviation, or while a restart is pending.
     pub(super) fn is_end(&self, state: &State) -> bool {
         let now = state.cluster.run.now();
         let is_late = next_instant(&state.cluster).is_none_or(|next| next > self.deadline(state));
@@ -350,7 +350,7 @@ impl Walk<'_> {
         }
         let mut deadline = self.deadline(&state);
         if state.deviations.is_empty() && !state.is_violated() && self.has_settled(&state) {
-            // The scenario may leave a fault in force that no timer has noticed yet.
+            // A fault that the scenario injected may still be active, and may not have caused a timeout yet.
             state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
             deadline = self.settle(&mut state);
         }

@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_template_gives_requests_that_a_scenario_can_repeat() {
+    fn expanded_templates_round_trip_through_the_parser() {
         let mut rng = Rng::from_seed(1);
         let groups = LIFE_CYCLES.iter().chain(EPISODES).copied();
         for template in groups.flatten().chain(LIMITS) {

@@ -16,7 +16,7 @@ pub enum Profile {
     Combined,
     /// Options of the storage tool, configurations, directories of older releases, and requests during the first activation.
     Setup,
-    /// Any request of an administrator, valid or not, while faults are injected; then handovers.
+    /// Valid and invalid admin requests while faults are injected, followed by leader handovers.
     Admin,
     /// Snapshots, retention and clock jumps, with files that are damaged anywhere.
     Storage,

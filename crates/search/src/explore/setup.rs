@@ -105,7 +105,7 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
     cluster
 }
 
-/// Whether another release supports the levels that the tool is given.
+/// Whether `release` supports the feature levels in `format`. `tool` is the release whose kafka-storage does the formatting.
 fn can_start(release: Release, format: &Format, tool: Release) -> bool {
     let version_name = format.metadata_version.as_ref();
     let version = version_name.and_then(|name| tool.rules().features.metadata_version_named(name));

@@ -171,22 +171,22 @@ fn assert_seeds_replay(profile: Profile, seeds: u64) {
 }
 
 #[test]
-fn seeds_of_profile_bootstrap_are_scenarios() {
+fn bootstrap_seeds_replay_as_scenarios() {
     assert_seeds_replay(Profile::Bootstrap, 200);
 }
 
 #[test]
-fn seeds_of_profile_quorum_are_scenarios() {
+fn quorum_seeds_replay_as_scenarios() {
     assert_seeds_replay(Profile::Quorum, 200);
 }
 
 #[test]
-fn seeds_of_profile_membership_are_scenarios() {
+fn membership_seeds_replay_as_scenarios() {
     assert_seeds_replay(Profile::Membership, 200);
 }
 
 #[test]
-fn seeds_of_forked_profiles_and_of_brokers_are_scenarios() {
+fn admin_metadata_voters_and_broker_seeds_replay_as_scenarios() {
     for profile in [
         Profile::Admin,
         Profile::Metadata,

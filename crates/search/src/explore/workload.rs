@@ -128,7 +128,7 @@ impl Workload {
                     situation.run(&mut cluster);
                     measure(cluster, seed)
                 };
-                // A disk may be lost only while all nodes are in step, which they never are under this load.
+                // A disk may be wiped only while all nodes have the same log, which never happens under this load.
                 let runs = Situation::ALL
                     .into_iter()
                     .filter(|situation| *situation != Situation::DiskLost)

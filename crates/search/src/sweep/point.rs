@@ -22,7 +22,7 @@ pub enum SweepPoint {
     /// The process crashes just before this operation, and starts again a second later.
     Crash {
         node: NodeId,
-        /// The number of the operation among those of the node that change its disk, from 1.
+        /// The one-based index of this operation among the node's mutating disk operations.
         number: u32,
         /// The operation and its file.
         operation: String,
@@ -39,7 +39,7 @@ pub enum SweepPoint {
     },
 }
 
-/// The points of a run whose journal has its messages and disk operations.
+/// Lists the fault injection points of a run. The run's journal must include messages and disk operations.
 pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
     let mut operations: BTreeMap<NodeId, u32> = BTreeMap::new();
     let (mut messages, mut points) = (0, Vec::new());

@@ -84,7 +84,7 @@ fn healthy_nodes(run: &Run) -> Vec<NodeId> {
         .collect()
 }
 
-/// The state that the scenario reaches without a fault, if it is given time.
+/// The state that the cluster eventually reaches if the scenario runs without an injected fault.
 #[derive(Debug, Default)]
 pub(super) struct Recovery {
     stages: BTreeSet<Stage>,
@@ -104,7 +104,7 @@ impl Recovery {
     ) -> Result<Self, Problem> {
         let mut recovery = Recovery::default();
         let observe = |cluster: &mut Continuation<'_, '_, '_>| {
-            // The scenario may leave a fault in force that no timer has noticed yet.
+            // A fault that the scenario injected may still be active, and may not have caused a timeout yet.
             cluster.execute(Timing::RunFor(ALL_TIMEOUTS + detection_time(cluster.run())).into())?;
             for stage in Stage::ALL {
                 if !wait_for(stage, cluster)? {

@@ -68,7 +68,7 @@ fn a_remove_command_is_not_a_crash_point() {
 }
 
 #[test]
-fn a_process_can_start_at_a_given_time() {
+fn a_sweep_accepts_a_scenario_with_a_scheduled_start() {
     let text = "controllers 1\nformat all\nat 1s start 1\nrun until working within 20s\n";
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     assert!(Sweep::of(&scenario, &files).unwrap().points.len() > 30);

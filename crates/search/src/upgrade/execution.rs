@@ -81,7 +81,7 @@ impl<'a> Execution<'a> {
         }
     }
 
-    /// The judgement without the causes.
+    /// Evaluates the run, without attributing its violations to known bugs.
     pub(super) fn judge(&self, policy: Policy) -> Judgement {
         Judgement::of(self.cluster.violations(), self.remarks.clone(), policy)
     }
@@ -128,7 +128,7 @@ fn run_step(
         injected.insert(fault).begin(&mut operator.cluster);
     } else if let Some(kind) = planned.fault {
         let mut trial = operator.clone();
-        // A fault could hide the failure of a step that fails without it.
+        // Run the step without the fault first, because the fault could mask a failure of the step itself.
         if trial.execute(planned.step).is_none() {
             *operator = trial;
             return None;

@@ -33,7 +33,7 @@ pub(super) struct ExpectedState {
     /// The highest id of any controller so far.
     pub(super) controllers: usize,
     pub(super) has_bootstrap_servers: bool,
-    /// The tool and the metadata.version of each format.
+    /// The kafka-storage release and the metadata.version level of each `format` command so far.
     formats: Vec<(Release, i16)>,
     /// `None` while all nodes run the first release.
     pub(super) stage: Option<Stage>,

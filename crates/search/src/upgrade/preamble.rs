@@ -82,14 +82,14 @@ pub(super) fn cluster(
     if setup.has_wildcard_listener {
         declarations.push(set("listeners", "CONTROLLER://0.0.0.0:9093"));
     }
-    // These settings produce within a minute what normally takes a week.
+    // These settings trigger snapshots and segment deletion within a minute. With the defaults, that takes up to a week.
     if setup.history >= History::Snapshots {
         declarations.push(set(
             "metadata.log.max.record.bytes.between.snapshots",
             "3000",
         ));
     }
-    // Each idle batch gets a segment, so that the files begin where the log does.
+    // Roll a segment for each no-op batch, so that the first remaining segment begins at the log start offset.
     if setup.history >= History::DeletedLogStart {
         declarations.extend([
             set("metadata.log.segment.ms", "100"),

@@ -62,7 +62,7 @@ impl UpgradePath {
             (1..=count.saturating_sub(length))
                 .for_each(|first| add(&|path| drop(path.steps.drain(first..first + length))));
         }
-        // A quorum that is dynamic from the start needs no steps that make it so.
+        // If the quorum starts as dynamic, the steps that migrate from a static quorum can be removed.
         if self.steps().contains(&Step::UseBootstrapServers) {
             add(&|path| {
                 path.setup.quorum = QuorumKind::Dynamic;

@@ -29,7 +29,7 @@ pub struct SimDisk {
     /// The unlinked files that a power loss may restore.
     pub(super) unlinked: Vec<FileId>,
     pub(super) shared: SharedFiles,
-    /// The changes of names since the last `sync_dir` of their directory, in order.
+    /// The directory entry changes that no `sync_dir` has made durable yet, in order.
     pub(super) unsynced_names: Vec<EntryChange>,
     /// The paths whose durable entry may differ from the current one.
     pub(super) changed_paths: Vec<Arc<str>>,
@@ -194,7 +194,7 @@ impl SimDisk {
         }
     }
 
-    /// Records a change of names, which is not durable yet.
+    /// Records a directory entry change that is not durable yet.
     pub(super) fn record_entry_change(&mut self, change: EntryChange) {
         for (path, _) in &change {
             self.changes.record(path, self.operations, false);

@@ -206,7 +206,7 @@ fn one_wrong_batch_deep_in_a_log_is_found() {
 }
 
 #[test]
-fn a_loss_excludes_the_no_op_records_around_it() {
+fn a_lost_offset_range_excludes_surrounding_no_op_records() {
     let mut history = History::new(500);
     let (mut nodes, common_end) = (voters_with(&history), history.end_offset());
     nodes[2] = history

@@ -152,7 +152,7 @@ fn a_sweep_requires_liveness_only_if_the_fault_free_run_is_live() {
 }
 
 #[test]
-fn a_sweep_may_lose_a_request_only_with_try() {
+fn a_dropped_request_fails_a_sweep_unless_prefixed_with_try() {
     for (prefix, status) in [("try ", 0), ("", 1)] {
         let file = ScenarioFile::new(&format!(
             "version 3\n{SOLE_VOTER}{prefix}set-credential a SCRAM-SHA-256\nrun 1s\n"
@@ -172,7 +172,7 @@ fn the_loss_of_every_disk_leaves_log_1_partly_checked() {
 }
 
 #[test]
-fn a_setting_of_brokers_needs_a_broker() {
+fn a_broker_config_fails_a_scenario_without_brokers() {
     for (last_lines, passes) in [
         ("", false),
         (

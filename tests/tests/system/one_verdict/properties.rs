@@ -102,7 +102,7 @@ fn every_mutant_fails_in_every_entry_point() {
 }
 
 #[test]
-fn random_runs_of_releases_have_one_verdict() {
+fn all_entry_points_agree_on_random_runs() {
     let (mut passed, mut causes) = (0, BTreeSet::new());
     for (profile, release) in [
         ("bootstrap", Release::V3_9_2),
@@ -123,7 +123,7 @@ fn random_runs_of_releases_have_one_verdict() {
 }
 
 #[test]
-fn written_scenarios_have_one_verdict() {
+fn all_entry_points_agree_on_generated_scenarios() {
     let mut causes = BTreeSet::new();
     for GeneratedScenario {
         text, is_healthy, ..
@@ -281,7 +281,7 @@ fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
 }
 
 #[test]
-fn the_spelling_does_not_change_the_verdict() {
+fn equivalent_syntax_gives_the_same_verdict() {
     let mut exits = 0;
     for GeneratedScenario {
         text, respelled, ..

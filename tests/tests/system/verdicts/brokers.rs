@@ -139,7 +139,7 @@ fn a_refusal_or_an_error_at_startup_is_reported() {
 }
 
 #[test]
-fn the_same_partitions_become_strays() {
+fn stray_partitions_match_real_kafka() {
     for name in ["stray-partition", "partition-without-id"] {
         let (env, real) = (TestEnv::with_brokers(name), &recorded_phases(name)[0]);
         let output_dir = env.path("kept");
@@ -237,7 +237,7 @@ fn suspicious_broker_settings_and_directories_are_reported() {
 }
 
 #[test]
-fn a_new_configuration_of_a_broker_comes_with_its_roll() {
+fn a_new_broker_config_is_applied_when_the_broker_is_rolled() {
     let env = TestEnv::with_brokers("path-002");
     let config = format!("--then-config=11={}", env.configs[1]);
     let output = env.run_with(
@@ -288,7 +288,7 @@ fn a_rehearsal_continues_from_its_own_directories() {
 }
 
 #[test]
-fn a_bad_release_in_a_path_file_is_located() {
+fn an_unknown_release_in_a_path_file_is_reported_with_its_line() {
     let env = TestEnv::with_brokers("path-002");
     write_file(
         env.path("p"),

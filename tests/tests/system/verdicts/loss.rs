@@ -155,7 +155,7 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
 }
 
 #[test]
-fn a_lucky_seed_does_not_hide_a_majority_without_the_records() {
+fn possible_data_loss_is_reported_even_if_the_up_to_date_node_is_elected() {
     let env = TestEnv::from_case("way-out-kills-nodes");
     let line = "rehearse --on 3.9.1 --seeds 1 --leader 1 --require no-loss";
     env.check(line, 1, &["loss is possible: nodes 2 and 3"]);
@@ -272,7 +272,7 @@ fn voter_addresses_must_match_the_controller_listeners() {
 }
 
 #[test]
-fn partitions_need_a_broker_among_their_replicas() {
+fn a_partition_whose_replicas_all_lack_the_broker_role_is_reported() {
     let env = three_hosts();
     env.shell("sed -i -e 's/=broker,controller/=controller/' -e '/^advertised/d' -e 's/PLAINTEXT:[^,]*,//' ?.properties");
     env.check("rehearse --on 3.9.2 --seeds 1", 1, &["orders-0"]);

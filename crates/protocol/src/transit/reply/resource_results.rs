@@ -250,7 +250,7 @@ pub(super) fn deleted_acls(request: &[AclFilter], data: &DeleteAclsResponse) -> 
     ))
 }
 
-/// Whether every release knows the codes of a filter. [`Acl`] lists them.
+/// Whether the filter's enum codes are valid in every release. See [`Acl`] for the codes.
 fn is_valid(filter: &AclFilter) -> bool {
     let knows_operation =
         |release| (1..=AdminRules::of(release).highest_operation).contains(&filter.operation);

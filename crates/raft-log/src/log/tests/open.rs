@@ -191,7 +191,7 @@ fn the_topic_id_must_be_that_of_the_metadata_log() {
 }
 
 #[test]
-fn a_checkpoint_ahead_of_the_log_restarts_it() {
+fn a_log_behind_its_checkpoint_is_fully_truncated() {
     let mut fixture = Fixture::new(SMALL_SEGMENTS);
     fixture.append_batches(2, 5);
     fixture.snapshot(id(3, 2), 0);
@@ -255,7 +255,7 @@ fn a_renamed_checkpoint_is_listed_but_unreadable() {
 }
 
 #[test]
-fn a_checkpoint_under_another_name_cannot_be_removed() {
+fn opening_fails_if_an_obsolete_checkpoint_is_misnamed() {
     let mut fixture = Fixture::new(SMALL_SEGMENTS);
     fixture.append(1, 1);
     fixture.write_file("00000000000000000001-0000000001-old.checkpoint", b"");

@@ -170,7 +170,7 @@ fn truncating_to_the_end_removes_an_empty_epoch() {
 }
 
 #[test]
-fn a_fetched_checkpoint_restarts_the_log() {
+fn a_fetched_checkpoint_fully_truncates_the_log() {
     let mut fixture = Fixture::new(SMALL_SEGMENTS);
     fixture.append_batches(1, 4);
     let restart = |fixture: &mut Fixture| {

@@ -64,7 +64,7 @@ pub(super) fn compare_with_leader(
         let log = &logs[index];
         let mut histories = histories.iter();
         let Some(history) = histories.find(|history| history.members.contains(&index)) else {
-            // Only an empty log belongs to no history.
+            // A log that is not part of any history is empty, so it has nothing to lose.
             results[index].status = LogStatus::Kept(Proof(()));
             continue;
         };

@@ -128,7 +128,7 @@ fn has_unknown_type(log: &StoredLog) -> bool {
             .any(|record| record.as_opaque().is_some())
 }
 
-/// Compares the records below `end` by the metadata that they lead to.
+/// Compares the records below `end` by comparing the metadata that results from replaying them.
 fn compare_by_state(log: &StoredLog, other: &StoredLog, end: i64) -> Prefix {
     let common = log.known_states().flat_map(|local| {
         other.known_states().filter_map(move |peer| {
@@ -235,7 +235,7 @@ fn compare_across_gap(earlier: &StoredLog, from: i64, later: &StoredLog, to: i64
         return Prefix::Shared(Evidence::EqualAcrossGap);
     }
     let history = earlier.entity_history();
-    // A snapshot does not show what was deleted. Only a whole log shows that an entity is new, and has not come back.
+    // Snapshots do not record deletions, so only a complete log can tell a new entity from a deleted one that reappeared.
     let is_intact = earlier.readable_from(0) >= from;
     differences.retain(|entity| match (before.get(entity), after.get(entity)) {
         (Some(old), Some(new)) => old.digest != new.digest || old.counter > new.counter,

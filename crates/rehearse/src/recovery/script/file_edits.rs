@@ -23,7 +23,7 @@ impl Script<'_> {
 
     fn exists(&self, id: NodeId, path: &str) -> bool {
         let changed = |path: &str| self.changed.get(&(id, path.to_owned())).copied();
-        // A directory that was created is empty, but a log that was unpacked has all its files.
+        // A path is gone if its parent was moved away, and exists if its parent is an unpacked metadata log.
         let parent = path::parent(path);
         let inherited = changed(parent).filter(|exists| !exists || path::file_name(parent) == LOG);
         changed(path).or(inherited).unwrap_or_else(|| {
