@@ -73,7 +73,7 @@ pub(super) fn is_fault(action: &Action) -> bool {
                 | ProcessAction::Ignore(..)
                 | ProcessAction::Flip { .. }
                 | ProcessAction::LoseUnsynced(..)
-                | ProcessAction::Pause(_, Some(_))
+                | ProcessAction::Pause(..)
         ),
         Action::Network(network) => !matches!(
             network,
@@ -119,4 +119,13 @@ pub(super) fn majority_keeps_its_disks(script: &Script) -> bool {
     }
     let are_all_ids_known = damaged.iter().all(Option::is_some);
     are_all_ids_known && damaged.len() * 2 < script.voters().len().max(1)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_open_ended_pause_is_a_fault() {
+        let pause = scenario::parse_command("pause 1").unwrap();
+        assert!(super::Removable::Faults.allows(&pause));
+    }
 }
