@@ -297,6 +297,9 @@ pub(crate) fn escape_non_ascii(line: &str) -> String {
         if character.is_ascii() {
             escaped.push(character);
         } else {
+            // Java drops an unpaired backslash here. If it stayed, it would escape the backslash of `\u`.
+            let backslashes = escaped.len() - escaped.trim_end_matches('\\').len();
+            escaped.truncate(escaped.len() - backslashes % 2);
             let units = character.encode_utf16(&mut [0; 2]).to_vec();
             escaped.extend(units.iter().map(|unit| format!("\\u{unit:04X}")));
         }

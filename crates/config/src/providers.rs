@@ -309,6 +309,7 @@ mod tests {
         fn file(&mut self, path: &str) -> Option<Vec<u8>> {
             match path {
                 "/s" => Some("id=5\nname=\u{e4}\n".as_bytes().to_vec()),
+                "/escaped" => Some(r"name=\ä\\ä\\\ä".as_bytes().to_vec()),
                 "/d/id" => Some(b"7".to_vec()),
                 _ => None,
             }
@@ -343,6 +344,7 @@ mod tests {
         for (text, expected) in [
             ("${file:/s:id}", "5"),
             ("a${file:/s:name}b${env:ID}", "a\u{e4}b9"),
+            ("${file:/escaped:name}", r"ä\ä\ä"),
             ("${file:/s:none}", "${file:/s:none}"),
             ("${file:id}", "${file:id}"),
             ("${directory:/d:id}", "7"),
