@@ -250,7 +250,8 @@ fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> 
         .enumerate()
         .flat_map(|(at, b)| nodes[..at].iter().map(move |a| (a, b)));
     for (a, b) in pairs {
-        let same = |key| a.properties.get(key) == b.properties.get(key);
+        let same =
+            |key| a.properties.get(key).map(str::trim) == b.properties.get(key).map(str::trim);
         let reason = if same("node.id") && a.properties.get("node.id").is_some() {
             "the same node.id"
         } else if cluster_id(a) != cluster_id(b) && !same("controller.quorum.voters") {
@@ -302,4 +303,21 @@ fn no_controller_error(
         }
     }
     error
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{NodeSource, check_one_cluster};
+
+    #[test]
+    fn spaces_around_a_node_id_are_ignored() {
+        let nodes = ["1", "1 ", "2"].map(|id| {
+            let mut node = NodeSource::default();
+            node.properties.set("node.id", id, None);
+            node
+        });
+        assert_eq!(nodes[1].node_id(), Some(records::NodeId(1)));
+        assert!(check_one_cluster("compose.yml", &nodes[..2]).is_err());
+        assert!(check_one_cluster("compose.yml", &nodes[1..]).is_ok());
+    }
 }
