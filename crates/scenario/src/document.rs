@@ -145,7 +145,7 @@ impl Scenario {
         all
     }
 
-    /// A hash of the commands, without comments and expected output.
+    /// A hash of the top-level commands, without comments, expected output and the bodies of `repeat`.
     pub fn digest(&self) -> u64 {
         let mut digest = Digest::new();
         for statement in self.statements() {
