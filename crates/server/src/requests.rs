@@ -234,7 +234,7 @@ impl PendingRequest {
             self.controller_request
                 .as_ref()
                 .and_then(|controller_request| {
-                    controller_request.error_response(code, Some(message))
+                    controller_request.error_response_in(self.prefix.version, code, message)
                 })
                 .map(Message::Controller),
         )

@@ -39,23 +39,11 @@ fn assert_error(result: Result<impl Debug, WireFault>, text: &str) {
     assert!(fault.contains(text), "{fault}");
 }
 
-/// Builds an error response. Version 0 of `ELECT_LEADERS` has no top-level code, so each partition carries the code.
 fn failure_response(
-    (request, version, data): &(ControllerRequest, i16, ControllerMessage),
+    (_, version, data): &(ControllerRequest, i16, ControllerMessage),
     code: Errors,
 ) -> ControllerMessage {
-    if !matches!((request, version), (ControllerRequest::ElectLeaders(_), 0)) {
-        return data.error_response(code, Some("why")).unwrap();
-    }
-    let mut response = data
-        .response(&sample_response(request, 0, &Ok(())))
-        .unwrap();
-    if let ControllerMessage::ElectLeadersResponse(body) = &mut response {
-        for partition in &mut body.replica_election_results[0].partition_result {
-            partition.error_code = code;
-        }
-    }
-    response
+    data.error_response_in(*version, code, "why").unwrap()
 }
 
 #[test]

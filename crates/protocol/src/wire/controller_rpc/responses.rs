@@ -198,6 +198,24 @@ impl ControllerMessage {
         })
     }
 
+    /// Like [`Self::error_response`], for a request of this version. Version 0 of `ELECT_LEADERS` has no top-level code,
+    /// so each requested partition carries the error.
+    pub fn error_response_in(&self, version: i16, code: Errors, message: &str) -> Option<Self> {
+        if let (Self::ElectLeadersRequest(request), 0) = (self, version)
+            && let Some(topics) = &request.topic_partitions
+        {
+            let error = || (code, Some(message.to_owned()));
+            let failed = |id: &i32| item!(error(), ElectedPartition { partition_id: *id });
+            return Some(message!(ElectLeadersResponse {
+                replica_election_results: map_all(topics, |topic| data!(ElectedTopic {
+                    topic: topic.topic.clone(),
+                    partition_result: map_all(&topic.partitions, failed)
+                }))
+            }));
+        }
+        self.error_response(code, Some(message))
+    }
+
     fn top_level_error(&self, error_code: Errors, message: Option<&str>) -> Option<Self> {
         let error = || (error_code, message.map(str::to_owned));
         Some(match self {
