@@ -1,9 +1,7 @@
 //! Deprecated names and frozen error messages, kept for compatibility with earlier kraftsim releases.
 
-use crate::ConfigError;
-use crate::Listener;
-use crate::ServerConfig;
 use crate::properties::Properties;
+use crate::{ConfigError, Listener, ServerConfig};
 use determinism::deprecated_aliases;
 use releases::Rules;
 

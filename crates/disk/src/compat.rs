@@ -1,12 +1,8 @@
 //! Deprecated aliases, kept for compatibility with earlier kraftsim releases.
 
 pub use crate::path::PathError as Misplaced;
-use crate::tree::Budget;
-use crate::tree::LimitExceeded;
 pub use crate::tree::LimitExceeded as Excess;
-use crate::tree::ReadFile;
-use crate::tree::SkippedEntry;
-use crate::tree::TreeContents;
+use crate::tree::{Budget, LimitExceeded, ReadFile, SkippedEntry, TreeContents};
 use determinism::deprecated_aliases;
 use std::fmt;
 

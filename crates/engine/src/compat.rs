@@ -1,35 +1,18 @@
 //! Backward compatibility: the API names of earlier releases, and the wording that their transcripts and run hashes contain.
 
-use crate::observer::ActivationDecision;
-use crate::observer::BootstrapOutcome;
-use crate::observer::Importance;
-use crate::observer::Observer;
-use crate::playback::ExternalRun;
-use crate::run::Agent;
-use crate::run::BugOverrides;
-use crate::run::ClusterSpec;
-use crate::run::Files;
-use crate::run::IdPlaceholders;
+use crate::observer::{ActivationDecision, BootstrapOutcome, Importance, Observer};
+use crate::playback::{ExternalRun, Session};
+use crate::run::{Agent, BugOverrides, ClusterSpec, Files, IdPlaceholders, Phrase, Run};
 use determinism::{Time, deprecated_aliases};
 use records::NodeId;
-use scenario::Condition;
-use scenario::Span;
-use scenario::action::NodeSelector;
+use scenario::action::{Declaration, NodeSelector};
+use scenario::{Condition, Problem, Span};
 use std::fmt;
-use world::AdminRequest;
-use world::AdminResponse;
-use world::Machine;
-use world::World;
-
-use scenario::Problem;
-use scenario::action::Declaration;
-use world::TraceOptions;
+use world::{AdminRequest, AdminResponse, Machine, TraceOptions, World};
 
 use crate::observer::{CurrentWording, JournalEntry, JournalEvent};
 pub use crate::playback::FinalNodeState as Left;
-use crate::playback::Session;
 pub use crate::run::{ActionOutput as Said, BugOverrides as Quirks};
-use crate::run::{Phrase, Run};
 
 #[doc(hidden)]
 impl Run {

@@ -1,11 +1,8 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
-use crate::Delta;
-use crate::Dialect;
-use crate::MetadataImage;
 use crate::parts::configs::ConfigsImage;
-use crate::parts::topics::TopicImage;
-use crate::parts::topics::TopicsImage;
+use crate::parts::topics::{TopicImage, TopicsImage};
+use crate::{Delta, Dialect, MetadataImage};
 use determinism::deprecated_aliases;
 use records::Uuid;
 use releases::Rules;

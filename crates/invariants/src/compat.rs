@@ -1,12 +1,10 @@
 //! Compatibility with earlier kraftsim releases: old names, and a converter for the wording in stored results.
 
-use crate::Breach;
-use crate::controller_model::Exchange;
-use crate::controller_model::Sessions;
-use crate::controller_model::Verdict;
+use crate::controller_model::{Exchange, Sessions, Verdict};
 use crate::logs::Logs;
 use crate::observation::AdminOutcome;
 use crate::replica_log::ReplicaLog;
+use crate::{Breach, Invariants};
 use determinism::{Time, deprecated_aliases};
 use protocol::controller::ControllerRequest;
 use raft::message::Errors;
@@ -14,7 +12,6 @@ use records::NodeId;
 use std::collections::BTreeSet;
 
 pub use crate::CustomInvariant as OwnInvariant;
-use crate::Invariants;
 use crate::known_failures::Circumstance;
 
 pub mod answers_are_true {

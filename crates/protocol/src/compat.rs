@@ -4,11 +4,9 @@ use crate::controller::ControllerRequest;
 pub use crate::controller::{
     IsrChange as InSync, PartitionState as PartitionStanding, RequestedBrokerState as BrokerWish,
 };
-use crate::message::Errors;
-use crate::message::VoterChangeResponse;
+use crate::message::{Errors, VoterChangeResponse};
 pub use crate::payload::FinalizedFeatures as ToldFeatures;
-use crate::payload::Payload;
-use crate::payload::RequestId;
+use crate::payload::{Payload, RequestId};
 use crate::wire::Api;
 use crate::wire::controller_rpc::ControllerApi;
 use determinism::deprecated_aliases;

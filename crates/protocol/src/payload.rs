@@ -6,14 +6,13 @@ use determinism::Digest;
 use records::NodeId;
 use releases::RaftRules;
 
-use crate::Address;
 #[doc(hidden)]
 pub use crate::compat::ToldFeatures;
 use crate::controller::{
     ControllerRegistration, ControllerRequest, ControllerResponse, RequestError, UpdateFeatures,
 };
 use crate::message::{ApiKey, Errors, Request, Response};
-use crate::message_digest;
+use crate::{Address, message_digest};
 
 /// Identifies a request of one process by its kind and correlation id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,7 +1,6 @@
 //! Aliases for names that earlier kraftsim releases exported.
 
-use crate::BootstrapSource;
-use crate::{Controller, ControllerRng, FatalFault};
+use crate::{BootstrapSource, Controller, ControllerRng, FatalFault};
 use determinism::deprecated_aliases;
 
 pub mod chance {

@@ -1,8 +1,6 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
-use crate::Replica;
-use crate::WaitState;
-use crate::WallClock;
+use crate::{Replica, WaitState, WallClock};
 use determinism::{Time, deprecated_aliases};
 #[doc(hidden)]
 impl WallClock {

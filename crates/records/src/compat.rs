@@ -1,11 +1,9 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
 use crate::DecodeError;
-use crate::feature::FeatureTable;
-use crate::feature::Line;
+use crate::feature::{FeatureTable, Line};
 use crate::metadata::VersionedRecord;
-use crate::wire::Layout;
-use crate::wire::Path;
+use crate::wire::{Layout, Path};
 use determinism::deprecated_aliases;
 #[doc(hidden)]
 impl Line {

@@ -1,40 +1,22 @@
 //! Compatibility with earlier kraftsim releases.
 
-use crate::Sweep;
-use crate::SweepPoint;
-use crate::SweepRun;
-use crate::cluster::Cluster;
-use crate::cluster::ClusterShape;
-use crate::cluster::Supervision;
-use crate::explore::CoverageEvent;
-use crate::explore::ImpossibleSelection;
-use crate::explore::Recipe;
-use crate::explore::RecipeError;
-use crate::explore::Selection;
-use crate::explore::Situation;
-use determinism::{Rng, deprecated_aliases};
-use engine::playback::InputFiles;
-use engine::playback::Options;
-use engine::playback::ScenarioOutcome;
-use engine::run::BugOverrides;
-use engine::run::Run;
+use crate::cluster::{Cluster, ClusterShape, Director, Faults, Supervision};
+use crate::explore::{Comparison, Exploration, SeedOutcome, Situation};
+use crate::explore::{CoverageEvent, ImpossibleSelection, Recipe, RecipeError, Selection};
+use crate::{Failure, Sweep, SweepPoint, SweepRun};
+use determinism::{Rng, Time, deprecated_aliases};
+use engine::playback::{InputFiles, Options, ScenarioOutcome};
+use engine::run::{BugOverrides, Run};
 use invariants::known_failures::KnownFailure;
-use releases::ActiveRule;
-use scenario::Command;
-use scenario::Scenario;
+use releases::{ActiveRule, Release};
 use scenario::action::Declaration;
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use scenario::{Command, Scenario};
+use std::collections::{BTreeMap, BTreeSet};
 
-use determinism::Time;
 pub use engine::run::BugOverrides as Quirks;
 use records::NodeId;
-use releases::Release;
 
-use crate::Failure;
 pub use crate::cluster::FaultTiming as Strikes;
-use crate::cluster::{Director, Faults};
-use crate::explore::{Comparison, Exploration, SeedOutcome};
 
 fn failures(outcome: &SeedOutcome) -> BTreeSet<Failure> {
     outcome.all_violations().map(Failure::of).collect()

@@ -1,7 +1,6 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
-use crate::Diagnosis;
-use crate::Style;
+use crate::{Diagnosis, Style};
 use determinism::deprecated_aliases;
 use disk::tree::SkippedEntry;
 use std::ffi::OsStr;

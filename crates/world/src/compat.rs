@@ -1,26 +1,15 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
-use crate::AdminRequest;
-use crate::AdminResponse;
-use crate::Direction;
-use crate::DiskFault;
-use crate::DnsResult;
-use crate::DownReason;
-use crate::FileView;
-use crate::Machine;
-use crate::Network;
-use crate::SimDisk;
+use crate::{AdminRequest, AdminResponse, Direction, DiskFault, DnsResult, DownReason, FileView};
+use crate::{Machine, Network, PendingMessage, SimDisk, TraceEvent, TraceOptions, World};
 use bytes::Bytes;
-use determinism::Time;
-use determinism::{Rng, deprecated_aliases};
+use determinism::{Rng, Time, deprecated_aliases};
 use disk::Operation;
 use node::{Components, NodeRng};
 use quorum_controller::ControllerRequest;
 use raft::message::Response;
 use records::NodeId;
 use std::sync::Arc;
-
-use crate::{PendingMessage, TraceEvent, TraceOptions, World};
 
 #[doc(hidden)]
 impl World {

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use releases::config::ControllerListenerNames;
-use releases::config::{ListenerMapDuplicates, ZooKeeperServer};
+use releases::config::{ControllerListenerNames, ListenerMapDuplicates, ZooKeeperServer};
 
 use super::error::{abbreviate, invalid_value, reject};
 use super::quorum::unbracketed_host;

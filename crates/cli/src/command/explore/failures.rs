@@ -4,8 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use campaign::{Campaign, DistinctFailure, Runner, Summary, ViolationRecord};
-use engine::describe::counted;
-use engine::describe::shell;
+use engine::describe::{counted, shell};
 use files::format_version;
 use files::limits::MAX_CONFIG_BYTES;
 use files::new_folder::NewFolder;

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::describe::shell;
-use engine::describe::{counted, visible};
+use engine::describe::{counted, shell, visible};
 use engine::judge::{Checks, Status, describe_causes};
 use engine::observer::{ActivationRow, JournalEvent};
 use engine::playback::Mismatch;
