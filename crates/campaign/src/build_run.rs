@@ -11,7 +11,7 @@ use releases::Release;
 use crate::result::{BuildRun, SeedResult, ViolationRecord, to_strings};
 
 impl SeedResult {
-    /// Records the violations of a run with real nodes. Known bugs cannot be disabled in jars to prove a cause, so each
+    /// Records the violations of a run on real Kafka jars. A cause cannot be confirmed there by disabling a known bug, so each
     /// violation gets a signature and likely causes instead.
     pub(crate) fn record_jar_violations(
         &mut self,
@@ -99,7 +99,7 @@ pub(crate) fn distinct(judgement: &Judgement) -> Vec<&Violation> {
 }
 
 #[test]
-fn a_periodic_violation_precedes_the_violations_of_its_period() {
+fn a_periodically_checked_violation_is_ordered_by_earliest_onset() {
     use invariants::{Breach, Invariants, StrictProperty};
 
     for (millis, first) in [(4_500, "DUR-3"), (3_500, "LIVE-1")] {

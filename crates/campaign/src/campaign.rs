@@ -267,7 +267,7 @@ impl Campaign {
         result
     }
 
-    /// The hash of a seed, without the search for its causes.
+    /// Runs a seed and returns the hash of the run, without attributing failures to known bugs.
     pub(crate) fn hash_of(&self, seed: u64) -> u64 {
         match &self.kind {
             Kind::Faults(slots) => slot_of(slots, seed).exploration.run_seed(seed).hash,

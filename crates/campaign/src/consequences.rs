@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_is_a_consequence_until_it_occurs_first() {
+    fn a_failure_gets_its_own_group_if_it_comes_first_in_any_seed() {
         let chain = &["DUR-3", "LDR-1", "LOG-1", "EXIT-1"][..];
         assert_eq!(groups(&[&["DUR-3"], chain]), [["DUR-3", "LOG-1"]]);
         for seeds in [[chain, &["LOG-1"]], [&["LOG-1"], chain]] {

@@ -273,7 +273,7 @@ pub struct PathResult {
 pub enum PathEvent {
     FaultFired,
     FaultUnfired,
-    /// The path has hit this known bug or finding, which was not injected.
+    /// The upgrade path hit this known Kafka problem, which exists in the release and was not injected.
     Hazard(String),
     /// The stored form of [`Self::rollback`].
     Rollback(String, Option<String>),
@@ -282,7 +282,7 @@ pub enum PathEvent {
 }
 
 impl PathEvent {
-    /// A rollback from this stage, with its outcome; `None` if Kafka supports none.
+    /// Creates the event for a rollback from `stage`. `outcome` is `None` if Kafka does not support that rollback.
     pub fn rollback(stage: Stage, outcome: Option<upgrade::Outcome>) -> Self {
         PathEvent::Rollback(
             stage.name().to_owned(),

@@ -20,7 +20,7 @@ const MAX_LISTED: usize = 10;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Summary {
-    /// The hashes of consecutive seeds, by the first seed. All are kept, because their digest depends on their order.
+    /// The run hashes of each seed range, keyed by its first seed. All are kept, because the digest is order-dependent.
     hashes: BTreeMap<u64, Vec<u64>>,
     /// How many seeds [failed](SeedResult::has_failed).
     pub failed: u64,

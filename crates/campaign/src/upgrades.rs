@@ -130,7 +130,7 @@ impl Upgrades {
                     PathEvent::FaultUnfired
                 }
             }));
-            // An invariant that is violated already cannot report again, so a later rollback proves nothing by passing.
+            // Each invariant reports only its first violation, so do not count a rollback that passes after an earlier failure.
             if all_passed || report.outcome != Outcome::Passed {
                 let rollback = |stage| PathEvent::rollback(stage, Some(report.outcome));
                 events.extend(report.rolls_back.map(rollback));

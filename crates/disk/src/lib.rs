@@ -234,7 +234,7 @@ pub trait Disk {
     fn sync(&mut self, path: &str) -> Result<()>;
     /// Renames a file within one file system, and replaces an existing file at `to` (atomically).
     fn rename(&mut self, from: &str, to: &str) -> Result<()>;
-    /// Makes the names in a directory durable.
+    /// Makes the entries of a directory durable (fsync on the directory).
     fn sync_dir(&mut self, dir: &str) -> Result<()>;
     /// Truncates a file to `size` bytes; `size` must not be above the current size.
     fn truncate(&mut self, path: &str, size: u64) -> Result<()>;

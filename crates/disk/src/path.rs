@@ -11,7 +11,7 @@ pub use crate::compat::{MOST_NAME_BYTES, MOST_PATH_BYTES, Misplaced};
 
 /// Maximum length of an untrusted path, in bytes. It is the same as in Linux.
 pub const MAX_PATH_BYTES: usize = 4096;
-/// Maximum length of a name in an untrusted path, in bytes. It is the same as in Linux.
+/// The maximum length of one component of an untrusted path, in bytes (Linux's `NAME_MAX`).
 pub const MAX_NAME_BYTES: usize = 255;
 
 /// Why an untrusted name cannot be joined to a directory.
@@ -122,7 +122,7 @@ pub fn parent(path: &str) -> &str {
     }
 }
 
-/// The last name of a path.
+/// The last component of a path.
 pub fn file_name(path: &str) -> &str {
     path.trim_end_matches('/')
         .rsplit('/')

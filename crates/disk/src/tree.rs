@@ -22,7 +22,7 @@ pub use self::{ReadPolicy as Want, SkippedEntry as NotRead, TreeContents as Read
 pub const MAX_ENTRIES: usize = 1_000_000;
 /// Maximum size of all files together in memory: 12 GiB. Five nodes with a full segment and several large checkpoints fit.
 pub const MAX_BYTES: u64 = 12 << 30;
-/// Maximum number of names in a path below the directory.
+/// The maximum number of components in a path, relative to the directory that is being read.
 pub const MAX_DEPTH: usize = 32;
 
 /// The remaining limits of one command. All directory walks of the command share the budget.

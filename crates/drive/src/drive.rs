@@ -266,7 +266,7 @@ impl Drive {
     }
 
     pub(super) fn advance(&mut self, ms: i64) -> Result<(), CommandRefusal> {
-        // Timers add their timeouts to the time of the clock, so the clock needs a maximum.
+        // Cap the clock, so that adding a timeout to the current time cannot overflow.
         const MAX_CLOCK_MS: u64 = 1 << 62;
         let message = || format!("the clock shows {} and cannot move by {ms} ms", self.now_ms);
         let now_ms = self.now_ms.checked_add(ms);

@@ -196,7 +196,7 @@ impl Drive {
         }
         match payload {
             MessagePayload::Request(Request::ApiVersions) => {
-                // The server that contains the replica responds to this request.
+                // In Kafka, the server layer answers this request, not the Raft client.
                 let Some(process) = self.process(to) else {
                     return Ok(CommandResult::Lost);
                 };

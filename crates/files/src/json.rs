@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_shown_on_demand_only() {
+    fn scram_keys_are_redacted_unless_secrets_are_requested() {
         let credential = UserScramCredentialRecord {
             name: "alice".to_owned(),
             stored_key: Bytes::from_static(b"key"),

@@ -109,7 +109,7 @@ pub fn check_different(targets: &[(&str, &Option<PathBuf>)]) -> Result<(), Diagn
     for (option, path) in targets {
         let Some(path) = path else { continue };
         let path = std::path::absolute(path).unwrap_or_else(|_| path.clone());
-        // The components leave out a slash at the end.
+        // Rebuilding the path from its components removes any trailing slash.
         let path: PathBuf = path.components().collect();
         if let Some(other) = options_by_path.insert(path.clone(), option) {
             return Err(

@@ -55,7 +55,7 @@ fn target(path: &Path) -> io::Result<(PathBuf, Option<File>)> {
     };
     let old = OpenOptions::new().write(true).open(&path)?;
     if old.metadata()?.permissions().readonly() {
-        // Root could open the file anyway.
+        // Check the mode explicitly, because root can open a read-only file for writing.
         let kind = io::ErrorKind::PermissionDenied;
         return Err(io::Error::new(kind, "it is read-only"));
     }

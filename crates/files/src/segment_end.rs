@@ -103,7 +103,7 @@ pub(crate) fn scan_stream(
         }
         let mut crc = Crc32cWriter::new_with_seed(io::sink(), crc32c(&header[ATTRIBUTES_AT..]));
         io::copy(&mut input.take(size - HEADER_BYTES as u64), &mut crc)?;
-        // Kafka truncates such a batch after a crash, but serves it after a clean shutdown, so the log has no single end.
+        // Kafka truncates a batch with a bad CRC after a crash, but not after a clean shutdown, so the end offset is ambiguous.
         if crc.crc32c() != (&header[CRC_AT..]).get_u32() {
             return Err(UnreadableReason::WrongChecksum);
         }

@@ -128,7 +128,7 @@ impl Symptom {
         SYMPTOMS
     }
 
-    /// The first of its names that a text contains as whole words. An exception does not count in a line with the message of
+    /// The first of `self.names` that `text` contains as whole words. An exception name is ignored in a line with the message of
     /// another symptom, because Kafka uses one exception for unrelated causes.
     pub fn name_in(&self, text: &str) -> Option<&'static str> {
         let has_other_message = |line: &str| {

@@ -48,7 +48,7 @@ macro_rules! checkers {
                 vec![$((&self.$name.checker, <$kind>::INPUT, self.$name.coverage),)*]
             }
 
-            /// Passes an observation to every checker. Static dispatch lets the compiler remove the calls that ignore it.
+            /// Passes an observation to every checker. Static dispatch lets the compiler omit the checkers that ignore it.
             pub(crate) fn observe(&mut self, logs: &Logs, observation: &Observation<'_>, report: &mut dyn FnMut(Definition, Breach)) {
                 $(if let Err(breach) = self.$name.check(logs, observation.node, &observation.what) {
                     report(definition(&self.$name.checker), breach);

@@ -230,7 +230,7 @@ impl Invariants {
             .collect()
     }
 
-    /// Records a comparison that was made outside its checker.
+    /// Marks a check as exercised when its comparison runs outside this crate.
     #[doc(hidden)]
     #[inline]
     pub fn record_comparison(&mut self, comparison: Comparison) {

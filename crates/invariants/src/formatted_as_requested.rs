@@ -67,7 +67,7 @@ mod tests {
     use crate::testing::{Harness, metadata_version, voters_record};
 
     #[test]
-    fn a_voter_or_a_level_is_missing() {
+    fn a_missing_voter_or_wrong_feature_level_is_a_violation() {
         let observe = |written: &[i32], level: i16| {
             let disk = FormattedDisk {
                 given_voters: &[NodeId(1), NodeId(2)],

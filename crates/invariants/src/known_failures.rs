@@ -111,7 +111,7 @@ const WRONG_VOTERS: &[Symptom] = &[
     SnapshotWithoutVoters,
     NoMajority,
     VoterChangePending,
-    // The same control records carry kraft.version.
+    // kraft.version is stored in control records together with the voter set, so it can be wrong too.
     FeatureChangePending,
 ];
 

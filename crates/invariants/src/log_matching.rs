@@ -206,7 +206,7 @@ mod tests {
     use crate::testing::{Harness, data, metadata_version, no_op};
 
     #[test]
-    fn logs_that_diverge_and_then_match() {
+    fn equal_batches_with_different_prefixes_are_a_violation() {
         let mut harness = Harness::<LogMatching>::default();
         let (ours, theirs) = (data(0, 1, &[no_op()]), data(0, 1, &[metadata_version(7)]));
         let later = data(1, 2, &[no_op()]);

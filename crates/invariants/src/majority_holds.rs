@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn a_minority_is_not_enough() {
+    fn committing_without_a_majority_is_a_violation() {
         let mut harness = Harness::<MajorityHolds>::default();
         let batch = data(0, 1, &[no_op()]);
         let ids = [NodeId(1), NodeId(2), NodeId(3)];

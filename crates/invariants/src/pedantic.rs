@@ -54,12 +54,12 @@ impl PedanticChecks {
                     let epoch = node.epoch();
                     report(PROMPTNESS.definition(), Err(Breach::FetchWaits { epoch }));
                 }
-                if let Some(breach) = process.find_factor_mismatch(node.image()) {
+                if let Some(breach) = process.find_replication_factor_mismatch(node.image()) {
                     report(StrictProperty::EffectsMatch.definition(), Err(breach));
                 }
             }
             Inspection::RaftRequest { node, .. } => {
-                if let Some(result) = process.check_handover(node) {
+                if let Some(result) = process.check_pre_vote_after_resignation(node) {
                     report(PROMPTNESS.definition(), result);
                 }
             }
@@ -88,7 +88,10 @@ impl Process {
     }
 
     /// Checks that a follower of a resigned leader grants a pre-vote to an up-to-date candidate. Returns `None` for any other request.
-    fn check_handover(&mut self, node: NodeView<'_>) -> Option<Result<(), Breach>> {
+    fn check_pre_vote_after_resignation(
+        &mut self,
+        node: NodeView<'_>,
+    ) -> Option<Result<(), Breach>> {
         let (request, epoch) = (node.handled_request()?, node.epoch());
         if (request.error, request.epoch, node.role())
             != (Some(Errors::NONE), Some(epoch), Role::Follower)
@@ -110,7 +113,7 @@ impl Process {
     }
 
     /// Finds a newly added partition whose replication factor differs from that of partition 0, unless either has changed since.
-    fn find_factor_mismatch(&mut self, image: &MetadataImage) -> Option<Breach> {
+    fn find_replication_factor_mismatch(&mut self, image: &MetadataImage) -> Option<Breach> {
         if self.image.hash() == image.hash() {
             return None;
         }

@@ -28,7 +28,7 @@ pub struct Remarks {
     pub process_exits: Vec<ProcessExit>,
     /// The error of the JVM driver of a real Kafka node, if it failed. All other results of the run are then invalid.
     pub driver_failure: Option<String>,
-    /// The first and the last moment of each circumstance of the whole cluster.
+    /// The start and end time of each cluster-wide precondition of a known failure.
     periods: BTreeMap<Circumstance, (Time, Time)>,
 }
 

@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn features_of_a_committed_prefix_or_none() {
+    fn reported_features_must_be_empty_or_match_a_committed_prefix() {
         assert_eq!(check_report(None, None), Ok(()));
         assert_eq!(check_report(Some(0), Some(20)), Ok(()));
         assert_eq!(check_report(Some(2), Some(20)), Ok(()));

@@ -139,7 +139,7 @@ impl Reports {
 /// Whether the run hashes of kraftsim 0.1.2 leave out such an exit.
 fn is_unhashed(exit: &Exit) -> bool {
     is_unhashed_exit(exit.reason, &exit.circumstances)
-        // Election and content damage are exempt, because on a hashed node they can only come from an ignored fsync.
+        // Exits after election or content damage stay in the hash: on hashed nodes, only an ignored fsync causes such damage.
         || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
         || exit.reason == ExitReason::BrokerRegistration
         || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)

@@ -189,7 +189,7 @@ impl<'a> Parser<'a> {
             }
             // These opcodes refer to a constant, a field, a method or a class.
             19 | 20 | 178..=187 | 189 | 192 | 193 | 197 => self.reference()?,
-            // The padding, and the default target.
+            // Consume the switch instruction's alignment padding and its default jump offset.
             TABLE_SWITCH | LOOKUP_SWITCH => _ = self.hash_bytes(7 - offset % 4)?,
             _ => {}
         }

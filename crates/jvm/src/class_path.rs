@@ -110,7 +110,7 @@ fn expand(part: &Path) -> Result<Vec<Entry>, DriverError> {
     if part.as_os_str().is_empty() {
         return Err(DriverError("the class path has an empty entry".to_owned()));
     }
-    // A shell expands `~` only at the start of a word.
+    // Expand `~` here, because a shell does not expand it in the middle of a class path argument.
     let path = match (part.strip_prefix("~"), std::env::home_dir()) {
         (Ok(rest), Some(home)) if !part.exists() => home.join(rest),
         _ => std::path::absolute(part).map_err(|error| read_error(part, &error))?,

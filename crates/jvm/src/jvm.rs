@@ -130,7 +130,7 @@ impl Jvm {
         let size = u32::try_from(frame.len()).map_err(io::Error::other)?;
         self.commands
             .write_all(&[&size.to_be_bytes(), frame].concat())?;
-        // Text, such as the report of a crash, would read as a size of at least 512 MiB.
+        // Detect stray text, such as a crash report. Parsed as a length prefix, text gives at least 512 MiB.
         if self
             .replies
             .fill_buf()

@@ -90,7 +90,7 @@ impl Jars {
 
 impl Drop for Jars {
     fn drop(&mut self) {
-        // A copy of the release would otherwise start a JVM that is never stopped.
+        // Mark the driver as failed, so that a surviving `Release` value cannot start a JVM that is never stopped.
         self.driver
             .fail(DriverError("their `Jars` value was dropped".to_owned()));
         self.driver.shut_down();

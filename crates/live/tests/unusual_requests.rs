@@ -332,7 +332,7 @@ fn find_differences(server: Server, count: usize) -> BTreeMap<String, String> {
         .iter()
         .find(|line| line["name"] == "DescribeCluster: version 2")
         .unwrap();
-    // After the port of the only node come its rack, whether it is fenced, the authorized operations, and two lists of tags.
+    // Locate the port from the end: only the rack, fenced flag, authorized operations and two tagged-field sections follow it.
     let describe_cluster = decode_hex(&describe_cluster["response"]).unwrap();
     let port = i32::from_be_bytes(
         *describe_cluster[describe_cluster.len() - 12..]

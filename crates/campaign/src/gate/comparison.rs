@@ -11,7 +11,7 @@ use releases::Release;
 
 use super::cache::Cache;
 use super::decision::{Evidence, ratio};
-use super::probe::{Probe, Translation};
+use super::probe::{ReleaseMapping, Reproducer};
 use super::tally::tally;
 use crate::build_run::distinct;
 use crate::campaign::Campaign;
@@ -159,9 +159,9 @@ impl Gate {
         let probe = LazyCell::new(|| {
             let event_budget =
                 SHRINK_BUDGET_EVENTS[usize::from(is_known || failure.baseline_seeds > 0)];
-            Probe::from_seed(
+            Reproducer::from_seed(
                 campaigns,
-                &self.translation(build),
+                &self.release_mapping(build),
                 (failure.example_seed, &failure.signature),
                 (event_budget, &|| has_used_percent(20)),
             )
@@ -203,9 +203,9 @@ impl Gate {
         };
     }
 
-    fn translation(&self, from: usize) -> Translation {
+    fn release_mapping(&self, from: usize) -> ReleaseMapping {
         let replacements = self.replacements.iter();
-        Translation {
+        ReleaseMapping {
             releases: replacements
                 .clone()
                 .map(|pair| (pair.releases[from], pair.releases[1 - from]))

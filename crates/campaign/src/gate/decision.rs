@@ -54,7 +54,7 @@ impl Evidence {
             return (Change::Shared, attempts);
         }
         let is_new = !self.is_known && !is_on_both;
-        // The first failing seed prompted the test, so it does not count as evidence.
+        // Exclude the first failing seed to avoid selection bias: that seed is the reason why this failure is tested.
         let prior = (2.0 * p_seeds).min(1.0) * if is_new { p_divergence } else { 1.0 };
         let mut is_explained = false;
         while attempts.runs < MAX_ROUNDS

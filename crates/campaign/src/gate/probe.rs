@@ -15,7 +15,7 @@ use search::{InputFiles, shrink_until};
 use crate::campaign::Campaign;
 
 /// A reproducer for a failure. Each array is `[suspected build, other build]`.
-pub(super) enum Probe<'a> {
+pub(super) enum Reproducer<'a> {
     /// The explorations, the seed, and its shrunk scenario. The scenario is `None` if it cannot run on both builds, or is valid
     /// only under the original schedule.
     Faults([&'a Exploration; 2], u64, Option<[Scenario; 2]>),
@@ -24,17 +24,17 @@ pub(super) enum Probe<'a> {
 }
 
 /// Maps the releases of the suspected build to those of the other build.
-pub(super) struct Translation {
+pub(super) struct ReleaseMapping {
     pub(super) releases: Vec<(Release, Release)>,
     /// The scenario's release names, mapped to the jars of the other build.
     pub(super) bindings: Vec<Release>,
 }
 
-impl<'a> Probe<'a> {
+impl<'a> Reproducer<'a> {
     /// Shrinks the failure of a seed for about `event_budget` events.
     pub(super) fn from_seed(
         [suspected, other]: [&'a Campaign; 2],
-        translation: &Translation,
+        release_mapping: &ReleaseMapping,
         (seed, target): (u64, &str),
         (event_budget, should_stop): (u64, &(dyn Fn() -> bool + Sync)),
     ) -> Option<Self> {
@@ -48,8 +48,11 @@ impl<'a> Probe<'a> {
                     should_stop,
                 )
                 .path;
-            let translated = path.on_releases(&translation.releases);
-            return Some(Probe::Path(checker, Box::new([Some(path), translated])));
+            let translated = path.on_releases(&release_mapping.releases);
+            return Some(Reproducer::Path(
+                checker,
+                Box::new([Some(path), translated]),
+            ));
         }
         let explorations = [suspected.exploration(seed)?, other.exploration(seed)?];
         let outcome = explorations[0].run_seed(seed);
@@ -75,7 +78,7 @@ impl<'a> Probe<'a> {
             .scenario;
             let translated = scenario::parse(&shrunk.to_string())
                 .ok()?
-                .with_jars(&translation.bindings);
+                .with_jars(&release_mapping.bindings);
             // Every run with a real node records this skip.
             let ran_real_node = run_scenario(&translated)?
                 .checks()
@@ -83,16 +86,16 @@ impl<'a> Probe<'a> {
                 .any(|skip| skip == Skip::RealNode);
             ran_real_node.then_some([shrunk, translated])
         });
-        Some(Probe::Faults(explorations, seed, scenarios))
+        Some(Reproducer::Faults(explorations, seed, scenarios))
     }
 
     /// Runs one schedule; `None` if this build cannot run the reproducer.
     pub(super) fn run(&self, build: usize, schedule: u64) -> Option<Judgement> {
         match self {
-            Probe::Faults(_, _, Some(scenarios)) => {
+            Reproducer::Faults(_, _, Some(scenarios)) => {
                 run_scenario(&scenarios[build].with_schedule(schedule))
             }
-            Probe::Faults(explorations, seed, None) => {
+            Reproducer::Faults(explorations, seed, None) => {
                 let outcome = explorations[build].run_with_schedule(*seed, schedule);
                 Some(Judgement::of(
                     &outcome.violations,
@@ -100,7 +103,7 @@ impl<'a> Probe<'a> {
                     engine::judge::Policy::for_random_runs(AcceptedBugs::Standard),
                 ))
             }
-            Probe::Path(checker, paths) => {
+            Reproducer::Path(checker, paths) => {
                 let mut path = paths[build].clone()?;
                 path.seed = path.seed.wrapping_add(schedule << 32);
                 Some(checker.verdict(&path).ok()?.judgement)

@@ -43,7 +43,7 @@ fn decide_new(seeds: [u64; 3], diverged: f64, round: Option<[bool; 2]>) -> Chang
 }
 
 #[test]
-fn a_failure_of_both_builds_is_rarely_called_introduced() {
+fn a_failure_on_both_builds_is_rarely_classified_as_a_regression() {
     for rate in [2, 10, 40, 200] {
         for reproduction_rate in [0, 50, 300, 900] {
             let [known, new] = [true, false]
@@ -73,7 +73,7 @@ fn an_unreproduced_failure_is_undecided_unless_few_runs_diverge() {
 }
 
 #[test]
-fn a_suspicious_rate_without_a_search_is_undecided() {
+fn a_higher_failure_rate_is_undecided_without_reproduction_runs() {
     let decide = |seeds| decide_new(seeds, 1.0, None);
     assert_eq!(
         [[4, 0, 1], [2, 1, 1]].map(decide),
@@ -131,7 +131,7 @@ fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
 }
 
 #[test]
-fn a_likely_cause_excuses_an_undecided_failure_only_with_evidence() {
+fn a_likely_known_cause_rules_out_a_regression_only_with_evidence() {
     let mut violations = run("abc").violations;
     for violation in &mut violations[1..] {
         violation.likely_causes = vec!["MISSING-EPOCHS".to_owned()];

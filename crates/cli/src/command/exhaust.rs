@@ -273,7 +273,7 @@ fn write(
     )
 }
 
-/// Searches the paths without faults, then those with one, and so on.
+/// Searches by iterative deepening: first the run without faults, then all runs with one fault, and so on.
 fn search_by_depth(
     args: &ExhaustArgs,
     search: &ExhaustiveSearch,

@@ -16,7 +16,7 @@ use releases::{Release, RuleChange};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use self::cells::Matrix;
-use self::real_cells::RealCells;
+use self::real_cells::JarCellChecks;
 use super::outcomes;
 use crate::builds::{self, Builds};
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -67,7 +67,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     }
     outcomes::warn_unused_rules(console, &unused_rules(&matrix), "every cell is")?;
     builds.print_notes(console)?;
-    let real_cells = RealCells::new(&matrix);
+    let real_cells = JarCellChecks::new(&matrix);
     match args.output.format() {
         _ if args.csv => table::csv(&matrix, console.out)?,
         OutputFormat::Json => {

@@ -82,7 +82,7 @@ pub struct ShrinkArgs {
     pub output: OutputArgs,
 }
 
-/// The result for a violation or for a failed expectation, as it is printed.
+/// The printable result of shrinking a scenario that violates an invariant or fails an expectation.
 struct ShrinkResult {
     /// The scenario text, preceded by a comment that names the failure.
     text: String,

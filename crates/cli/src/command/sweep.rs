@@ -280,7 +280,7 @@ fn write(
 }
 
 fn file_text(heading: &str, scenario: &Scenario, sweep: &Sweep<'_>) -> String {
-    // A conversion would run the text on the model, and record its output instead of that of the jars.
+    // Converting the scenario's version would rerun it on the model, and record the model's output instead of Kafka's.
     if scenario.has_jars() {
         let commands = without_title_and_output(&scenario.with_only_requests_checked().to_string());
         return scenario::with_version_line(&format!("{heading}{commands}"));

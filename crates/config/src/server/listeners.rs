@@ -36,7 +36,7 @@ impl Listener {
 /// The security protocol of each listener name.
 pub(super) type Protocols = BTreeMap<String, &'static str>;
 
-/// Whether two listeners in a list can use the same port.
+/// Whether two listeners in the same list are allowed to share a port.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ports {
     Distinct,

@@ -1,4 +1,4 @@
-//! Parts of Java 17 that behave in the same way in every run and have visible effects on Kafka's messages and
+//! Reimplements the deterministic Java 17 behaviour that affects the content of Kafka's messages and
 //! records: hash codes, the iteration order of hash tables and immutable sets, and the numbers of `java.util.Random`.
 //!
 //! `tests/java_orders.rs` compares them with orders that were recorded from a real JVM.

@@ -201,7 +201,7 @@ fn special_files_are_reported_and_links_are_followed() {
     ]) {
         assert!(actual.starts_with(reason), "{actual}");
     }
-    // A loop of links ends at a limit.
+    // Traversal of a symlink cycle stops when it exceeds a limit.
     let (_, skipped) = read_all(&mut StdDisk::new(), root);
     assert!(
         skipped

@@ -71,7 +71,7 @@ pub(crate) struct FailedLine {
     pub(crate) requirement: Option<UnmetRequirement>,
 }
 
-/// A command that was refused or had no effect, or that was not refused although it had to be.
+/// A command that was rejected or had no effect, or that was expected to be rejected and was not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct UnmetRequirement {
     pub(crate) expects_refusal: bool,

@@ -129,7 +129,7 @@ impl Policy {
         }
     }
 
-    /// The policy of `explore`. A generated command need not have an effect, and cannot expect an exit that EXIT-1 permits.
+    /// The policy of `explore`. Generated commands may have no effect, and only exits that violate EXIT-1 fail the run.
     pub fn for_random_runs(accepted: AcceptedBugs) -> Self {
         Policy {
             exits: Exits::Violations,

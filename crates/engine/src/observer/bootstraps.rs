@@ -136,7 +136,7 @@ impl Bootstraps {
         }
     }
 
-    /// Forgets the format of a node that received a disk which was not formatted in this run.
+    /// Discards a node's formatted bootstrap records, after the node received a disk that was not formatted in this run.
     pub(crate) fn forget(&mut self, node: NodeId) {
         self.formatted.remove(&node);
     }
@@ -176,7 +176,7 @@ impl Bootstraps {
             .or_insert_with(|| read_records().unwrap_or_default().into());
     }
 
-    /// Whether all controllers were formatted with the same levels and users, in which case none may be lost.
+    /// Whether all controllers were formatted with the same feature levels and SCRAM users, which bootstrap must then preserve.
     pub(super) fn is_uniform(&self) -> bool {
         let formats = self.formatted.values().map(|records| items(records));
         formats.collect::<BTreeSet<_>>().len() == 1

@@ -171,7 +171,7 @@ impl MachineObserver<'_> {
             .collect()
     }
 
-    /// The preconditions of known exits that hold for this process.
+    /// The preconditions of known Kafka process-exit bugs that currently hold for this process.
     fn circumstances(&self, state: &mut MachineState, levels: &[Levels]) -> BTreeSet<Circumstance> {
         let (machine, history) = (self.machine, &self.results.history);
         let (replica, rules) = (machine.last_process(), machine.started_rules());
@@ -193,7 +193,7 @@ impl MachineObserver<'_> {
         let has_leader_outside = history.last_led.iter().any(|(leader, (epoch, _))| {
             *leader != self.id && Some(*epoch) >= state.epoch && !is_voter(leader)
         });
-        // A leader uses a new voter set before it is in its files.
+        // A leader uses a new voter set before writing that set to disk.
         let is_removed = |id: &NodeId| {
             history.voters.contains(id)
                 && replica.is_some_and(|node| node.voters().voter(*id).is_none())
@@ -246,7 +246,7 @@ impl MachineObserver<'_> {
             .collect()
     }
 
-    /// Records the circumstances that begin when a process starts.
+    /// Records the preconditions of known bugs that become true when a process starts.
     pub(super) fn track_start(&mut self) {
         let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
         if self.machine.has_lost_unsynced_tail() {

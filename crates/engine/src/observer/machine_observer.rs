@@ -228,7 +228,7 @@ impl MachineObserver<'_> {
 
     fn observe_quorum_state(&mut self, state: &mut MachineState) {
         let path = path::join(self.machine.partition_dir(), quorum_state::FILE_NAME);
-        // No message can depend on a file whose name or content is not durable yet: see DUR-1.
+        // Read only the durable file: a node must sync its election state before acting on it (invariant DUR-1).
         let Some(file) = self.machine.disk().peek_durable(&path) else {
             return;
         };

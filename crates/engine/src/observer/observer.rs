@@ -68,7 +68,7 @@ impl Observer {
         }
     }
 
-    /// Records a precondition of known failures for this moment only.
+    /// Records that a precondition of a known Kafka failure holds at the instant `now`, rather than over an interval.
     pub(crate) fn record_circumstance(
         &mut self,
         now: Time,
@@ -360,7 +360,7 @@ impl Observer {
         observer.observe_process(state);
     }
 
-    pub(crate) fn report_breach(&mut self, now: Time, id: &str, breach: Breach) {
-        self.results.report_breach(now, id, breach);
+    pub(crate) fn report_liveness_violation(&mut self, now: Time, id: &str, breach: Breach) {
+        self.results.report_liveness_violation(now, id, breach);
     }
 }

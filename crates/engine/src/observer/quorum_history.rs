@@ -13,7 +13,7 @@ pub(super) struct QuorumHistory {
     pub(super) first_line: Option<records::feature::Line>,
     /// Every node that has ever been in a voter set.
     pub(super) voters: BTreeSet<NodeId>,
-    /// The voters that an upgrade of kraft.version has recorded with the id of a lost directory, until they are removed.
+    /// The current voters that a kraft.version upgrade recorded with a directory id that no longer matches their disk.
     pub(super) lost_voters: Vec<ReplicaKey>,
     /// The last time at which the quorum was unavailable to each broker.
     pub(super) outages: BTreeMap<NodeId, Time>,

@@ -128,7 +128,7 @@ impl Results {
         self.record_data(now, violation.node, event, data);
     }
 
-    pub(super) fn report_breach(&mut self, now: Time, id: &str, breach: Breach) {
+    pub(super) fn report_liveness_violation(&mut self, now: Time, id: &str, breach: Breach) {
         let is_new = self.invariants.report_liveness(now, id, breach);
         self.record_violations(now, usize::from(is_new));
     }

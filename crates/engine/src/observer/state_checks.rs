@@ -72,7 +72,7 @@ impl MachineObserver<'_> {
         if unchanged.is_some_and(|leading| now < leading.next_check) {
             return;
         }
-        // Kafka's leader counts fetches from before and after a pause together, so measure from the resume.
+        // Kafka's check-quorum can combine fetches from before and after a process pause, so measure from the end of the pause.
         let since = unchanged.map_or(now, |leading| leading.since.max(machine.resumed_at()));
         state.checked.leading = Some(LeaderState {
             epoch,

@@ -37,7 +37,7 @@ fn on_release(release: Release) -> Options {
 }
 
 #[test]
-fn never_is_checked_from_its_own_line_on() {
+fn a_never_assertion_takes_effect_at_its_own_line() {
     assert_failures("never active; crash all; run 1s", &[1]);
     assert_failures("crash all; never active; run 1s", &[]);
 }
@@ -64,7 +64,7 @@ fn an_unknown_condition_does_not_pass() {
 }
 
 #[test]
-fn working_waits_for_the_activation() {
+fn the_working_condition_implies_an_active_controller() {
     assert_failures(
         "crash leader; run until working within 20s; expect active",
         &[],
@@ -86,7 +86,7 @@ fn commands_without_effect_fail_and_in_version_1_warn() {
 }
 
 #[test]
-fn a_declaration_must_be_read_before_it_is_replaced() {
+fn a_setting_overridden_before_any_node_reads_it_fails() {
     let idle = "metadata.max.idle.interval.ms";
     assert_failures("with KAFKA-19192; without KAFKA-19192; restart 2", &[1]);
     assert_failures(
@@ -130,7 +130,7 @@ fn try_allows_anything_and_refused_demands_a_refusal() {
 }
 
 #[test]
-fn an_expectation_excuses_only_the_refusal_that_it_is_about() {
+fn an_assertion_permits_only_the_matching_rejection() {
     let refused = "delete-topic a; delete-topic b; run 1s";
     assert_failures(&format!("{refused}; expect answered"), &[1, 2]);
     assert_failures(&format!("{refused}; expect no response NONE"), &[1, 2]);

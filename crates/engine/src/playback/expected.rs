@@ -11,7 +11,7 @@ use super::trial_end::TrialEnd;
 use crate::run::Run;
 
 impl ScenarioAgent {
-    /// Expects the exits that a satisfied condition refers to.
+    /// Marks the process exits that a satisfied condition refers to as expected, so that they do not fail the run.
     pub(super) fn expect_exits(&mut self, run: &Run, condition: &Condition) {
         for clause in &condition.clauses {
             if let (Polarity::Holds, Fact::Exited(nodes, text)) =

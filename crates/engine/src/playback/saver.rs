@@ -21,7 +21,7 @@ pub struct Stop {
     pub entries: Range<usize>,
     /// The number of events and actions so far, as the `after step` command counts them.
     pub step: u64,
-    /// Number of turns of the loop before the state after this stop.
+    /// The number of event loop iterations up to and including this stop.
     pub(super) turns: u64,
 }
 
@@ -111,12 +111,12 @@ impl<S: Clone> StateSaver<S> {
             is_turn,
         });
         if is_turn {
-            self.thin_out();
+            self.downsample_states();
         }
     }
 
     /// Bounds the memory of a long run.
-    fn thin_out(&mut self) {
+    fn downsample_states(&mut self) {
         if self.saved.iter().filter(|saved| saved.is_turn).count() <= MAX_TURN_STATES {
             return;
         }

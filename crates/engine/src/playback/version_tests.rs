@@ -169,7 +169,7 @@ fn the_leader_is_compared_with_the_marked_one() {
 }
 
 #[test]
-fn records_warns_if_retention_can_have_changed_its_value() {
+fn the_records_condition_warns_if_retention_may_affect_the_count() {
     let line = "expect records UserScramCredentialRecord 0";
     let commands = format!(
         "controllers 1;set metadata.log.max.record.bytes.between.snapshots 2000;set metadata.log.segment.ms 10000;\
@@ -192,7 +192,7 @@ fn the_disk_of_a_dead_node_bounds_its_committed_records() {
 }
 
 #[test]
-fn exited_suggests_down_after_an_injected_crash() {
+fn a_failed_exited_condition_suggests_using_down_after_an_injected_crash() {
     let failures = outcome(&text(2, &format!("{VOTERS};kill 1;expect exited 1"))).failures;
     assert!(failures[0].message.contains("`down`"), "{failures:?}");
 }

@@ -81,7 +81,7 @@ impl Run {
         self.registered.reschedule();
     }
 
-    /// Runs the broker that is due first.
+    /// Polls the lightweight broker with the earliest deadline.
     pub(super) fn poll_registered_broker(&mut self) {
         let (now, leader) = (self.now(), self.leader());
         let RegisteredBrokers {

@@ -81,8 +81,10 @@ impl DeclaredSettings {
             self.read_properties(spec, id, release);
             let down = world.machine(id).and_then(world::Machine::down_reason);
             match down {
-                None | Some(DownReason::Refused(_)) => self.read_bugs(release, differs_for_process),
-                _ => self.read_bugs(release, differs_for_tool),
+                None | Some(DownReason::Refused(_)) => {
+                    self.mark_effective_bug_overrides(release, differs_for_process)
+                }
+                _ => self.mark_effective_bug_overrides(release, differs_for_storage_tool),
             }
         }
     }
@@ -105,7 +107,11 @@ impl DeclaredSettings {
 
     /// Marks the `with` and `without` lines that change this release's rules. Options such as `--without` are ignored
     /// here, because they deliberately override those lines.
-    fn read_bugs(&mut self, release: Release, differs: fn(&Rules, &Rules) -> bool) {
+    fn mark_effective_bug_overrides(
+        &mut self,
+        release: Release,
+        differs: fn(&Rules, &Rules) -> bool,
+    ) {
         let mut rules = None;
         for line in self.lines.iter_mut().filter(|line| line.is_about_bug()) {
             let before = rules.get_or_insert_with(|| release.rules());
@@ -144,7 +150,7 @@ fn differs_for_process(before: &Rules, after: &Rules) -> bool {
     before.mutants != after.mutants || before.rows() != after.rows()
 }
 
-fn differs_for_tool(before: &Rules, after: &Rules) -> bool {
+fn differs_for_storage_tool(before: &Rules, after: &Rules) -> bool {
     let mut rows = before.rows().into_iter().zip(after.rows());
     before.mutants != after.mutants
         || rows.any(|(old, new)| old != new && ["config", "storage"].contains(&old.room))

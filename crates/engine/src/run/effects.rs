@@ -247,14 +247,14 @@ impl Effects {
     }
 }
 
-pub(super) fn is_flip(fault: &DiskFault) -> bool {
+pub(super) fn is_bit_flip(fault: &DiskFault) -> bool {
     matches!(fault.effect, FaultEffect::FlipBit(_))
 }
 
 impl PendingEffect {
     pub(super) fn no_effect_problem(&self) -> Problem {
         let why = match &self.expected {
-            Expectation::Fault(id, fault) if is_flip(fault) => format!(
+            Expectation::Fault(id, fault) if is_bit_flip(fault) => format!(
                 "node {id} never read the content of such a file; it reads its log at a start"
             ),
             Expectation::Fault(id, _) => format!("node {id} never did this operation"),

@@ -92,7 +92,7 @@ impl Run {
                 for circumstance in self.circumstances_of_processes() {
                     self.observer.record_circumstance(now, circumstance);
                 }
-                self.observer.report_breach(now, id, breach);
+                self.observer.report_liveness_violation(now, id, breach);
                 Ok(Err(unmet))
             }
             _ => Ok(Err(self.report_violation(invariant, condition, unmet))),
@@ -175,7 +175,7 @@ impl Run {
                         .record_circumstance(now, Circumstance::ClearedElr);
                 }
             }
-            self.observer.report_breach(now, id, breach);
+            self.observer.report_liveness_violation(now, id, breach);
         }
         message
     }

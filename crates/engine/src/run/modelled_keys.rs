@@ -82,7 +82,7 @@ pub(super) fn is_modelled(
     };
     let value = lines.get(key).map(String::as_str);
     let (Ok(config), Ok(before)) = (parse_with(value), parse_with(earlier)) else {
-        // The key decides whether the node starts, or the start is refused anyway.
+        // The configuration is invalid with the old or the new value, so assume that the key affects startup.
         return true;
     };
     let checks = |config: &ServerConfig| (exit_causes(config), may_reject(config));

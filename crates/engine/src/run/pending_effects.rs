@@ -6,7 +6,7 @@ use scenario::{Problem, Span, VersionDefault};
 use world::{DiskFault, DiskState, Machine, SimDisk};
 
 use super::Run;
-use super::effects::{Effect, Expectation, is_flip};
+use super::effects::{Effect, Expectation, is_bit_flip};
 use crate::observer::ResponseCode;
 
 impl Run {
@@ -72,7 +72,7 @@ impl Run {
         self.effects.resolve(|expected| match expected {
             Expectation::Fault(node, fault) if *node == id => {
                 let has_fired = !armed.next()?;
-                let is_unused = has_fired && is_flip(fault) && unused_flips > 0;
+                let is_unused = has_fired && is_bit_flip(fault) && unused_flips > 0;
                 unused_flips -= u64::from(is_unused);
                 Some(has_fired && !is_unused)
             }

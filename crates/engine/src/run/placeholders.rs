@@ -12,7 +12,7 @@ pub struct IdPlaceholders {
 }
 
 impl IdPlaceholders {
-    /// Adds the id of a node's metadata directory. A second id of the same node gets a number.
+    /// Adds the id of a node's metadata directory. Further ids of the same node get numbered placeholders.
     pub fn directory(&mut self, node: NodeId, id: Uuid) {
         if !id.is_reserved() {
             self.add(&format!("dir {node}"), id.to_string());

@@ -70,7 +70,7 @@ impl Run {
         Ok(())
     }
 
-    /// Whether a real node is in an endless loop, and the run has failed. EXIT-1 excuses such a loop after a disk fault.
+    /// Whether a real node is in an endless loop, and the run has failed. After a disk fault, such a loop does not violate EXIT-1.
     pub(super) fn has_looping_real_node(&self) -> bool {
         let mut looping_machines = self
             .machines()

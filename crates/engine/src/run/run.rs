@@ -219,7 +219,7 @@ impl Run {
     }
 
     /// Compares the metadata and the snapshots of every process with the reference model (SNAP-3). Each release that supports
-    /// the feature levels of a snapshot must read the same from it.
+    /// the feature levels of a snapshot must load the same metadata from that snapshot.
     pub fn audit(&mut self) {
         let mut readers: Vec<Rules> = Release::ALL
             .iter()

@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn a_loop_that_ignores_the_error_reaches_its_time() {
+    fn a_stopped_run_still_reports_its_target_time() {
         let mut run = Run::new(ClusterSpec::default()).unwrap();
         let second = Time::from_secs(1);
         let result = until_stopped(|| true, || run.advance(second, &mut (), |_| false));
@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_runs_inside_are_stopped() {
+    fn a_stop_affects_only_runs_inside_the_closure() {
         assert_eq!(unless_stopped(|| true, scenario_completes), None);
         assert!(scenario_completes());
         assert_eq!(unless_stopped(|| false, scenario_completes), Some(true));

@@ -23,7 +23,7 @@ pub(super) struct Summaries {
 }
 
 impl Summaries {
-    /// Sorts the folders by result. If the node has no segment files at all, they were probably not copied, so no offsets are kept.
+    /// Splits the folders into known and unreadable. If the node has no segments (probably not copied), no offsets are kept.
     fn new(
         folders: impl Iterator<Item = (String, Result<SegmentOffsets, UnreadableReason>)>,
         has_segments: bool,

@@ -141,7 +141,7 @@ fn variable<'a>(source: &'a NodeSource, name: &str) -> Option<&'a str> {
     source.service()?.environment.get(name)
 }
 
-/// The flag for a controller without static voters, and its description for a note.
+/// The `kafka-storage format` quorum flag for a controller without static voters, and a description of the flag for the user.
 fn quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
     let has_entry_point = source.entry_point().is_some();
     let from_image = variable(source, "KAFKA_INITIAL_CONTROLLERS").filter(|_| has_entry_point);

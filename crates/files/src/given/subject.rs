@@ -129,7 +129,7 @@ impl InputNode {
         self.source.setting(key)
     }
 
-    /// Whether a line ends with a backslash in the file of a [`InputNode::setting`].
+    /// Whether the node's properties file has a line continuation (a trailing backslash).
     pub fn has_continuations(&self, setting: &Setting) -> bool {
         self.source.has_continuations(&setting.file)
     }

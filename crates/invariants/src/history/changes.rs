@@ -103,7 +103,7 @@ impl Changes {
         self.check_cause(&self.committed[self.committed.len() - 1])
     }
 
-    /// Checks that the last commit of this change can have a cause other than a refused request.
+    /// Fails if only a refused request can have caused the last commit of this change.
     fn check_cause(&self, change: &AdminChange) -> Result<(), Breach> {
         let last_index = self
             .committed

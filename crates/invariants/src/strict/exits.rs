@@ -1,4 +1,4 @@
-//! EXIT-1 and EXIT-2: no process exits, and no controller renounces, without an injected cause.
+//! EXIT-1 and EXIT-2: no process exits, and no controller renounces leadership on an error, unless a fault was injected.
 
 use node::{ExitReason, Lifecycle};
 use raft::{Assertion, Role};

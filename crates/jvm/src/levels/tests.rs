@@ -161,7 +161,7 @@ fn an_incomplete_listing_and_a_changed_field_are_refused() {
 }
 
 #[test]
-fn a_new_type_keeps_its_bytes_and_its_offset() {
+fn a_record_of_a_new_type_keeps_its_bytes_and_offset() {
     let record = decode(NEW_TYPE).unwrap();
     assert_eq!(
         record
@@ -243,7 +243,7 @@ fn checks_of_unknown_records_are_reported_as_skipped() {
 }
 
 #[test]
-fn a_new_version_needs_a_new_level() {
+fn a_new_record_version_requires_a_new_feature_level() {
     for (value, version, feature_level, is_allowed) in [
         (NEW_VERSION, 35, 0, true),
         (NEW_VERSION, 34, 0, false),

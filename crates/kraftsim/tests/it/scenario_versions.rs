@@ -23,7 +23,7 @@ fn migrate(text: &str, options: &str) -> (i32, String) {
 }
 
 #[test]
-fn each_line_keeps_its_meaning() {
+fn migration_preserves_the_meaning_of_each_line() {
     let old = "controllers 1 2\nset broker.rack a\nformat all\nstart all\nnever down 1 2\nrun until quiet within 60s # quiet\n";
     let new = "version 3\ncontrollers 1 2\ntry set broker.rack a\nformat all\nstart all\nnever down all of 1 2\n\
                run until quiescent within 60s # quiet\n";

@@ -298,7 +298,7 @@ pub(super) fn write_folder(
     })
 }
 
-/// The text of a scenario file. On jars it omits the transcript, which records the bug and would fail on a fixed build.
+/// The text of a scenario file. With real jars, the expected output is omitted, because a fixed build would not match it.
 fn text_of(report: &RunReport) -> String {
     let text = report.file_text();
     text.split_inclusive('\n')

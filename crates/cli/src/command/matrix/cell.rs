@@ -110,7 +110,7 @@ impl CellOutcome {
         (outcome, judgement)
     }
 
-    /// The source of the bootstrap records, or the reason why none were written.
+    /// The cell's label: the source of the bootstrap records, or the reason why none were written.
     pub(super) fn label(&self) -> &'static str {
         match (self.verdict, self.source) {
             (PhaseVerdict::Exited, _) => "exits",

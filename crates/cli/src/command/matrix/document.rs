@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::cell::{Cell, WriteMode};
 use super::cells::Matrix;
-use super::real_cells::RealCells;
+use super::real_cells::JarCellChecks;
 use crate::builds::JarsCaveats;
 use crate::command::checks;
 
@@ -24,7 +24,7 @@ struct Document<'a> {
 pub(super) fn document(
     matrix: &Matrix,
     jars: Option<JarsCaveats>,
-    real: &RealCells,
+    real: &JarCellChecks,
 ) -> impl Serialize {
     let formatters = matrix.formatters.iter().map(|cell| {
         let formatter = cell.row.name();

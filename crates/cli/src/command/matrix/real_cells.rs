@@ -7,15 +7,15 @@ use super::cells::Matrix;
 
 /// The merged checks of the cells that use real jars. A process exit or a missing leader is not a failure.
 #[derive(Default)]
-pub(super) struct RealCells {
+pub(super) struct JarCellChecks {
     pub(super) checks: Checks,
     /// The violations, each prefixed with the name of its matrix cell.
     pub(super) failures: Vec<String>,
 }
 
-impl RealCells {
+impl JarCellChecks {
     pub(super) fn new(matrix: &Matrix) -> Self {
-        let mut result = RealCells::default();
+        let mut result = JarCellChecks::default();
         for cell in &matrix.formatters {
             if cell.row.runs_on_jars() || cell.server.runs_on_jars() {
                 result.add(&format!("formatted by {}", cell.row), cell);

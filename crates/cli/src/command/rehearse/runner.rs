@@ -118,7 +118,7 @@ impl<'a> Runner<'a> {
         self.run(&groups.collect::<Vec<_>>(), max_records)
     }
 
-    /// Runs the plan once as it is, and once for each moment at which a process can be killed.
+    /// Runs the plan once without an injected crash, and then once for each crash point.
     pub(in crate::command) fn run_crashes(&self, plan: &Plan) -> Option<Runs> {
         let points = until_interrupted(|| crash_points(plan))?
             .into_iter()

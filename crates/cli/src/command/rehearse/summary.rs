@@ -48,7 +48,7 @@ pub(super) struct PhaseSummary {
     /// Which controller is active at its end, and in how many runs.
     pub(super) active: String,
     pub(super) lines: Vec<SummaryLine>,
-    /// The worst problem of the verdict that fails this phase.
+    /// The most severe problem that makes this phase fail, if any.
     pub(super) failure: Option<String>,
 }
 

@@ -101,7 +101,7 @@ fn verdict(report: &RunReport) -> (Tone, &'static str) {
     }
 }
 
-/// Where the active controllers took the bootstrap records from, each source once.
+/// The distinct sources from which the active controllers read their bootstrap records.
 fn bootstrap_sources(activations: &[ActivationRow]) -> String {
     let mut sources = Vec::new();
     for activation in activations {

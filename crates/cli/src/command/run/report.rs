@@ -165,7 +165,7 @@ impl RunReport {
         }
     }
 
-    /// The cause as text: one line for each event, with its simulated time.
+    /// Formats the events that led to the first unexpected violation, one per line, with their simulated times.
     pub(crate) fn cause_lines(&self) -> Vec<String> {
         let line = |entry: &JournalEntry| {
             let text = match entry.data {
@@ -259,8 +259,8 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
     hash.value()
 }
 
-/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. If `original` treats ineffective commands as failures,
-/// so does the new file for rejected requests, because a rejection may be the failure to reproduce.
+/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. If `original` requires commands to take effect,
+/// a rejected request also fails the new scenario, because the rejection may be the failure to reproduce.
 pub(crate) fn reproducer(
     original: &Scenario,
     text: &str,

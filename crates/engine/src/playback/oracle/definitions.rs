@@ -118,8 +118,8 @@ impl<'a> Reference<'a> {
             Fact::CaughtUp(nodes) => self.each(nodes, |machine| {
                 Some(machine.node().is_some_and(|node| self.is_caught_up(node)))
             }),
-            &Fact::CONVERGED => Some(self.is_in_step()),
-            &Fact::QUIESCENT => Some(self.is_quiet()),
+            &Fact::CONVERGED => Some(self.is_converged()),
+            &Fact::QUIESCENT => Some(self.is_quiescent()),
             Fact::Voter(id) => self.is_voter(id.value),
             Fact::VoterAt(id, port) => self.is_voter(id.value).map(|_| {
                 let voter = self
@@ -418,7 +418,7 @@ impl<'a> Reference<'a> {
         node.next_at(thread) > self.run.now()
     }
 
-    fn is_in_step(&self) -> bool {
+    fn is_converged(&self) -> bool {
         let state = |machine: &Machine| {
             let replica = machine.node()?.replica();
             Some((
@@ -436,7 +436,7 @@ impl<'a> Reference<'a> {
             && all.iter().all(|other| *other == all[0])
     }
 
-    fn is_quiet(&self) -> bool {
+    fn is_quiescent(&self) -> bool {
         let Some(active) = self.active() else {
             return false;
         };

@@ -34,7 +34,7 @@ fn commit_time(run: &Run) -> Option<Time> {
 
 #[test]
 fn each_obstacle_prevents_a_commit() {
-    // Node 1 leads, and needs node 2.
+    // Node 1 is the leader, and needs node 2 for a majority.
     let start = "controllers 1 2 3;set 1 controller.quorum.election.timeout.ms 200;format all initial-controllers;start all;\
         run until quiescent and leader 1 within 10s;kill 3";
     let harmless = [
@@ -97,7 +97,7 @@ fn writable_predicts_a_commit_in_generated_runs() {
             }
             let (is_writable, time) = (run.holds(&writable), commit_time(run));
             counts[usize::from(is_writable)] += usize::from(run.active().is_some());
-            // An obstacle can end while the write waits. Then the condition has to come true before the commit.
+            // A fault can clear while the write is pending. In that case, `writable` must become true before the commit.
             let agrees = time.map_or(!is_writable, |time| {
                 run.clone().run_until(time, |later| later.holds(&writable))
             });

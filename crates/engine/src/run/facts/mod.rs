@@ -174,7 +174,7 @@ impl Run {
         }
     }
 
-    /// Whether a fact holds for any of its nodes.
+    /// Whether a predicate holds for at least one of the nodes that it selects.
     fn any(&self, fact: &Fact, reason: &mut Explanation<'_>) -> Truth {
         let Some(nodes) = group::nodes_of(fact) else {
             return self.fact(fact, reason);

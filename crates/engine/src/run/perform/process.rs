@@ -202,7 +202,7 @@ impl Run {
         let release = self.spec.process_release(release.or(before));
         let rules = self.spec.rules(release);
         self.world.set_rules(id, rules);
-        // The disk may be a new one.
+        // Attach the shared files again, because the disk may have been replaced.
         let shared = self.shared.clone();
         if let Some(disk) = self.world.disk_mut(id) {
             disk.add_shared_files(&shared);

@@ -109,7 +109,7 @@ impl Tool<'_> {
             .filter_map(|path| disk.peek(&path))
             .flat_map(|file| data_records(&file));
         let level = records.find_map(|entry| entry.record.metadata_version());
-        // A tool that writes no bootstrap records for a node has still formatted it.
+        // Formatting can succeed without writing bootstrap records. Assume the latest production level in that case.
         let level = level.unwrap_or(self.rules.features.latest_production);
         let info = self.rules.features.metadata_version(level);
         let unknown = || {

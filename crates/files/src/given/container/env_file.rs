@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn docker_needs_no_quotes() {
+    fn docker_style_unquoted_values_are_accepted() {
         let text = "A=M required user=\"a\";\r\n\r\nOUTER\r\nKAFKA_B='1'\r\nNOT_SET";
         let read = parse(text).unwrap();
         assert_eq!(read.get("A"), Some("M required user=\"a\";"));
@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn other_lines_are_errors() {
+    fn unsupported_shell_syntax_is_an_error() {
         for line in [
             "source more.env",
             ". ./more",

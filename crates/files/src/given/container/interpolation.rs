@@ -133,7 +133,7 @@ fn name_in_secret(name: String, text: &str, location: &str) -> String {
         closing_bracket(inner, '{', '}') == Ok(inner.len().saturating_sub(1))
             && split_name(inner).0 == name
     });
-    // A name with spaces is already a description.
+    // If `name` contains spaces, it is a description rather than a variable name, and is safe to print.
     if is_entire_value || name.contains(' ') {
         name
     } else {

@@ -150,7 +150,7 @@ impl Service {
             .chain(self.networks.values().flatten())
     }
 
-    /// Whether `host` is one of its names on a network that it shares with `client`.
+    /// Whether `host` is a name of this service on a network that the service shares with `client`.
     pub(crate) fn is_reachable_from(&self, client: &Service, host: &str) -> bool {
         let shared = self
             .networks

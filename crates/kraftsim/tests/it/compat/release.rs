@@ -103,7 +103,7 @@ pub(crate) static RELEASES: [Release; 3] = [
 ];
 
 /// The manuals of 0.1.0 and 0.1.1 show this command as passing. On 4.4.0, node 3 has exited before the scenario expects that it has
-/// loaded no metadata.version, which those releases took to be true of every dead process. The run is the same, as its hash shows.
+/// loaded no metadata.version. Those releases treated that as true for any exited process. The run hash is unchanged.
 const EXITED_NODE_COMMAND: (&str, &[&str]) = (
     "run simulations/museum/KAFKA-20839.scenario --kafka 4.4.0 --with KAFKA-20839",
     &["expected no metadata-version on 3", "effea1821ff8d0eb"],

@@ -93,7 +93,7 @@ fn scenarios_of_version_0_pass_after_migration() {
 }
 
 #[test]
-fn a_changed_transcript_differs_from_a_failed_expectation() {
+fn a_transcript_mismatch_is_reported_differently_from_a_failed_expectation() {
     let files = Fixture::extract(&RELEASES[0]);
     let only_transcript_differs = |last_line: &str| {
         let scenario = format!("controllers 1\nformat 1\n| other\n{last_line}");

@@ -309,7 +309,7 @@ fn unreplicated_records_are_ignored_only_if_they_just_change_broker_liveness() {
 
 /// The directories of running nodes are copied one at a time, so an election can happen in between, as seen on real Kafka 4.3.1.
 #[test]
-fn an_election_between_live_copies_passes() {
+fn diagnose_passes_if_an_election_occurs_while_nodes_are_being_copied() {
     for copied_first in [[1, 2], [2, 3]] {
         let mut history = History::new(0, "", "format all");
         let before = history.back_up();

@@ -147,7 +147,7 @@ fn a_file_or_a_setting_that_stops_a_node_gets_the_smallest_repair() {
 }
 
 #[test]
-fn messages_are_not_kept_after_a_change_of_retention_or_without_their_segment() {
+fn messages_are_not_reported_as_kept_after_a_retention_change_or_segment_loss() {
     let incident =
         cluster_after("sed s/log.retention.ms=-1/log.retention.ms=1/ 1.properties > short.conf");
     let document = incident.json(&format!(

@@ -53,7 +53,7 @@ fn empty_partitions_get_no_election() {
 }
 
 #[test]
-fn a_live_copy_outside_the_isr_does_not_catch_up() {
+fn the_live_copies_option_does_not_change_procedures_for_a_replica_outside_the_isr() {
     let incident = Incident::new("disk-lost-while-node-down");
     let [stopped, live] =
         ["", " --live-copies"].map(|option| incident.json(&format!("{DIAGNOSE}{option}")));
@@ -126,7 +126,7 @@ fn a_corrupt_batch_does_not_block_the_repair_of_another_fault() {
 
 /// A power loss can preserve the size of a file but lose its last pages, so identical replicas can all be damaged.
 #[test]
-fn equal_damage_to_the_end_of_every_replica_is_never_kept() {
+fn messages_are_not_reported_as_kept_if_all_replicas_have_the_same_damaged_tail() {
     let is_kept = |damage: &str| {
         let incident = cluster_after(&format!(
             "for log in $(find data-*/orders-0 -name '*.log' -size +0); do {damage}; done"
@@ -145,7 +145,7 @@ fn equal_damage_to_the_end_of_every_replica_is_never_kept() {
 }
 
 #[test]
-fn a_log_with_a_missing_or_foreign_batch_is_never_kept() {
+fn a_log_with_a_missing_or_foreign_batch_is_never_reported_as_kept() {
     let is_kept = |nodes: &str, damage: &str| {
         let incident = Incident::new("empty-partitions");
         incident.shell(&format!("for folder in n{nodes}/data/orders-0; do (cd $folder; log=$(echo *.log); {damage}); done"));
@@ -178,7 +178,7 @@ fn a_log_with_a_missing_or_foreign_batch_is_never_kept() {
 
 /// Kafka exits before it opens a log if `node.id` differs from `meta.properties`, whichever other nodes are in the input.
 #[test]
-fn a_wrong_node_id_is_no_loss() {
+fn a_wrong_node_id_is_not_reported_as_data_loss() {
     for (node, id, withheld) in [(2, 9, 0), (1, 9, 3), (2, 3, 3), (3, 1, 1)] {
         let incident = Incident::new("seed-6004");
         incident.shell(&format!(
@@ -193,7 +193,7 @@ fn a_wrong_node_id_is_no_loss() {
 }
 
 #[test]
-fn without_a_voter_only_a_broker_may_be_formatted() {
+fn formatting_is_recommended_only_for_brokers_if_the_input_lacks_a_voter() {
     for (node, has_procedure) in [(11, true), (2, false)] {
         let incident = Incident::new("tiered-storage-without-plugin");
         incident.shell(&format!(

@@ -155,7 +155,7 @@ impl IncidentInput {
     }
 
     /// Returns each incomplete variant of the input, with a description.
-    fn reductions(&self) -> Vec<(String, Nodes)> {
+    fn incomplete_variants(&self) -> Vec<(String, Nodes)> {
         let mut variants = vec![("without segments".to_owned(), self.without_segments.clone())];
         for (id, (_, input)) in self.full.iter().filter(|_| self.full.len() > 1) {
             let mut nodes = self.full.clone();
@@ -256,7 +256,7 @@ fn incomplete_input_never_gives_a_misleading_diagnosis() {
             continue;
         };
         let full = input.diagnose(&input.full);
-        for (reduction, nodes) in input.reductions() {
+        for (reduction, nodes) in input.incomplete_variants() {
             let mut partial = input.diagnose(&nodes);
             partial.procedures.retain(|procedure| {
                 nodes.len() == input.full.len() || !presumes_lost_nodes(procedure)

@@ -200,7 +200,7 @@ fn deleted_segments_are_a_loss_unless_the_input_omits_all_segments() {
 }
 
 #[test]
-fn live_copies_do_not_repair_a_replica() {
+fn the_live_copies_option_does_not_hide_a_damaged_replica() {
     for incident in [
         cluster_after("rm data-2/orders-0/*00.log"),
         cluster_after("rm data-2/orders-0/leader-epoch-checkpoint"),

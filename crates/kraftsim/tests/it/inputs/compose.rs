@@ -187,7 +187,7 @@ fn volumes_and_addresses_that_cannot_work_do_not_pass() {
 }
 
 #[test]
-fn a_later_file_cannot_change_the_volume() {
+fn then_config_rejects_a_compose_file_with_a_different_volume() {
     let case = cluster();
     let options = "-c project/compose.yml --data 3=data-3 --then-config 2=project/next.yml";
     case.write("project/next.yml", CLUSTER);

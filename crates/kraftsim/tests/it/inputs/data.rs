@@ -141,7 +141,7 @@ fn oversized_input_is_refused_before_loading() {
         rehearse,
         &format!("{rehearse} --data 1=t --data 2=t --data 3=."),
     ] {
-        // One file alone would not fit into this address space.
+        // Limit virtual memory, so that the command fails differently if it loads even one of the files.
         let text = case.expect(
             &format!("ulimit -v 2000000; kraftsim {command}"),
             2,

@@ -8,7 +8,7 @@ pub(super) fn split(text: &str) -> Option<Vec<String>> {
     while let Some(ch) = chars.next() {
         match (quote, ch) {
             (None, ';' | '&' | '|' | '<' | '>') => {
-                // A word that begins with a digit counts as the descriptor of a redirection.
+                // Drop a word before `>` that begins with a digit, because Compose treats it as a file descriptor.
                 word.take_if(|word| {
                     ch == '>' && word.starts_with(|first: char| first.is_ascii_digit())
                 });

@@ -77,7 +77,7 @@ impl<'a> Expansion<'a> {
             return node.with_value(Value::Null);
         }
         node.with_value(match &node.value {
-            // Compose drops such a value before it expands the rest.
+            // Compose drops a list or map tagged `!reset` before it expands variables.
             Value::List(_) | Value::Map(_) if node.tag == Tag::Reset => Value::Null,
             Value::Null => Value::Null,
             Value::Text(text) => return self.text(node, text, variable),

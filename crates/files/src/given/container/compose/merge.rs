@@ -64,7 +64,7 @@ pub(super) fn with_override_history(inherited: Option<&Node>, mut node: Node) ->
 
 /// Whether a variable is set back to a previously overridden value. The specification takes the last value, but Compose 5.5
 /// drops it as a duplicate.
-pub(super) fn is_restored(node: &Node) -> bool {
+pub(super) fn repeats_overridden_value(node: &Node) -> bool {
     let is_same = |value: &Option<Rc<str>>| value.as_deref() == compared_value(node);
     let mut since_first = node.history.iter().skip_while(|value| !is_same(value));
     node.history.len() == MAX_HISTORY || since_first.any(|value| !is_same(value))

@@ -172,7 +172,7 @@ impl<'a> Project<'a> {
             return Ok(name);
         }
         if declared.as_ref().is_some_and(|node| !node.unset.is_empty()) {
-            // References to the name then stay unresolved.
+            // The project name depends on an unset variable, so references to the name stay unresolved.
             return Ok(String::new());
         }
         let file = std::path::absolute(self.file).unwrap_or_default();

@@ -9,7 +9,7 @@ use terminal::Diagnosis;
 use super::command_line;
 use super::dotenv::{self, Format};
 use super::expansion::Expansion;
-use super::merge::is_restored;
+use super::merge::repeats_overridden_value;
 use super::project::{Project, read_text};
 use super::yaml::{Node, Value};
 use crate::given::container::mounts::Mount;
@@ -296,7 +296,7 @@ impl Reader<'_> {
                 Value::Null => self.project.variable(name),
                 _ => Some(self.text(node)),
             };
-            if is_restored(node) {
+            if repeats_overridden_value(node) {
                 let part = format!("the value that {} restores", node.location());
                 self.service.unsupported.push(part);
             }
@@ -343,7 +343,7 @@ impl Reader<'_> {
         for entry in definition.items_of("env_file") {
             let name = self.text(entry.get("path").unwrap_or(entry));
             let file = self.project.path(entry, &name);
-            // Compose cleans only the paths of an extended file before it compares them.
+            // When it looks for duplicates, Compose normalizes only the paths from a file loaded through `extends`.
             let key = if entry.origin.is_extended {
                 file.clone()
             } else {

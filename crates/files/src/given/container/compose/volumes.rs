@@ -59,11 +59,11 @@ impl Reader<'_> {
         let normalized_key = format!("{key} {target}");
         let entry = (format!("{key} {raw_target}"), mount.clone(), is_read_only);
         let history = self.targets.entry(target.clone()).or_default();
-        let is_restored = history.len() == MAX_HISTORY
+        let repeats_overridden_value = history.len() == MAX_HISTORY
             || history.last() != Some(&entry) && history.contains(&entry);
         history.truncate(MAX_HISTORY - 1);
         history.push(entry);
-        if is_restored
+        if repeats_overridden_value
             || history.len() > 1
                 && history
                     .iter()
