@@ -17,7 +17,7 @@ pub enum DiskState {
 }
 
 impl DiskState {
-    /// The standard name of [`Self::Works`].
+    /// The preferred alias for [`Self::Works`].
     pub const HEALTHY: Self = Self::Works;
 }
 

@@ -227,7 +227,7 @@ pub enum AdminOutcome {
 }
 
 impl AdminOutcome {
-    /// The standard name of [`Self::SaysNothing`].
+    /// The preferred alias for [`Self::SaysNothing`].
     pub const INCONCLUSIVE: Self = Self::SaysNothing;
 
     /// The meaning of the error code of a whole response.

@@ -33,7 +33,7 @@ pub enum LossCause {
 }
 
 impl LossCause {
-    /// The standard name of [`Self::Cut`].
+    /// The preferred alias for [`Self::Cut`].
     pub const TRUNCATED: Self = Self::Cut;
 }
 

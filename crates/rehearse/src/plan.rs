@@ -166,7 +166,7 @@ pub enum StartOrder {
 }
 
 impl StartOrder {
-    /// The standard name of [`Self::ByChance`].
+    /// The preferred alias for [`Self::ByChance`].
     pub const RANDOM: Self = Self::ByChance;
 }
 

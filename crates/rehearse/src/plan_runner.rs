@@ -386,7 +386,7 @@ impl<'a> PlanRunner<'a> {
                 let rng = self.run().world().fork_rng("leaders cut off");
                 self.cluster
                     .director
-                    .begin_stage_faults(Faults::isolating_leaders(rng));
+                    .begin_post_election_faults(Faults::isolating_leaders(rng));
             }
         }
     }

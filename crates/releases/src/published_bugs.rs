@@ -5,7 +5,7 @@ use crate::config::{UnadvertisedController, WildcardControllerListener};
 use crate::controller::{EmptyLogTest, KRaftVersionFeatureRecord};
 use crate::loader::UnknownFeatures;
 use crate::raft::{
-    CheckQuorum, CommitEpoch, ElectionBackoff, HighWatermarkNews, LeaderOutsideVoters,
+    CheckQuorum, CommitEpoch, ElectionBackoff, HighWatermarkPropagation, LeaderOutsideVoters,
     ObserverFetchTimeout,
 };
 use crate::release::between;
@@ -32,7 +32,7 @@ pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
                   the leader can delay this response for 500 ms.",
         source: "fixed in 4.1.0 (KIP-1166): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         scenario: Some("simulations/museum/KAFKA-14145-not-on-4.1.2.scenario"),
-        apply: |rules| rules.raft.high_watermark_news = HighWatermarkNews::WithNextData,
+        apply: |rules| rules.raft.high_watermark_news = HighWatermarkPropagation::WithNextData,
     },
     KnownBug {
         id: "KAFKA-15489",

@@ -2,6 +2,10 @@
 
 use crate::rule::{behaviours, rules};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::HighWatermarkPropagation as HighWatermarkNews;
+
 behaviours! {
     /// Whether a replica asks for pre-votes before it becomes a candidate.
     PreVote {
@@ -62,7 +66,7 @@ behaviours! {
         Forgotten,
     }
     /// When a follower learns about a new high watermark.
-    HighWatermarkNews {
+    HighWatermarkPropagation {
         /// With the response to its next fetch. The leader can delay this response for the maximum waiting time of a
         /// fetch.
         WithNextData,
@@ -348,7 +352,7 @@ rules! {
         missing_snapshot: MissingSnapshot = Fails, since V4_3 Forgotten;
             "4.2:core/src/main/scala/kafka/raft/KafkaMetadataLog.scala, readSnapshot; 4.3:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java, readSnapshot";
         /// When does a follower learn about a new high watermark?
-        high_watermark_news: HighWatermarkNews = Pushed;
+        high_watermark_news: HighWatermarkPropagation = Pushed;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// To which voters does a leader send `BeginQuorumEpoch` again?
         begin_quorum_epoch_targets: BeginQuorumEpochTargets = UnacknowledgedVoters,

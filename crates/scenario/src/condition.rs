@@ -184,13 +184,13 @@ pub enum Fact {
 }
 
 impl Fact {
-    /// The standard name of [`Self::InStep`].
+    /// The preferred alias for [`Self::InStep`].
     pub const CONVERGED: Self = Self::InStep;
-    /// The standard name of [`Self::Quiet`].
+    /// The preferred alias for [`Self::Quiet`].
     pub const QUIESCENT: Self = Self::Quiet;
-    /// The standard name of [`Self::Working`].
+    /// The preferred alias for [`Self::Working`].
     pub const READY: Self = Self::Working;
-    /// The standard name of [`Self::Answered`].
+    /// The preferred alias for [`Self::Answered`].
     pub const REQUESTS_COMPLETED: Self = Self::Answered;
 }
 

@@ -52,7 +52,7 @@ impl Director {
     }
 
     pub fn begin_strikes(&mut self, faults: Faults) {
-        self.begin_stage_faults(faults);
+        self.begin_post_election_faults(faults);
     }
 }
 

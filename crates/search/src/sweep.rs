@@ -325,7 +325,7 @@ fn classify(judgement: &Judgement) -> SweepRun {
 }
 
 impl SweepOutcome {
-    /// The standard name of [`Self::Held`].
+    /// The preferred alias for [`Self::Held`].
     pub const PASSED: Self = Self::Held;
 
     /// Whether the run shows that the scenario does not survive its fault.

@@ -11,7 +11,7 @@ use releases::Release;
 
 use super::cache::Cache;
 use super::decision::{Evidence, ratio};
-use super::probe::{ReleaseMapping, Reproducer};
+use super::reproducer::{ReleaseMapping, Reproducer};
 use super::tally::tally;
 use crate::build_run::distinct;
 use crate::campaign::Campaign;
@@ -156,7 +156,7 @@ impl Gate {
                 start.elapsed() >= deadline.saturating_duration_since(start) * percent / 100
             })
         };
-        let probe = LazyCell::new(|| {
+        let reproducer = LazyCell::new(|| {
             let event_budget =
                 SHRINK_BUDGET_EVENTS[usize::from(is_known || failure.baseline_seeds > 0)];
             Reproducer::from_seed(
@@ -181,7 +181,7 @@ impl Gate {
                 return None;
             }
             let position = |build| {
-                let judgement = probe.as_ref()?.run(build, schedule)?;
+                let judgement = reproducer.as_ref()?.run(build, schedule)?;
                 let mut signatures = distinct(&judgement).into_iter().map(signature);
                 Some(signatures.position(|name| name == failure.signature))
             };

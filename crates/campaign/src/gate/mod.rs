@@ -1,13 +1,13 @@
 //! Compares a patched build of Kafka with a baseline build.
 //!
 //! A patch that changes timing makes existing bugs appear under different seeds, so failures are compared statistically over all seeds.
-//! [`Gate`] drives the comparison: `tally` groups the failures, `probe` reproduces one failure, `decision` tests for significance, and
+//! [`Gate`] drives the comparison: `tally` groups the failures, `reproducer` reproduces one failure, `decision` tests for significance, and
 //! `cache` stores the baseline's results.
 
 mod cache;
 mod comparison;
 mod decision;
-mod probe;
+mod reproducer;
 mod tally;
 #[cfg(test)]
 mod tests;

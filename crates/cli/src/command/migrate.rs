@@ -81,7 +81,7 @@ fn migrate(
         "all expectations hold; the transcript is updated"
     }
     .to_owned();
-    if run.scenario.requires_effects() && !run.outcome.mismatches.is_empty() {
+    if run.scenario.version() >= Some(2) && !run.outcome.mismatches.is_empty() {
         let advice = "; its transcript differs, and `kraftsim run --bless` renews it";
         return report_failure(&run, advice, console);
     }
@@ -185,7 +185,7 @@ fn run_in_version(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis>
     let invalid = |problem: scenario::Problem| Diagnosis::new(problem.message).at(&old.source.name);
     let mut text = migrate_scenario(&old.source.text, version, &mut load).map_err(invalid)?;
     // The transcript (the expected output) is optional from version 2 on, so do not add one.
-    if old.scenario.requires_effects() && !old.scenario.has_transcript() {
+    if old.scenario.version() >= Some(2) && !old.scenario.has_transcript() {
         let scenario = scenario::parse(&text).map_err(invalid)?;
         text = scenario.bless(&text, &vec![Vec::new(); scenario.statements().count()]);
     }

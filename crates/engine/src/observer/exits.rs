@@ -154,7 +154,7 @@ impl MachineObserver<'_> {
             had_outage: self.results.had_outage(self.now, self.id),
             circumstances: self.circumstances(state, &levels),
         };
-        self.results.exited(self.now, self.id, &exit);
+        self.results.record_exit(self.now, self.id, &exit);
     }
 
     /// The feature levels at the start of the latest snapshot, followed by the feature levels in the log.

@@ -97,7 +97,7 @@ impl Observer {
             .invariants
             .unhashed_nodes_mut()
             .insert(broker.id());
-        self.results.exited(now, broker.id(), &exit);
+        self.results.record_exit(now, broker.id(), &exit);
     }
 
     /// From now on, [`Self::reported_violations`] and the journal also have the exits that scenarios of version 1 do not report.

@@ -105,7 +105,7 @@ impl Results {
         }
     }
 
-    pub(super) fn exited(&mut self, now: Time, node: NodeId, exit: &Exit) {
+    pub(super) fn record_exit(&mut self, now: Time, node: NodeId, exit: &Exit) {
         let previous_count = self.invariants.violations().len();
         if let Some(violation) = self.invariants.on_exit(now, node, exit)
             && (self.reports_all_exits || self.invariants.violations().len() > previous_count)

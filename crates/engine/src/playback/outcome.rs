@@ -85,7 +85,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// The standard name of [`Self::Held`].
+    /// The preferred alias for [`Self::Held`].
     pub const PASSED: Self = Self::Held;
 }
 

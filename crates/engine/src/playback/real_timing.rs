@@ -137,7 +137,7 @@ impl Difference {
     }
 }
 
-/// The words of a line, with `#` for each one that has a digit. A violation keeps the name of its invariant.
+/// Replaces each word that contains a digit with `#`, except capitalized words such as the invariant id `LIVE-1`.
 fn shape(line: &str) -> Vec<&str> {
     let is_number = |word: &str| {
         word.contains(|c: char| c.is_ascii_digit())

@@ -12,7 +12,7 @@ pub enum FaultPolicy {
 }
 
 impl FaultPolicy {
-    /// The standard name of [`Self::EndsProcess`].
+    /// The preferred alias for [`Self::EndsProcess`].
     pub const FATAL: Self = Self::EndsProcess;
 }
 

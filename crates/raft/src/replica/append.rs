@@ -8,7 +8,7 @@ use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 use releases::mutant;
 use releases::raft::{
-    BatchDrain, EmptyAppend, HighWatermarkNews, KRaftVersionUpgrade as UpgradeRule,
+    BatchDrain, EmptyAppend, HighWatermarkPropagation, KRaftVersionUpgrade as UpgradeRule,
 };
 
 use super::Replica;
@@ -86,8 +86,10 @@ impl Leader {
         }
         // Newer releases complete waiting fetches as soon as the high watermark advances.
         match shared.rules.raft.high_watermark_news {
-            HighWatermarkNews::Pushed => self.complete_fetches_up_to(shared, cx, i64::MAX)?,
-            HighWatermarkNews::WithNextData => {}
+            HighWatermarkPropagation::Pushed => {
+                self.complete_fetches_up_to(shared, cx, i64::MAX)?
+            }
+            HighWatermarkPropagation::WithNextData => {}
         }
         shared.update_listeners_progress(cx, high_watermark)
     }

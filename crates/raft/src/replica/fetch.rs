@@ -8,7 +8,9 @@ use raft_log::log::{LogAppendError, Validity};
 use records::digest_text::Text as _;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::mutant;
-use releases::raft::{FetchLimit, HighWatermarkNews, SnapshotAlignment, ZeroCheckpointOffer};
+use releases::raft::{
+    FetchLimit, HighWatermarkPropagation, SnapshotAlignment, ZeroCheckpointOffer,
+};
 
 use super::Replica;
 use super::request_context::RequestContext;
@@ -218,8 +220,8 @@ impl Shared {
             return true;
         };
         let has_newer_high_watermark = match self.rules.raft.high_watermark_news {
-            HighWatermarkNews::Pushed => request.high_watermark < partition.high_watermark,
-            HighWatermarkNews::WithNextData => false,
+            HighWatermarkPropagation::Pushed => request.high_watermark < partition.high_watermark,
+            HighWatermarkPropagation::WithNextData => false,
         };
         partition.error_code != Errors::NONE
             || !partition.records.is_empty()

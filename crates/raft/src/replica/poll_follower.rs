@@ -4,7 +4,7 @@ use raft_log::checkpoint::RawSnapshotWriter;
 use records::ReplicaKey;
 use releases::Safeguard;
 use releases::raft::{
-    AutoJoin, FetchLimit, FetchSnapshotLimit, HighWatermarkNews, ObserverFetchTimeout,
+    AutoJoin, FetchLimit, FetchSnapshotLimit, HighWatermarkPropagation, ObserverFetchTimeout,
     RequestTracking, UpdateVoter, UpdateVoterIdle, VoterUpdateWakeup,
 };
 
@@ -242,8 +242,8 @@ impl Shared {
         let end = self.end_of_log()?;
         // In newer releases, the request carries the high watermark, so that the leader can respond as soon as it advances.
         let high_watermark = match self.rules.raft.high_watermark_news {
-            HighWatermarkNews::Pushed => state.high_watermark().unwrap_or(-1),
-            HighWatermarkNews::WithNextData => i64::MAX,
+            HighWatermarkPropagation::Pushed => state.high_watermark().unwrap_or(-1),
+            HighWatermarkPropagation::WithNextData => i64::MAX,
         };
         let local = self.local_key();
         Ok(Request::Fetch(FetchRequest {

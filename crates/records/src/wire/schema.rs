@@ -37,7 +37,7 @@ pub enum Exposure {
 }
 
 impl Exposure {
-    /// The standard name of [`Self::Beside`].
+    /// The preferred alias for [`Self::Beside`].
     pub const HIDDEN: Self = Self::Beside;
 
     pub(super) fn secrecy(self) -> Secrecy {

@@ -30,9 +30,9 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// The standard name of [`Self::OwnWords`].
+    /// The preferred alias for [`Self::OwnWords`].
     pub const UNCLASSIFIED: Self = Self::OwnWords;
-    /// The standard name of [`Self::LogsApart`].
+    /// The preferred alias for [`Self::LogsApart`].
     pub const LOGS_DIFFER: Self = Self::LogsApart;
 
     /// The first eleven of [`Cause::all`]. Extending this public array would change its type.

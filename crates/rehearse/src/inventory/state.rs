@@ -22,7 +22,7 @@ pub(super) fn differing_entities(left: &State, right: &State) -> BTreeSet<Entity
 
 impl StoredLog {
     /// The end of the valid batches that follow `offset` without a hole.
-    pub(super) fn readable_from(&self, offset: i64) -> i64 {
+    pub(super) fn contiguous_end_offset(&self, offset: i64) -> i64 {
         self.epochs.iter().fold(offset, |end, (offsets, _)| {
             if offsets.contains(&end) {
                 offsets.end
@@ -37,7 +37,7 @@ impl StoredLog {
         let bases = self.intact_snapshots().map(|(id, _)| id.offset);
         std::iter::once(0)
             .chain(bases)
-            .map(|base| base..=self.readable_from(base))
+            .map(|base| base..=self.contiguous_end_offset(base))
             .filter(|offsets| *offsets.end() > 0)
     }
 

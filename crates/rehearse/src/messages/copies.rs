@@ -23,7 +23,8 @@ pub(crate) struct CopySummaries {
 }
 
 impl CopySummaries {
-    pub(super) fn is_complete(&self, node: NodeId) -> bool {
+    /// Whether the copy was declared complete, or includes topic segments.
+    pub(super) fn is_assumed_complete(&self, node: NodeId) -> bool {
         let (read, unread) = (self.segments.get(&node), self.unread.get(&node));
         self.complete.contains(&node)
             || read.is_some_and(|folders| !folders.is_empty())

@@ -89,7 +89,10 @@ impl Partitions {
         for (node, dirs) in dirs {
             let id = node.id();
             if let Some(epoch) = metadata.broker_epochs.get(&id) {
-                shutdowns.insert(id, Shutdown::of(node, *epoch, copies.is_complete(id)));
+                shutdowns.insert(
+                    id,
+                    Shutdown::of(node, *epoch, copies.is_assumed_complete(id)),
+                );
             }
             for dir in dirs {
                 read_directory(node, dir, copies, &mut by_name, &mut anomalies);

@@ -22,7 +22,7 @@ pub enum Scope {
 }
 
 impl Scope {
-    /// The standard name of [`Self::Beyond`].
+    /// The preferred alias for [`Self::Beyond`].
     pub const WITH_UNSUPPORTED: Self = Self::Beyond;
 }
 

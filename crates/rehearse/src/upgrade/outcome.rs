@@ -43,9 +43,9 @@ pub enum OutcomeKind {
 }
 
 impl OutcomeKind {
-    /// The standard name of [`Self::AsAsked`].
+    /// The preferred alias for [`Self::AsAsked`].
     pub const AS_REQUESTED: Self = Self::AsAsked;
-    /// The standard name of [`Self::NotAsAsked`].
+    /// The preferred alias for [`Self::NotAsAsked`].
     pub const NOT_AS_REQUESTED: Self = Self::NotAsAsked;
 
     pub const ALL: [OutcomeKind; 7] = [

@@ -68,7 +68,7 @@ pub enum ClientAction {
 }
 
 impl ClientAction {
-    /// The standard name of [`Self::MeetBug`].
+    /// The preferred alias for [`Self::MeetBug`].
     pub const INJECT_EXCEPTION: Self = Self::MeetBug;
 }
 

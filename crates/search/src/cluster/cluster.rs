@@ -31,9 +31,9 @@ impl Cluster {
         releases: BTreeMap<NodeId, Release>,
         supervision: Supervision,
     ) -> Self {
-        let supervisor = run.world().fork_rng("supervisor");
+        let restart_rng = run.world().fork_rng("supervisor");
         Cluster {
-            director: Director::new(releases, supervision, supervisor),
+            director: Director::new(releases, supervision, restart_rng),
             run,
             preamble,
         }

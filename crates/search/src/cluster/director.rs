@@ -43,9 +43,9 @@ pub enum Supervision {
 }
 
 impl Supervision {
-    /// The standard name of [`Self::OfAll`].
+    /// The preferred alias for [`Self::OfAll`].
     pub const RESTART_ALL: Self = Self::OfAll;
-    /// The standard name of [`Self::OfTheKilled`].
+    /// The preferred alias for [`Self::OfTheKilled`].
     pub const RESTART_KILLED: Self = Self::OfTheKilled;
 }
 
@@ -66,7 +66,7 @@ pub struct Director {
     task_sequence: u64,
     starting: BTreeSet<NodeId>,
     leaderships: BTreeMap<NodeId, Leadership>,
-    supervisor: Rng,
+    restart_rng: Rng,
     /// How long a process stays down while fault injection is off.
     restart_delay: Time,
     script: Vec<Command>,
@@ -80,7 +80,7 @@ impl Director {
     pub(crate) fn new(
         nodes: BTreeMap<NodeId, Release>,
         supervision: Supervision,
-        supervisor: Rng,
+        restart_rng: Rng,
     ) -> Self {
         Director {
             nodes,
@@ -93,7 +93,7 @@ impl Director {
             task_sequence: 0,
             starting: BTreeSet::new(),
             leaderships: BTreeMap::new(),
-            supervisor,
+            restart_rng,
             restart_delay: Time::from_secs(1),
             script: Vec::new(),
             fault_count: 0,
@@ -159,7 +159,7 @@ impl Director {
     }
 
     /// Injects faults only just after a node becomes leader or its controller becomes active.
-    pub fn begin_stage_faults(&mut self, faults: Faults) {
+    pub fn begin_post_election_faults(&mut self, faults: Faults) {
         self.faults = Some(faults);
     }
 
@@ -369,7 +369,7 @@ impl Director {
 
     fn next_restart_delay(&mut self) -> Time {
         if self.faults.is_some() {
-            Time::from_millis(self.supervisor.range(50, 3_000))
+            Time::from_millis(self.restart_rng.range(50, 3_000))
         } else {
             self.restart_delay
         }

@@ -16,9 +16,9 @@ pub enum FaultTiming {
 }
 
 impl FaultTiming {
-    /// The standard name of [`Self::AtStages`].
+    /// The preferred alias for [`Self::AtStages`].
     pub const AFTER_ELECTIONS: Self = Self::AtStages;
-    /// The standard name of [`Self::AtAnyTime`].
+    /// The preferred alias for [`Self::AtAnyTime`].
     pub const RANDOM: Self = Self::AtAnyTime;
 }
 
@@ -32,9 +32,9 @@ pub enum FaultContract {
 }
 
 impl FaultContract {
-    /// The standard name of [`Self::Kept`].
+    /// The preferred alias for [`Self::Kept`].
     pub const WITHIN: Self = Self::Kept;
-    /// The standard name of [`Self::Left`].
+    /// The preferred alias for [`Self::Left`].
     pub const OUTSIDE: Self = Self::Left;
 }
 

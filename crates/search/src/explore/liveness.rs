@@ -5,7 +5,7 @@ use determinism::Time;
 use invariants::Skip;
 use records::NodeId;
 use records::metadata::MetadataRecord;
-use releases::raft::HighWatermarkNews;
+use releases::raft::HighWatermarkPropagation;
 use scenario::action::{NodeSelector, Nodes, ProcessAction};
 use scenario::condition::{Count, Fact};
 use scenario::{Condition, Spanned};
@@ -79,8 +79,8 @@ pub(super) fn greater_than(offset: i64) -> Count {
     Count::AtLeast(offset + 1)
 }
 
-/// The time limit for catching up. A node may miss the leader in two rounds of timeouts, and its registration backoff
-/// is at most the age of the run.
+/// The time limit for catching up: three rounds of timeouts, because a node may fail to find the leader in the first two,
+/// plus the registration backoff, which is at most the age of the run.
 fn catch_up_bound(cluster: &Cluster) -> Time {
     let round = |machine: &world::Machine| {
         let quorum = &machine.config().server().quorum;
@@ -201,7 +201,7 @@ pub(super) fn check_prompt_commit(cluster: &mut Cluster) -> Option<Time> {
     // Older releases have no high watermark in their fetches, even if a run changes their rules.
     let is_old = |machine: &world::Machine| {
         let published = machine.rules().release.base().rules();
-        published.raft.high_watermark_news == HighWatermarkNews::WithNextData
+        published.raft.high_watermark_news == HighWatermarkPropagation::WithNextData
     };
     if cluster.machines().any(is_old) {
         cluster.skip(Skip::Promptness);

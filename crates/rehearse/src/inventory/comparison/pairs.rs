@@ -76,9 +76,9 @@ fn first_contradiction(log: &StoredLog, other: &StoredLog) -> Option<i64> {
         other.batches.get(offset).map(batch_hash) != Some(batch_hash(batch)) && other.has(**offset)
     });
     // Epochs never decrease along a log.
-    let epochs = log.known_epochs().filter(|(newer, high)| {
+    let epochs = log.known_epochs().filter(|(offsets, epoch)| {
         let mut epochs = other.known_epochs();
-        epochs.any(|(older, low)| low < *high && older.end > newer.start)
+        epochs.any(|(range, other_epoch)| other_epoch < *epoch && range.end > offsets.start)
     });
     let epochs = epochs.map(|(offsets, _)| offsets.start);
     epochs.chain(batch.map(|(offset, _)| *offset)).min()
@@ -193,7 +193,10 @@ fn have_same_base(log: &StoredLog, other: &StoredLog, end: i64) -> bool {
     let newest = shared_snapshots.max_by_key(|(offset, ..)| *offset);
     let base = newest.map_or(0, |(offset, ..)| offset);
     newest.is_none_or(|(_, local, peer)| records(local).eq(records(peer)))
-        && log.readable_from(base).min(other.readable_from(base)) >= end
+        && log
+            .contiguous_end_offset(base)
+            .min(other.contiguous_end_offset(base))
+            >= end
 }
 
 fn state_at(log: &StoredLog, offset: i64) -> Arc<State> {
@@ -224,7 +227,7 @@ fn compare_states(local: &State, peer: &State) -> Prefix {
 fn compare_across_gap(earlier: &StoredLog, from: i64, later: &StoredLog, to: i64) -> Prefix {
     let after = state_at(later, to);
     // Retention deletes whole segments, so a log usually has batches below its first snapshot.
-    if later.readable_from(from) >= to {
+    if later.contiguous_end_offset(from) >= to {
         let mut contents = earlier.contents_at(from);
         later.replay(&mut contents, from, to);
         return compare_states(&contents.into_state(), &after);
@@ -236,7 +239,7 @@ fn compare_across_gap(earlier: &StoredLog, from: i64, later: &StoredLog, to: i64
     }
     let history = earlier.entity_history();
     // Snapshots do not record deletions, so only a complete log can tell a new entity from a deleted one that reappeared.
-    let is_intact = earlier.readable_from(0) >= from;
+    let is_intact = earlier.contiguous_end_offset(0) >= from;
     differences.retain(|entity| match (before.get(entity), after.get(entity)) {
         (Some(old), Some(new)) => old.digest != new.digest || old.counter > new.counter,
         (None, _) => !is_intact || history.entities.contains_key(entity),
