@@ -17,7 +17,7 @@ use simulator::scenario::run::{self as scenarios, Options};
 use simulator::search::cause_of_violation;
 use simulator::world::TraceEvent;
 
-use crate::support::{elements, split_args, write_file};
+use crate::support::{Workdir, elements, split_args};
 
 /// Runs `check`, which returns an error message or `None`, on each mutant. The quick test tier checks every sixth mutant.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
@@ -115,11 +115,9 @@ fn a_refusal_excuses_only_its_own_request() {
 
 #[test]
 fn a_quote_in_a_profile_name_is_escaped() {
-    let folder = tempfile::tempdir().unwrap();
-    let [profile, file] =
-        ["a \"b\\.toml", "a.scenario"].map(|name| folder.path().join(name).display().to_string());
-    write_file(
-        &profile,
+    let folder = Workdir::new();
+    let file = folder.arg("a.scenario");
+    let profile = folder.write("a \"b\\.toml",
         "voters = [3]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\ncrash = 1\n",
     );
     let output = run_cli(&split_args(
@@ -196,11 +194,10 @@ fn other_seeds_expose_a_timing_dependency() {
     let output = run_cli(&["run", "--seeds", "100", scenarios.to_str().unwrap()]);
     assert_eq!(output.code, 0);
 
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("lucky.scenario").display().to_string();
+    let folder = Workdir::new();
     let codes = |leader: u8| {
-        write_file(
-            &file,
+        let file = folder.write(
+            "lucky.scenario",
             format!("controllers 1 2 3\nformat all\nstart all\nrun 9s\nexpect active {leader}\n"),
         );
         run_cli(&["run", "--bless", &file]);
@@ -214,16 +211,11 @@ fn other_seeds_expose_a_timing_dependency() {
 
 #[test]
 fn an_unreadable_scenario_leaves_no_report() {
-    let folder = tempfile::tempdir().unwrap();
-    let [file, report] = ["a.scenario", "a.html"].map(|name| folder.path().join(name));
+    let folder = Workdir::new();
+    let report = folder.join("a.html");
     for (text, code) in [("controllers 1\nstrat 1\n", 2), ("controllers 1\n", 0)] {
-        write_file(&file, text);
-        let output = run_cli(&[
-            "run",
-            file.to_str().unwrap(),
-            "--report",
-            report.to_str().unwrap(),
-        ]);
+        let file = folder.write("a.scenario", text);
+        let output = run_cli(&["run", &file, "--report", report.to_str().unwrap()]);
         assert_eq!(
             (output.code, report.exists()),
             (code, code == 0),

@@ -8,7 +8,7 @@ use kraftsim_tests::repository::root;
 use tar::Builder;
 use tempfile::TempDir;
 
-use crate::support::assert_contains;
+use crate::support::{Workdir, assert_contains};
 
 /// The path of the log directory on every host.
 const HOST_LOG_DIR: &str = "var/lib/kafka/data";
@@ -111,21 +111,19 @@ fn mapped_ports() {
 
 #[test]
 fn container_environment_files_are_accepted() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("kafka.env");
+    let folder = Workdir::new();
     let text = "PATH=/opt/kafka/bin\nKAFKA_HEAP_OPTS=-Xmx1g\nKAFKA_NODE_ID=1\nKAFKA_PROCESS_ROLES=controller\n\
                 KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER\nKAFKA_LISTENERS=CONTROLLER://:9093\n\
                 KAFKA_CONTROLLER_QUORUM_VOTERS=1@controller-1:9093\nKAFKA_LOG_DIRS=/var/lib/kafka/data\n";
-    fs::write(&path, text).unwrap();
+    let path = folder.write("kafka.env", text);
     let data = format!("1={}", data_dir(1));
-    assert_metadata_kept(&rehearse(&[path.display().to_string()], &[data]));
+    assert_metadata_kept(&rehearse(&[&path], &[data]));
 }
 
 /// The configuration refers to keystores and passwords that exist only inside the pod.
 #[test]
 fn strimzi_properties_are_accepted() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("strimzi.properties");
+    let folder = Workdir::new();
     let text = "node.id=1\nprocess.roles=controller\ncontroller.listener.names=CONTROLPLANE-9090\n\
                 listeners=CONTROLPLANE-9090://0.0.0.0:9090\nlistener.security.protocol.map=CONTROLPLANE-9090:SSL\n\
                 controller.quorum.voters=1@c-1.c-kafka-brokers.kafka.svc.cluster.local:9090\n\
@@ -139,9 +137,9 @@ fn strimzi_properties_are_accepted() {
                 listener.name.controlplane-9090.ssl.client.auth=required\n\
                 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n\
                 super.users=User:CN=c-kafka,O=io.strimzi\n";
-    fs::write(&path, text).unwrap();
+    let path = folder.write("strimzi.properties", text);
     let data = format!("1={}", data_dir(1));
-    let output = rehearse(&[path.display().to_string()], &[data]);
+    let output = rehearse(&[&path], &[data]);
     assert_metadata_kept(&output);
     assert_eq!(output.err, "");
 }

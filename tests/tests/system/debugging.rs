@@ -1,18 +1,17 @@
 //! Tests that `shrink`, `sweep`, `explain` and the causal trace of a violation identify the cause of a failure.
 
-use std::fs;
-
 use kraftsim_tests::cli::run_cli;
 use serde_json::Value;
 use simulator::observer::JournalEvent;
 use simulator::scenario::{parse, run as scenarios};
 use simulator::search::cause_of_violation;
 
+use crate::support::Workdir;
+
 /// Runs a command on `scenario` with `--json`. Returns the exit status and the parsed output.
 fn run_json(command: &[&str], scenario: &str) -> (u8, Value) {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("case.scenario").display().to_string();
-    fs::write(&file, scenario).unwrap();
+    let folder = Workdir::new();
+    let file = folder.write("case.scenario", scenario);
     let output = run_cli(&[command, &[&file, "--json"]].concat());
     let document = serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}"));
     (output.code, document)

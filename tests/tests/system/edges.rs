@@ -266,7 +266,8 @@ fn a_name_with_control_characters_is_shown_escaped() {
     write_file(path_of(&format!("{EVIL}.log")), "x");
     let properties =
         format!("process.roles=controller\nnode.id=1\nlisteners={EVIL}\nlog.dirs={EVIL}\n");
-    write_file(path_of("server.properties"), properties);
+    let config = path_of("server.properties");
+    write_file(&config, properties);
     let commands: [&[&str]; 10] = [
         &["run", &path_of(&name)],
         &["run", &path_of(&name), "--json", "--trace"],
@@ -276,20 +277,8 @@ fn a_name_with_control_characters_is_shown_escaped() {
         &["inspect", &path_of("")],
         &["inspect", &path_of(""), "--diff", &path_of("")],
         &["inspect", &path_of(EVIL)],
-        &[
-            "rehearse",
-            "-c",
-            &path_of("server.properties"),
-            "--on",
-            "4.4.0",
-        ],
-        &[
-            "info",
-            "-c",
-            &path_of("server.properties"),
-            "--kafka",
-            "4.4.0",
-        ],
+        &["rehearse", "-c", &config, "--on", "4.4.0"],
+        &["info", "-c", &config, "--kafka", "4.4.0"],
     ];
     for command in commands {
         let output = run_cli(command);

@@ -3,6 +3,8 @@
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::repository::root;
 
+use crate::support::Workdir;
+
 fn exhaust(name: &str, options: &str) -> CliOutput {
     let file = root().join(format!("simulations/exhaust/{name}.scenario"));
     let mut args = vec!["exhaust", file.to_str().unwrap()];
@@ -28,9 +30,8 @@ fn one_voter_survives_every_crash_in_each_state_of_kip_1170() {
 
 #[test]
 fn the_counterexample_fails_as_a_scenario_and_passes_without_the_bug() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("found.scenario");
-    let file = file.to_str().unwrap();
+    let folder = Workdir::new();
+    let file = folder.arg("found.scenario");
     let output = exhaust(
         "first-leader",
         &format!("--crashes 0 --drops 0 --timeouts 2 --write {file}"),
@@ -41,7 +42,7 @@ fn the_counterexample_fails_as_a_scenario_and_passes_without_the_bug() {
         output.out
     );
     let is_violated = |options: &[&str]| {
-        let output = run_cli(&[&["run", file], options].concat());
+        let output = run_cli(&[&["run", &file], options].concat());
         (output.out + &output.err).contains("BOOT-1 violated")
     };
     assert!(is_violated(&[]) && !is_violated(&["--without", "KAFKA-20839"]));

@@ -3,7 +3,7 @@
 use kraftsim::Exit;
 use simulator::explore::Workload;
 
-use crate::support::{assert_contains, run_captured, split_args};
+use crate::support::{Workdir, assert_contains, run_captured, split_args};
 
 fn explore(args: &[&str]) -> (Exit, String) {
     run_without_warnings(&[&["explore", "--no-failures"], args].concat())
@@ -66,17 +66,16 @@ fn a_seed_exported_as_a_scenario_has_the_same_hash() {
         ("448", &["--with", "KAFKA-20839"]),
         ("3", &[]),
     ] {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("seed.scenario");
-        let file = file.to_str().unwrap();
+        let folder = Workdir::new();
+        let file = folder.arg("seed.scenario");
         let one_seed = split_args(
             "--profile bootstrap --kafka 4.4.0 --json",
-            &["--seeds", seed, "--write", file],
+            &["--seeds", seed, "--write", &file],
         );
         let (exit, exploration) = explore(&[&one_seed[..], bug_args].concat());
         let exploration: serde_json::Value = serde_json::from_str(&exploration).unwrap();
 
-        let (replay_exit, out, err) = run_captured(&["run", file, "--json"]);
+        let (replay_exit, out, err) = run_captured(&["run", &file, "--json"]);
         assert_eq!(err, "");
         let replay: serde_json::Value = serde_json::from_str(&out).unwrap();
         assert_eq!(
@@ -98,19 +97,18 @@ fn a_seed_exported_as_a_scenario_has_the_same_hash() {
 /// Seed 42 triggers KAFKA-20839.
 #[test]
 fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("path.scenario");
-    let file = file.to_str().unwrap();
-    let one_seed = ["--profile", "upgrade", "--seeds", "42", "--write", file];
+    let folder = Workdir::new();
+    let file = folder.arg("path.scenario");
+    let one_seed = ["--profile", "upgrade", "--seeds", "42", "--write", &file];
     let (exit, printed) = explore(&one_seed);
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     assert_contains(&printed, "\nviolated: ");
     assert_contains(&printed, "KAFKA-20839");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];
     // There is no leader at the end of this path: its last requests have no effect.
-    let (_, replay, _) = run_captured(&["run", file]);
+    let (_, replay, _) = run_captured(&["run", &file]);
     assert!(replay.contains(hash), "{hash}: {replay}");
-    assert!(std::fs::read_to_string(file).unwrap().contains("\ntry "));
+    assert!(std::fs::read_to_string(&file).unwrap().contains("\ntry "));
 }
 
 /// The failure folder holds the original and the shrunk scenario. A second run must not change the folder.
@@ -236,11 +234,10 @@ fn bad_arguments_are_reported() {
 /// An unusable output path must be refused before a long run begins.
 #[test]
 fn output_paths_are_checked_before_the_first_seed() {
-    let tmp = tempfile::tempdir().expect("a temporary folder");
-    let file = tmp.path().join("file");
-    std::fs::write(&file, "kept").expect("a temporary folder can be written");
+    let tmp = Workdir::new();
+    let file = tmp.write("file", "kept");
     let folder = tmp.path().display().to_string();
-    let (file, subpath) = (file.display().to_string(), format!("{folder}/file/below"));
+    let subpath = tmp.arg("file/below");
     // The range is practically endless, so the test would hang if any seed ran.
     let endless = split_args("--profile tiny --kafka 4.4.0 --seeds 1..1000000000000", &[]);
     for (args, phrase) in [
@@ -273,10 +270,7 @@ fn output_paths_are_checked_before_the_first_seed() {
             "{args:?}: {printed}"
         );
     }
-    assert_eq!(
-        std::fs::read_to_string(&file).expect("the path exists"),
-        "kept"
-    );
+    assert_eq!(tmp.read("file"), "kept");
 }
 
 #[test]
@@ -366,10 +360,9 @@ fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
 
 #[test]
 fn coverage_counts_saturate() {
-    let tmp = tempfile::tempdir().expect("a temporary folder");
-    let file = tmp.path().join("reached.tsv");
+    let tmp = Workdir::new();
     let saturated_row = format!("{}\taction\theal\n", u64::MAX);
-    std::fs::write(&file, &saturated_row).expect("a temporary folder can be written");
+    let file = tmp.write("reached.tsv", &saturated_row);
     let (exit, _, printed) = explore_resumed(tmp.path(), "1..6");
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     let coverage_tsv = std::fs::read_to_string(&file).expect("the file exists");
@@ -378,7 +371,7 @@ fn coverage_counts_saturate() {
 
 #[test]
 fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
-    let tmp = tempfile::tempdir().expect("a temporary folder");
+    let tmp = Workdir::new();
     let (exit, first, _) = explore_resumed(tmp.path(), "1..6");
     assert_eq!(exit, Exit::SUCCESS);
     assert!(
@@ -394,10 +387,8 @@ fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
     let (exit, _, printed) = explore_resumed(tmp.path(), "1..9");
     assert_eq!(exit, Exit::SUCCESS);
     assert_contains(&printed, "ran all of these seeds");
-    let coverage_tsv = std::fs::read_to_string(tmp.path().join("reached.tsv"));
-    let coverage_tsv = coverage_tsv.expect("the counts are written");
-    assert_contains(&coverage_tsv, "8\taction\theal\n");
-    std::fs::write(tmp.path().join("reached.tsv"), "eight\n").expect("the file is writable");
+    assert_contains(&tmp.read("reached.tsv"), "8\taction\theal\n");
+    tmp.write("reached.tsv", "eight\n");
     let (exit, _, printed) = explore_resumed(tmp.path(), "9..10");
     assert_eq!(exit, Exit::BadInput, "{printed}");
 }
@@ -423,16 +414,15 @@ fn a_resumed_run_keeps_earlier_failures() {
 
 #[test]
 fn a_profile_can_be_a_file() {
-    let tmp = tempfile::tempdir().expect("a temporary folder");
-    let file = tmp.path().join("mine.toml");
+    let tmp = Workdir::new();
+    let file = tmp.arg("mine.toml");
     let text =
         "voters = [1]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\nstop = 1\n";
     std::fs::write(&file, text).expect("the file is writable");
-    let profile = file.display().to_string();
-    let (exit, printed) = explore(&["--profile", &profile, "--kafka", "4.4.0", "--seeds", "1..4"]);
+    let (exit, printed) = explore(&["--profile", &file, "--kafka", "4.4.0", "--seeds", "1..4"]);
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     std::fs::write(&file, text.replace("[1]", "[50]")).expect("the file is writable");
-    let (exit, _, printed) = run_captured(&["explore", "--profile", &profile, "--kafka", "4.4.0"]);
+    let (exit, _, printed) = run_captured(&["explore", "--profile", &file, "--kafka", "4.4.0"]);
     assert_eq!(exit, Exit::BadInput);
     assert_contains(&printed, "a number of voters is 50, and must be 1 to 9");
 }
@@ -440,12 +430,10 @@ fn a_profile_can_be_a_file() {
 /// A simultaneous power loss on all nodes exceeds the faults that a cluster must recover from, so liveness is not checked.
 #[test]
 fn a_run_outside_of_the_fault_contract_is_judged_by_safety_only() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("outside.toml");
+    let folder = Workdir::new();
     let profile = "voters = [3]\nfaults-for = [\"10s\", \"20s\"]\nlongest-pause = \"1s\"\npower-fails-everywhere = true\n\n[faults]\npower-loss = 1\n";
-    std::fs::write(&file, profile).unwrap();
-    let file = file.to_str().unwrap();
-    let (exit, printed) = explore(&["--profile", file, "--seeds", "2", "--kafka", "4.4.0"]);
+    let file = folder.write("outside.toml", profile);
+    let (exit, printed) = explore(&["--profile", &file, "--seeds", "2", "--kafka", "4.4.0"]);
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     assert_contains(&printed, "outside of the fault contract");
     // Only the first election, before any fault, must succeed.

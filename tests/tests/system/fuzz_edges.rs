@@ -16,7 +16,7 @@ use kraftsim_tests::hostile::{self, Sampler};
 use kraftsim_tests::tier::sample_or_full;
 use releases::Release;
 
-use crate::support::split_args;
+use crate::support::{Workdir, split_args};
 
 /// Asserts that the exit status is at most 2, that no control characters are printed, and that bad input gives a message.
 fn assert_well_behaved(output: &CliOutput, context: &str) {
@@ -46,27 +46,21 @@ fn names(folder: &Path) -> Vec<String> {
 
 #[test]
 fn archives() {
-    let folder = tempfile::tempdir().unwrap();
-    let path_of = |name: &str| folder.path().join(name);
-    let path = |name: &str| path_of(name).display().to_string();
-    fs::write(
-        path_of("a.scenario"),
+    let folder = Workdir::new();
+    let path = |name: &str| folder.arg(name);
+    folder.write(
+        "a.scenario",
         "controllers 1\nload 1 from x.tar\nstart 1\nrun 1s\n",
-    )
-    .unwrap();
+    );
     let config = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                   listeners=CONTROLLER://localhost:9093\ncontroller.quorum.voters=1@localhost:9093\n";
     let config = format!("{config}log.dirs={}\n", path("unpacked"));
-    fs::write(path_of("server.properties"), config).unwrap();
+    let config = folder.write("server.properties", config);
     bolero::check!()
         .with_iterations(sample_or_full(30, 150))
         .with_max_len(2_048)
         .for_each(|input: &[u8]| {
-            fs::write(
-                path_of("x.tar"),
-                hostile::archive::archive(&mut Sampler::new(input)),
-            )
-            .unwrap();
+            folder.write("x.tar", hostile::archive::archive(&mut Sampler::new(input)));
             let inspect_output = run_checked(&["inspect", &path("x.tar")]);
             run_checked(&["inspect", &path("x.tar"), "--json"]);
             let run_output = run_checked(&["run", &path("a.scenario"), "--keep", &path("keep")]);
@@ -80,17 +74,11 @@ fn archives() {
                     "both commands must reject the archive: {inspect_output:?} {run_output:?}"
                 );
             }
-            if unpack(&path_of("x.tar"), &path_of("unpacked")) {
-                run_checked(&[
-                    "rehearse",
-                    "-c",
-                    &path("server.properties"),
-                    "--on",
-                    "4.4.0",
-                ]);
-                let _ = fs::remove_dir_all(path_of("unpacked"));
+            if unpack(&folder.join("x.tar"), &folder.join("unpacked")) {
+                run_checked(&["rehearse", "-c", &config, "--on", "4.4.0"]);
+                let _ = fs::remove_dir_all(folder.join("unpacked"));
             }
-            let _ = fs::remove_dir_all(path_of("keep"));
+            let _ = fs::remove_dir_all(folder.join("keep"));
             assert_eq!(
                 names(folder.path()),
                 ["a.scenario", "server.properties", "x.tar"]
@@ -161,10 +149,8 @@ fn schedules() {
 
 #[test]
 fn configurations() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("server.properties");
-    let path_arg = path.display().to_string();
-    let data = folder.path().join("data").display().to_string();
+    let folder = Workdir::new();
+    let data = folder.arg("data");
     let releases = Release::ALL.map(Release::name);
     bolero::check!()
         .with_iterations(sample_or_full(80, 400))
@@ -173,11 +159,11 @@ fn configurations() {
             let mut sampler = Sampler::new(input);
             let release = *sampler.pick(&releases);
             let bytes = hostile::properties::properties(&mut sampler, &data);
-            fs::write(&path, bytes).unwrap();
-            run_checked(&["info", "-c", &path_arg, "--kafka", release]);
+            let path = folder.write("server.properties", bytes);
+            run_checked(&["info", "-c", &path, "--kafka", release]);
             run_checked(&split_args(
                 "rehearse --unformatted 1",
-                &["-c", &path_arg, "--on", release],
+                &["-c", &path, "--on", release],
             ));
             assert_eq!(names(folder.path()), ["server.properties"]);
         });

@@ -1,6 +1,5 @@
 //! Tests that malicious `server.properties` files are rejected quickly, with a short and clear error.
 
-use std::fs;
 use std::iter::repeat;
 use std::os::unix::fs::symlink;
 use std::path::Path;
@@ -8,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use kraftsim_tests::cli::{CliOutput, run_cli};
 
-use crate::support::split_args;
+use crate::support::{Workdir, split_args};
 
 const VALID_CONFIG: &str = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                      listeners=CONTROLLER://:9093\ncontroller.quorum.voters=1@h:9093\n";
@@ -106,18 +105,16 @@ fn invalid_cases(folder: &Path) -> Vec<(String, &'static str)> {
 
 #[test]
 fn hostile_input_is_refused_quickly_and_briefly() {
-    let folder = tempfile::tempdir().unwrap();
-    let config = folder.path().join("server.properties");
-    fs::write(folder.path().join("large"), "#".repeat(1 << 20)).unwrap();
-    fs::write(folder.path().join("larger"), "#".repeat((1 << 20) + 1)).unwrap();
-    symlink("/dev/zero", folder.path().join("zeros")).unwrap();
+    let folder = Workdir::new();
+    folder.write("large", "#".repeat(1 << 20));
+    folder.write("larger", "#".repeat((1 << 20) + 1));
+    symlink("/dev/zero", folder.join("zeros")).unwrap();
     let unreadable = unreadable_cases(folder.path()).into_iter().zip(repeat(2));
     let invalid = invalid_cases(folder.path()).into_iter().zip(repeat(1));
     for ((lines, expected_error), format_exit) in unreadable.chain(invalid) {
-        fs::write(&config, format!("{VALID_CONFIG}{lines}\n")).unwrap();
-        let path = config.to_str().unwrap();
+        let config = folder.write("server.properties", format!("{VALID_CONFIG}{lines}\n"));
         let start_time = Instant::now();
-        for (output, exit) in [(rehearse(path), 2), (format(path), format_exit)] {
+        for (output, exit) in [(rehearse(&config), 2), (format(&config), format_exit)] {
             let excerpt = &lines.chars().take(60).collect::<String>();
             assert_eq!(output.code, exit, "{excerpt}: {:.2000}", output.err);
             let printed = output.out + &output.err;

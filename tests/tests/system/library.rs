@@ -6,6 +6,8 @@ use kraftsim::upgrade::{self, Path, Scope};
 use kraftsim::{Action, Cluster, Error, NodeId, QuorumKind, Release, Request, State, Target};
 use kraftsim_tests::cli::run_cli;
 
+use crate::support::Workdir;
+
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 fn running_cluster(seed: u64, quorum: QuorumKind) -> Cluster {
@@ -89,12 +91,8 @@ fn errors_carry_line_numbers() {
 
 #[test]
 fn an_exported_run_passes_as_a_scenario() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder
-        .path()
-        .join("new folder/kept.scenario")
-        .display()
-        .to_string();
+    let folder = Workdir::new();
+    let file = folder.arg("new folder/kept.scenario");
     let message = upgrade::write_scenario(
         &upgrade::run(&Path::generate(2, Scope::Supported), 7),
         &file,

@@ -9,6 +9,8 @@ use kraftsim_tests::agree::{
 use kraftsim_tests::cli::{run_cli, run_line};
 use kraftsim_tests::repository;
 
+use crate::support::Workdir;
+
 fn cases(folder: &str) -> Vec<RecordedCase> {
     cases_in(&repository::root().join("tests/releases").join(folder)).unwrap()
 }
@@ -66,12 +68,11 @@ fn random_runs_need_no_dynamic_quorum_before_3_9() {
 
 #[test]
 fn a_leader_of_3_7_restarts_in_a_mixed_quorum() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("restart.scenario");
+    let folder = Workdir::new();
     let commands = "controllers 1 2 3\nrelease 3.7.2\nquorum static\nformat all\nstart all\nrun 10s\nrestart all\nrun 10s\n\
                     upgrade 1 to 4.4.0\nrun 10s\nupgrade 2 to 3.8.1\nrun until quiet within 20s\n";
-    fs::write(&path, commands).unwrap();
-    let output = run_cli(&["run", "--bless", path.to_str().unwrap()]);
+    let path = folder.write("restart.scenario", commands);
+    let output = run_cli(&["run", "--bless", &path]);
     assert_eq!(output.code, 0, "{output:?}");
     let printed = fs::read_to_string(path).unwrap();
     assert!(!printed.contains("VIOLATION"), "{printed}");

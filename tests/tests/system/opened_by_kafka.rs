@@ -13,7 +13,7 @@ use kraftsim_tests::repository;
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
-use crate::support::run_captured;
+use crate::support::{Workdir, run_captured};
 
 /// The failure message for simulated files that differ from the recorded files.
 const ADVICE: &str = "real Kafka has not seen these bytes: let it open them, which needs Java, by \
@@ -177,7 +177,7 @@ fn the_page_matches_the_fixtures() {
 
 #[test]
 fn kept_files_are_not_overwritten() {
-    let folder = tempfile::tempdir().unwrap();
+    let folder = Workdir::new();
     let output_dir = folder.path().display().to_string();
     let scenario = tests_dir()
         .join("opened-by-kafka/dynamic.scenario")
@@ -185,8 +185,7 @@ fn kept_files_are_not_overwritten() {
         .to_string();
     let run = || run_captured(&["run", &scenario, "--keep", &output_dir]).0;
     assert_eq!(run(), Exit::SUCCESS);
-    let config = folder.path().join("dynamic/node-1/server.properties");
-    fs::write(&config, "mine").unwrap();
+    let config = folder.write("dynamic/node-1/server.properties", "mine");
     assert_eq!(run(), Exit::BadInput);
     assert_eq!(fs::read_to_string(&config).unwrap(), "mine");
 }

@@ -8,6 +8,8 @@ use std::path::Path;
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use tar::{Builder, EntryType, Header};
 
+use crate::support::Workdir;
+
 /// All paths below a folder. Links are not followed.
 fn all_paths(folder: &Path) -> Vec<String> {
     let mut paths = Vec::new();
@@ -37,13 +39,8 @@ fn archive(path: &Path, members: &[(&str, EntryType, &[u8])]) {
     fs::write(path, builder.into_inner().unwrap()).unwrap();
 }
 
-fn run_and_keep(scenario: &Path, keep: &Path) -> CliOutput {
-    run_cli(&[
-        "run",
-        scenario.to_str().unwrap(),
-        "--keep",
-        keep.to_str().unwrap(),
-    ])
+fn run_and_keep(folder: &Workdir, scenario: &str, keep: &str) -> CliOutput {
+    run_cli(&["run", &folder.arg(scenario), "--keep", &folder.arg(keep)])
 }
 
 #[test]
@@ -61,19 +58,17 @@ fn archive_members_cannot_escape() {
         ("a\u{1b}[2J/../..", file),
         (long.as_str(), file),
     ] {
-        let folder = tempfile::tempdir().unwrap();
-        let path_of = |name: &str| folder.path().join(name);
-        archive(&path_of("evil.tar"), &[meta, (name, kind, b"")]);
-        fs::write(path_of("outside"), "kept").unwrap();
-        fs::write(
-            path_of("a.scenario"),
+        let folder = Workdir::new();
+        archive(&folder.join("evil.tar"), &[meta, (name, kind, b"")]);
+        folder.write("outside", "kept");
+        folder.write(
+            "a.scenario",
             "controllers 1\nload 1 from evil.tar\n| node 1: 2 files\n",
-        )
-        .unwrap();
-        fs::create_dir(path_of("in")).unwrap();
+        );
+        fs::create_dir(folder.join("in")).unwrap();
         let before = all_paths(folder.path());
-        let output = run_and_keep(&path_of("a.scenario"), &path_of("in/keep"));
-        assert_eq!(fs::read_to_string(path_of("outside")).unwrap(), "kept");
+        let output = run_and_keep(&folder, "a.scenario", "in/keep");
+        assert_eq!(folder.read("outside"), "kept");
         let after = all_paths(folder.path());
         let keep_dir = format!("{}/in/keep", folder.path().display());
         let new: Vec<&String> = after.iter().filter(|path| !before.contains(path)).collect();
@@ -93,14 +88,17 @@ fn archive_members_cannot_escape() {
 #[test]
 fn a_scenario_name_cannot_escape() {
     for name in ["...scenario", "..scenario"] {
-        let folder = tempfile::tempdir().unwrap();
-        let path_of = |name: &str| folder.path().join(name);
-        fs::write(path_of(name), "controllers 1\n").unwrap();
-        fs::create_dir(path_of("in")).unwrap();
-        let output = run_and_keep(&path_of(name), &path_of("in/keep"));
+        let folder = Workdir::new();
+        folder.write(name, "controllers 1\n");
+        fs::create_dir(folder.join("in")).unwrap();
+        let output = run_and_keep(&folder, name, "in/keep");
         assert_eq!(output.code, 2, "{name}: {output:?}");
-        assert_eq!(all_paths(&path_of("in")), Vec::<String>::new(), "{name}");
-        assert!(!path_of("node-1").exists() && !path_of("in/node-1").exists());
+        assert_eq!(
+            all_paths(&folder.join("in")),
+            Vec::<String>::new(),
+            "{name}"
+        );
+        assert!(!folder.join("node-1").exists() && !folder.join("in/node-1").exists());
     }
 }
 
@@ -115,16 +113,14 @@ fn log_dirs_cannot_escape() {
         "/server.properties",
         "/a,/b",
     ] {
-        let folder = tempfile::tempdir().unwrap();
-        let path_of = |name: &str| folder.path().join(name);
-        fs::write(
-            path_of("a.scenario"),
+        let folder = Workdir::new();
+        folder.write(
+            "a.scenario",
             format!("controllers 1\nset log.dirs {value}\nstart 1\n"),
-        )
-        .unwrap();
-        let output = run_and_keep(&path_of("a.scenario"), &path_of("keep"));
+        );
+        let output = run_and_keep(&folder, "a.scenario", "keep");
         assert_ne!(output.code, 2, "{value}: {output:?}");
-        let node_dir = path_of("keep/a/node-1");
+        let node_dir = folder.join("keep/a/node-1");
         let config = fs::read_to_string(node_dir.join("server.properties")).unwrap();
         let dirs = config
             .lines()
@@ -144,106 +140,94 @@ fn log_dirs_cannot_escape() {
 
 #[test]
 fn existing_files_are_not_overwritten() {
-    let folder = tempfile::tempdir().unwrap();
-    let path_of = |name: &str| folder.path().join(name);
-    fs::write(path_of("a.scenario"), "controllers 1\n").unwrap();
-    fs::write(path_of("file"), "kept").unwrap();
-    fs::create_dir_all(path_of("full/a")).unwrap();
-    fs::create_dir_all(path_of("linked")).unwrap();
-    fs::create_dir_all(path_of("dangling")).unwrap();
-    symlink("../elsewhere", path_of("dangling/a")).unwrap();
-    fs::create_dir_all(path_of("target")).unwrap();
-    symlink("../target", path_of("linked/a")).unwrap();
+    let folder = Workdir::new();
+    folder.write("a.scenario", "controllers 1\n");
+    folder.write("file", "kept");
+    fs::create_dir_all(folder.join("full/a")).unwrap();
+    fs::create_dir_all(folder.join("linked")).unwrap();
+    fs::create_dir_all(folder.join("dangling")).unwrap();
+    symlink("../elsewhere", folder.join("dangling/a")).unwrap();
+    fs::create_dir_all(folder.join("target")).unwrap();
+    symlink("../target", folder.join("linked/a")).unwrap();
     for keep in ["file", "full", "linked", "dangling"] {
         let before = all_paths(folder.path());
-        let output = run_and_keep(&path_of("a.scenario"), &path_of(keep));
+        let output = run_and_keep(&folder, "a.scenario", keep);
         assert_eq!(output.code, 2, "{keep}: {output:?}");
         assert_eq!(all_paths(folder.path()), before, "{keep}");
     }
-    assert_eq!(fs::read_to_string(path_of("file")).unwrap(), "kept");
+    assert_eq!(folder.read("file"), "kept");
 
     // Unrelated files in the target folder are allowed. A second run fails, because its output already exists.
-    fs::write(path_of("full/other"), "kept").unwrap();
-    fs::rename(path_of("full/a"), path_of("full/b")).unwrap();
-    assert_eq!(
-        run_and_keep(&path_of("a.scenario"), &path_of("full")).code,
-        0
-    );
-    assert_eq!(
-        run_and_keep(&path_of("a.scenario"), &path_of("full")).code,
-        2
-    );
-    assert_eq!(fs::read_to_string(path_of("full/other")).unwrap(), "kept");
+    folder.write("full/other", "kept");
+    fs::rename(folder.join("full/a"), folder.join("full/b")).unwrap();
+    assert_eq!(run_and_keep(&folder, "a.scenario", "full").code, 0);
+    assert_eq!(run_and_keep(&folder, "a.scenario", "full").code, 2);
+    assert_eq!(folder.read("full/other"), "kept");
 }
 
 #[test]
 fn two_scenarios_of_one_name_are_refused_before_anything_is_written() {
-    let folder = tempfile::tempdir().unwrap();
-    let path_of = |name: &str| folder.path().join(name);
+    let folder = Workdir::new();
     for dir in ["one", "two"] {
-        fs::create_dir(path_of(dir)).unwrap();
-        fs::write(path_of(dir).join("a.scenario"), "controllers 1\n").unwrap();
+        fs::create_dir(folder.join(dir)).unwrap();
+        fs::write(folder.join(dir).join("a.scenario"), "controllers 1\n").unwrap();
     }
-    let output = run_and_keep(folder.path(), &path_of("keep"));
+    let output = run_and_keep(&folder, "", "keep");
     assert_eq!(output.code, 2, "{output:?}");
-    assert!(!path_of("keep").exists());
+    assert!(!folder.join("keep").exists());
 }
 
 #[test]
 fn a_saved_config_points_to_the_saved_directories() {
-    let folder = tempfile::tempdir().unwrap();
-    let path_of = |name: &str| folder.path().join(name);
+    let folder = Workdir::new();
     let text = "controllers 1\nset metadata.log.dir /a,b\nformat 1\n";
     for name in ["zoë", "日本 😀"] {
-        let scenario = path_of(&format!("{name}.scenario"));
-        fs::write(&scenario, text).unwrap();
-        assert_eq!(run_and_keep(&scenario, &path_of("Kö")).code, 1, "{name}");
-        let config = path_of("Kö").join(name).join("node-1/server.properties");
+        let scenario = format!("{name}.scenario");
+        folder.write(&scenario, text);
+        assert_eq!(run_and_keep(&folder, &scenario, "Kö").code, 1, "{name}");
+        let config = folder.arg(&format!("Kö/{name}/node-1/server.properties"));
         assert!(fs::read(&config).unwrap().is_ascii(), "{name}");
-        let config = config.to_str().unwrap();
-        let info = run_cli(&["info", "-c", config, "--kafka", "4.4.0"]);
+        let info = run_cli(&["info", "-c", &config, "--kafka", "4.4.0"]);
         assert_eq!(info.code, 0, "{name}: {info:?}");
         assert!(
             info.out.contains("Found log directories:"),
             "{name}: {info:?}"
         );
     }
-    fs::write(path_of("a,b.scenario"), "controllers 1\n").unwrap();
-    fs::write(path_of("a.scenario"), "controllers 1\n").unwrap();
+    folder.write("a,b.scenario", "controllers 1\n");
+    folder.write("a.scenario", "controllers 1\n");
     for (scenario, keep) in [("a,b.scenario", "keep"), ("a.scenario", "keep,it")] {
-        let output = run_and_keep(&path_of(scenario), &path_of(keep));
+        let output = run_and_keep(&folder, scenario, keep);
         assert_eq!(output.code, 2, "{output:?}");
         assert!(output.err.contains("a comma in its name"), "{output:?}");
-        assert!(!path_of(keep).exists());
+        assert!(!folder.join(keep).exists());
     }
 }
 
 #[test]
 fn blessing_respects_permissions_and_hard_links() {
-    let folder = tempfile::tempdir().unwrap();
-    let path_of = |name: &str| folder.path().join(name);
+    let folder = Workdir::new();
     let text = "controllers 1\nformat 1\n";
-    fs::write(path_of("a.scenario"), text).unwrap();
-    fs::hard_link(path_of("a.scenario"), path_of("other-name")).unwrap();
-    let bless = || run_cli(&["run", "--bless", path_of("a.scenario").to_str().unwrap()]);
-    fs::set_permissions(path_of("a.scenario"), PermissionsExt::from_mode(0o444)).unwrap();
+    folder.write("a.scenario", text);
+    fs::hard_link(folder.join("a.scenario"), folder.join("other-name")).unwrap();
+    let bless = || run_cli(&["run", "--bless", &folder.arg("a.scenario")]);
+    fs::set_permissions(folder.join("a.scenario"), PermissionsExt::from_mode(0o444)).unwrap();
     let output = bless();
     assert_eq!(output.code, 2, "{output:?}");
-    assert_eq!(fs::read_to_string(path_of("a.scenario")).unwrap(), text);
+    assert_eq!(folder.read("a.scenario"), text);
 
-    fs::set_permissions(path_of("a.scenario"), PermissionsExt::from_mode(0o644)).unwrap();
+    fs::set_permissions(folder.join("a.scenario"), PermissionsExt::from_mode(0o644)).unwrap();
     assert_eq!(bless().code, 0);
-    let blessed = fs::read_to_string(path_of("other-name")).unwrap();
+    let blessed = folder.read("other-name");
     assert!(blessed.contains("| node 1: formatted"), "{blessed}");
     assert_eq!(all_paths(folder.path()).len(), 2);
 }
 
 #[test]
 fn blessing_writes_the_scenario_whole_or_not_at_all() {
-    let folder = tempfile::tempdir().unwrap();
-    let scenario = folder.path().join("a.scenario");
-    fs::write(&scenario, "controllers 1\nformat 1\n").unwrap();
-    let link = folder.path().join("link.scenario");
+    let folder = Workdir::new();
+    let scenario = folder.write("a.scenario", "controllers 1\nformat 1\n");
+    let link = folder.join("link.scenario");
     symlink("a.scenario", &link).unwrap();
     let output = run_cli(&["run", link.to_str().unwrap()]);
     for expected in [

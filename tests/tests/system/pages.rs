@@ -9,7 +9,7 @@ use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 
-use crate::support::{assert_contains, elements, write_file};
+use crate::support::{Workdir, assert_contains, elements};
 
 /// All runs of a page, in order.
 pub(crate) fn runs(page: &str) -> Vec<Value> {
@@ -42,14 +42,13 @@ fn events<'a>(run: &'a Value, kind: &str) -> Vec<&'a Value> {
 
 #[test]
 fn a_page_holds_the_runs_and_replaces_no_file() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("run.html");
-    let file = file.to_str().unwrap();
+    let folder = Workdir::new();
+    let file = folder.arg("run.html");
     let scenario = root().join("simulations/museum/KAFKA-20839.scenario");
-    let args = ["run", scenario.to_str().unwrap(), "--report", file];
+    let args = ["run", scenario.to_str().unwrap(), "--report", &file];
     let output = run_cli(&args);
     assert_eq!(output.code, 0, "{output:?}");
-    let page = fs::read_to_string(file).unwrap();
+    let page = fs::read_to_string(&file).unwrap();
     let runs = runs(&page);
     let hash = runs[0]["hash"].as_str().unwrap();
     assert_contains(&output.out, &format!("hash {hash}"));
@@ -65,22 +64,16 @@ fn a_page_holds_the_runs_and_replaces_no_file() {
     let second_output = run_cli(&args);
     assert_eq!(second_output.code, 2, "{second_output:?}");
     assert_contains(&second_output.err, "--report creates a new file");
-    assert_eq!(fs::read_to_string(file).unwrap(), page);
+    assert_eq!(fs::read_to_string(&file).unwrap(), page);
 }
 
 #[test]
 fn a_page_holds_no_secrets() {
-    let folder = tempfile::tempdir().unwrap();
-    let scenario = folder.path().join("a.scenario");
+    let folder = Workdir::new();
     let text = "controllers 1\nset 1 ssl.key.password hunter2\nformat 1\nstart 1\nrun 1s\n";
-    write_file(&scenario, text);
-    let file = folder.path().join("run.html");
-    run_cli(&[
-        "run",
-        scenario.to_str().unwrap(),
-        "--report",
-        file.to_str().unwrap(),
-    ]);
+    let scenario = folder.write("a.scenario", text);
+    let file = folder.arg("run.html");
+    run_cli(&["run", &scenario, "--report", &file]);
     let page = fs::read_to_string(file).unwrap();
     let run = runs(&page)[0].to_string();
     assert!(run.contains("ssl.key.password"));
@@ -121,18 +114,14 @@ fn each_cell_of_the_matrix_opens_its_run() {
 
 #[test]
 fn a_sweep_shows_the_first_run_of_each_outcome() {
-    let folder = tempfile::tempdir().unwrap();
-    let (scenario, file) = (
-        folder.path().join("a.scenario"),
-        folder.path().join("a.html"),
-    );
-    write_file(
-        &scenario,
+    let folder = Workdir::new();
+    let file = folder.arg("a.html");
+    let scenario = folder.write(
+        "a.scenario",
         "title \"A start\"\ncontrollers 1\nformat 1\nstart 1\nrun 1s\n",
     );
-    let (scenario, file) = (scenario.to_str().unwrap(), file.to_str().unwrap());
     let output = run_cli(&[
-        "sweep", scenario, "--only", "crashes", "--json", "--report", file,
+        "sweep", &scenario, "--only", "crashes", "--json", "--report", &file,
     ]);
     let report: Value = serde_json::from_str(&output.out).unwrap();
     let titles: Vec<&str> = elements(&report["endings"])

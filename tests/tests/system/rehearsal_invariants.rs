@@ -11,7 +11,7 @@ use kraftsim_tests::recorded::{self};
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 
-use crate::support::{assert_contains, run_captured, split_args};
+use crate::support::{Workdir, assert_contains, run_captured, split_args};
 
 /// A controller that crashed twice during its activation. Its log contains only an aborted transaction.
 const CRASHED_TWICE: &str = "\
@@ -31,16 +31,10 @@ truncate 1:__cluster_metadata-0/00000000000000000000.log to 3 batches and 1 reco
 
 #[test]
 fn a_mutant_that_violates_an_invariant_is_reported() {
-    let folder = tempfile::tempdir().unwrap();
-    let scenario = folder.path().join("died-twice.scenario");
-    std::fs::write(&scenario, CRASHED_TWICE).unwrap();
-    let output_dir = folder.path().join("kept");
-    let setup = [
-        "run",
-        scenario.to_str().unwrap(),
-        "--keep",
-        output_dir.to_str().unwrap(),
-    ];
+    let folder = Workdir::new();
+    let scenario = folder.write("died-twice.scenario", CRASHED_TWICE);
+    let output_dir = folder.join("kept");
+    let setup = ["run", &scenario, "--keep", output_dir.to_str().unwrap()];
     // The text above does not contain the expected output, so the status is 1. Only the directories are needed here.
     assert_eq!(run_captured(&setup).0, Exit::Failed);
     let config = output_dir.join("died-twice/node-1/server.properties");

@@ -5,7 +5,7 @@ use std::fs;
 use kraftsim_tests::cli::{run_cli, unpack_golden};
 use kraftsim_tests::repository::root;
 
-use crate::support::{assert_contains, write_file};
+use crate::support::{Workdir, assert_contains, write_file};
 
 const SECRET: &str = "hunter2";
 
@@ -64,20 +64,18 @@ fn records_of_configurations_are_hidden_in_scenarios() {
         );
         let changed = recorded.replace(metric, &password);
         assert_ne!(changed, recorded);
-        let folder = tempfile::tempdir().unwrap();
-        write_file(folder.path().join("r.json"), changed);
-        let scenario = folder.path().join("a.scenario");
+        let folder = Workdir::new();
+        folder.write("r.json", changed);
         let text = "controllers 1\nformat 1\nstart 1\nrun 3s\nwrite r.json/3/15-16\nrun 1s\nlog 1\nimage 1\n";
-        write_file(&scenario, text);
-        let scenario = scenario.to_str().unwrap();
+        let scenario = folder.write("a.scenario", text);
         for options in [&[][..], &["--json", "--trace"], &["--bless"]] {
-            let output = run_cli(&[&["run", scenario], options].concat());
+            let output = run_cli(&[&["run", &scenario], options].concat());
             assert!(
                 !output.out.contains(SECRET),
                 "{key}, {options:?}: {output:?}"
             );
         }
-        let blessed = fs::read_to_string(scenario).unwrap();
+        let blessed = fs::read_to_string(&scenario).unwrap();
         assert_contains(&blessed, &format!("{key} = (redacted)"));
         assert!(!blessed.contains(SECRET), "{blessed}");
     }
@@ -85,9 +83,7 @@ fn records_of_configurations_are_hidden_in_scenarios() {
 
 #[test]
 fn an_error_message_does_not_echo_a_password() {
-    let folder = tempfile::tempdir().unwrap();
-    let scenario = folder.path().join("a.scenario");
-    let path = scenario.to_str().unwrap();
+    let folder = Workdir::new();
     for line in [
         "set 1 ssl.kay.password hunter2",
         "set 1 ssl.key.password x hunter2",
@@ -95,9 +91,9 @@ fn an_error_message_does_not_echo_a_password() {
         "at 5s set 1 ssl.key.password hunter2",
         "set 1 ssl.key.password hunter2\n| x",
     ] {
-        write_file(&scenario, format!("controllers 1\n{line}\n"));
+        let scenario = folder.write("a.scenario", format!("controllers 1\n{line}\n"));
         for options in [&[][..], &["--json"]] {
-            let output = run_cli(&[&["run", path], options].concat());
+            let output = run_cli(&[&["run", &scenario], options].concat());
             assert_ne!(output.code, 0, "{line}: {output:?}");
             let printed = output.out + &output.err;
             assert!(!printed.contains(SECRET), "{line}: {printed}");

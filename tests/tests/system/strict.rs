@@ -8,6 +8,8 @@ use simulator::invariants::Symptom;
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
 
+use crate::support::Workdir;
+
 #[test]
 fn each_check_can_fail() {
     for (invariant, id, profile, seed) in [
@@ -204,20 +206,15 @@ fn a_topic_whose_records_do_not_fit_into_a_batch_may_be_refused() {
 
 #[test]
 fn a_topic_that_only_a_snapshot_has_may_be_changed() {
-    let folder = tempfile::tempdir().expect("a folder");
+    let folder = Workdir::new();
     let scenario = |name: &str, text: &str, options: &[&str]| {
-        let file = folder.path().join(name);
-        std::fs::write(&file, text).expect("the file was written");
-        run_cli(&[&["run", &file.to_string_lossy()], options].concat()).out
+        let file = folder.write(name, text);
+        run_cli(&[&["run", &file], options].concat()).out
     };
     let first = "controllers 1\nset metadata.log.max.record.bytes.between.snapshots 1\nformat all\nstart all\nrun 1s\n\
                  repeat 2\nbroker-heartbeat 11\nrun 1s\nend\ncreate-topic t\nrun 1s\nset-topic-config t retention.ms 5\nrun 2s\n\
                  stop 1\nremove 1:__cluster_metadata-0/00000000000000000000.log\n";
-    scenario(
-        "first.scenario",
-        first,
-        &["--keep", &folder.path().join("kept").to_string_lossy()],
-    );
+    scenario("first.scenario", first, &["--keep", &folder.arg("kept")]);
     let text = "controllers 1\nload 1 from kept/first/node-1\nstart all\nrun 2s\nset-topic-config t retention.ms 5\nrun 1s\n\
                 delete-topic t\nrun 1s\n";
     let out = scenario("second.scenario", text, &[]);

@@ -2,13 +2,46 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 use snapbox::{Data, assert_data_eq};
+use tempfile::TempDir;
+
+/// A temporary folder, which is deleted on drop.
+pub(crate) struct Workdir(TempDir);
+
+impl Workdir {
+    pub(crate) fn new() -> Self {
+        Workdir(TempDir::new().unwrap())
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        self.0.path()
+    }
+
+    pub(crate) fn join(&self, name: &str) -> PathBuf {
+        self.path().join(name)
+    }
+
+    /// The path of `name` as a command-line argument.
+    pub(crate) fn arg(&self, name: &str) -> String {
+        self.join(name).display().to_string()
+    }
+
+    /// Writes a file, and returns its path as a command-line argument.
+    pub(crate) fn write(&self, name: &str, content: impl AsRef<[u8]>) -> String {
+        write_file(self.join(name), content);
+        self.arg(name)
+    }
+
+    pub(crate) fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.join(name)).expect(name)
+    }
+}
 
 /// Runs kraftsim in this process. Returns the exit status, stdout and stderr. Panics if the output is not UTF-8.
 pub(crate) fn run_captured(args: &[&str]) -> (Exit, String, String) {
@@ -24,10 +57,9 @@ pub(crate) fn run_captured(args: &[&str]) -> (Exit, String, String) {
 
 /// Writes a scenario to `a.scenario` in a temporary folder, and runs `kraftsim run` on that file.
 pub(crate) fn run_scenario(text: &str, options: &[&str]) -> CliOutput {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("a.scenario");
-    fs::write(&path, text).unwrap();
-    run_cli(&[&["run", path.to_str().unwrap()], options].concat())
+    let folder = Workdir::new();
+    let path = folder.write("a.scenario", text);
+    run_cli(&[&["run", &path], options].concat())
 }
 
 /// Asserts that `printed` matches the snapshot file `tests/cli/<name>.txt`.

@@ -14,7 +14,7 @@ use kraftsim_tests::cli::{CliOutput, GoldenDir, run_cli, unpack_golden};
 use kraftsim_tests::repository::golden;
 use serde_json::Value;
 
-use crate::support::{assert_contains, split_args, write_file};
+use crate::support::{Workdir, assert_contains, split_args, write_file};
 
 const TIMEOUT: Duration = Duration::from_mins(1);
 
@@ -440,8 +440,7 @@ fn formatting_never_blocks() {
 
 #[test]
 fn inspect_and_load_refuse_a_decompression_bomb() {
-    let folder = tempfile::tempdir().unwrap();
-    let path_of = |name: &str| folder.path().join(name);
+    let folder = Workdir::new();
     // Hundreds of MiB of zeros, first named as a segment and then as a file that no command reads.
     for name in ["00000000000000000000.log", "unknown"] {
         let script = format!(
@@ -452,17 +451,14 @@ fn inspect_and_load_refuse_a_decompression_bomb() {
             .args(["-c", &script])
             .status();
         assert!(status.unwrap().success());
-        let bomb = path_of("bomb.tar.gz");
+        let bomb = folder.join("bomb.tar.gz");
         assert!(fs::metadata(&bomb).unwrap().len() < 8 << 20);
         let output = run_with_timeout(&["inspect", bomb.to_str().unwrap()]);
         assert_eq!(output.code, 2, "{output:?}");
         let printed = format!("{}{}", output.out, output.err);
         assert_contains(&printed, "unpacks to more than 268435456 bytes");
-        write_file(
-            path_of("a.scenario"),
-            "controllers 1\nload 1 from bomb.tar.gz\n",
-        );
-        let output = run_with_timeout(&["run", path_of("a.scenario").to_str().unwrap()]);
+        folder.write("a.scenario", "controllers 1\nload 1 from bomb.tar.gz\n");
+        let output = run_with_timeout(&["run", &folder.arg("a.scenario")]);
         assert_eq!(output.code, 2, "{output:?}");
         assert_contains(&output.err, "unpacks to more than");
     }
@@ -470,15 +466,14 @@ fn inspect_and_load_refuse_a_decompression_bomb() {
 
 #[test]
 fn an_xz_archive_can_be_loaded() {
-    let folder = tempfile::tempdir().unwrap();
+    let folder = Workdir::new();
     let archive = golden().with_file_name("lived/l1-old-4.4.0/controllers.tar.xz");
-    let scenario = folder.path().join("a.scenario");
     let text = format!(
         "controllers 1\nload 1 from {}/final/node-1\nexpect file 1:meta.properties\n",
         archive.display()
     );
-    write_file(&scenario, text);
-    let output = run_cli(&["run", scenario.to_str().unwrap()]);
+    let scenario = folder.write("a.scenario", text);
+    let output = run_cli(&["run", &scenario]);
     assert_contains(&output.out, "files");
     assert!(output.err.is_empty(), "{output:?}");
 }
