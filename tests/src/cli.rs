@@ -80,6 +80,32 @@ pub struct CliOutput {
     pub err: String,
 }
 
+impl CliOutput {
+    #[track_caller]
+    pub fn assert_code(&self, code: u8) {
+        assert_eq!(self.code, code, "{self:?}");
+    }
+
+    /// Asserts the exit status, and that stdout contains `text`.
+    #[track_caller]
+    pub fn assert_out(&self, code: u8, text: &str) {
+        self.assert_code(code);
+        assert!(self.out.contains(text), "no `{text}` in stdout: {self:?}");
+    }
+
+    /// Asserts the exit status, and that stderr contains `text`.
+    #[track_caller]
+    pub fn assert_err(&self, code: u8, text: &str) {
+        self.assert_code(code);
+        assert!(self.err.contains(text), "no `{text}` in stderr: {self:?}");
+    }
+
+    /// Parses stdout.
+    pub fn json(&self) -> serde_json::Value {
+        serde_json::from_str(&self.out).unwrap_or_else(|_| panic!("{self:?}"))
+    }
+}
+
 /// Runs one command line, without the name of the program.
 pub fn run_cli<A: AsRef<str>>(args: &[A]) -> CliOutput {
     let (mut out, mut err) = (Vec::new(), Vec::new());

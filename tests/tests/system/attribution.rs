@@ -17,7 +17,7 @@ use simulator::scenario::run::{self as scenarios, Options};
 use simulator::search::cause_of_violation;
 use simulator::world::TraceEvent;
 
-use crate::support::{Workdir, elements, split_args};
+use crate::support::{Workdir, assert_exit, elements, list, split_args};
 
 /// Runs `check`, which returns an error message or `None`, on each mutant. The quick test tier checks every sixth mutant.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
@@ -46,9 +46,9 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
             hit.profile, hit.seed
         );
         let causes = |output: &CliOutput| -> Vec<serde_json::Value> {
-            let document: serde_json::Value = serde_json::from_str(&output.out).unwrap();
-            let findings = elements(&document["failures"])
-                .flat_map(|seed| seed["violations"].as_array().unwrap());
+            let document = output.json();
+            let findings =
+                elements(&document["failures"]).flat_map(|seed| list(&seed["violations"]));
             let mutant_findings =
                 findings.filter(|finding| hit.invariants.iter().any(|id| finding["id"] == **id));
             mutant_findings
@@ -61,10 +61,7 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
             output = run_line(&format!("{line} --new-only"));
         }
         let causes = causes(&output);
-        let is_new = !causes.is_empty()
-            && causes
-                .iter()
-                .all(|bugs| bugs.as_array().unwrap().is_empty());
+        let is_new = !causes.is_empty() && causes.iter().all(|bugs| list(bugs).is_empty());
         (output.code != 1 || !is_new).then(|| format!("{line}: {}, {causes:?}", output.code))
     });
 }
@@ -90,10 +87,10 @@ fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
     });
     for scope in ["", " --beyond"] {
         let line = format!("explore --profile upgrade --seeds 1..6{scope}");
-        assert_eq!(run_line(&line).code, 0, "{line}");
-        assert_eq!(
-            run_line(&format!("{line} --with MUTANT-COMMITTED-WITHOUT-MAJORITY")).code,
-            1
+        assert_exit(&line, 0);
+        assert_exit(
+            &format!("{line} --with MUTANT-COMMITTED-WITHOUT-MAJORITY"),
+            1,
         );
     }
 }
@@ -104,12 +101,8 @@ fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
 fn a_refusal_excuses_only_its_own_request() {
     for seed in [8, 20] {
         let line = format!("explore --profile upgrade --beyond --seeds {seed}");
-        assert_eq!(run_line(&line).code, 0);
-        assert_eq!(
-            run_line(&format!("{line} --with MUTANT-UPDATE-IS-NOT-WRITTEN")).code,
-            1,
-            "{line}"
-        );
+        assert_exit(&line, 0);
+        assert_exit(&format!("{line} --with MUTANT-UPDATE-IS-NOT-WRITTEN"), 1);
     }
 }
 
@@ -117,18 +110,13 @@ fn a_refusal_excuses_only_its_own_request() {
 fn a_quote_in_a_profile_name_is_escaped() {
     let folder = Workdir::new();
     let file = folder.arg("a.scenario");
-    let profile = folder.write("a \"b\\.toml",
+    let profile = folder.write(
+        "a \"b\\.toml",
         "voters = [3]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\ncrash = 1\n",
     );
-    let output = run_cli(&split_args(
-        "explore --kafka 4.4.0 --seeds 1",
-        &["--profile", &profile, "--write", &file],
-    ));
-    assert_eq!(
-        (output.code, run_cli(&["run", &file]).code),
-        (0, 0),
-        "{output:?}"
-    );
+    let paths = ["--profile", &profile, "--write", &file];
+    run_cli(&split_args("explore --kafka 4.4.0 --seeds 1", &paths)).assert_code(0);
+    run_cli(&["run", &file]).assert_code(0);
 }
 
 #[test]
@@ -191,8 +179,7 @@ fn the_causal_slice_has_the_triggering_event() {
 #[test]
 fn other_seeds_expose_a_timing_dependency() {
     let scenarios = kraftsim_tests::repository::root().join("simulations/kip-1170");
-    let output = run_cli(&["run", "--seeds", "100", scenarios.to_str().unwrap()]);
-    assert_eq!(output.code, 0);
+    run_cli(&["run", "--seeds", "100", scenarios.to_str().unwrap()]).assert_code(0);
 
     let folder = Workdir::new();
     let codes = |leader: u8| {
@@ -216,10 +203,7 @@ fn an_unreadable_scenario_leaves_no_report() {
     for (text, code) in [("controllers 1\nstrat 1\n", 2), ("controllers 1\n", 0)] {
         let file = folder.write("a.scenario", text);
         let output = run_cli(&["run", &file, "--report", report.to_str().unwrap()]);
-        assert_eq!(
-            (output.code, report.exists()),
-            (code, code == 0),
-            "{output:?}"
-        );
+        output.assert_code(code);
+        assert_eq!(report.exists(), code == 0);
     }
 }

@@ -1,28 +1,28 @@
 //! Tests `explore --shard` and `merge`.
 
 use std::fs;
-use std::path::Path;
 
 use campaign::shard::ShardFile;
 use kraftsim_tests::cli::{CliOutput, run_cli};
-use tempfile::TempDir;
+
+use crate::support::{Workdir, assert_bad_input, assert_contains};
 
 /// The command that the tests split into shards. Some of its seeds fail.
 const CAMPAIGN: &str = "explore --profile setup --with KAFKA-17868 --seeds 1..13";
 
 /// Runs a command line in which `@` stands for the path of `folder`.
-fn run(folder: &Path, line: &str) -> CliOutput {
+fn run(folder: &Workdir, line: &str) -> CliOutput {
     let args = line
         .split(' ')
-        .map(|arg| arg.replace('@', &format!("{}/", folder.display())));
+        .map(|arg| arg.replace('@', &format!("{}/", folder.path().display())));
     run_cli(&args.collect::<Vec<_>>())
 }
 
-fn run_shards() -> TempDir {
-    let folder = TempDir::new().unwrap();
+fn run_shards() -> Workdir {
+    let folder = Workdir::new();
     for index in 1..=3 {
         let output = run(
-            folder.path(),
+            &folder,
             &format!("{CAMPAIGN} --shard {index}/3 --out @{index}"),
         );
         assert!(
@@ -38,17 +38,17 @@ fn merged_shards_equal_an_unsharded_run() {
     let folder = run_shards();
     let result = |command: &str| {
         let output = run(
-            folder.path(),
+            &folder,
             &format!("{command} --json --effort 1 --failures @failures --coverage @reached"),
         );
-        let failures = fs::read_dir(folder.path().join("failures")).unwrap();
+        let failures = fs::read_dir(folder.join("failures")).unwrap();
         let mut failures: Vec<_> = failures
             .map(|entry| fs::read(entry.unwrap().path().join("shrunk.scenario")).unwrap())
             .collect();
         failures.sort();
-        let coverage = fs::read(folder.path().join("reached")).unwrap();
-        fs::remove_dir_all(folder.path().join("failures")).unwrap();
-        fs::remove_file(folder.path().join("reached")).unwrap();
+        let coverage = fs::read(folder.join("reached")).unwrap();
+        fs::remove_dir_all(folder.join("failures")).unwrap();
+        fs::remove_file(folder.join("reached")).unwrap();
         (output.code, output.out, failures, coverage)
     };
     let merged = result("merge @3 @1 @2");
@@ -59,19 +59,18 @@ fn merged_shards_equal_an_unsharded_run() {
 #[test]
 fn missing_duplicate_and_foreign_shards_are_reported() {
     let folder = run_shards();
-    let dir = folder.path();
     run(
-        dir,
+        &folder,
         &format!("{CAMPAIGN} --kafka 4.3.1 --shard 3/3 --out @other"),
     );
-    let text = fs::read_to_string(dir.join("3")).unwrap();
-    fs::write(dir.join("torn"), &text[..text.len() / 2]).unwrap();
+    let text = fs::read_to_string(folder.join("3")).unwrap();
+    folder.write("torn", &text[..text.len() / 2]);
     let mut file: serde_json::Value = serde_json::from_str(&text).unwrap();
     file["summary"]["hashes"]["9"][0] = 1.into();
-    fs::write(dir.join("edited"), file.to_string()).unwrap();
+    folder.write("edited", file.to_string());
     serde_json::from_value::<ShardFile>(file)
         .unwrap()
-        .write(&dir.join("build"))
+        .write(&folder.join("build"))
         .unwrap();
     for (files, expected) in [
         ("@1 @3", "missing: shard 2/3"),
@@ -81,23 +80,20 @@ fn missing_duplicate_and_foreign_shards_are_reported() {
         ("@1 @2 @torn", "torn"),
         ("@1 @2 @edited", "checksum"),
     ] {
-        let output = run(dir, &format!("merge --no-failures {files}"));
-        assert!(
-            output.code == 2 && output.out.is_empty() && output.err.contains(expected),
-            "{files}: {}",
-            output.err
-        );
+        let output = run(&folder, &format!("merge --no-failures {files}"));
+        assert_bad_input(&output, files);
+        assert_contains(&output.err, expected);
     }
 }
 
 #[test]
 fn a_shard_never_replaces_another_file() {
     let folder = run_shards();
-    fs::write(folder.path().join("notes"), "mine").unwrap();
+    folder.write("notes", "mine");
     for name in ["1", "notes"] {
-        let before = fs::read(folder.path().join(name)).unwrap();
+        let before = fs::read(folder.join(name)).unwrap();
         let line = format!("{CAMPAIGN} --shard 2/3 --out @{name}");
-        assert_eq!(run(folder.path(), &line).code, 2);
-        assert_eq!(fs::read(folder.path().join(name)).unwrap(), before);
+        assert_eq!(run(&folder, &line).code, 2);
+        assert_eq!(fs::read(folder.join(name)).unwrap(), before);
     }
 }

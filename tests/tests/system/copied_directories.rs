@@ -49,15 +49,8 @@ fn rehearse(configs: &[String], data: &[String]) -> CliOutput {
 }
 
 fn assert_metadata_kept(output: &CliOutput) {
-    assert!(
-        output
-            .out
-            .lines()
-            .next()
-            .is_some_and(|line| line.contains(METADATA_KEPT)),
-        "{output:?}"
-    );
-    assert_eq!(output.code, 0, "{output:?}");
+    assert_contains(output.out.lines().next().unwrap(), METADATA_KEPT);
+    output.assert_code(0);
 }
 
 /// Packs a node's log directory as `name`, like `tar cz` on a host.
@@ -117,7 +110,7 @@ fn container_environment_files_are_accepted() {
                 KAFKA_CONTROLLER_QUORUM_VOTERS=1@controller-1:9093\nKAFKA_LOG_DIRS=/var/lib/kafka/data\n";
     let path = folder.write("kafka.env", text);
     let data = format!("1={}", data_dir(1));
-    assert_metadata_kept(&rehearse(&[&path], &[data]));
+    assert_metadata_kept(&rehearse(&[path], &[data]));
 }
 
 /// The configuration refers to keystores and passwords that exist only inside the pod.
@@ -139,7 +132,7 @@ fn strimzi_properties_are_accepted() {
                 super.users=User:CN=c-kafka,O=io.strimzi\n";
     let path = folder.write("strimzi.properties", text);
     let data = format!("1={}", data_dir(1));
-    let output = rehearse(&[&path], &[data]);
+    let output = rehearse(&[path], &[data]);
     assert_metadata_kept(&output);
     assert_eq!(output.err, "");
 }

@@ -6,15 +6,14 @@ use simulator::observer::JournalEvent;
 use simulator::scenario::{parse, run as scenarios};
 use simulator::search::cause_of_violation;
 
-use crate::support::Workdir;
+use crate::support::{Workdir, assert_contains};
 
 /// Runs a command on `scenario` with `--json`. Returns the exit status and the parsed output.
 fn run_json(command: &[&str], scenario: &str) -> (u8, Value) {
     let folder = Workdir::new();
     let file = folder.write("case.scenario", scenario);
     let output = run_cli(&[command, &[&file, "--json"]].concat());
-    let document = serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}"));
-    (output.code, document)
+    (output.code, output.json())
 }
 
 const START_CLUSTER: &str =
@@ -132,10 +131,7 @@ fn the_causal_trace_includes_the_injected_fault() {
         assert_eq!(effect.what.kind(), event);
         let (_, document) = run_json(&["run"], &text);
         let printed = format!("{}  {effect}", effect.at);
-        assert!(
-            document.to_string().contains(&printed),
-            "{printed}\n{document:#}"
-        );
+        assert_contains(&document.to_string(), &printed);
     }
 }
 

@@ -181,10 +181,7 @@ fn no_output_shows_a_secret() {
     let config = path_of("keep/a/node-1/server.properties");
     let unredacted_output = run_cli(&["inspect", &data, "--json", "--show-secrets"]);
     let mut secrets = Vec::new();
-    collect_secrets(
-        &serde_json::from_str(&unredacted_output.out).unwrap(),
-        &mut secrets,
-    );
+    collect_secrets(&unredacted_output.json(), &mut secrets);
     assert!(secrets.len() >= 3, "a salt and two keys: {secrets:?}");
     // A second seed gives a different salt, so `--diff` reports the credential record and must redact both sides.
     write_file(path_of("b.scenario"), format!("seed 2\n{SCRAM_SCENARIO}"));
@@ -192,14 +189,10 @@ fn no_output_shows_a_secret() {
     let other = path_of("keep/b/node-1/data");
     let unredacted_output = run_cli(&["inspect", &other, "--json", "--show-secrets"]);
     let before = secrets.len();
-    collect_secrets(
-        &serde_json::from_str(&unredacted_output.out).unwrap(),
-        &mut secrets,
-    );
+    collect_secrets(&unredacted_output.json(), &mut secrets);
     assert_ne!(secrets[0], secrets[before], "two salts");
     for format_args in [&[][..], &["--json"]] {
-        let output = run_cli(&[&["inspect", &data, "--diff", &other][..], format_args].concat());
-        assert_eq!(output.code, 1, "{output:?}");
+        run_cli(&[&["inspect", &data, "--diff", &other][..], format_args].concat()).assert_code(1);
     }
     let outputs: [&[&str]; 10] = [
         &["inspect", &data],
@@ -376,9 +369,7 @@ fn a_scenario_that_cannot_be_read_has_no_table() {
 #[test]
 fn an_invalid_property_is_reported_at_its_line() {
     let text = "controllers 1\nset metadata.log.segment.bytes 0\nset controller.quorum.fetch.timeout.ms 1500\nstart 1\n";
-    let output = run_scenario(text, &[]);
-    assert_eq!(output.code, 2, "{output:?}");
-    assert_contains(&output.err, "a.scenario:2:");
+    run_scenario(text, &[]).assert_err(2, "a.scenario:2:");
 }
 
 #[test]

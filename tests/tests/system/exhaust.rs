@@ -20,10 +20,7 @@ fn one_voter_survives_every_crash_in_each_state_of_kip_1170() {
                 &format!("state-{state}-one-voter"),
                 &format!("--kafka {release}"),
             );
-            assert!(
-                output.code == 0 && output.out.contains("no violation within these bounds"),
-                "{output:?}"
-            );
+            output.assert_out(0, "no violation within these bounds");
         }
     }
 }
@@ -36,11 +33,7 @@ fn the_counterexample_fails_as_a_scenario_and_passes_without_the_bug() {
         "first-leader",
         &format!("--crashes 0 --drops 0 --timeouts 2 --write {file}"),
     );
-    assert!(
-        output.code == 1 && output.out.contains("this is KAFKA-20839"),
-        "{}",
-        output.out
-    );
+    output.assert_out(1, "this is KAFKA-20839");
     let is_violated = |options: &[&str]| {
         let output = run_cli(&[&["run", &file], options].concat());
         (output.out + &output.err).contains("BOOT-1 violated")
@@ -52,11 +45,7 @@ fn the_counterexample_fails_as_a_scenario_and_passes_without_the_bug() {
 fn a_search_that_reaches_a_limit_is_incomplete() {
     for limit in ["--for 1ms", "--max-memory 1"] {
         let output = exhaust("state-3-three-voters", limit);
-        assert!(
-            output.code == 130
-                && output.out.contains("incomplete")
-                && !output.out.contains("no violation"),
-            "{output:?}"
-        );
+        output.assert_out(130, "incomplete");
+        assert!(!output.out.contains("no violation"), "{output:?}");
     }
 }

@@ -3,7 +3,7 @@
 use kraftsim::Exit;
 use simulator::explore::Workload;
 
-use crate::support::{Workdir, assert_contains, run_captured, split_args};
+use crate::support::{Workdir, assert_contains, assert_starts_with, run_captured, split_args};
 
 fn explore(args: &[&str]) -> (Exit, String) {
     run_without_warnings(&[&["explore", "--no-failures"], args].concat())
@@ -265,10 +265,8 @@ fn output_paths_are_checked_before_the_first_seed() {
         ),
     ] {
         let printed = error_message(&[&endless[..], args].concat());
-        assert!(
-            printed.contains(phrase) && printed.contains("hint:"),
-            "{args:?}: {printed}"
-        );
+        assert_contains(&printed, phrase);
+        assert_contains(&printed, "hint:");
     }
     assert_eq!(tmp.read("file"), "kept");
 }
@@ -374,16 +372,10 @@ fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
     let tmp = Workdir::new();
     let (exit, first, _) = explore_resumed(tmp.path(), "1..6");
     assert_eq!(exit, Exit::SUCCESS);
-    assert!(
-        first.starts_with("tiny, 4.4.0: 5 seeds: all passed\n"),
-        "{first}"
-    );
+    assert_starts_with(&first, "tiny, 4.4.0: 5 seeds: all passed\n");
     assert!(first.contains("never reached: "), "{first}");
     let (_, second, _) = explore_resumed(tmp.path(), "1..9");
-    assert!(
-        second.starts_with("tiny, 4.4.0: 3 seeds: all passed\n"),
-        "{second}"
-    );
+    assert_starts_with(&second, "tiny, 4.4.0: 3 seeds: all passed\n");
     let (exit, _, printed) = explore_resumed(tmp.path(), "1..9");
     assert_eq!(exit, Exit::SUCCESS);
     assert_contains(&printed, "ran all of these seeds");

@@ -98,7 +98,7 @@ fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
         "--without=LOST-SCRAM-USERS",
     ]);
     assert!(output.code < 2, "{output:?}");
-    let document: Value = serde_json::from_str(&output.out).unwrap();
+    let document = output.json();
     let run = &document["scenarios"][0];
     let mut mismatches = Vec::new();
     // If these lists are empty, the output lines stored in the scenario are current, so `simulated_code` can rely on them.

@@ -3,7 +3,7 @@
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use serde_json::Value;
 
-use crate::support::{assert_contains, split_args};
+use crate::support::{assert_contains, assert_exit, split_args};
 
 const SIMULATIONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../simulations");
 const PATH_FILE: &str = concat!(
@@ -44,28 +44,19 @@ fn written_examples_work_in_any_folder_and_overwrite_nothing() {
 #[test]
 fn examples_run_by_name_with_their_files() {
     let name = "activation/real-directory-cut-transaction";
-    assert_eq!(
-        stdout_of_success(&format!("examples run {name}"))
-            .lines()
-            .last(),
-        stdout_of_success(&format!("run {SIMULATIONS}/{name}.scenario"))
-            .lines()
-            .last()
-    );
-    assert_eq!(
-        run_line("examples run kip-1170 --with MUTANT-BOOTSTRAP-LACKS-A-RECORD").code,
-        1
+    let by_name = stdout_of_success(&format!("examples run {name}"));
+    let by_file = stdout_of_success(&format!("run {SIMULATIONS}/{name}.scenario"));
+    assert_eq!(by_name.lines().last(), by_file.lines().last());
+    assert_exit(
+        "examples run kip-1170 --with MUTANT-BOOTSTRAP-LACKS-A-RECORD",
+        1,
     );
     assert_contains(
         &run_line("examples run kip-117").err,
         "did you mean `kip-1170`?",
     );
     for invalid_args in ["run upgrades", "run tours --bless", "write x nothing"] {
-        assert_eq!(
-            run_line(&format!("examples {invalid_args}")).code,
-            2,
-            "{invalid_args}"
-        );
+        assert_exit(&format!("examples {invalid_args}"), 2);
     }
 }
 
@@ -81,14 +72,9 @@ fn the_kafka_flag_and_the_on_flag_are_aliases() {
             stdout_of_success(&format!("{command} --kafka 4.3.1"))
         );
     }
-    assert_eq!(
-        stdout_of_success(&format!(
-            "rehearse --path {PATH_FILE} --seeds 1 --kafka 2=4.0.2"
-        )),
-        stdout_of_success(&format!(
-            "rehearse --path {PATH_FILE} --seeds 1 --on 2=4.0.2"
-        ))
-    );
+    let rehearse =
+        |option| stdout_of_success(&format!("rehearse --path {PATH_FILE} --seeds 1 {option}"));
+    assert_eq!(rehearse("--kafka 2=4.0.2"), rehearse("--on 2=4.0.2"));
 }
 
 #[test]
@@ -99,13 +85,9 @@ fn a_range_of_seeds_is_a_first_seed_and_a_count() {
     assert_eq!(rehearse("--seeds=5..=6"), expected);
     assert_ne!(rehearse("--seeds 6..8"), expected);
     for invalid_args in ["7..7", "1..3 --seed 2", "a..b"] {
-        assert_eq!(
-            run_line(&format!(
-                "rehearse --path {PATH_FILE} --seeds {invalid_args}"
-            ))
-            .code,
+        assert_exit(
+            &format!("rehearse --path {PATH_FILE} --seeds {invalid_args}"),
             2,
-            "{invalid_args}"
         );
     }
     let run = stdout_of_success(
@@ -156,15 +138,12 @@ fn earlier_and_injected_failures_are_reported() {
         "{explore} --json --resume --effort 1 --failures {}",
         folder.path().display()
     );
-    assert_eq!(run_line(&resume_command).code, 1);
+    assert_exit(&resume_command, 1);
     let second_report: Value = serde_json::from_str(&run_line(&resume_command).out).unwrap();
     assert_eq!(
         (&second_report["ran"], &second_report["passed"]),
         (&0.into(), &false.into())
     );
     assert_eq!(second_report["failed_earlier"][0]["from"], 448);
-    assert_eq!(
-        run_line(&format!("{explore} --new-only --no-failures")).code,
-        1
-    );
+    assert_exit(&format!("{explore} --new-only --no-failures"), 1);
 }

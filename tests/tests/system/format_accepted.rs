@@ -11,7 +11,7 @@ use kraftsim_tests::checksum::sha256;
 use kraftsim_tests::repository;
 use serde_json::{Value, json};
 
-use crate::support::run_captured;
+use crate::support::{list, run_captured, text};
 
 const CLUSTER: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
@@ -27,14 +27,6 @@ fn fixtures() -> Vec<Value> {
         .collect();
     assert_eq!(fixtures.len(), 10, "five releases, static and standalone");
     fixtures
-}
-
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap()
-}
-
-fn list(value: &Value) -> &[Value] {
-    value.as_array().unwrap()
 }
 
 /// Real Kafka must write the same log from a directory of kraftsim and from a directory of the release's own tool.

@@ -11,8 +11,13 @@ fn explore(line: &str) -> CliOutput {
     run_line(&line)
 }
 
+#[track_caller]
+fn assert_explore_exit(line: &str, code: u8) {
+    assert_eq!(explore(line).code, code, "{line}");
+}
+
 fn json_report(line: &str) -> Value {
-    serde_json::from_str(&explore(&format!("{line} --json")).out).unwrap()
+    explore(&format!("{line} --json")).json()
 }
 
 fn causes(json_report: &Value) -> Vec<&Value> {
@@ -30,10 +35,7 @@ fn known_bugs_are_not_called_new() {
     assert!(!causes(&report).contains(&&json!([])), "{report}");
     let report = json_report("--profile all --seeds 29 --kafka 3.9.2");
     assert_eq!(causes(&report), [&json!(["KAFKA-18979", "KAFKA-19964"])]);
-    assert_eq!(
-        explore("--profile all --seeds 769 --kafka 3.9.2 --new-only").code,
-        0
-    );
+    assert_explore_exit("--profile all --seeds 769 --kafka 3.9.2 --new-only", 0);
 }
 
 #[test]
@@ -55,22 +57,16 @@ fn a_rare_symptom_is_attributed_to_its_bug() {
 
 #[test]
 fn topic_creation_may_fail_during_an_unrecorded_controlled_shutdown() {
-    assert_eq!(
-        explore("--profile upgrade --kafka 3.9.2 --seeds 864").code,
-        0
-    );
+    assert_explore_exit("--profile upgrade --kafka 3.9.2 --seeds 864", 0);
 }
 
 #[test]
 fn an_injected_bug_is_never_excused() {
-    assert_eq!(
-        explore("--profile upgrade --kafka 4.3.1,4.4.0 --seeds 42").code,
-        0
-    );
+    assert_explore_exit("--profile upgrade --kafka 4.3.1,4.4.0 --seeds 42", 0);
     for options in ["", " --accept all"] {
         let path =
             format!("--profile upgrade --kafka 4.3.1,4.4.0 --with KAFKA-20839 --seeds 42{options}");
-        assert_eq!(explore(&path).code, 1, "{path}");
+        assert_explore_exit(&path, 1);
     }
     for (options, code) in [
         ("--new-only", 1),
@@ -78,7 +74,7 @@ fn an_injected_bug_is_never_excused() {
         ("--accept KAFKA-20839", 2),
     ] {
         let line = format!("--kafka 4.4.0 --seeds 448 --with KAFKA-20839 {options}");
-        assert_eq!(explore(&line).code, code, "{line}");
+        assert_explore_exit(&line, code);
     }
 }
 
@@ -93,11 +89,7 @@ fn every_cause_of_a_failure_must_be_accepted() {
         ("KAFKA-0", 2),
         ("all,none", 2),
     ] {
-        assert_eq!(
-            explore(&format!("{seed} {accepted}")).code,
-            code,
-            "{accepted}"
-        );
+        assert_explore_exit(&format!("{seed} {accepted}"), code);
     }
     let excused = &json_report(&format!("{seed} all"))["excused"];
     assert_eq!(
@@ -116,10 +108,7 @@ fn a_known_process_exit_is_counted_and_fails_with_accept_none() {
     let seed = all["excused"]["removed-voter-answers"]["first_seed"]
         .as_u64()
         .unwrap();
-    assert_eq!(
-        explore(&format!("{seeds} {seed} --accept none --write {file}")).code,
-        1
-    );
+    assert_explore_exit(&format!("{seeds} {seed} --accept none --write {file}"), 1);
     let text = std::fs::read_to_string(&file).unwrap();
     assert_eq!(violated_invariants(&text), ["EXIT-1"]);
     let commands = text.lines().filter(|line| !line.starts_with("| "));
@@ -183,9 +172,9 @@ fn an_audit_reads_the_snapshots_that_no_node_has_loaded() {
 #[test]
 fn upgrade_paths_check_the_configs_that_enabling_elr_writes() {
     let line = "--profile upgrade --kafka 4.3.1,4.4.0 --seeds 1..7";
-    assert_eq!(explore(line).code, 0);
+    assert_explore_exit(line, 0);
     let output = explore(&format!("{line} --with MUTANT-UPGRADE-WITHOUT-MIN-ISR"));
-    assert_eq!(output.code, 1);
+    output.assert_code(1);
     // Paths that fail in the same way share one entry in the report.
     assert_eq!(
         output.out.matches("kraftsim explain LIN-2").count(),
@@ -199,12 +188,8 @@ fn upgrade_paths_check_the_configs_that_enabling_elr_writes() {
 fn an_unsupported_step_does_not_excuse_an_injected_bug() {
     for selection in ["--kafka 3.9.2,4.2.0 --seeds 33", "--seeds 4063"] {
         let line = format!("--profile upgrade --beyond {selection}");
-        assert_eq!(explore(&line).code, 0, "{line}");
-        assert_eq!(
-            explore(&format!("{line} --with KAFKA-19192")).code,
-            1,
-            "{line}"
-        );
+        assert_explore_exit(&line, 0);
+        assert_explore_exit(&format!("{line} --with KAFKA-19192"), 1);
     }
 }
 
@@ -234,24 +219,17 @@ fn every_skipped_check_is_explained() {
 
 #[test]
 fn both_causes_of_a_failed_upgrade_must_be_accepted() {
-    let code =
-        |causes: &str| explore(&format!("--profile upgrade --seeds 2211 --accept {causes}")).code;
-    assert_eq!(
-        [
-            "first-level-too-old",
-            "KAFKA-19192",
-            "first-level-too-old,KAFKA-19192"
-        ]
-        .map(code),
-        [1, 1, 0]
-    );
+    let line = "--profile upgrade --seeds 2211 --accept";
+    assert_explore_exit(&format!("{line} first-level-too-old"), 1);
+    assert_explore_exit(&format!("{line} KAFKA-19192"), 1);
+    assert_explore_exit(&format!("{line} first-level-too-old,KAFKA-19192"), 0);
 }
 
 #[test]
 fn a_format_during_an_outage_does_not_excuse_an_injected_bug() {
     let line = "--profile upgrade --beyond --seeds 5009";
-    assert_eq!(explore(line).code, 0);
-    assert_eq!(explore(&format!("{line} --with KAFKA-17030")).code, 1);
+    assert_explore_exit(line, 0);
+    assert_explore_exit(&format!("{line} --with KAFKA-17030"), 1);
 }
 
 #[test]

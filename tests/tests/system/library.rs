@@ -98,6 +98,5 @@ fn an_exported_run_passes_as_a_scenario() {
         &file,
     );
     assert!(message.ends_with(&format!("'{file}'")), "{message}");
-    let output = run_cli(&["run", &file]);
-    assert_eq!(output.code, 0, "{output:?}");
+    run_cli(&["run", &file]).assert_code(0);
 }

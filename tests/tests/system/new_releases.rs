@@ -60,9 +60,7 @@ fn random_runs_need_no_dynamic_quorum_before_3_9() {
         assert!(output.code <= 1, "{profile}: {output:?}");
     }
     for options in ["--quorum dynamic", "--profile membership"] {
-        let output = explore(options);
-        assert_eq!(output.code, 2, "{output:?}");
-        assert!(output.err.contains("Kafka 3.7.2 has none"), "{output:?}");
+        explore(options).assert_err(2, "Kafka 3.7.2 has none");
     }
 }
 
@@ -72,8 +70,7 @@ fn a_leader_of_3_7_restarts_in_a_mixed_quorum() {
     let commands = "controllers 1 2 3\nrelease 3.7.2\nquorum static\nformat all\nstart all\nrun 10s\nrestart all\nrun 10s\n\
                     upgrade 1 to 4.4.0\nrun 10s\nupgrade 2 to 3.8.1\nrun until quiet within 20s\n";
     let path = folder.write("restart.scenario", commands);
-    let output = run_cli(&["run", "--bless", &path]);
-    assert_eq!(output.code, 0, "{output:?}");
+    run_cli(&["run", "--bless", &path]).assert_code(0);
     let printed = fs::read_to_string(path).unwrap();
     assert!(!printed.contains("VIOLATION"), "{printed}");
 }

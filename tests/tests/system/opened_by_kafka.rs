@@ -13,7 +13,7 @@ use kraftsim_tests::repository;
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
-use crate::support::{Workdir, run_captured};
+use crate::support::{Workdir, run_captured, text};
 
 /// The failure message for simulated files that differ from the recorded files.
 const ADVICE: &str = "real Kafka has not seen these bytes: let it open them, which needs Java, by \
@@ -30,10 +30,6 @@ fn fixtures() -> Vec<Value> {
         .collect();
     assert_eq!(fixtures.len(), 20, "four scenarios on five releases");
     fixtures
-}
-
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap()
 }
 
 fn number(value: &Value) -> i64 {

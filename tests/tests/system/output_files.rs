@@ -93,11 +93,7 @@ fn a_scenario_name_cannot_escape() {
         fs::create_dir(folder.join("in")).unwrap();
         let output = run_and_keep(&folder, name, "in/keep");
         assert_eq!(output.code, 2, "{name}: {output:?}");
-        assert_eq!(
-            all_paths(&folder.join("in")),
-            Vec::<String>::new(),
-            "{name}"
-        );
+        assert_eq!(all_paths(&folder.join("in")), [""; 0], "{name}");
         assert!(!folder.join("node-1").exists() && !folder.join("in/node-1").exists());
     }
 }
@@ -172,8 +168,7 @@ fn two_scenarios_of_one_name_are_refused_before_anything_is_written() {
         fs::create_dir(folder.join(dir)).unwrap();
         fs::write(folder.join(dir).join("a.scenario"), "controllers 1\n").unwrap();
     }
-    let output = run_and_keep(&folder, "", "keep");
-    assert_eq!(output.code, 2, "{output:?}");
+    run_and_keep(&folder, "", "keep").assert_code(2);
     assert!(!folder.join("keep").exists());
 }
 
@@ -188,18 +183,12 @@ fn a_saved_config_points_to_the_saved_directories() {
         let config = folder.arg(&format!("Kö/{name}/node-1/server.properties"));
         assert!(fs::read(&config).unwrap().is_ascii(), "{name}");
         let info = run_cli(&["info", "-c", &config, "--kafka", "4.4.0"]);
-        assert_eq!(info.code, 0, "{name}: {info:?}");
-        assert!(
-            info.out.contains("Found log directories:"),
-            "{name}: {info:?}"
-        );
+        info.assert_out(0, "Found log directories:");
     }
     folder.write("a,b.scenario", "controllers 1\n");
     folder.write("a.scenario", "controllers 1\n");
     for (scenario, keep) in [("a,b.scenario", "keep"), ("a.scenario", "keep,it")] {
-        let output = run_and_keep(&folder, scenario, keep);
-        assert_eq!(output.code, 2, "{output:?}");
-        assert!(output.err.contains("a comma in its name"), "{output:?}");
+        run_and_keep(&folder, scenario, keep).assert_err(2, "a comma in its name");
         assert!(!folder.join(keep).exists());
     }
 }
@@ -212,8 +201,7 @@ fn blessing_respects_permissions_and_hard_links() {
     fs::hard_link(folder.join("a.scenario"), folder.join("other-name")).unwrap();
     let bless = || run_cli(&["run", "--bless", &folder.arg("a.scenario")]);
     fs::set_permissions(folder.join("a.scenario"), PermissionsExt::from_mode(0o444)).unwrap();
-    let output = bless();
-    assert_eq!(output.code, 2, "{output:?}");
+    bless().assert_code(2);
     assert_eq!(folder.read("a.scenario"), text);
 
     fs::set_permissions(folder.join("a.scenario"), PermissionsExt::from_mode(0o644)).unwrap();
@@ -236,8 +224,7 @@ fn blessing_writes_the_scenario_whole_or_not_at_all() {
     ] {
         assert!(output.out.contains(expected), "{output:?}");
     }
-    let output = run_cli(&["run", "--bless", link.to_str().unwrap()]);
-    assert_eq!(output.code, 0, "{output:?}");
+    run_cli(&["run", "--bless", link.to_str().unwrap()]).assert_code(0);
     assert!(link.is_symlink());
     let blessed = fs::read_to_string(&scenario).unwrap();
     assert!(blessed.contains("| node 1: formatted"), "{blessed}");

@@ -9,7 +9,7 @@ use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 
-use crate::support::{Workdir, assert_contains, elements};
+use crate::support::{Workdir, assert_contains, elements, text};
 
 /// All runs of a page, in order.
 pub(crate) fn runs(page: &str) -> Vec<Value> {
@@ -47,7 +47,7 @@ fn a_page_holds_the_runs_and_replaces_no_file() {
     let scenario = root().join("simulations/museum/KAFKA-20839.scenario");
     let args = ["run", scenario.to_str().unwrap(), "--report", &file];
     let output = run_cli(&args);
-    assert_eq!(output.code, 0, "{output:?}");
+    output.assert_code(0);
     let page = fs::read_to_string(&file).unwrap();
     let runs = runs(&page);
     let hash = runs[0]["hash"].as_str().unwrap();
@@ -61,9 +61,7 @@ fn a_page_holds_the_runs_and_replaces_no_file() {
         );
     }
 
-    let second_output = run_cli(&args);
-    assert_eq!(second_output.code, 2, "{second_output:?}");
-    assert_contains(&second_output.err, "--report creates a new file");
+    run_cli(&args).assert_err(2, "--report creates a new file");
     assert_eq!(fs::read_to_string(&file).unwrap(), page);
 }
 
@@ -84,22 +82,16 @@ fn a_page_holds_no_secrets() {
 fn each_cell_of_the_matrix_opens_its_run() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("matrix.html");
-    let output = run_cli(&["matrix", "--report", file.to_str().unwrap()]);
-    assert_eq!(output.code, 0, "{output:?}");
+    run_cli(&["matrix", "--report", file.to_str().unwrap()]).assert_code(0);
     let page = fs::read_to_string(file).unwrap();
     let (runs, grids) = (runs(&page), &summary(&page)["grids"]);
-    let rows = grids.as_array().unwrap().iter();
-    let rows = rows.flat_map(|grid| grid["rows"].as_array().unwrap());
-    let cells: Vec<&Value> = rows
-        .flat_map(|row| row["cells"].as_array().unwrap())
-        .collect();
+    let rows = elements(grids).flat_map(|grid| elements(&grid["rows"]));
+    let cells: Vec<&Value> = rows.flat_map(|row| elements(&row["cells"])).collect();
     assert_eq!(cells.len(), runs.len());
     for cell in cells {
         let run = &runs[usize::try_from(cell["run"].as_u64().unwrap()).unwrap()];
         let active = events(run, "active");
-        let decision = active
-            .first()
-            .map_or("", |event| event[4].as_str().unwrap());
+        let decision = active.first().map_or("", |event| text(&event[4]));
         let expected = match cell["text"].as_str().unwrap() {
             "legacy file" => "from the legacy file",
             "zero checkpoint" => "from the zero checkpoint",
@@ -123,7 +115,7 @@ fn a_sweep_shows_the_first_run_of_each_outcome() {
     let output = run_cli(&[
         "sweep", &scenario, "--only", "crashes", "--json", "--report", &file,
     ]);
-    let report: Value = serde_json::from_str(&output.out).unwrap();
+    let report = output.json();
     let titles: Vec<&str> = elements(&report["endings"])
         .filter(|entry| entry["held"] == true || entry["failed"] == true)
         .map(|entry| entry["outcome"].as_str().unwrap())
@@ -131,10 +123,7 @@ fn a_sweep_shows_the_first_run_of_each_outcome() {
     let page = fs::read_to_string(file).unwrap();
     let runs = runs(&page);
     assert!(!runs.is_empty());
-    let page_titles: Vec<&str> = runs
-        .iter()
-        .map(|run| run["title"].as_str().unwrap())
-        .collect();
+    let page_titles: Vec<&str> = runs.iter().map(|run| text(&run["title"])).collect();
     assert_eq!(page_titles, titles);
 }
 
@@ -156,12 +145,7 @@ fn several_seeds_show_each_distinct_failure_or_one_run() {
         explore("--profile bootstrap --seeds 447..449 --with KAFKA-20839 --effort 1");
     assert_eq!(code, 1);
     assert_eq!(runs[0]["violations"][0]["id"], "BOOT-1");
-    assert!(
-        runs[0]["title"]
-            .as_str()
-            .unwrap()
-            .ends_with("for example seed 448")
-    );
+    assert!(text(&runs[0]["title"]).ends_with("for example seed 448"));
 }
 
 /// `playground` works only in a build that embeds the simulator, as `.ci/long` does. Other builds must print a hint.
@@ -172,12 +156,11 @@ fn playground_embeds_scenarios_or_prints_a_build_hint() {
     let tour = root().join("simulations/tours/01-first-activation.scenario");
     let output = run_cli(&["playground", file.to_str().unwrap(), tour.to_str().unwrap()]);
     if option_env!("KRAFTSIM_PAGE_SIMULATOR").is_none() {
-        assert_eq!(output.code, 2, "{output:?}");
-        assert_contains(&output.err, "cargo xtask dist");
+        output.assert_err(2, "cargo xtask dist");
         assert!(!file.exists());
         return;
     }
-    assert_eq!(output.code, 0, "{output:?}");
+    output.assert_code(0);
     let page = fs::read_to_string(file).unwrap();
     let text = summary(&page)["runs"][0]["text"].clone();
     assert_eq!(text.as_str(), fs::read_to_string(tour).ok().as_deref());

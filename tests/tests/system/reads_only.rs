@@ -5,7 +5,6 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use kraftsim_tests::cli::{Session, run_cli, unpack_golden};
-use serde_json::Value;
 
 use crate::support::assert_contains;
 
@@ -65,9 +64,7 @@ fn a_missing_directory_requires_the_unformatted_flag() {
     let rehearse = ["rehearse", "-c", &config, "--on", "4.4.0", "--json"];
     let unformatted = [&rehearse[..], &["--unformatted", "1"]].concat();
     // `--unformatted` is an error for a node that is formatted.
-    let output = run_cli(&unformatted);
-    assert_eq!(output.code, 2, "{output:?}");
-    assert_contains(&output.err, "is named by --unformatted");
+    run_cli(&unformatted).assert_err(2, "is named by --unformatted");
 
     fs::remove_dir_all(&data).unwrap();
     let output = run_cli(&rehearse);
@@ -76,8 +73,8 @@ fn a_missing_directory_requires_the_unformatted_flag() {
     assert_contains(&output.err, "--unformatted 1");
 
     let output = run_cli(&unformatted);
-    assert_eq!(output.code, 0, "{output:?}");
-    let document: Value = serde_json::from_str(&output.out).unwrap();
+    output.assert_code(0);
+    let document = output.json();
     assert_eq!(document["phases"][0]["outcome"], "exited");
     assert!(document["phases"][0]["nodes"]["1"]["refusal"].is_string());
     let unknown_node_args = [&rehearse[..], &["--unformatted", "7"]].concat();

@@ -56,7 +56,7 @@ fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
         args.extend(configs.iter().map(String::as_str));
         let output = run_cli(&args);
         assert_eq!(output.code, 1, "{name}: {output:?}");
-        let report: Value = serde_json::from_str(&output.out).unwrap();
+        let report = output.json();
         let mut procedures = report["procedures"].as_array().unwrap().iter();
         let procedure =
             procedures.find(|procedure| procedure["kind"] == recorded["procedure"]["kind"]);

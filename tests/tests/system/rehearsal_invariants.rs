@@ -11,7 +11,7 @@ use kraftsim_tests::recorded::{self};
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 
-use crate::support::{Workdir, assert_contains, run_captured, split_args};
+use crate::support::{Workdir, assert_contains, assert_starts_with, run_captured, split_args};
 
 /// A controller that crashed twice during its activation. Its log contains only an aborted transaction.
 const CRASHED_TWICE: &str = "\
@@ -49,10 +49,7 @@ fn a_mutant_that_violates_an_invariant_is_reported() {
     let args_with_bug = [&rehearse[..], &["--with", "KAFKA-20839"]].concat();
     let (exit, printed, _) = run_captured(&args_with_bug);
     assert_eq!(exit, Exit::Failed, "{printed}");
-    assert!(
-        printed.starts_with("an invariant does not hold"),
-        "{printed}"
-    );
+    assert_starts_with(&printed, "an invariant does not hold");
     assert_contains(&printed, "\n  BOOT-1 violated on node 1: ");
 
     let (exit, printed, _) = run_captured(&[&args_with_bug[..], &["--json"]].concat());

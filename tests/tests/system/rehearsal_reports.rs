@@ -19,6 +19,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::pages::runs;
+use crate::support::elements;
 
 const SEGMENT: &str = "data/__cluster_metadata-0/00000000000000000000.log";
 const REHEARSE: &str = "rehearse -c @/server.properties --seeds 1 --on 4.3.1";
@@ -43,7 +44,7 @@ impl Node {
         let output = node.run(&format!(
             "format -c @/server.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1 -S SCRAM-SHA-256=[name=alice,password=x,salt=\"{salt}\"]"
         ));
-        assert_eq!(output.code, 0, "{output:?}");
+        output.assert_code(0);
         node.append("data/meta.properties", "# DUMMYCOMMENT\n");
         node.append("data/jaas.conf", "password=DUMMYSTRAY\n");
         node.append("data/keys.index", "DUMMYSTRAY");
@@ -219,12 +220,7 @@ fn the_redacted_files_give_the_same_events() {
         node.append(&format!("data/{}", file[0].as_str().unwrap()), content);
     }
     let second = runs(&node.report("run @/a.scenario").1).remove(0);
-    assert!(
-        first["names"]
-            .as_array()
-            .unwrap()
-            .contains(&"active".into())
-    );
+    assert!(elements(&first["names"]).any(|name| name == "active"));
     assert_eq!(
         (&first["events"], &first["batches"]),
         (&second["events"], &second["batches"])

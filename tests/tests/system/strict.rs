@@ -185,8 +185,7 @@ fn mixed_releases_give_no_new_failures() {
         let line = format!(
             "explore --profile all --new-only --no-failures --kafka {releases} --seeds {seed}"
         );
-        let output = run_line(&line);
-        assert_eq!(output.code, 0, "{}", output.out);
+        run_line(&line).assert_code(0);
     }
 }
 

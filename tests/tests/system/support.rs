@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use kraftsim::{Console, Exit, Style};
-use kraftsim_tests::cli::{CliOutput, run_cli};
+use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 use snapbox::{Data, assert_data_eq};
@@ -74,6 +74,12 @@ pub(crate) fn assert_contains(text: &str, expected: &str) {
     assert!(text.contains(expected), "no `{expected}` in:\n{text}");
 }
 
+/// Asserts that `text` starts with `prefix`.
+#[track_caller]
+pub(crate) fn assert_starts_with(text: &str, prefix: &str) {
+    assert!(text.starts_with(prefix), "no leading `{prefix}`:\n{text}");
+}
+
 /// Reads a TSV file in `tests/facts`. Each row maps column names to values.
 pub(crate) fn fact_table(name: &str) -> Vec<BTreeMap<String, String>> {
     let text = fs::read_to_string(root().join("tests/facts").join(name)).unwrap();
@@ -92,7 +98,17 @@ pub(crate) fn assert_bad_input(output: &CliOutput, context: impl std::fmt::Debug
 /// Iterates over a JSON array. Panics if `value` is not an array.
 #[track_caller]
 pub(crate) fn elements(value: &Value) -> std::slice::Iter<'_, Value> {
-    value.as_array().expect("the value is an array").iter()
+    list(value).iter()
+}
+
+#[track_caller]
+pub(crate) fn list(value: &Value) -> &[Value] {
+    value.as_array().expect("the value is an array")
+}
+
+#[track_caller]
+pub(crate) fn text(value: &Value) -> &str {
+    value.as_str().expect("the value is a string")
 }
 
 /// Reads a text file. `path` is relative to the repository root.
@@ -109,4 +125,11 @@ pub(crate) fn write_file(path: impl AsRef<Path>, content: impl AsRef<[u8]>) {
 /// Splits `line` at spaces, and appends `extra_args`, which may contain spaces.
 pub(crate) fn split_args<'a>(line: &'a str, extra_args: &[&'a str]) -> Vec<&'a str> {
     line.split(' ').chain(extra_args.iter().copied()).collect()
+}
+
+/// Runs a command line whose arguments are separated by single spaces, and asserts its exit status.
+#[track_caller]
+pub(crate) fn assert_exit(line: &str, code: u8) {
+    let output = run_line(line);
+    assert_eq!(output.code, code, "{line}: {output:?}");
 }

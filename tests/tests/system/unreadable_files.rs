@@ -117,10 +117,7 @@ fn rehearse_rejects_a_node_with_unreadable_files() {
             assert_eq!((output.code, output.out.as_str()), (2, ""), "{case}");
             let first = output.err.lines().next().unwrap_or_default();
             assert!(first.contains("could not be read completely"), "{case}");
-            assert!(
-                output.err.contains(&format!("{}: ", path.display())),
-                "{case}"
-            );
+            assert_contains(&output.err, &format!("{}: ", path.display()));
             assert!(output.err.contains(expected_error), "{case}");
         }
     }
@@ -162,7 +159,7 @@ fn inspect_lists_unreadable_files_first_and_fails() {
             assert!(!output.out.contains("no damage"), "{case}");
 
             let output = run_with_timeout(&["inspect", &data, "--json"]);
-            let report: Value = serde_json::from_str(&output.out).unwrap();
+            let report = output.json();
             assert_eq!((output.code, &report["whole"]), (2, &Value::Bool(false)));
             assert_eq!(report["not_read"][0]["path"], file_name, "{case}");
 
@@ -207,16 +204,15 @@ fn rerun_as_nobody(test: &str) {
 #[test]
 fn an_inaccessible_path_is_not_reported_as_missing() {
     let (tmp, config, data) = node();
-    let scenario = tmp.path().join("loads.scenario");
     let text = format!("controllers 1\nload 1 from {}\n", data.display());
-    write_file(&scenario, text);
+    let scenario = tmp.write("loads.scenario", &text);
     let locked_dirs = [data.parent().unwrap(), &data];
     let outputs = locked_dirs.map(|folder| {
         let config = tmp.write("server.properties", &fs::read_to_string(&config).unwrap());
         fs::set_permissions(folder, PermissionsExt::from_mode(0o000)).unwrap();
         let readable = fs::read_dir(folder).is_ok();
         let outputs = [
-            run_with_timeout(&["run", scenario.to_str().unwrap()]),
+            run_with_timeout(&["run", &scenario]),
             run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]),
         ];
         fs::set_permissions(folder, PermissionsExt::from_mode(0o755)).unwrap();
@@ -283,8 +279,7 @@ fn a_file_without_read_permission_is_an_error() {
 #[test]
 fn an_archive_with_unreadable_members_is_incomplete() {
     let (tmp, _, data) = node();
-    let scenario = tmp.path().join("loads.scenario");
-    write_file(&scenario, "controllers 1\nload 1 from packed.tar\n");
+    let scenario = tmp.write("loads.scenario", "controllers 1\nload 1 from packed.tar\n");
     let tar_path = tmp.path().join("packed.tar");
     let segment = data.join(REPLACED_FILES[0]);
     let pack = |options: &[&str]| {
@@ -301,7 +296,7 @@ fn an_archive_with_unreadable_members_is_incomplete() {
     };
     let check = |description: &str, is_complete: bool| {
         let inspect_output = run_with_timeout(&["inspect", tar_path.to_str().unwrap()]);
-        let run_output = run_with_timeout(&["run", scenario.to_str().unwrap()]);
+        let run_output = run_with_timeout(&["run", &scenario]);
         let codes = if is_complete { (0, 0) } else { (2, 2) };
         // Status 1 counts as success, because the scenario omits the expected output of `load`.
         let run_code = if run_output.code == 1 {
@@ -352,15 +347,11 @@ fn load_rejects_a_directory_with_unreadable_files() {
         if path.is_dir() {
             continue;
         }
-        let scenario = tmp.path().join("loads.scenario");
         let text = format!("controllers 1\nload 1 from {}\n", data.display());
-        write_file(&scenario, text);
-        let output = run_with_timeout(&["run", scenario.to_str().unwrap()]);
+        let scenario = tmp.write("loads.scenario", &text);
+        let output = run_with_timeout(&["run", &scenario]);
         assert_eq!(output.code, 2, "{description}: {output:?}");
-        assert!(
-            output.err.contains(expected_error),
-            "{description}: {output:?}"
-        );
+        assert_contains(&output.err, expected_error);
     }
 }
 
@@ -377,15 +368,13 @@ fn traversal_terminates_on_root_links_and_link_loops() {
     symlink("..", root.join("above")).unwrap();
     symlink(".", root.join("__cluster_metadata-0")).unwrap();
     let output = run_with_timeout(&["inspect", root.to_str().unwrap()]);
-    assert_eq!(output.code, 2, "{output:?}");
+    output.assert_code(2);
     for link in ["everything", "itself", "above"] {
         assert_contains(&output.out, &format!("{link}: a symbolic link"));
     }
     assert_contains(&output.out, "directories deep");
     write_file(root.join("a.scenario"), "controllers 1\n");
-    let output = run_with_timeout(&["run", root.to_str().unwrap()]);
-    assert_eq!(output.code, 2, "{output:?}");
-    assert_contains(&output.err, "itself: a symbolic link");
+    run_with_timeout(&["run", root.to_str().unwrap()]).assert_err(2, "itself: a symbolic link");
 }
 
 #[test]
@@ -430,12 +419,8 @@ fn formatting_never_blocks() {
     fs::remove_file(&meta).unwrap();
     fifo(&meta);
     let cluster = ["-t", "a3JhZnRzaW0tb3JhY2xlMQ", "--kafka", "4.4.0"];
-    let output = run_with_timeout(&[&["format", "-c", &config][..], &cluster].concat());
-    assert_eq!(output.code, 1, "{output:?}");
-    assert_contains(&output.err, "a FIFO");
-    let output = run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]);
-    assert_eq!(output.code, 1, "{output:?}");
-    assert_contains(&output.out, "a FIFO");
+    run_with_timeout(&[&["format", "-c", &config][..], &cluster].concat()).assert_err(1, "a FIFO");
+    run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]).assert_out(1, "a FIFO");
 }
 
 #[test]
@@ -454,13 +439,11 @@ fn inspect_and_load_refuse_a_decompression_bomb() {
         let bomb = folder.join("bomb.tar.gz");
         assert!(fs::metadata(&bomb).unwrap().len() < 8 << 20);
         let output = run_with_timeout(&["inspect", bomb.to_str().unwrap()]);
-        assert_eq!(output.code, 2, "{output:?}");
+        output.assert_code(2);
         let printed = format!("{}{}", output.out, output.err);
         assert_contains(&printed, "unpacks to more than 268435456 bytes");
         folder.write("a.scenario", "controllers 1\nload 1 from bomb.tar.gz\n");
-        let output = run_with_timeout(&["run", &folder.arg("a.scenario")]);
-        assert_eq!(output.code, 2, "{output:?}");
-        assert_contains(&output.err, "unpacks to more than");
+        run_with_timeout(&["run", &folder.arg("a.scenario")]).assert_err(2, "unpacks to more than");
     }
 }
 

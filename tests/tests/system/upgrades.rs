@@ -4,10 +4,9 @@ use std::fs;
 use std::path::Path;
 
 use kraftsim_tests::cli::{CliOutput, run_cli, unpack_history};
-use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::{assert_contains, write_file};
+use crate::support::{assert_bad_input, assert_contains, assert_starts_with, write_file};
 
 /// Three controllers of 3.9.2 from a cluster with a broker.
 fn three_controllers() -> (TempDir, Vec<String>) {
@@ -45,10 +44,9 @@ fn a_rolling_upgrade_fits_on_one_screen_and_names_the_point_of_no_return() {
     assert_eq!(output.code, 0, "{}{}", output.out, output.err);
     let lines: Vec<&str> = output.out.lines().collect();
     assert!(lines.len() <= 30, "{}", output.out);
-    assert!(
-        lines[0].starts_with("a controller is active at the end in each of 32 seeds"),
-        "{}",
-        output.out
+    assert_starts_with(
+        &output.out,
+        "a controller is active at the end in each of 32 seeds",
     );
     assert_contains(&output.out, "3. roll to 4.4.0, the leader last");
     assert_contains(&output.out, "metadata.version 3.9-IV0 → 4.4-IV2");
@@ -77,7 +75,7 @@ fn an_incomplete_rolling_restart_is_reported_first() {
     let (_tmp, configs) = three_controllers();
     let rollback_args = ["--roll", "4.0.2", "--seeds", "2", "--require", "active"];
     let output = rehearse(&configs, &[&TO_4_4[..], &rollback_args].concat());
-    assert_eq!(output.code, 1, "{}", output.out);
+    output.assert_code(1);
     let first = output.out.lines().next().unwrap();
     assert_contains(first, "a rolling restart stops halfway");
 }
@@ -98,8 +96,7 @@ fn a_path_file_is_equivalent_to_options() {
     assert_eq!(nested_output.code, 2, "a line that does nothing is refused");
     write_file(&file, text.replace("roll 4.0.2", "rol 4.0.2"));
     let typo_output = run_cli(&["rehearse", "--path", file.to_str().unwrap()]);
-    assert_eq!(typo_output.code, 2);
-    assert_contains(&typo_output.err, "upgrade.path:7");
+    typo_output.assert_err(2, "upgrade.path:7");
     assert_contains(&typo_output.err, "did you mean `roll`?");
 }
 
@@ -107,7 +104,7 @@ fn a_path_file_is_equivalent_to_options() {
 fn each_restart_order_is_simulated_separately() {
     let (_tmp, configs) = three_controllers();
     let output = rehearse_line(&configs, "--on 3.9.2 --roll 4.0.2 every-order --seeds 1");
-    assert_eq!(output.code, 0, "{}", output.err);
+    output.assert_code(0);
     for order in [
         "1, 2, 3", "1, 3, 2", "2, 1, 3", "2, 3, 1", "3, 1, 2", "3, 2, 1",
     ] {
@@ -131,16 +128,14 @@ fn expanded_quorum() -> (TempDir, Vec<String>) {
     };
     let cluster = "c2NlbmFyaW8tY2x1c3Rlcg";
     let format = |config: &str| {
-        let output = run_cli(&["format", "-c", config, "-t", cluster, "--kafka", "3.9.2"]);
-        assert_eq!(output.code, 0, "{}", output.err);
+        run_cli(&["format", "-c", config, "-t", cluster, "--kafka", "3.9.2"]).assert_code(0);
     };
     let standalone = config(1, "1@localhost:29091");
     format(&standalone);
     let output_dir = tmp.path().join("kept");
     let keep = output_dir.to_str().unwrap();
     let options = ["--on", "3.9.2", "--seeds", "1", "--keep", keep];
-    let first_run = rehearse(&[standalone], &options);
-    assert_eq!(first_run.code, 0, "{}", first_run.err);
+    rehearse(&[standalone], &options).assert_code(0);
     let entries = fs::read_dir(output_dir.join("ending-1/node-1")).unwrap();
     let data = entries
         .map(|entry| entry.unwrap().path())
@@ -159,7 +154,7 @@ fn expanded_quorum() -> (TempDir, Vec<String>) {
 fn data_loss_is_reported_first_and_fails() {
     let (_tmp, configs) = expanded_quorum();
     let output = rehearse_line(&configs, "--on 4.0.2");
-    assert_eq!(output.code, 1, "{}", output.err);
+    output.assert_code(1);
     let mut lines = output.out.lines();
     let first = lines.next().unwrap();
     assert!(
@@ -167,11 +162,9 @@ fn data_loss_is_reported_first_and_fails() {
         "{first}"
     );
     let second = lines.next().unwrap();
-    assert!(
-        second.starts_with(
-            "  node 1's offsets 0 to 5 of epoch 1 are gone: node 2 or 3 leads without them"
-        ),
-        "{second}"
+    assert_starts_with(
+        second,
+        "  node 1's offsets 0 to 5 of epoch 1 are gone: node 2 or 3 leads without them",
     );
     assert_contains(
         &output.out,
@@ -184,8 +177,7 @@ fn the_start_order_decides_who_leads() {
     let (_tmp, configs) = expanded_quorum();
     let output = rehearse_line(&configs, "--on 4.0.2 --start-order 1,2,+20s,3 --seeds 8");
     // Node 1 has more records than node 2, so node 2 cannot win. A majority is running.
-    assert_eq!(output.code, 0, "{}", output.out);
-    assert_contains(&output.out, "1. start on 4.0.2: node 1 is active");
+    output.assert_out(0, "1. start on 4.0.2: node 1 is active");
 }
 
 #[test]
@@ -200,7 +192,7 @@ fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
             "--on", "4.0.2", "--json", "--write", folder, "--report", file,
         ],
     );
-    let document: Value = serde_json::from_str(&output.out).unwrap();
+    let document = output.json();
     let outcomes = document["outcomes"].as_array().unwrap();
     assert!(
         outcomes.len() > 1,
@@ -208,8 +200,7 @@ fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
     );
     for (index, outcome) in outcomes.iter().enumerate() {
         let file = output_dir.join(format!("ending-{}.scenario", index + 1));
-        let run = run_cli(&["run", "--json", file.to_str().unwrap()]);
-        let run: Value = serde_json::from_str(&run.out).unwrap();
+        let run = run_cli(&["run", "--json", file.to_str().unwrap()]).json();
         assert_eq!(
             run["scenarios"][0]["hash"],
             outcome["hash"],
@@ -224,10 +215,7 @@ fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
     assert!(runs(&standalone) == runs(&exported_page));
     assert!(standalone.contains("\"made_by\":\"kraftsim rehearse "));
     assert!(exported_page.contains("\"made_by\":null"));
-    let second_run = rehearse(
-        &configs,
-        &["--on", "4.0.2", "--write", output_dir.to_str().unwrap()],
-    );
+    let second_run = rehearse(&configs, &["--on", "4.0.2", "--write", folder]);
     assert_eq!(second_run.code, 2, "an existing folder is left alone");
 }
 
@@ -242,12 +230,7 @@ fn nothing_is_written_into_the_directories_that_are_read() {
             &configs,
             &["--on", "3.9.2", option, inside.to_str().unwrap()],
         );
-        assert_eq!(
-            (output.code, output.out.as_str()),
-            (2, ""),
-            "{}",
-            output.err
-        );
+        assert_bad_input(&output, option);
         assert_contains(&output.err, "only read");
         assert!(!data.join("new").exists());
     }
@@ -257,7 +240,7 @@ fn nothing_is_written_into_the_directories_that_are_read() {
 fn a_crash_at_every_point_of_a_restart_loses_nothing() {
     let (_tmp, configs) = three_controllers();
     let output = rehearse_line(&configs, "--on 3.9.2 --crash-each");
-    assert_eq!(output.code, 0, "{}", output.out);
+    output.assert_code(0);
     let first = output.out.lines().next().unwrap();
     let count: Vec<u32> = first
         .split(' ')
@@ -289,35 +272,29 @@ fn invalid_input_is_refused() {
     let config = Path::new(&configs[0]);
     assert!(config.starts_with(tmp.path()));
     for (options, expected) in [
-        (&["--unsafe"][..], "must follow a downgrade"),
-        (&["--roll", "4.0.2", "2,2"][..], "node 2 is rolled twice"),
+        ("--unsafe", "must follow a downgrade"),
+        ("--roll 4.0.2 2,2", "node 2 is rolled twice"),
+        ("--roll 4.0.2 2,7", "no configuration is given for node 7"),
+        ("--add-voter 9", "no configuration is given for node 9"),
         (
-            &["--roll", "4.0.2", "2,7"][..],
-            "no configuration is given for node 7",
-        ),
-        (
-            &["--add-voter", "9"][..],
-            "no configuration is given for node 9",
-        ),
-        (
-            &["--upgrade-feature", "metadata.versoin=4.0-IV3"][..],
+            "--upgrade-feature metadata.versoin=4.0-IV3",
             "did you mean `metadata.version`?",
         ),
         (
-            &["--upgrade-feature", "metadata.version=4.9"][..],
+            "--upgrade-feature metadata.version=4.9",
             "there is no metadata.version `4.9`",
         ),
         (
-            &["--upgrade-feature", "group.version=1", "--start-order", "1"][..],
+            "--upgrade-feature group.version=1 --start-order 1",
             "must follow a start of all nodes",
         ),
         (
-            &["--then-config", "2=@1"][..],
+            "--then-config 2=@1",
             "this is not a configuration of node 2",
         ),
     ] {
         let options: Vec<String> = options
-            .iter()
+            .split(' ')
             .map(|option| option.replace("@1", &configs[0]))
             .collect();
         let mut all = vec!["--on", "3.9.2"];

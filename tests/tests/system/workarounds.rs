@@ -6,6 +6,5 @@ use kraftsim_tests::repository::root;
 #[test]
 fn every_workaround_passes() {
     let folder = root().join("tests/workarounds");
-    let output = run_cli(&["run", folder.to_str().unwrap()]);
-    assert_eq!(output.code, 0, "{output:?}");
+    run_cli(&["run", folder.to_str().unwrap()]).assert_code(0);
 }

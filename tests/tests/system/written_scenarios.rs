@@ -65,14 +65,14 @@ fn an_exported_scenario_has_adjusted_relative_paths() {
             &[],
         ),
     );
-    assert_eq!(sweep_output.code, 1, "{sweep_output:?}");
+    sweep_output.assert_code(1);
     let text = fs::read_to_string(root.join("other/deep/swept/1.scenario")).unwrap();
     assert_contains(
         &text,
         "load 1 from \"../../../one/../some data/make/node-1/data\"",
     );
     let rerun = run_in(root, &["run", "other/deep/swept/1.scenario"]);
-    assert_eq!(rerun.code, 1, "{rerun:?}");
+    rerun.assert_code(1);
     let first = sweep_output.out.lines().nth(2).unwrap();
     let outcome = first.trim_start().split_once("  ").unwrap().1;
     assert!(rerun.out.contains(outcome), "{outcome}\n{rerun:?}");
@@ -92,10 +92,8 @@ fn an_existing_target_is_refused_before_the_run() {
     ] {
         let output = run_in(root, &[command, "idle.scenario", option, "kept.txt"]);
         assert_eq!((output.code, output.out.as_str()), (2, ""), "{output:?}");
-        assert!(
-            output.err.contains("kept.txt") && output.err.contains("hint:"),
-            "{output:?}"
-        );
+        assert_contains(&output.err, "kept.txt");
+        assert_contains(&output.err, "hint:");
     }
     let missing_folder = run_in(
         root,
@@ -117,9 +115,7 @@ fn a_recording_of_another_scenario_is_refused() {
     write_file(root.join("run.json"), run_output.out);
     let replay = |file| run_in(root, &["replay", file, "--recorded", "run.json"]);
     assert_eq!(replay("same.scenario").code, 0);
-    let other = replay("other.scenario");
-    assert_eq!(other.code, 2);
-    assert_contains(&other.err, "another scenario");
+    replay("other.scenario").assert_err(2, "another scenario");
 }
 
 #[test]
@@ -149,7 +145,7 @@ fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
     assert!(messages > default_count && disk > default_count && both > messages.max(disk));
     let file = root.join("one.scenario").display().to_string();
     let other = run_cli(&["replay", &file, "--kafka", "4.3.1"]);
-    assert_eq!(other.code, 0, "{other:?}");
+    other.assert_code(0);
     let releases = "only the releases differ: 4.3.0 in the first run, 4.3.1 in the second\n";
     assert!(other.out.ends_with(releases), "{other:?}");
 }

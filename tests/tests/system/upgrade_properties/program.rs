@@ -6,7 +6,7 @@ use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::tier;
 use serde_json::{Value, json};
 
-use crate::support::elements;
+use crate::support::{assert_bad_input, assert_contains, elements};
 
 const MUTANT: &str = "MUTANT-UPGRADE-WITHOUT-MIN-ISR";
 
@@ -16,10 +16,7 @@ fn command(line: &str) -> CliOutput {
 
 fn run_json(line: &str) -> (u8, Value) {
     let output = command(&format!("{line} --json"));
-    (
-        output.code,
-        serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}")),
-    )
+    (output.code, output.json())
 }
 
 #[test]
@@ -115,13 +112,8 @@ fn a_failed_path_is_shrunk_printed_once_and_written() {
             "run '{}/shrunk.scenario'",
             failure["folder"].as_str().unwrap()
         );
-        assert_eq!(
-            [
-                command(&run).code,
-                command(&format!("{run} --without {MUTANT}")).code
-            ],
-            [1, 0]
-        );
+        command(&run).assert_code(1);
+        command(&format!("{run} --without {MUTANT}")).assert_code(0);
     }
 }
 
@@ -133,13 +125,8 @@ fn merged_shards_and_the_html_report_match_an_unsharded_run() {
         folder.path().display(),
     );
     for shard in [1, 2] {
-        assert_eq!(
-            command(&format!(
-                "{args} --shard {shard}/2 --out '{folder}/{shard}'"
-            ))
-            .code,
-            0
-        );
+        let line = format!("{args} --shard {shard}/2 --out '{folder}/{shard}'");
+        command(&line).assert_code(0);
     }
     let unsharded_output = command(&format!(
         "{args} --no-failures --report '{folder}/page.html'"
@@ -150,13 +137,9 @@ fn merged_shards_and_the_html_report_match_an_unsharded_run() {
         unsharded_output
     );
     let page = std::fs::read_to_string(format!("{folder}/page.html")).unwrap();
-    assert!(
-        unsharded_output
-            .lines()
-            .take(8)
-            .all(|line| page.contains(line)),
-        "{unsharded_output}"
-    );
+    for line in unsharded_output.lines().take(8) {
+        assert_contains(&page, line);
+    }
 }
 
 #[test]
@@ -182,9 +165,6 @@ fn impossible_options_are_refused() {
         "--to any --kafka 4.4.0",
     ] {
         let output = command(&format!("explore {options}"));
-        assert!(
-            output.code == 2 && output.out.is_empty(),
-            "{options}: {output:?}"
-        );
+        assert_bad_input(&output, options);
     }
 }

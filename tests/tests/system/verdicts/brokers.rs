@@ -295,17 +295,13 @@ fn an_unknown_release_in_a_path_file_is_reported_with_its_line() {
         "config 1.properties\non 3.9.2\nroll-brokers 7.9.0\n",
     );
     let output = run_cli(&["rehearse", "--path", env.path("p").to_str().unwrap()]);
-    assert_eq!(output.code, 2);
-    assert!(
-        output.err.contains("p:3") && output.err.contains("Confluent Platform 7.9"),
-        "{output:?}"
-    );
+    output.assert_err(2, "p:3");
+    assert_contains(&output.err, "Confluent Platform 7.9");
 }
 
 #[test]
 fn a_roll_without_brokers_is_bad_usage() {
     let output =
         TestEnv::with_brokers("small-segments").run("rehearse --on 3.9.2 --roll-brokers 4.0.2");
-    assert_eq!(output.code, 2);
-    assert_contains(&output.err, "--roll upgrades combined nodes");
+    output.assert_err(2, "--roll upgrades combined nodes");
 }

@@ -9,6 +9,8 @@ use kraftsim_tests::repository::root;
 use serde_json::Value;
 use tempfile::TempDir;
 
+pub(super) use crate::support::list;
+
 pub(super) const LOG: &str = "__cluster_metadata-0";
 pub(super) const VOTERS_KEY: &str = "controller.quorum.voters";
 
@@ -56,10 +58,6 @@ pub(super) fn edit_file(file: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
     let mut bytes = fs::read(file).unwrap();
     edit(&mut bytes);
     fs::write(file, bytes).unwrap();
-}
-
-pub(super) fn list(value: &Value) -> &[Value] {
-    value.as_array().unwrap()
 }
 
 /// The string value of `key` in each object of a JSON array.
@@ -198,8 +196,7 @@ impl TestEnv {
     }
 
     pub(super) fn json(&self, line: &str) -> Value {
-        let output = self.run(&format!("{line} --json"));
-        serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}"))
+        self.run(&format!("{line} --json")).json()
     }
 
     pub(super) fn shell(&self, command: &str) -> String {
@@ -209,11 +206,7 @@ impl TestEnv {
             .env("CLUSTER_ID", "a3JhZnRzaW0tb3JhY2xlMQ")
             .output()
             .unwrap();
-        assert!(
-            output.status.success(),
-            "{command}: {}",
-            String::from_utf8_lossy(&output.stderr)
-        );
+        assert!(output.status.success(), "{command}: {output:?}");
         String::from_utf8(output.stdout).unwrap()
     }
 

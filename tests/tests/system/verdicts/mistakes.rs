@@ -124,9 +124,9 @@ fn start(
     let folder = tempfile::tempdir().unwrap();
     let output_dir = folder.path().join("kept");
     let line = format!("rehearse --json --seeds 2 {options}");
-    let output = env.run_with(&line, configs, &["--keep", output_dir.to_str().unwrap()]);
-    let document: Value =
-        serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}"));
+    let document = env
+        .run_with(&line, configs, &["--keep", output_dir.to_str().unwrap()])
+        .json();
     let is_intact = (1..)
         .zip(list(&document["outcomes"]))
         .all(|(number, outcome)| {

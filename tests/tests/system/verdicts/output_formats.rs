@@ -1,6 +1,7 @@
 //! Tests that all output formats show the same verdict.
 
 use super::env::{TestEnv, assert_output, strings_at};
+use crate::support::assert_starts_with;
 
 #[test]
 fn all_formats_and_the_exit_status_agree() {
@@ -64,11 +65,7 @@ fn without_a_leader_no_requirement_is_met() {
 fn a_follower_that_exits_is_in_the_first_line() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
     std::fs::write(env.log(2).join("quorum-state"), "garbage").unwrap();
-    assert!(
-        env.run("rehearse --on 3.9.2")
-            .out
-            .starts_with("node 3 is down")
-    );
+    assert_starts_with(&env.run("rehearse --on 3.9.2").out, "node 3 is down");
 }
 
 #[test]
