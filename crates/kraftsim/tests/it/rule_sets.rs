@@ -5,7 +5,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::workdir::{PROGRAM, Workdir, repo_root};
+use crate::workdir::{PROGRAM, Workdir, list, repo_root};
 
 const LEGACY_WINS: &str = "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
 /// Prepares a disk with both a legacy bootstrap.checkpoint and a zero checkpoint. Only the latter has the SCRAM user alice.
@@ -50,10 +50,7 @@ impl Folder {
 }
 
 fn loses_alice(outcome: &Value) -> bool {
-    outcome["lost"]
-        .as_array()
-        .unwrap()
-        .contains(&json!("SCRAM user alice"))
+    list(&outcome["lost"]).contains(&json!("SCRAM user alice"))
 }
 
 #[test]
@@ -331,9 +328,7 @@ fn rules_that_cannot_run_are_bad_input_everywhere() {
 fn explain_lists_only_the_rules_that_differ() {
     let folder = Folder::new(&[]);
     let rules = |line: &str| -> Vec<Value> {
-        folder.run(line).1["rules"]
-            .as_array()
-            .unwrap()
+        list(&folder.run(line).1["rules"])
             .iter()
             .map(|change| change["rule"].clone())
             .collect()
@@ -351,16 +346,11 @@ fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
     let affected_scenarios = |options: &str| -> Vec<(String, bool)> {
         let (status, document) = folder.run(&format!("run simulations/deletion {options}"));
         assert_eq!(status, 0);
-        let outcomes = document["scenarios"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .filter_map(|scenario| {
-                let name = scenario["file"].as_str()?.rsplit('/').next()?;
-                let exits = scenario["outcome"]["exited"] != json!([]);
-                (exits || scenario["outcome"]["lost"] != json!([]))
-                    .then(|| (name.to_owned(), exits))
-            });
+        let outcomes = list(&document["scenarios"]).iter().filter_map(|scenario| {
+            let name = scenario["file"].as_str()?.rsplit('/').next()?;
+            let exits = scenario["outcome"]["exited"] != json!([]);
+            (exits || scenario["outcome"]["lost"] != json!([])).then(|| (name.to_owned(), exits))
+        });
         outcomes.collect()
     };
     assert_eq!(

@@ -4,7 +4,7 @@
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::workdir::{PROGRAM, Workdir};
+use crate::workdir::{PROGRAM, Workdir, assert_contains};
 
 const SCENARIO: &str = "../../simulations/tours/01-first-activation.scenario";
 
@@ -203,9 +203,7 @@ fn an_interrupted_rehearsal_prints_a_partial_result() {
     };
     let (status, output) = run_in_terminal(arguments, has_finished_runs, b"\x03");
     assert_eq!(status, Some(130), "{output}");
-    assert!(
-        output.contains("interrupted after") && output.contains("start on 3.9.2"),
-        "{output}"
-    );
+    assert_contains(&output, "interrupted after");
+    assert_contains(&output, "start on 3.9.2");
     assert!(!output.contains("nothing is lost"), "{output}");
 }

@@ -1,15 +1,27 @@
-//! Helpers that run the `kraftsim` binary in a temporary directory.
+//! Helpers that run the `kraftsim` binary in a temporary directory, and check its output.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use serde_json::Value;
 use tempfile::TempDir;
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_kraftsim");
 
 pub(crate) fn repo_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+}
+
+/// Asserts that `text` contains `expected`.
+#[track_caller]
+pub(crate) fn assert_contains(text: &str, expected: &str) {
+    assert!(text.contains(expected), "no `{expected}` in:\n{text}");
+}
+
+/// The elements of a JSON array.
+pub(crate) fn list(value: &Value) -> &[Value] {
+    value.as_array().unwrap()
 }
 
 /// A temporary working directory, which is deleted on drop.

@@ -7,6 +7,7 @@ use serde_json::Value;
 use crate::compat::FAILURE_DIR;
 use crate::compat::files::Fixture;
 use crate::compat::release::RELEASES;
+use crate::workdir::assert_contains;
 
 /// Scenarios of version 0 whose expectations held only under the schedule that their seed produced in that version.
 const TIMING_DEPENDENT: [&str; 3] = [
@@ -67,12 +68,9 @@ fn scenarios_of_version_0_pass_after_migration() {
         files_with_status(&output, "NOT migrated"),
         violating_files.map(str::to_owned).into()
     );
-    assert!(
-        WRONGLY_PASSED
-            .iter()
-            .all(|(_, violation)| output.contains(violation)),
-        "{output}"
-    );
+    for (_, violation) in WRONGLY_PASSED {
+        assert_contains(&output, violation);
+    }
 
     let results: Value = serde_json::from_slice(&new.run("run --json simulations").stdout).unwrap();
     let results = results["scenarios"].as_array().unwrap();
@@ -148,10 +146,8 @@ fn a_newer_version_is_refused_and_left_alone() {
         files.0.write(file, &newer_text);
         let (status, text) = files.output(line);
         assert_eq!(status, Some(2), "{line}: {text}");
-        assert!(
-            text.contains(&format!("version {version}")) && text.contains("newer kraftsim"),
-            "{line}: {text}"
-        );
+        assert_contains(&text, &format!("version {version}"));
+        assert_contains(&text, "newer kraftsim");
         assert_eq!(files.read(file), newer_text);
     }
 }

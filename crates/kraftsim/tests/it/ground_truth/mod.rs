@@ -5,50 +5,38 @@
 mod history;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::{Command, Output};
 
 use determinism::Rng;
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
 use self::history::{History, KINDS, Kind, RETENTION, SNAPSHOTS};
+use crate::workdir::{Workdir, assert_contains};
 
 /// The archives that `kraftsim collect` creates at the end of a history.
 struct Archives<'a> {
     history: &'a History,
-    folder: TempDir,
+    folder: Workdir,
 }
 
 impl<'a> Archives<'a> {
     fn collect(history: &'a History) -> Self {
-        let folder = TempDir::new().unwrap();
+        let folder = Workdir::new();
         let text = history.lines.join("\n");
-        std::fs::write(folder.path().join("past.scenario"), &text).unwrap();
-        let archives = Archives { history, folder };
-        let output = archives.run("run past.scenario --keep kept");
+        folder.write("past.scenario", &text);
+        let output = folder.run("run past.scenario --keep kept");
         assert!(output.status.success(), "{text}\n{output:?}");
         for id in history.nodes() {
-            let output = archives.run(&format!(
+            folder.run_ok(&format!(
                 "collect -c kept/past/node-{id}/server.properties -o {id}.tar.gz"
             ));
-            assert!(output.status.success(), "{output:?}");
         }
-        archives
-    }
-
-    fn run(&self, line: &str) -> Output {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftsim"));
-        command
-            .args(line.split_whitespace())
-            .current_dir(&self.folder)
-            .output()
-            .unwrap()
+        Archives { history, folder }
     }
 
     fn json(&self, command: &str, nodes: &[u64]) -> Value {
         let inputs = nodes.iter().map(|id| format!("{id}.tar.gz"));
         let inputs = inputs.collect::<Vec<_>>().join(" ");
-        let output = self.run(&format!(
+        let output = self.folder.run(&format!(
             "{command} {inputs} --on 4.4.0 --now 2025-01-02 --seeds 1 --json"
         ));
         serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
@@ -280,12 +268,8 @@ fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
             ]),
             json!([0, "warning", "gap", [{ "kind": "scram-user", "name": "alice" }]])
         );
-        assert!(
-            verdict["headline"]
-                .as_str()
-                .unwrap()
-                .contains("a loss cannot be ruled out")
-        );
+        let headline = verdict["headline"].as_str().unwrap();
+        assert_contains(headline, "a loss cannot be ruled out");
     }
     assert_eq!(archives.state(&[1, 2, 3]), "unknown");
 }
@@ -319,7 +303,7 @@ fn diagnose_passes_if_an_election_occurs_while_nodes_are_being_copied() {
             history.restore(before, node);
         }
         let configs = [1, 2, 3].map(|id| format!("-c kept/past/node-{id}/server.properties"));
-        let output = Archives::collect(&history).run(&format!(
+        let output = Archives::collect(&history).folder.run(&format!(
             "diagnose --live-copies --on 4.4.0 --now 2025-01-02 --seeds 8 {}",
             configs.join(" ")
         ));

@@ -9,7 +9,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::{Incident, list, repo_root};
-use crate::workdir::{PROGRAM, Workdir};
+use crate::workdir::{PROGRAM, Workdir, assert_contains};
 
 const REHEARSE: &str = "rehearse --on 4.3.1 --seeds 1 --json";
 const ARCHIVES: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz host-11.tar.gz";
@@ -194,12 +194,9 @@ fn a_damaged_truncated_or_newer_archive_is_refused() {
     let assert_refused = |expected: &str| {
         let output = folder.run("diagnose --on 4.3.1 host-1.tar.gz bad.tar.gz");
         let error = String::from_utf8(output.stderr).unwrap();
-        assert!(
-            output.status.code() == Some(2)
-                && error.contains(expected)
-                && error.contains("bad.tar.gz"),
-            "{expected}: {error}"
-        );
+        assert_eq!(output.status.code(), Some(2), "{expected}: {error}");
+        assert_contains(&error, expected);
+        assert_contains(&error, "bad.tar.gz");
     };
     let bytes = fs::read(folder.join("host-11.tar.gz")).unwrap();
     for position in (0..bytes.len())

@@ -1,11 +1,10 @@
 //! Tests that `diagnose` gives the same result for the archives of `kraftsim collect` as for the complete log directories.
 
 use std::fmt::Write as _;
-use std::fs;
 
 use serde_json::Value;
 
-use super::{Incident, read_recording, repo_root, strings};
+use super::{Incident, incidents_with, read_recording, strings};
 
 /// Incidents that have only a Compose file. They are skipped, because `collect` needs a properties file.
 const WITHOUT_PROPERTIES: [&str; 2] = ["invented-cluster-id", "log-dir-on-no-volume"];
@@ -82,13 +81,7 @@ fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
 
 #[test]
 fn every_incident_has_the_same_diagnosis() {
-    let folders = fs::read_dir(repo_root().join("tests/incidents"))
-        .unwrap()
-        .map(Result::unwrap);
-    let folders = folders.filter(|folder| folder.path().join("input.tar.gz").exists());
-    let mut names: Vec<String> = folders
-        .map(|folder| folder.file_name().into_string().unwrap())
-        .collect();
+    let mut names = incidents_with("input.tar.gz");
     names.retain(|name| !WITHOUT_PROPERTIES.contains(&name.as_str()));
     names.sort();
     assert!(names.len() > 100);

@@ -2,7 +2,7 @@
 //! diagnosed without one of its nodes, and without topic segments. The results are compared with those for the complete input.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::{fs, io};
+use std::io;
 
 use clap::Parser;
 use files::given::NodesArgs;
@@ -16,7 +16,7 @@ use rehearse::{
 use terminal::{Console, Style};
 
 use super::evidence::strip_segments;
-use super::{Incident, read_recording, repo_root, strings};
+use super::{Incident, incidents_with, read_recording, strings};
 
 const SEEDS: u64 = 2;
 /// Incidents that always run, as regression tests. The others run only if `KRAFTSIM_LONG` is set.
@@ -241,14 +241,10 @@ fn presumes_lost_nodes(procedure: &Procedure) -> bool {
 
 #[test]
 fn incomplete_input_never_gives_a_misleading_diagnosis() {
-    let folders = fs::read_dir(repo_root().join("tests/incidents"))
-        .unwrap()
-        .map(Result::unwrap);
-    let recorded = folders.filter(|folder| folder.path().join("result.json").exists());
     let mut names = BTreeSet::from(REGRESSIONS.map(str::to_owned));
     if std::env::var_os("KRAFTSIM_LONG").is_some() {
         names.extend(EXTRA_INCIDENTS.map(str::to_owned));
-        names.extend(recorded.map(|folder| folder.file_name().into_string().unwrap()));
+        names.extend(incidents_with("result.json"));
     }
     let (mut failures, mut reductions, mut procedures) = (Vec::new(), 0, 0);
     for name in &names {

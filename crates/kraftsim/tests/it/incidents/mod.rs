@@ -17,7 +17,7 @@ use std::process::{Command, Output};
 
 use serde_json::Value;
 
-use crate::workdir::{Workdir, repo_root};
+use crate::workdir::{Workdir, list, repo_root};
 
 /// Reads the recorded result of real Kafka for an incident, or returns `None` if the incident has none.
 fn read_recording(name: &str) -> Option<Value> {
@@ -34,8 +34,14 @@ fn causes(document: &Value) -> Vec<&str> {
     strings_at(&document["findings"], "cause")
 }
 
-fn list(value: &Value) -> &[Value] {
-    value.as_array().unwrap()
+/// Returns the names of the incidents that have a file with this name.
+fn incidents_with(file: &str) -> Vec<String> {
+    let entries = fs::read_dir(repo_root().join("tests/incidents")).unwrap();
+    entries
+        .map(Result::unwrap)
+        .filter(|folder| folder.path().join(file).exists())
+        .map(|folder| folder.file_name().into_string().unwrap())
+        .collect()
 }
 
 /// Returns the string at `key` of each object in a JSON array.

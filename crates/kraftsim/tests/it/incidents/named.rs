@@ -4,6 +4,7 @@
 use serde_json::{Value, json};
 
 use super::{Incident, causes, list, strings_at};
+use crate::workdir::assert_contains;
 
 /// Diagnoses an incident, and asserts that the output reports `cause`, fits on one screen and agrees with `rehearse`.
 #[track_caller]
@@ -182,10 +183,9 @@ fn no_procedure_uses_a_cluster_id_generated_by_the_image() {
         assert_diagnosis(&incident, options, "other-cluster-id")["ways_out"],
         json!([])
     );
-    assert!(
-        incident
-            .text(&format!("diagnose {options}"))
-            .contains("set one KAFKA_KRAFT_CLUSTER_ID")
+    assert_contains(
+        &incident.text(&format!("diagnose {options}")),
+        "set one KAFKA_KRAFT_CLUSTER_ID",
     );
     assert_eq!(
         incident.exit_code(&format!("diagnose {options} --procedure 1")),
@@ -302,10 +302,9 @@ fn a_legacy_archive_can_prove_a_loss_but_not_its_absence() {
             && verdict["messages"]["state"] == "unchecked",
         "{verdict}"
     );
-    assert!(
-        healthy
-            .text(line)
-            .contains("the metadata is kept; messages were not checked")
+    assert_contains(
+        &healthy.text(line),
+        "the metadata is kept; messages were not checked",
     );
     assert_eq!(healthy.exit_code(&strict_line), Some(1));
 }

@@ -5,6 +5,7 @@
 use std::fmt::Write as _;
 
 use crate::inputs::case::Case;
+use crate::workdir::assert_contains;
 
 const NEW_CLUSTER: &str = "-c compose.yml --new-cluster";
 /// The images refuse this variable on a controller.
@@ -78,11 +79,7 @@ fn environment_files_use_compose_syntax_rather_than_shell_syntax() {
     case.sh(&format!(
         "echo {FORBIDDEN_VAR}=CONTROLLER://n1:9093 >> k.env"
     ));
-    assert!(
-        case.report(NEW_CLUSTER, 1)
-            .startup_errors()
-            .contains("k.env:3")
-    );
+    assert_contains(&case.report(NEW_CLUSTER, 1).startup_errors(), "k.env:3");
 }
 
 #[test]
@@ -90,10 +87,9 @@ fn an_override_file_of_any_usual_name_is_merged() {
     let case = project("", "");
     let text = format!("services:\n  n1:\n    environment: [{FORBIDDEN_VAR}=CONTROLLER://n1:9093]");
     case.write("docker-compose.override.yaml", text);
-    assert!(
-        case.report(NEW_CLUSTER, 1)
-            .startup_errors()
-            .contains("override.yaml:3")
+    assert_contains(
+        &case.report(NEW_CLUSTER, 1).startup_errors(),
+        "override.yaml:3",
     );
 }
 
@@ -131,11 +127,7 @@ fn a_voter_that_cannot_start_or_be_reached_leaves_no_quorum() {
     write("networks: [own]");
     case.rehearse(NEW_CLUSTER, 2, &["`networks`"]);
     write("read_only: true");
-    assert!(
-        case.report(NEW_CLUSTER, 1)
-            .startup_errors()
-            .contains("read_only")
-    );
+    assert_contains(&case.report(NEW_CLUSTER, 1).startup_errors(), "read_only");
     write("deploy: {replicas: 0}");
     case.rehearse(NEW_CLUSTER, 1, &[]);
     write("deploy: {replicas: 2}");

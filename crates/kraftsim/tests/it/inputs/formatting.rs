@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use crate::inputs::case::Case;
+use crate::workdir::assert_contains;
 
 const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 const OTHER_ID: &str = "b3RoZXItY2x1c3Rlci1pZA";
@@ -52,10 +53,8 @@ fn a_start_script_exits_on_the_volume_of_another_cluster() {
     let errors = case
         .report(&format!("-c c --cluster-id {OTHER_ID}"), 1)
         .startup_errors();
-    assert!(
-        errors.contains(CLUSTER_ID) && errors.contains(OTHER_ID),
-        "{errors}"
-    );
+    assert_contains(&errors, CLUSTER_ID);
+    assert_contains(&errors, OTHER_ID);
     let diagnose = format!("kraftsim diagnose --on 4.4.0 -c c --cluster-id {OTHER_ID}");
     case.expect(&diagnose, 1, &[CLUSTER_ID, OTHER_ID]);
     case.rehearse("-c c --cluster-id ./cluster.id", 2, &["the id itself"]);
@@ -80,10 +79,7 @@ fn an_image_formats_a_broker_without_static_voters() {
         // The storage tool requires a flag such as `--standalone` only for controllers, and the images pass none.
         case.write("1.env", format!("{common}{controller}\n{bootstrap}"));
         let errors = case.report(&options, 1).startup_errors();
-        assert!(
-            errors.contains("KAFKA_CONTROLLER_QUORUM_VOTERS"),
-            "{errors}"
-        );
+        assert_contains(&errors, "KAFKA_CONTROLLER_QUORUM_VOTERS");
     }
 }
 

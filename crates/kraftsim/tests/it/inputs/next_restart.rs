@@ -5,6 +5,7 @@ use determinism::Rng;
 use serde_json::Value;
 
 use crate::inputs::case::Case;
+use crate::workdir::list;
 
 const NODES: &str =
     "--seeds 1 -c kept/before/node-1/server.properties -c kept/before/node-11/server.properties";
@@ -31,9 +32,7 @@ fn has_warning(case: &Case, release: &str) -> bool {
         "kraftsim diagnose --on {release} {NODES} --json 2>/dev/null || [ $? = 1 ]"
     ));
     let report: Value = output.parse().unwrap();
-    report["findings"]
-        .as_array()
-        .unwrap()
+    list(&report["findings"])
         .iter()
         .any(|finding| finding["cause"] == "unsafe-restart")
 }

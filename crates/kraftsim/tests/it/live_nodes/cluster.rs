@@ -18,7 +18,8 @@ use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
 use protocol::wire::frame::{Frame, ResponseHeader};
 use tempfile::TempDir;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_kraftsim");
+use crate::workdir::{PROGRAM, assert_contains};
+
 /// The timeout, which only a failing test reaches.
 const TIMEOUT: Duration = Duration::from_mins(2);
 pub(super) const LOG: &str = "__cluster_metadata-0/00000000000000000000.log";
@@ -121,6 +122,14 @@ impl LiveCluster {
             child.wait().unwrap().code().unwrap_or(-1),
             fs::read_to_string(self.path("out")).unwrap(),
         )
+    }
+
+    /// Runs a command, and asserts its exit status and that its output contains `message`.
+    #[track_caller]
+    pub(super) fn expect(&self, line: &str, code: i32, message: &str) {
+        let (actual, output) = self.run(line);
+        assert_eq!(actual, code, "{message}: {output}");
+        assert_contains(&output, message);
     }
 
     pub(super) fn start(&mut self, node: i32, options: &str) {

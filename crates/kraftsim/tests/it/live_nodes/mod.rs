@@ -10,6 +10,8 @@ use std::os::unix::fs::PermissionsExt as _;
 use cluster::{LOG, LiveCluster, exchange, try_write, wait_for};
 use live::limits::{MAX_CONNECTIONS, MAX_REQUEST_BYTES};
 
+use crate::workdir::assert_contains;
+
 fn contains(log: &[u8], value: &str) -> bool {
     log.windows(value.len())
         .any(|window| window == value.as_bytes())
@@ -21,10 +23,8 @@ fn three_nodes_keep_their_writes_through_a_kill_and_a_shutdown() {
     for node in 1..=3 {
         cluster.start(node, &format!("--record {node}.jsonl"));
     }
-    assert!(
-        cluster.output(1).contains("laboratory tool")
-            && cluster.output(1).contains("address=127.0.0.1:")
-    );
+    assert_contains(&cluster.output(1), "laboratory tool");
+    assert_contains(&cluster.output(1), "address=127.0.0.1:");
     let values = ["7000001", "7000002", "7000003"];
     let killed_node = cluster.write(values[0]);
     assert_eq!(cluster.kill(killed_node, "KILL"), None);
@@ -64,17 +64,17 @@ fn a_replay_detects_changed_inputs_and_rules() {
     cluster.kill(1, "INT");
     let metadata = fs::metadata(cluster.path("a.jsonl")).unwrap();
     assert_eq!(metadata.permissions().mode() & 0o777, 0o600);
-    let (code, output) = cluster.run("live --replay a.jsonl --report a.html");
-    assert!(
-        code == 0 && output.contains("node 1 exits: stopped"),
-        "{output}"
+    cluster.expect(
+        "live --replay a.jsonl --report a.html",
+        0,
+        "node 1 exits: stopped",
     );
     let report = fs::read_to_string(cluster.path("a.html")).unwrap();
     assert!(report.contains("Passed</strong> the same outputs"));
-    let (code, output) = cluster.run("live --replay a.jsonl --kafka 4.3.1");
-    assert!(
-        code == 1 && output.contains("other outputs at line"),
-        "{output}"
+    cluster.expect(
+        "live --replay a.jsonl --kafka 4.3.1",
+        1,
+        "other outputs at line",
     );
     let text = fs::read_to_string(cluster.path("a.jsonl")).unwrap();
     let without_requests: String = text
@@ -107,11 +107,7 @@ fn a_replay_detects_changed_inputs_and_rules() {
         (String::new(), 2, "line 1"),
     ] {
         fs::write(cluster.path("b.jsonl"), recording).unwrap();
-        let result = cluster.run("live --replay b.jsonl");
-        assert!(
-            result.0 == code && result.1.contains(message),
-            "{message}: {result:?}"
-        );
+        cluster.expect("live --replay b.jsonl", code, message);
     }
 }
 
@@ -146,8 +142,7 @@ fn a_bad_frame_closes_only_its_connection() {
 fn a_directory_in_use_or_with_a_foreign_log_is_refused() {
     let mut cluster = LiveCluster::new(1);
     let assert_refused = |cluster: &LiveCluster, message: &str| {
-        let (code, output) = cluster.run("live -c 1.properties --kafka 4.4.0");
-        assert!(code == 2 && output.contains(message), "{output}");
+        cluster.expect("live -c 1.properties --kafka 4.4.0", 2, message);
     };
     cluster.start(1, "--record a.jsonl");
     cluster.write("7000001");
@@ -202,8 +197,11 @@ fn unsafe_setups_are_refused_before_anything_is_written() {
         ("log.dirs=elsewhere", "is not formatted"),
     ] {
         cluster.configure(1, lines);
-        let (code, output) = cluster.run("live -c 1.properties --kafka 4.4.0 --record a.jsonl");
-        assert!(code == 2 && output.contains(message), "{output}");
+        cluster.expect(
+            "live -c 1.properties --kafka 4.4.0 --record a.jsonl",
+            2,
+            message,
+        );
         assert!(!cluster.path("a.jsonl").exists() && !cluster.path("data-1/.lock").exists());
     }
 }
