@@ -82,7 +82,7 @@ impl DeclaredSettings {
             let down = world.machine(id).and_then(world::Machine::down_reason);
             match down {
                 None | Some(DownReason::Refused(_)) => {
-                    self.mark_effective_bug_overrides(release, differs_for_process)
+                    self.mark_effective_bug_overrides(release, differs_for_process);
                 }
                 _ => self.mark_effective_bug_overrides(release, differs_for_storage_tool),
             }
