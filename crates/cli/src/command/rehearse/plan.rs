@@ -102,7 +102,7 @@ fn distinct_ids(sources: &[InputNode]) -> Result<Vec<NodeId>, Diagnosis> {
                         "{} and {}",
                         sources[first].config_path, sources[at].config_path
                     ))
-                    .expected("one server.properties for each node"),
+                    .expected("one server.properties for each node, with the node.id of its meta.properties"),
             );
         }
     }
