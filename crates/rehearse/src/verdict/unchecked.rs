@@ -10,7 +10,7 @@ use records::NodeId;
 use super::inputs::Inputs;
 use crate::inventory::{LogStatus, Obligation, Uncertainty};
 use crate::text::truncated_list;
-use crate::{Messages, RunResults, UnknownReason, entity_list, join_ids};
+use crate::{Messages, RunResults, Step, UnknownReason, entity_list, join_ids};
 
 /// More brokers than this are counted, not named.
 const MAX_NAMED_BROKERS: usize = 6;
@@ -207,6 +207,18 @@ fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Optio
     for id in input_brokers {
         let description = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
         add("no-partitions", description.to_owned(), Some(id));
+    }
+    let has_step = |is_kind: fn(&Step) -> bool| inputs.plans[0].steps.iter().any(is_kind);
+    let is_broker_only = |id: NodeId| {
+        let node = inputs.plans[0].node(id);
+        node.is_none_or(|node| !node.server().has_role(config::ProcessRole::Controller))
+    };
+    if has_step(|step| matches!(step, Step::Roll(..)))
+        && !has_step(|step| matches!(step, Step::RollBrokers(_)))
+        && inputs.inventory.brokers().into_iter().any(is_broker_only)
+    {
+        let description = "a rolling restart of all brokers (see --roll-brokers)";
+        add("broker-roll", description.to_owned(), None);
     }
     for id in nodes_with_unknown_voters(inputs) {
         let description = "whether brokers reach the voters at addresses that no controller lists";
