@@ -113,18 +113,13 @@ impl Partitions {
         names
     }
 
-    /// The partitions without records whose electable replicas all start on new disks. Kafka elects no leader if such a broker is
+    /// The partitions without records that have a replica on a new disk. Kafka elects no leader if such a broker is
     /// unfenced before it has assigned the replica to its new directory, as in `tests/incidents`.
     pub(crate) fn partitions_on_new_disks(&self, placement: &Placement) -> Vec<(String, i32)> {
         let empty = self.empty_brokers(placement);
         let is_new = |partition: &&Partition| {
             let is_started = |id| placement.brokers.contains_key(&id);
-            let is_empty_follower = |id| {
-                !partition.is_electable(id)
-                    && partition
-                        .log(self.origin(partition, id, placement))
-                        .is_empty()
-            };
+            let log = |id| partition.log(self.origin(partition, id, placement));
             // If only one of a broker's disks was replaced, not even a checkpoint file names its partitions.
             let is_on_new_disk = |id| {
                 empty.contains(&id)
@@ -134,7 +129,7 @@ impl Partitions {
             partition.replicas().any(is_on_new_disk)
                 && partition
                     .replicas()
-                    .all(|id| is_on_new_disk(id) || is_empty_follower(id))
+                    .all(|id| is_on_new_disk(id) || log(id).is_empty())
                 && partition.replicas().any(is_started)
         };
         let all = self.all.iter().filter(is_new);

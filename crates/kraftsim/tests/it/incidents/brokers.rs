@@ -290,3 +290,23 @@ fn trailing_zeros_are_harmless_only_if_log_recovery_removes_them() {
         .map(|script| satisfies(&cluster_after(script), "messages"));
     assert_eq!(passes, [false, true, false]);
 }
+
+#[test]
+fn a_roll_that_omits_the_brokers_lists_them_as_not_checked() {
+    let incident = Incident::new("tiered-storage-without-plugin");
+    for (steps, is_listed) in [("", true), ("--roll-brokers 4.3.1", false)] {
+        let document = incident.json(&format!(
+            "rehearse --on 4.3.1 --seeds 1 --roll 4.3.1 {steps}"
+        ));
+        let kinds = strings_at(&document["verdict"]["not_checked"], "kind");
+        assert_eq!(kinds.contains(&"broker-roll"), is_listed, "{steps}");
+    }
+}
+
+#[test]
+fn no_partition_stays_offline_after_the_procedure_for_a_replaced_disk() {
+    let incident = Incident::new("seed-6004");
+    incident.shell("rm -r data-2/b/*");
+    let document = incident.json("diagnose --on 4.4.0 --seeds 1");
+    assert_eq!(document["procedures"][0]["then"]["offline_partitions"], 0);
+}
