@@ -1,5 +1,10 @@
 //! Reads the folder names and recordings that older kraftsim versions wrote, and keeps older method names.
 
+pub use crate::command::bench::Benchmark as Work;
+pub use crate::command::explore::bundled_recipe as shipped;
+pub use crate::command::format::normalize_args as canonical;
+pub use crate::output_args::OutputFormat as OutputForm;
+pub use crate::release_args::OverrideArgs as QuirkArgs;
 #[cfg(test)]
 mod tests;
 

@@ -2,9 +2,8 @@
 
 use clap::Args;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::OutputFormat as OutputForm;
+pub use crate::compat::OutputForm;
 
 /// The format of the results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,9 +12,8 @@ use terminal::{CommandError, Diagnosis};
 
 use crate::output::strings;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::OverrideArgs as QuirkArgs;
+pub use crate::compat::QuirkArgs;
 
 /// The options of a command that follows one release's rules.
 #[derive(Clone, Debug, Args)]

@@ -3,6 +3,7 @@
 pub use crate::path::PathError as Misplaced;
 pub use crate::tree::LimitExceeded as Excess;
 use crate::tree::{Budget, LimitExceeded, ReadFile, SkippedEntry, TreeContents};
+pub use crate::tree::{ReadPolicy as Want, SkippedEntry as NotRead, TreeContents as Reading};
 use determinism::deprecated_aliases;
 use std::fmt;
 

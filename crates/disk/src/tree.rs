@@ -14,9 +14,8 @@ pub use crate::compat::{Excess, MOST_BYTES, MOST_DEPTH, MOST_ENTRIES};
 use crate::regular::MAX_FILE_BYTES;
 use crate::{Disk, DiskError, EntryKind, Result, Via, path};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{ReadPolicy as Want, SkippedEntry as NotRead, TreeContents as Reading};
+pub use crate::compat::{NotRead, Reading, Want};
 
 /// Maximum number of files and directories that one command reads.
 pub const MAX_ENTRIES: usize = 1_000_000;

@@ -1,8 +1,13 @@
 //! The names of earlier releases. They keep working, and nothing else in this crate uses them.
 
+pub use crate::schedule::{MAX_LINE_BYTES as LINE_BYTES, ScheduleSession as DrivenSchedule};
 pub use crate::{
     ClientRequest as Ask, CommandResponse as CommandAnswer, CommandResult as AnswerDetail,
     MessageSummary as Brief, ReplicaState as ReplicaStanding, RestartDirectory as Remainder,
+};
+pub use crate::{
+    DropFilter as DropCommand, MessagePayload as FlightPayload, RandomPurpose as Purpose,
+    SentMessage as Sent, StopCondition as Until,
 };
 
 #[doc(hidden)]

@@ -42,11 +42,7 @@ pub use setup::{ListenerKind, Setup, StartKind, Trace};
 pub use state::{ControllerState, NodeState, OperationOutcome, RandomPurpose, ReplicaState};
 
 #[doc(hidden)]
-pub use crate::compat::{AnswerDetail, Ask, Brief, CommandAnswer, Remainder, ReplicaStanding};
-
-// Aliases for backward compatibility.
-#[doc(hidden)]
-pub use self::{
-    DropFilter as DropCommand, MessagePayload as FlightPayload, RandomPurpose as Purpose,
-    SentMessage as Sent, StopCondition as Until,
+pub use crate::compat::{
+    AnswerDetail, Ask, Brief, CommandAnswer, DropCommand, FlightPayload, Purpose, Remainder,
+    ReplicaStanding, Sent, Until,
 };

@@ -29,9 +29,8 @@ use crate::limits::{
     MAX_COMPRESSION_RATIO, MAX_UNPACKED_BYTES, MAX_XZ_MEMORY_KIB, MIN_UNPACK_LIMIT_BYTES,
 };
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{Compression as Packing, detect_compression as packing, strip_subdir as inside};
+pub use crate::compat::{Packing, inside, packing};
 
 const TAR_MAGIC_AT: usize = 257;
 /// Number of leading bytes needed to detect the format.

@@ -1,11 +1,33 @@
 //! The names of earlier releases. They keep working, and nothing else in this crate uses them.
 
+pub use crate::archive::{
+    Compression as Packing, detect_compression as packing, strip_subdir as inside,
+};
+pub use crate::config_file::{
+    config_for_any_release as config_for_any, read_referenced_file as read_named,
+};
 pub use crate::given::node_files::NodeFile as StandingFile;
 pub use crate::given::{DataLocation as Gathered, node_files as standing};
+pub use crate::given::{InputNode as Subject, Timestamp as Moment, UncheckedInput as NotChecked};
 use crate::inspect::InspectReport;
+pub use crate::inspect::diff::are_complete as is_whole;
+pub use crate::inspect::document::{
+    batch_json as batch_at, damage_json as damages, skipped_entries_json as not_read,
+};
+pub use crate::inspect::file_report::PositionedBatch as BatchAt;
+pub use crate::inspect::text::Verbosity as Depth;
+pub use crate::json::{MappedSeq as Each, violation_with_bugs as attributed};
 use crate::limits;
+pub use crate::limits::{
+    MAX_COMPRESSION_RATIO as GROWTH_ALLOWED_TIMES, MIN_UNPACK_LIMIT_BYTES as GROWTH_ALLOWED_BYTES,
+};
 use crate::new_folder::WriteError;
+pub use crate::new_folder::{discard_partial_file as not_completed, write_error as not_written};
+pub use crate::recorded::{
+    ExpectedType as Expected, external_records as given, resolve_placeholders as filled_in,
+};
 pub use crate::scenarios::find_one as one;
+pub use crate::system_draws::SystemEntropy as SystemDraws;
 use determinism::deprecated_aliases;
 use terminal::Diagnosis;
 

@@ -14,9 +14,8 @@ use crate::limits::MAX_CONFIG_BYTES;
 use crate::misplaced_secret::check_joined_lines;
 use crate::{server_log, text_file};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{config_for_any_release as config_for_any, read_referenced_file as read_named};
+pub use crate::compat::{config_for_any, read_named};
 
 /// Reads and parses a properties file.
 pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {

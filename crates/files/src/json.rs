@@ -19,9 +19,8 @@ use terminal::{CommandError, Console};
 
 use crate::to_json::to_json;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{MappedSeq as Each, violation_with_bugs as attributed};
+pub use crate::compat::{Each, attributed};
 
 /// Serializes a list item by item, so that a long list is never in memory as JSON.
 #[derive(Debug)]
@@ -72,6 +71,8 @@ struct ViolationJson<'a> {
     details: &'a str,
     #[serde(rename = "says")]
     invariant: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    known_bugs: Option<&'a [&'a str]>,
 }
 
 pub(crate) fn header(batch: &Batch) -> BatchHeader {
@@ -156,6 +157,15 @@ pub fn control_record(record: &ControlRecord, secrets: Secrets) -> Value {
 
 /// A violated invariant.
 pub fn violation(violation: &Violation) -> Value {
+    violation_json(violation, None)
+}
+
+/// A violation with the known bugs that cause it.
+pub fn violation_with_bugs(violation: &Violation, bugs: &[&str]) -> Value {
+    violation_json(violation, Some(bugs))
+}
+
+fn violation_json(violation: &Violation, known_bugs: Option<&[&str]>) -> Value {
     to_json(ViolationJson {
         id: violation.id,
         node: violation.node.map(|node| node.0),
@@ -163,14 +173,8 @@ pub fn violation(violation: &Violation) -> Value {
         symptom: violation.breach.symptom().name(),
         details: &violation.what,
         invariant: violation.sentence,
+        known_bugs,
     })
-}
-
-/// A violation with the known bugs that cause it.
-pub fn violation_with_bugs(violation: &Violation, bugs: &[&str]) -> Value {
-    let mut value = self::violation(violation);
-    value["known_bugs"] = bugs.into();
-    value
 }
 
 #[cfg(test)]

@@ -43,8 +43,5 @@ pub use crate::compat::{
     MOST_XZ_MEMORY_KIB,
 };
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{
-    MAX_COMPRESSION_RATIO as GROWTH_ALLOWED_TIMES, MIN_UNPACK_LIMIT_BYTES as GROWTH_ALLOWED_BYTES,
-};
+pub use crate::compat::{GROWTH_ALLOWED_BYTES, GROWTH_ALLOWED_TIMES};

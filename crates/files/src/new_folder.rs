@@ -17,9 +17,8 @@ use terminal::{Console, Diagnosis};
 use crate::replace::{folder_of, temp_builder};
 pub use crate::replace::{replace_file, save_file};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{discard_partial_file as not_completed, write_error as not_written};
+pub use crate::compat::{not_completed, not_written};
 
 /// Who may read a new file or folder. The mode is set when it is created, so nobody else can open it in between.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,9 +5,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use records::Uuid;
 use storage_tool::{ValueSource, salt_text};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::SystemEntropy as SystemDraws;
+pub use crate::compat::SystemDraws;
 
 /// The operating system's random numbers and clock.
 #[derive(Clone, Copy, Debug, Default)]

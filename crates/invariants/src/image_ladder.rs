@@ -9,9 +9,8 @@ use super::observation::ObservedImage;
 use super::plain_state::PlainState;
 use super::{Breach, Checker, Context, Coverage, Observed};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::ImageChecker as ImageLadder;
+pub use crate::compat::ImageLadder;
 
 // The values of the type parameter of `ImageChecker`. They are part of the public API.
 const TXN_1: u8 = 1;

@@ -18,9 +18,8 @@ pub use super::replica_log::{ReplicaLog, StoredBatch};
 use super::shared_batches::SharedBatches;
 use super::unknown_records::UnknownRecords;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{StoredBatch as Held, batch_hash as identity};
+pub use crate::compat::{Held, identity};
 
 /// At least this many records before the latest snapshots are not pruned.
 const KEPT_RECORDS: i64 = 1_000;

@@ -1,5 +1,6 @@
 //! Deprecated functions, kept for backward compatibility.
 
+pub use crate::metadata::ObservedImage as KnownUpTo;
 use crate::upgrade::{Outcome, write_scenario};
 use crate::{Cluster, Problem};
 

@@ -22,6 +22,5 @@ pub use simulator::invariants::logs::ReplicaLog;
 pub use simulator::invariants::observation::{ObservedActivation, ObservedImage};
 pub use simulator::invariants::{CommittedBatch, records};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::ObservedImage as KnownUpTo;
+pub use crate::compat::KnownUpTo;

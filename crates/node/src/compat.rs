@@ -11,6 +11,10 @@ use records::feature::FeatureTable;
 use records::metadata::RegisterBrokerRecord;
 use releases::Rules;
 
+pub use crate::{
+    AddressMatch as Reach, AdvertisedRouting as Advertised, Components as Parts,
+    Termination as Ended,
+};
 use crate::{AddressMatch, Broker, BrokerState, Node, NodeConfig, NodeRng, NodeView};
 pub use crate::{
     Callback as Heard, FinalizedFeatures as ToldFeatures, Listener as Hearer,

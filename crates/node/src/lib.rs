@@ -111,9 +111,5 @@ pub use start::{
 pub use termination::Termination;
 pub use thread::Thread;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{
-    AddressMatch as Reach, AdvertisedRouting as Advertised, Components as Parts,
-    Termination as Ended,
-};
+pub use crate::compat::{Advertised, Ended, Parts, Reach};

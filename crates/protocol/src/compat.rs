@@ -4,6 +4,9 @@ use crate::controller::ControllerRequest;
 pub use crate::controller::{
     IsrChange as InSync, PartitionState as PartitionStanding, RequestedBrokerState as BrokerWish,
 };
+pub use crate::controller::{
+    ReplicationFactorChange as FactorChange, TopicAddressing as AlterPartitionForm,
+};
 use crate::message::{Errors, VoterChangeResponse};
 pub use crate::payload::FinalizedFeatures as ToldFeatures;
 use crate::payload::{Payload, RequestId};

@@ -28,11 +28,7 @@ pub use topics::{
 };
 
 #[doc(hidden)]
-pub use crate::compat::{BrokerWish, InSync, PartitionStanding};
-
-// Aliases for backward compatibility.
-#[doc(hidden)]
-pub use self::{ReplicationFactorChange as FactorChange, TopicAddressing as AlterPartitionForm};
+pub use crate::compat::{AlterPartitionForm, BrokerWish, FactorChange, InSync, PartitionStanding};
 
 /// A request id, assigned in order of arrival.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

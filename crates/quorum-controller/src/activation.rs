@@ -21,9 +21,8 @@ use crate::config::{ControllerConfig, ZkMigrationConfig};
 use crate::result::{Atomicity, ControllerResult};
 use crate::zk_migration;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::ActivationError as ActivationRefusal;
+pub use crate::compat::ActivationRefusal;
 
 /// Whether the activation considers the log empty. Kafka releases use different criteria.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,9 +9,8 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Rules;
 use releases::bootstrap::{DefaultSource, LegacyFileLevel};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::BootstrapError as BootstrapRefusal;
+pub use crate::compat::BootstrapRefusal;
 
 /// The source of the bootstrap records.
 #[derive(Clone, Debug, PartialEq, Eq)]

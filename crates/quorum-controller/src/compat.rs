@@ -1,5 +1,9 @@
 //! Aliases for names that earlier kraftsim releases exported.
 
+pub use crate::activation::ActivationError as ActivationRefusal;
+pub use crate::bootstrap::BootstrapError as BootstrapRefusal;
+pub use crate::fault::NonFatalFault as CountedFault;
+pub use crate::{Atomicity as Shape, IdSource as Ids};
 use crate::{BootstrapSource, Controller, ControllerRng, FatalFault};
 use determinism::deprecated_aliases;
 

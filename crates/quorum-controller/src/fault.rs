@@ -7,9 +7,8 @@ use crate::bootstrap::BootstrapError;
 use crate::offset_control::OffsetError;
 use crate::replay_error::ReplayError;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::NonFatalFault as CountedFault;
+pub use crate::compat::CountedFault;
 
 /// A fault that terminates the process.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

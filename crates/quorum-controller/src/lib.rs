@@ -101,6 +101,5 @@ pub use result::Atomicity;
 pub use rng::{ControllerRng, IdSource};
 pub use topic_config::is_valid_config;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{Atomicity as Shape, IdSource as Ids};
+pub use crate::compat::{Ids, Shape};

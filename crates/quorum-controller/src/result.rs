@@ -9,9 +9,8 @@ use crate::api_error::{ApiError, ErrorCode};
 use crate::config::ControllerConfig;
 use crate::request::{ControllerResponse, Execution, Outcomes, RequestError};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::Atomicity as Shape;
+pub use crate::compat::Shape;
 
 /// Whether the records can be split into several appends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,5 +1,6 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
+pub use crate::CorruptionKind as Flaw;
 use crate::FileKind;
 use crate::batch::BatchRange;
 use crate::log::MetadataLog;

@@ -49,6 +49,5 @@ pub use segment_offsets::SegmentOffsets;
 pub use source_kind::SourceKind;
 pub use text::quoted;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::CorruptionKind as Flaw;
+pub use crate::compat::Flaw;

@@ -1,5 +1,6 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
+pub use crate::WaitState as Waiting;
 use crate::{Replica, WaitState, WallClock};
 use determinism::{Time, deprecated_aliases};
 #[doc(hidden)]

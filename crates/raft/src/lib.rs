@@ -77,6 +77,5 @@ pub use replica::{CreateSnapshotError, Replica, WaitState};
 pub use role::Role;
 pub use voter_set::{VoterNode, VoterSet};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::WaitState as Waiting;
+pub use crate::compat::Waiting;

@@ -4,9 +4,8 @@ use records::feature::Line;
 
 use crate::rule::value_at;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{ClientFormats as ClientForms, FeatureTableFormat as FeatureTableForm};
+pub use crate::compat::{ClientForms, FeatureTableForm};
 
 /// The request and response formats of one release line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,15 @@
 //! Aliases that keep code written for earlier kraftsim releases compiling.
 
+pub use crate::client::FeatureTableFormat as FeatureTableForm;
 use crate::definitions::Comparison;
+pub use crate::definitions::Validator as Valid;
 use crate::mutant::MutantCategory;
+pub use crate::mutant::MutantCategory as Damage;
+pub use crate::raft::HighWatermarkPropagation as HighWatermarkNews;
+pub use crate::{
+    ActiveRule as RuleInForce, ClientFormats as ClientForms, may_print_key as may_name,
+    split_listener_prefix as of_listener,
+};
 use crate::{ActiveRule, KnownBug, Mutant, Release, RuleError, Rules, UnknownRelease};
 
 pub mod quirk {

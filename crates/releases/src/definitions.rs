@@ -9,9 +9,8 @@ use std::sync::OnceLock;
 
 use crate::Release;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::Validator as Valid;
+pub use crate::compat::Valid;
 
 /// The keys that a release knows.
 #[derive(Debug)]

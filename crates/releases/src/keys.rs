@@ -8,9 +8,8 @@ use crate::supported_configs::is_group_or_metrics_config;
 use crate::topic_configs::TopicConfig;
 use crate::{Definitions, Release};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{may_print_key as may_name, split_listener_prefix as of_listener};
+pub use crate::compat::{may_name, of_listener};
 
 /// Configurations of Kafka's own authorizer. No release defines them as server configurations
 /// (`4.4:metadata/…/metadata/authorizer/StandardAuthorizer.java`).

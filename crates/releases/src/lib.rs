@@ -59,6 +59,8 @@ pub use change::RuleChange;
 pub use client::ClientFormats;
 #[doc(hidden)]
 pub use compat::quirk::{self, QUIRKS, Quirk, UnknownQuirk};
+#[doc(hidden)]
+pub use compat::{ClientForms, RuleInForce, may_name, of_listener};
 pub use config::ConfigRules;
 pub use controller::ControllerRules;
 pub use definitions::Definitions;
@@ -77,10 +79,3 @@ pub use safeguards::{Safeguard, SafeguardRules};
 pub use storage::StorageRules;
 pub use supported_configs::SupportedConfigs;
 pub use variation::{ActiveRule, Variation};
-
-// Aliases for backward compatibility.
-#[doc(hidden)]
-pub use self::{
-    ActiveRule as RuleInForce, ClientFormats as ClientForms, may_print_key as may_name,
-    split_listener_prefix as of_listener,
-};

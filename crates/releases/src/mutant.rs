@@ -3,9 +3,8 @@
 //! No release has a mutant. `--with MUTANT-…`, or `with MUTANT-…` in a scenario, injects one into every release.
 //! [`mutant!`](crate::mutant!) guards the buggy code.
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::MutantCategory as Damage;
+pub use crate::compat::Damage;
 
 /// Whether this build has the feature `mutants`.
 pub const ENABLED: bool = cfg!(feature = "mutants");

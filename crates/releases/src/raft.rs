@@ -2,9 +2,8 @@
 
 use crate::rule::{behaviours, rules};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::HighWatermarkPropagation as HighWatermarkNews;
+pub use crate::compat::HighWatermarkNews;
 
 behaviours! {
     /// Whether a replica asks for pre-votes before it becomes a candidate.

@@ -4,9 +4,8 @@ use std::fmt;
 
 use crate::{RuleRow, Rules};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::ActiveRule as RuleInForce;
+pub use crate::compat::RuleInForce;
 
 /// A rule or a known bug that is active in a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -4,9 +4,19 @@ use determinism::{Time, deprecated_aliases};
 use records::NodeId;
 use releases::Release;
 
+pub use crate::action::MessageFault as MessageFate;
 use crate::action::{FormatVoters, Nodes};
+pub use crate::action::{
+    MessageRange as Which, ReformatPolicy as Formatted, TruncateTo as Keep, UpgradeType as Change,
+};
 use crate::check::Checker;
 use crate::condition::Count;
+pub use crate::condition::{OnNode as On, Polarity as Sense};
+pub use crate::document::ExpectedOutcome as Demand;
+pub use crate::moment::{FORMAT_HINT as FORM, format as shown};
+pub use crate::verbs::assertion::{Assertion as Judging, ElseInvariant as Else};
+pub use crate::verbs::inspection::Inspection as Looking;
+pub use crate::verbs::{assertion as judging, inspection as looking};
 use crate::{Command, LineColumn, Problem, Scenario, Spanned, Statement, limits};
 
 #[deprecated = "use `MAX_NODES`"]

@@ -7,9 +7,8 @@ use records::NodeId;
 use super::Spanned;
 use super::action::{FileRef, NodeSelector, Nodes};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{OnNode as On, Polarity as Sense};
+pub use crate::compat::{On, Sense};
 
 /// A conjunction of clauses about the cluster state. After each event, it evaluates to true, false or unknown.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,9 +12,8 @@ use crate::Spanned;
 use crate::action::{Action, Declaration, DiskAction, ProcessAction};
 pub use crate::verbs::syntax::{ExpectedOutcome, ScenarioLine, Statement};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::ExpectedOutcome as Demand;
+pub use crate::compat::Demand;
 
 /// A whole scenario, including comments and blank lines.
 ///

@@ -4,9 +4,8 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{FORMAT_HINT as FORM, format as shown};
+pub use crate::compat::{FORM, shown};
 
 /// Description of the accepted format, for error messages. The upper limit is that of `jiff`.
 pub const FORMAT_HINT: &str =

@@ -17,6 +17,17 @@ pub use engine::run::BugOverrides as Quirks;
 use records::NodeId;
 
 pub use crate::cluster::FaultTiming as Strikes;
+pub use crate::exhaust::{
+    ExhaustiveSearch as Exhaustion, SearchResult as Searched, StartError as NoStart,
+};
+pub use crate::explore::{
+    CoverageEvent as Reached, DEFAULT_VOTERS as USUAL_VOTERS, RunMetrics as Measured,
+};
+pub use crate::{
+    DEFAULT_EVENT_BUDGET as EFFORT, FindFirst as FirstOf, InputFiles as Given,
+    Rerunnable as Subject, ScenarioInputs as Repeatable, ShrunkScenario as Shrunk,
+    SweepOutcome as SweepEnding, find_sequentially as one_by_one,
+};
 
 fn failures(outcome: &SeedOutcome) -> BTreeSet<Failure> {
     outcome.all_violations().map(Failure::of).collect()

@@ -65,10 +65,7 @@ pub use sweep::{Sweep, SweepOutcome, SweepPoint, SweepRun};
 #[doc(hidden)]
 pub use {judge::ScenarioInputs, shrink::shrink_until, sweep::SweepTrial};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{
-    DEFAULT_EVENT_BUDGET as EFFORT, FindFirst as FirstOf, InputFiles as Given,
-    Rerunnable as Subject, ScenarioInputs as Repeatable, ShrunkScenario as Shrunk,
-    SweepOutcome as SweepEnding, find_sequentially as one_by_one,
+pub use crate::compat::{
+    EFFORT, FirstOf, Given, Repeatable, Shrunk, Subject, SweepEnding, one_by_one,
 };

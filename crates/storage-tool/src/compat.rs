@@ -1,5 +1,6 @@
 //! Error messages in the wording of earlier kraftsim releases, which stored scenario transcripts depend on.
 
+pub use crate::ValueSource as Draws;
 use crate::dynamic_voters::DynamicVotersError::{DuplicateId, InvalidNumber};
 use crate::error::{
     DYNAMIC_QUORUM_HINT, FormatError, STATIC_QUORUM_HINT, ValidationError, no_quorum_flag_message,

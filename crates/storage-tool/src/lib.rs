@@ -63,6 +63,5 @@ pub use plan::{DirectoryKind, FormatPlan, PlannedDirectory, plan};
 pub use request::{AlreadyFormatted, FormatRequest, QuorumFlag};
 pub use value_source::{PresetValues, SeededValues, ValueSource, salt_text};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::ValueSource as Draws;
+pub use crate::compat::Draws;

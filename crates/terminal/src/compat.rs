@@ -1,5 +1,6 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
+pub use crate::diagnosis::list_unreadable as listed;
 use crate::{Diagnosis, Style};
 use determinism::deprecated_aliases;
 use disk::tree::SkippedEntry;

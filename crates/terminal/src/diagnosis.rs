@@ -5,9 +5,8 @@ use std::{fmt, io};
 use determinism::visible;
 use disk::tree::SkippedEntry;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::list_unreadable as listed;
+pub use crate::compat::listed;
 
 /// The maximum number of unreadable files that an error lists. The rest are only counted.
 pub const MAX_LISTED: usize = 20;

@@ -15,9 +15,8 @@ use terminal::{CommandError, Console, Exit};
 
 use crate::output_args::{OutputArgs, OutputFormat};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::Benchmark as Work;
+pub use crate::compat::Work;
 
 /// Arguments of `kraftsim bench`.
 #[derive(Clone, Debug, Args)]

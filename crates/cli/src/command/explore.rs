@@ -38,9 +38,8 @@ pub(crate) use self::arguments::parse_time_limit;
 use crate::output::{check_output_file, join};
 use crate::output_args::OutputFormat;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::bundled_recipe as shipped;
+pub use crate::compat::shipped;
 
 /// Rejects incompatible options and unwritable output paths.
 fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {

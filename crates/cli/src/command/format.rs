@@ -17,7 +17,7 @@ use records::metadata::MetadataRecord;
 use releases::Rules;
 use releases::storage::BootstrapListing;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use storage_tool::{
     AlreadyFormatted, FormatError, FormatPlan, FormatRequest, PlannedDirectory, PresetValues,
     QuorumFlag, ValueSource, plan,
@@ -28,9 +28,8 @@ use crate::output::join;
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::ReleaseArgs;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::normalize_args as canonical;
+pub use crate::compat::canonical;
 
 /// Arguments of `kraftsim format`.
 #[derive(Clone, Debug, Args)]
@@ -220,17 +219,23 @@ fn format(
         .map_err(FormatError::from))
 }
 
+#[derive(Serialize)]
+struct Refusal<'a> {
+    release: &'static str,
+    refusal: &'a str,
+}
+
 fn print_refusal(
     args: &FormatArgs,
     console: &mut Console,
-    reason: &str,
+    refusal: &str,
 ) -> Result<Exit, CommandError> {
     match args.output.format() {
         OutputFormat::Json => {
-            let document = json!({ "release": args.release.kafka.name(), "refusal": reason });
-            files::json::print(console, &document)?;
+            let release = args.release.kafka.name();
+            files::json::print(console, &Refusal { release, refusal })?;
         }
-        OutputFormat::Text => writeln!(console.err, "not formatted: {reason}")?,
+        OutputFormat::Text => writeln!(console.err, "not formatted: {refusal}")?,
     }
     Ok(Exit::Failed)
 }
@@ -320,47 +325,31 @@ struct Document<'a> {
 }
 
 fn document(rules: &Rules, plan: &FormatPlan, disk: &mut StdDisk) -> impl Serialize {
-    let records = plan
-        .bootstrap_records
-        .iter()
-        .map(|record| files::json::record(record, Secrets::Redacted))
-        .collect();
-    let unreadable = plan
-        .unreadable
-        .iter()
-        .map(|(path, reason)| UnreadableDirectory {
-            path,
-            problem: reason,
+    let records = plan.bootstrap_records.iter();
+    let records = records.map(|record| files::json::record(record, Secrets::Redacted));
+    let unreadable = plan.unreadable.iter();
+    let unreadable = unreadable.map(|(path, problem)| UnreadableDirectory { path, problem });
+    let directories = plan.directories.iter().map(|directory| {
+        let PlannedDirectory { path, kind, meta } = directory;
+        let files = plan.files_of(path).into_iter().map(|name| {
+            let size = disk.size(&format!("{path}/{name}")).ok().flatten();
+            WrittenFile { name, size }
         });
-    let directories = plan
-        .directories
-        .iter()
-        .map(|PlannedDirectory { path, kind, meta }| {
-            let files = plan
-                .files_of(path)
-                .into_iter()
-                .map(|name| {
-                    let size = disk.size(&format!("{path}/{name}")).ok().flatten();
-                    WrittenFile { name, size }
-                })
-                .collect();
-            let id = meta.directory_id.map(|id| id.to_string());
-            FormattedDirectory {
-                path,
-                kind: kind.name(),
-                directory_id: id,
-                files,
-            }
-        })
-        .collect();
+        FormattedDirectory {
+            path,
+            kind: kind.name(),
+            directory_id: meta.directory_id.map(|id| id.to_string()),
+            files: files.collect(),
+        }
+    });
     Document {
         release: rules.release.name(),
         metadata_version: Version {
             name: plan.version.name,
             level: plan.version.version.0,
         },
-        bootstrap_records: records,
-        directories,
+        bootstrap_records: records.collect(),
+        directories: directories.collect(),
         unreadable: unreadable.collect(),
     }
 }

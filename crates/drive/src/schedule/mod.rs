@@ -28,6 +28,5 @@ pub use limits::MAX_LINE_BYTES;
 pub use lines::{ScheduleLine, ScheduleLines};
 pub use session::ScheduleSession;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{MAX_LINE_BYTES as LINE_BYTES, ScheduleSession as DrivenSchedule};
+pub use crate::compat::{DrivenSchedule, LINE_BYTES};

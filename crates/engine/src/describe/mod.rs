@@ -26,6 +26,5 @@ pub use record::{control_record, feature_level, record};
 pub use version::version_name;
 pub use without_numbers::without_numbers;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::needs_escape as is_hidden;
+pub use crate::compat::is_hidden;

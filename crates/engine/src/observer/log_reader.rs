@@ -9,9 +9,8 @@ use world::{FileView, Machine, SimDisk};
 use super::listing::Listing;
 use super::log_batches::{LogBatches, LogPart, read_parts};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::LogChecksum as LogContent;
+pub use crate::compat::LogContent;
 
 /// An incremental reader of a metadata log.
 #[derive(Clone, Debug, Default)]

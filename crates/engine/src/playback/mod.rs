@@ -58,16 +58,10 @@ pub use session::Session;
 pub use trial::{Trial, attempt, run_to_end, run_to_end_with_warnings, trial};
 
 #[doc(hidden)]
-pub use crate::compat::Left;
-pub use crate::run::Files;
-
-// Aliases for backward compatibility.
-#[doc(hidden)]
-pub use self::{
-    IneffectiveCommand as Ineffective, InputFiles as Given, StateDelta as Changed,
-    convert_scenario as converted, inspect as look, run_to_end as finished,
-    run_to_end_with_warnings as finished_with_warnings,
+pub use crate::compat::{
+    Changed, Given, Ineffective, Left, converted, finished, finished_with_warnings, look,
 };
+pub use crate::run::Files;
 
 /// The files at each path that a scenario's `load` names.
 pub type InputFiles = std::collections::BTreeMap<String, Files>;

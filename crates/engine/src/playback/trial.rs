@@ -12,9 +12,8 @@ use super::trial_end::TrialEnd;
 use crate::judge::AddedFaults;
 use crate::run::Run;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{run_to_end as finished, run_to_end_with_warnings as finished_with_warnings};
+pub use crate::compat::{finished, finished_with_warnings};
 
 /// Runs a scenario until `invariant`, or else any invariant, is violated, for at most `max_events` events.
 ///

@@ -14,9 +14,8 @@ use world::{EPOCH_MS, Wire};
 
 use super::bug_overrides::BugOverrides;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::ClusterSpec as Setting;
+pub use crate::compat::Setting;
 
 /// The cluster id in all scenarios.
 pub const CLUSTER_ID: &str = "c2NlbmFyaW8tY2x1c3Rlcg";

@@ -48,12 +48,8 @@ pub use self::not_checked::UncheckedInput;
 pub use self::setting::Setting;
 pub use self::subject::InputNode;
 #[doc(hidden)]
-pub use crate::compat::{Gathered, standing};
+pub use crate::compat::{Gathered, Moment, NotChecked, Subject, standing};
 use crate::system_draws::SystemEntropy;
-
-// Aliases for backward compatibility.
-#[doc(hidden)]
-pub use self::{InputNode as Subject, Timestamp as Moment, UncheckedInput as NotChecked};
 
 /// The arguments that select the nodes and their data.
 #[derive(Clone, Debug, Args)]

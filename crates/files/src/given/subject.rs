@@ -25,9 +25,8 @@ use super::setting::Setting;
 use super::{entry_point, formats, validation};
 use crate::segment_end::UnreadableReason;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::InputNode as Subject;
+pub use crate::compat::Subject;
 
 /// A node with the configuration and files that the user gave.
 pub struct InputNode {

@@ -18,9 +18,8 @@ use crate::json::Secrets;
 use crate::limits::MAX_DIFFERENCES;
 use crate::to_json::to_json;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::are_complete as is_whole;
+pub use crate::compat::is_whole;
 
 /// Maximum number of printed differences for each file.
 const MAX_PRINTED: usize = 40;

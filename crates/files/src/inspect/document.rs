@@ -18,9 +18,8 @@ use crate::json::{self, MappedSeq, Secrets};
 use crate::misplaced_secret::{has_joined_line, has_secret};
 use crate::to_json::to_json;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{batch_json as batch_at, damage_json as damages, skipped_entries_json as not_read};
+pub use crate::compat::{batch_at, damages, not_read};
 
 #[derive(Serialize)]
 struct SkippedEntryJson<'a> {

@@ -9,9 +9,8 @@ use raft_log::partition_metadata::PartitionMetadata;
 use raft_log::quorum_state::QuorumStateFile;
 use raft_log::{Corrupt, FileKind};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::PositionedBatch as BatchAt;
+pub use crate::compat::BatchAt;
 
 /// The readable content of a file.
 #[derive(Clone, Debug)]

@@ -14,9 +14,8 @@ use super::document::content;
 use super::file_report::{Content, FileReport, PositionedBatch};
 use crate::json::{self, Secrets};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::Verbosity as Depth;
+pub use crate::compat::Depth;
 
 /// Shorter runs of no-op batches are printed like other batches.
 const MIN_COLLAPSED_BATCHES: usize = 3;

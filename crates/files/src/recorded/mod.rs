@@ -13,11 +13,8 @@ pub use encode::{EncodeError, ExpectedType, message, record};
 use engine::playback::Files;
 use serde_json::Value;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{
-    ExpectedType as Expected, external_records as given, resolve_placeholders as filled_in,
-};
+pub use crate::compat::{Expected, filled_in, given};
 
 /// The record type that every controller writes itself.
 const SELF_WRITTEN_TYPE: &str = "REGISTER_CONTROLLER_RECORD";

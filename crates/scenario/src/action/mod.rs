@@ -25,15 +25,8 @@ pub use nodes::{NodeSelector, Nodes};
 pub use process::{DiskPoint, PowerLoss, ProcessAction};
 pub use protocol::delivery::MessageFault;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{
-    MessageRange as Which, ReformatPolicy as Formatted, TruncateTo as Keep, UpgradeType as Change,
-};
-
-// Aliases for backward compatibility.
-#[doc(hidden)]
-pub use self::MessageFault as MessageFate;
+pub use crate::compat::{Change, Formatted, Keep, MessageFate, Which};
 
 /// An action that changes the world at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,9 +10,8 @@ use crate::grammar::{Input, ParseResult, after, keyword, text};
 use crate::token::{optional, word_or_quoted};
 use crate::{Condition, Spanned};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{Assertion as Judging, ElseInvariant as Else};
+pub use crate::compat::{Else, Judging};
 
 /// A command that can make the scenario fail.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,9 +10,8 @@ use crate::action::{NodeSelector, Nodes};
 use crate::grammar::{Input, ParseResult, after, keyword, number};
 use crate::nodes::{node, nodes};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::Inspection as Looking;
+pub use crate::compat::Looking;
 
 /// A command that prints cluster state without changing it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -16,6 +16,5 @@ pub mod process;
 pub(crate) mod syntax;
 pub mod time;
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{assertion as judging, inspection as looking};
+pub use crate::compat::{judging, looking};

@@ -22,9 +22,8 @@ use crate::verbs::syntax::Command;
 pub use crate::verbs::syntax::{Timing, WriteUntil};
 use crate::{Problem, duration};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::ElseInvariant as Else;
+pub use crate::compat::Else;
 
 /// Parses a timing command, using `command` for a nested command. The caller parses the body of a `repeat`.
 pub(crate) fn timing(

@@ -17,6 +17,5 @@ pub use bounds::Bounds;
 pub use exhaustion::{ExhaustiveSearch, StartError};
 pub use walk::{Counterexample, PathEnd, Reductions, SearchResult};
 
-// Aliases for backward compatibility.
 #[doc(hidden)]
-pub use self::{ExhaustiveSearch as Exhaustion, SearchResult as Searched, StartError as NoStart};
+pub use crate::compat::{Exhaustion, NoStart, Searched};

@@ -72,8 +72,4 @@ pub use workload::{DEFAULT_VOTERS, RunMetrics, Workload};
 pub use crate::cluster::{FAULT_ALIASES, stored_fault};
 pub use crate::cluster::{FaultContract, UnknownFault};
 #[doc(hidden)]
-pub use crate::compat::Quirks;
-
-// Aliases for backward compatibility.
-#[doc(hidden)]
-pub use self::{CoverageEvent as Reached, DEFAULT_VOTERS as USUAL_VOTERS, RunMetrics as Measured};
+pub use crate::compat::{Measured, Quirks, Reached, USUAL_VOTERS};
