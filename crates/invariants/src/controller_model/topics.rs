@@ -45,7 +45,7 @@ fn check_placement(
     };
     require(
         assignments.chunks(unfenced.len()).all(is_striped),
-        InvalidChoice("the leaders do not take turns"),
+        InvalidChoice(crate::breach::UNEVEN_LEADERS),
     )
 }
 
