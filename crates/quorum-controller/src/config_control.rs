@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use determinism::java::HashTable;
 use records::NodeId;
+use records::digest_text::Text as _;
 use records::feature::Capability;
 use records::metadata::{ClearElrRecord, ConfigRecord, VersionedRecord};
 use releases::definitions::{self, Definitions, ValueKind};
@@ -318,7 +319,7 @@ fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Re
             return invalid(format!("topics have no configuration {name}"));
         };
         if !is_valid_config(config.kind, value) {
-            return invalid(format!("{name} cannot be {value:?}"));
+            return invalid(format!("{name} cannot be {}", value.to_text()));
         }
     }
     let number = |name: &str| -> i64 {

@@ -1,6 +1,7 @@
 //! Validates topic names and configs, and resolves effective configs (`4.4:metadata/…/metadata/KafkaConfigSchema.java`).
 
 use image::parts::configs::{BROKER, TOPIC};
+use records::digest_text::Text as _;
 use releases::replication::UncleanElections;
 use releases::topic_configs::{ConfigKind, TopicConfig};
 
@@ -97,7 +98,8 @@ pub(crate) fn allows_unclean_elections(view: View<'_>, topic: &str) -> bool {
 pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> {
     let value = topic_config(view, topic, "min.insync.replicas");
     let configured: i32 = value.parse().map_err(|_| {
-        WriteFailure::Unexpected(format!("min.insync.replicas of {topic} is {value:?}"))
+        let value = value.to_text();
+        WriteFailure::Unexpected(format!("min.insync.replicas of {topic} is {value}"))
     })?;
     let partition_zero = view.image().topics().by_name(topic);
     let partition_zero = partition_zero.and_then(|topic| topic.partition(0));

@@ -3,6 +3,7 @@
 
 use determinism::Time;
 use determinism::java::{HashTable, hash_string};
+use records::digest_text::Text as _;
 use records::feature::{Capability, METADATA_VERSION};
 use records::metadata::{MetadataRecord, NoOpRecord, VersionedRecord};
 use releases::controller::PeriodicTasks;
@@ -71,9 +72,13 @@ impl Controller {
                 if let Some(delay) = delay {
                     self.schedule(task, now + delay);
                 }
-                let to_failure = |failure| WriteFailure::TaskFailed {
-                    task: task.name(),
-                    text: format!("{failure:?}"),
+                // Tasks fail only with `Unexpected`. The text is frozen, because a violation can quote it.
+                let to_failure = |failure| match failure {
+                    WriteFailure::Unexpected(text) => WriteFailure::TaskFailed {
+                        task: task.name(),
+                        text: format!("Unexpected({})", text.to_text()),
+                    },
+                    other => other,
                 };
                 let (records, _) = outcome.map_err(to_failure)?;
                 Ok(ControllerResult::splittable(records))
