@@ -45,6 +45,20 @@ enum BatchAttributes {
     },
 }
 
+/// A part of a file.
+#[derive(Serialize)]
+#[serde(untagged)]
+pub(crate) enum FilePart {
+    Text(String),
+    /// The index of a batch.
+    Batch(usize),
+    /// The negated number of trailing bytes, which are withheld because they may contain secrets.
+    Trailing(i64),
+    Omitted {
+        omitted: usize,
+    },
+}
+
 impl InternedBatch {
     fn attributes(&self) -> Option<BatchAttributes> {
         let control = self.batch.is_control();
@@ -63,6 +77,47 @@ impl InternedBatch {
         let ends_transaction = self.has_records
             && decoded.any(|entry| matches!(entry.record, MetadataRecord::EndTransaction(_)));
         ends_transaction.then_some(BatchAttributes::Data { ends_transaction })
+    }
+
+    fn records(&self) -> Vec<Value> {
+        let batch = &self.batch;
+        let mut row = vec![batch.base_offset().into(), batch.last_offset().into()];
+        row.push(batch.leader_epoch().into());
+        if self.has_records {
+            row.extend(batch_lines(batch).into_iter().map(|line| line.text.into()));
+        } else {
+            let count = counted(batch.count().unsigned_abs().into(), "record");
+            row.push(format!("{count}, not in this report").into());
+        }
+        row
+    }
+
+    fn bytes(&self) -> (String, Vec<Value>, Vec<Vec<Value>>) {
+        let batch = &self.batch;
+        let (records, mut bytes) = if self.has_records {
+            (record_fields(batch), batch.bytes().to_vec())
+        } else {
+            let mut header = batch.bytes()[..BATCH_OVERHEAD].to_vec();
+            header[redact::CRC].fill(0);
+            (Vec::new(), header)
+        };
+        for field in records.iter().flatten().filter(|field| field.is_hidden()) {
+            bytes[field.bytes.clone()].fill(0);
+        }
+        let header = batch.header_fields().into_iter().map(|field| {
+            if self.has_records || field.bytes != redact::CRC {
+                field.value.into()
+            } else {
+                "(redacted)".into()
+            }
+        });
+        let flatten = |field: RecordField| -> [Value; 4] {
+            let (start, size) = (field.bytes.start.into(), field.bytes.len().into());
+            [start, size, field.name.into(), field.value.into()]
+        };
+        let row = |fields: Vec<RecordField>| fields.into_iter().flat_map(flatten).collect();
+        let records = records.into_iter().map(row).collect();
+        (BASE64_STANDARD.encode(bytes), header.collect(), records)
     }
 }
 
@@ -87,15 +142,17 @@ impl Batches {
         index
     }
 
-    /// Splits a file into parts. A text file is one string. Otherwise each part is a batch index, and a final negative number counts
-    /// the trailing bytes, which are withheld because they may contain secrets. `{"omitted": N}` replaces N omitted bytes.
-    pub(crate) fn parts(&mut self, path: &str, bytes: &Bytes) -> Vec<Value> {
+    /// Splits a file into parts. A text file has only one.
+    pub(crate) fn parts(&mut self, path: &str, bytes: &Bytes) -> Vec<FilePart> {
         if !redact::has_batches(path)
             && let Ok(text) = str::from_utf8(bytes)
         {
-            return vec![match self.budget {
-                None => text.into(),
-                Some(_) => self.redacted_text(path, bytes),
+            if self.budget.is_none() {
+                return vec![FilePart::Text(text.into())];
+            }
+            return vec![match redact::file(path, bytes) {
+                Some(text) => FilePart::Text(String::from_utf8_lossy(&text).into()),
+                None => self.omit(bytes.len(), Omission::UnreadableRecords),
             }];
         }
         let reader = read_batches_with("", bytes, 0, Checksum::Ignore);
@@ -105,28 +162,22 @@ impl Batches {
         });
         let (older, newer) = batches.split_at(batches.len().saturating_sub(capacity));
         let size = |batches: &[Batch]| batches.iter().map(Batch::size).sum::<usize>();
-        let mut parts: Vec<Value> = Vec::new();
+        let mut parts = Vec::new();
         if !older.is_empty() {
             parts.push(self.omit(size(older), Omission::Records));
         }
-        parts.extend(newer.iter().map(|batch| Value::from(self.intern(batch))));
+        let indexes = newer.iter().map(|batch| self.intern(batch));
+        parts.extend(indexes.map(FilePart::Batch));
         let end = size(&batches);
         if end < bytes.len() {
-            parts.push((-to_i64(bytes.len() - end)).into());
+            parts.push(FilePart::Trailing(-to_i64(bytes.len() - end)));
         }
         parts
     }
 
-    fn redacted_text(&mut self, path: &str, bytes: &Bytes) -> Value {
-        match redact::file(path, bytes) {
-            Some(text) => String::from_utf8_lossy(&text).into(),
-            None => self.omit(bytes.len(), Omission::UnreadableRecords),
-        }
-    }
-
-    fn omit(&mut self, bytes: usize, reason: Omission) -> Value {
+    fn omit(&mut self, bytes: usize, reason: Omission) -> FilePart {
         self.omissions.insert(reason);
-        Value::from_iter([("omitted", bytes)])
+        FilePart::Omitted { omitted: bytes }
     }
 
     /// Redacts the batches that fit the budget, and returns the omissions. Small batches have priority, because elections and
@@ -141,10 +192,8 @@ impl Batches {
                 if total > budget.decoded_bytes {
                     self.omissions.insert(Omission::Records);
                 } else if let Some(batch) = redact::batch(&entry.batch) {
-                    *entry = InternedBatch {
-                        batch,
-                        has_records: true,
-                    };
+                    entry.batch = batch;
+                    entry.has_records = true;
                 } else {
                     self.omissions.insert(Omission::UnreadableRecords);
                 }
@@ -155,39 +204,15 @@ impl Batches {
 
     /// The layout of a batch header, as the position, size and name of each field.
     pub(crate) fn header(&self) -> Vec<impl Serialize> {
-        let fields = self
-            .list
-            .first()
-            .map_or_else(Vec::new, |entry| entry.batch.header_fields());
-        fields
-            .into_iter()
-            .map(|field| (field.bytes.start, field.bytes.len(), field.name))
-            .collect()
+        let first = self.list.first().into_iter();
+        let fields = first.flat_map(|entry| entry.batch.header_fields());
+        let layout = fields.map(|field| (field.bytes.start, field.bytes.len(), field.name));
+        layout.collect()
     }
 
     /// `[first offset, last offset, epoch, record, …]` for each batch.
     pub(crate) fn records(&self) -> impl Serialize {
-        MappedSlice(
-            &self.list,
-            |InternedBatch { batch, has_records }: &InternedBatch| {
-                let first = [
-                    batch.base_offset(),
-                    batch.last_offset(),
-                    batch.leader_epoch().into(),
-                ];
-                let records: Vec<Value> = if *has_records {
-                    batch_lines(batch)
-                        .into_iter()
-                        .map(|line| line.text.into())
-                        .collect()
-                } else {
-                    let count = counted(batch.count().unsigned_abs().into(), "record");
-                    vec![format!("{count}, not in this report").into()]
-                };
-                let parts = first.map(Value::from).into_iter().chain(records);
-                parts.collect::<Vec<_>>()
-            },
-        )
+        MappedSlice(&self.list, InternedBatch::records)
     }
 
     /// The attributes of each batch that has any, by batch index.
@@ -201,41 +226,7 @@ impl Batches {
     /// `[bytes, values of the header, fields of each record]` for each batch. The fields are `position, size, name, value`,
     /// one after the other. Secret bytes are zeros.
     pub(crate) fn bytes(&self) -> impl Serialize {
-        MappedSlice(
-            &self.list,
-            |InternedBatch { batch, has_records }: &InternedBatch| {
-                let (records, mut bytes) = if *has_records {
-                    (record_fields(batch), batch.bytes().to_vec())
-                } else {
-                    let mut header = batch.bytes()[..BATCH_OVERHEAD].to_vec();
-                    header[redact::CRC].fill(0);
-                    (Vec::new(), header)
-                };
-                let secrets = records.iter().flatten().filter(|field| field.is_hidden());
-                for field in secrets {
-                    bytes[field.bytes.clone()].fill(0);
-                }
-                let header = batch.header_fields().into_iter();
-                let header: Vec<Value> = header
-                    .map(|field| {
-                        if *has_records || field.bytes != redact::CRC {
-                            field.value.into()
-                        } else {
-                            "(redacted)".into()
-                        }
-                    })
-                    .collect();
-                let flatten = |field: RecordField| -> [Value; 4] {
-                    let (start, size) = (field.bytes.start.into(), field.bytes.len().into());
-                    [start, size, field.name.into(), field.value.into()]
-                };
-                let records: Vec<Vec<Value>> = records
-                    .into_iter()
-                    .map(|fields| fields.into_iter().flat_map(flatten).collect())
-                    .collect();
-                (BASE64_STANDARD.encode(bytes), header, records)
-            },
-        )
+        MappedSlice(&self.list, InternedBatch::bytes)
     }
 }
 
@@ -275,11 +266,8 @@ mod tests {
         let mut file = batch.bytes().to_vec();
         file.extend_from_slice(&batch.bytes()[..60]);
         let mut batches = Batches::default();
-        assert_eq!(batches.parts("0.log", &file.into()), [json!(0), json!(-60)]);
-        let text = Bytes::from_static(b"version=1\n");
-        assert_eq!(
-            batches.parts("a/meta.properties", &text),
-            [json!("version=1\n")]
-        );
+        assert_eq!(json!(batches.parts("0.log", &file.into())), json!([0, -60]));
+        let parts = batches.parts("a/meta.properties", &Bytes::from_static(b"version=1\n"));
+        assert_eq!(json!(parts), json!(["version=1\n"]));
     }
 }

@@ -1,14 +1,15 @@
 //! Encodes the events of a run as compact JSON for the HTML report. A run can have a hundred thousand events.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use engine::observer::{Callback, CommandKind, EventData, JournalEntry, JournalEvent};
 use scenario::action::{ClientAction, NodeSelector, Nodes, PowerLoss, ProcessAction};
 use scenario::{Action, Command, parse_command};
 use serde::Serialize;
-use serde_json::{Value, json};
 use world::{STOP_TIMEOUT, TraceEvent};
 
+use self::EventField::{Attributes, Micros, Name, Null, Number, Text};
 use crate::batches::{Batches, to_i64};
 
 /// Encodes events in chronological order. An event is `[microseconds, node, kind, …]`; node 0 means the whole cluster.
@@ -22,30 +23,40 @@ pub(crate) struct EventEncoder {
     names: Vec<String>,
 }
 
+/// An element of an encoded event.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum EventField<'a> {
+    Null,
+    Number(i64),
+    Micros(u64),
+    Text(Cow<'a, str>),
+    /// Text that recurs so often that the encoder interns it.
+    Name(Cow<'a, str>),
+    Attributes(EventAttributes),
+}
+
 impl EventEncoder {
-    pub(crate) fn encode(&mut self, entry: &JournalEntry, batches: &mut Batches) -> Value {
+    pub(crate) fn encode<'a>(
+        &mut self,
+        entry: &'a JournalEntry,
+        batches: &mut Batches,
+    ) -> impl Serialize + use<'a> {
         let at = entry.at.as_micros();
         let delta =
             at.cast_signed() - std::mem::replace(&mut self.previous_micros, at).cast_signed();
-        let mut event = vec![json!(delta), json!(entry.node.map_or(0, |node| node.0))];
-        if let Value::Array(details) = details(&entry.what, batches) {
-            event.extend(details);
-        }
+        let node = entry.node.map_or(0, |node| node.0);
+        let (kind, details) = details(&entry.what, batches);
+        let mut event = vec![Number(delta), number(node), self.intern(kind.into())];
+        event.extend(details.into_iter().map(|field| match field {
+            Name(name) => self.intern(name),
+            other => other,
+        }));
         if let Some(attributes) = attributes(entry) {
-            event.resize(ATTRIBUTES_INDEX, Value::Null);
-            event.push(json!(attributes));
+            event.resize_with(ATTRIBUTES_INDEX, || Null);
+            event.push(Attributes(attributes));
         }
-        let has_name = matches!(
-            entry.what,
-            JournalEvent::Saw(_) | JournalEvent::Callback(..)
-        );
-        // The kind is at index 2, and the text of a message, disk operation or callback at index 4.
-        for index in [2, 4].into_iter().take(if has_name { 2 } else { 1 }) {
-            if let Value::String(name) = event[index].take() {
-                event[index] = self.intern(name).into();
-            }
-        }
-        event.into()
+        event
     }
 
     /// Returns the interned strings, in index order.
@@ -53,13 +64,12 @@ impl EventEncoder {
         self.names
     }
 
-    fn intern(&mut self, name: String) -> i64 {
-        let next = self.names.len();
-        let index = *self.indexes.entry(name).or_insert_with_key(|name| {
+    fn intern<'a>(&mut self, name: Cow<'a, str>) -> EventField<'a> {
+        let index = self.indexes.entry(name.into()).or_insert_with_key(|name| {
             self.names.push(name.clone());
-            next
+            self.names.len() - 1
         });
-        to_i64(index)
+        Number(to_i64(*index))
     }
 }
 
@@ -180,44 +190,61 @@ fn node_ids(nodes: &Nodes) -> Option<Vec<i32>> {
     node_ids.collect()
 }
 
+fn number<'a>(value: impl Into<i64>) -> EventField<'a> {
+    Number(value.into())
+}
+
+fn text<'a>(value: impl Into<Cow<'a, str>>) -> EventField<'a> {
+    Text(value.into())
+}
+
 /// The kind of an event and its details.
-fn details(event: &JournalEvent, batches: &mut Batches) -> Value {
+type Details<'a> = (&'static str, Vec<EventField<'a>>);
+
+fn details<'a>(event: &'a JournalEvent, batches: &mut Batches) -> Details<'a> {
+    use JournalEvent as Event;
     match event {
-        JournalEvent::Started(release) => json!(["start", release]),
-        JournalEvent::Refused(reason) => json!(["refuse", reason]),
-        JournalEvent::Ended(reason) => json!(["end", reason]),
-        JournalEvent::DiskChanged => json!(["disk-changed"]),
-        JournalEvent::Acted(command) => json!(["act", command]),
-        JournalEvent::Role(role, epoch) => json!(["role", role, epoch]),
-        JournalEvent::Leads(epoch) => json!(["role", "Leader", epoch]),
-        JournalEvent::Claimed(epoch) => json!(["claim", epoch]),
-        JournalEvent::Active(epoch, text) => json!(["active", epoch, text]),
-        JournalEvent::Warned(text) => json!(["warn", text]),
-        JournalEvent::Broker(id, state) => json!(["broker", id.0, state.description()]),
-        JournalEvent::BrokerExited(id, reason) => {
-            json!(["broker", id.0, format!("exits: {reason}")])
+        Event::Started(release) => ("start", vec![text(release)]),
+        Event::Refused(reason) => ("refuse", vec![text(reason)]),
+        Event::Ended(reason) => ("end", vec![text(reason)]),
+        Event::DiskChanged => ("disk-changed", vec![]),
+        Event::Acted(command) => ("act", vec![text(command)]),
+        Event::Role(role, epoch) => ("role", vec![text(role), number(*epoch)]),
+        Event::Leads(epoch) => ("role", vec![text("Leader"), number(*epoch)]),
+        Event::Claimed(epoch) => ("claim", vec![number(*epoch)]),
+        Event::Active(epoch, message) => ("active", vec![number(*epoch), text(message)]),
+        Event::Warned(message) => ("warn", vec![text(message)]),
+        Event::Broker(id, state) => ("broker", vec![number(id.0), text(state.description())]),
+        Event::BrokerExited(id, reason) => {
+            let state = format!("exits: {reason}");
+            ("broker", vec![number(id.0), text(state)])
         }
-        JournalEvent::Renounced(epoch) => json!(["renounce", epoch]),
-        JournalEvent::BootstrapCommitted(end) => json!(["bootstrap", end]),
-        JournalEvent::Truncated { from, to } => json!(["cut", from, to]),
-        JournalEvent::SnapshotLoaded(id) => json!(["snapshot", id.offset, id.epoch]),
-        JournalEvent::LegacyFileDeleted => json!(["legacy-file-deleted"]),
-        JournalEvent::Appended(batch) => json!(["append", batches.intern(batch)]),
-        JournalEvent::HighWatermark(offset) => json!(["commit", offset]),
-        JournalEvent::Callback(listener, callback) => {
-            json!(["callback", listener.name(), callback.to_string()])
+        Event::Renounced(epoch) => ("renounce", vec![number(*epoch)]),
+        Event::BootstrapCommitted(end) => ("bootstrap", vec![number(*end)]),
+        Event::Truncated { from, to } => ("cut", vec![number(*from), number(*to)]),
+        Event::SnapshotLoaded(id) => ("snapshot", vec![number(id.offset), number(id.epoch)]),
+        Event::LegacyFileDeleted => ("legacy-file-deleted", vec![]),
+        Event::Appended(batch) => ("append", vec![number(to_i64(batches.intern(batch)))]),
+        Event::HighWatermark(offset) => ("commit", vec![number(*offset)]),
+        Event::Callback(listener, callback) => {
+            let callback = Name(callback.to_string().into());
+            ("callback", vec![text(listener.name()), callback])
         }
-        JournalEvent::Answered { command, outcome } => json!(["answer", command, outcome]),
-        JournalEvent::Saw(event) => trace_details(event),
-        JournalEvent::Violation(text) => json!(["violation", text]),
+        Event::Answered { command, outcome } => ("answer", vec![text(command), text(outcome)]),
+        Event::Saw(event) => trace_details(event),
+        Event::Violation(message) => ("violation", vec![text(message)]),
     }
 }
 
-fn trace_details(event: &TraceEvent) -> Value {
+fn trace_details<'a>(event: &'a TraceEvent) -> Details<'a> {
+    let name = |name: &'a str| Name(name.into());
     match event {
-        TraceEvent::Sent { to, kind, arrives } => json!(["send", to.0, kind, arrives.as_micros()]),
-        TraceEvent::Lost { to, kind } => json!(["lose", to.0, kind]),
-        TraceEvent::Arrived { from, kind } => json!(["receive", from.0, kind]),
-        TraceEvent::Disk { operation, path } => json!(["disk", operation.name(), path.as_ref()]),
+        TraceEvent::Sent { to, kind, arrives } => {
+            let arrives = Micros(arrives.as_micros());
+            ("send", vec![number(to.0), name(kind), arrives])
+        }
+        TraceEvent::Lost { to, kind } => ("lose", vec![number(to.0), name(kind)]),
+        TraceEvent::Arrived { from, kind } => ("receive", vec![number(from.0), name(kind)]),
+        TraceEvent::Disk { operation, path } => ("disk", vec![text(operation.name()), name(path)]),
     }
 }

@@ -2,6 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::zip;
 
 use engine::judge;
 use engine::playback::{
@@ -9,13 +10,12 @@ use engine::playback::{
     Verdict,
 };
 use releases::Release;
-use scenario::{LineColumn, Scenario};
+use scenario::{LineColumn, Problem, Scenario};
 use search::{ScenarioInputs, cause_of_violation};
 use serde::Serialize;
 use serde::ser::{SerializeMap, Serializer};
-use serde_json::{Value, json};
 
-use crate::batches::{Batches, to_i64};
+use crate::batches::{Batches, FilePart, to_i64};
 use crate::budget::Budget;
 use crate::embedded::{Embedding, Omission};
 use crate::events::EventEncoder;
@@ -77,6 +77,7 @@ struct Summary<'a> {
     events: usize,
 }
 
+/// The options that the report sends to the simulator to rerun the scenario.
 #[derive(Serialize)]
 struct RunOptions<'a> {
     release: Option<&'a str>,
@@ -146,15 +147,17 @@ impl Serialize for ReportRun<'_> {
             Download::Unavailable(DownloadError::LoadsFiles)
         };
         map.serialize_entry("saved", &download)?;
-        map.serialize_entry("choices", &run_options(options))?;
+        let choices = RunOptions {
+            release: options.release.map(Release::name),
+            with: &options.quirks.with,
+            without: &options.quirks.without,
+        };
+        map.serialize_entry("choices", &choices)?;
         map.serialize_entry("held", &self.passed)?;
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
         write_nodes(&mut map, outcome)?;
-        let commands = scenario
-            .statements()
-            .zip(&outcome.began)
-            .zip(&outcome.printed);
+        let commands = zip(scenario.statements(), &outcome.began).zip(&outcome.printed);
         let commands = commands.map(|((statement, first_event), printed)| {
             let LineColumn { line, .. } =
                 LineColumn::from_offset(text, statement.command.span.start);
@@ -164,17 +167,13 @@ impl Serialize for ReportRun<'_> {
         let files = self.embedding.encode(loaded, max_bytes);
         map.serialize_entry("files", &files.as_ref().ok().filter(|_| has_scenario))?;
         map.serialize_entry("commands", &commands.collect::<Vec<_>>())?;
-        let failures = outcome
-            .failures
-            .iter()
-            .map(|problem| (problem.position(text).line, problem.message.clone()));
+        let locate = |problem: &Problem| (problem.position(text).line, problem.message.clone());
+        let failures = outcome.failures.iter().map(locate);
         let failures = failures.chain(output_mismatches(text, scenario, outcome));
         map.serialize_entry("failures", &failures.collect::<Vec<_>>())?;
         map.serialize_entry("violations", &violations(self.recording))?;
-        let rules = outcome
-            .activations
-            .iter()
-            .map(|activation| activation.log_rule);
+        let activations = outcome.activations.iter();
+        let rules = activations.map(|activation| activation.log_rule);
         map.serialize_entry("logRules", &rules.collect::<Vec<_>>())?;
         map.serialize_entry("cause", &cause)?;
         let mut omissions = self.write_history(&mut map, &selection)?;
@@ -222,12 +221,8 @@ impl ReportRun<'_> {
         });
         map.serialize_entry("steps", &steps)?;
         map.serialize_entry("names", &events.into_inner().names())?;
-        map.serialize_entry(
-            "changes",
-            &MappedSlice(&outcome.changes, |change| {
-                encode_change(change, selection, &mut batches.borrow_mut())
-            }),
-        )?;
+        let encode_change = |change| Change::new(change, selection, &mut batches.borrow_mut());
+        map.serialize_entry("changes", &MappedSlice(&outcome.changes, encode_change))?;
         let mut batches = batches.into_inner();
         let mut omissions = batches.finish();
         let dropped = outcome.journal.len() - selection.0.len();
@@ -251,10 +246,8 @@ fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Resul
     };
     map.serialize_entry("nodes", &ids(|_| true))?;
     let only_brokers = ids(|state| {
-        state
-            .properties
-            .get("process.roles")
-            .is_some_and(|roles| roles.trim() == "broker")
+        let roles = state.properties.get("process.roles");
+        roles.is_some_and(|roles| roles.trim() == "broker")
     });
     for (key, ids) in [
         ("onlyBrokers", only_brokers),
@@ -265,15 +258,6 @@ fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Resul
         }
     }
     Ok(())
-}
-
-/// Returns the options that the report sends to the simulator to rerun the scenario.
-fn run_options(options: &Options) -> RunOptions<'_> {
-    RunOptions {
-        release: options.release.map(Release::name),
-        with: &options.quirks.with,
-        without: &options.quirks.without,
-    }
 }
 
 fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
@@ -317,10 +301,8 @@ fn output_mismatches(
     let mismatches = outcome.mismatches.iter().map(|mismatch| {
         let (expected, printed) = (join(&mismatch.expected), join(&mismatch.printed));
         let line = LineColumn::from_offset(text, mismatch.span.start).line;
-        (
-            line,
-            format!("the output differs. Expected: {expected}. Printed: {printed}"),
-        )
+        let message = format!("the output differs. Expected: {expected}. Printed: {printed}");
+        (line, message)
     });
     mismatches.collect()
 }
@@ -331,21 +313,34 @@ fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
         || (!scenario.has_transcript() && outcome.expectations_hold())
 }
 
-/// Encodes a state change. Its first element is the index of the preceding event, or -1 if there is none.
-fn encode_change(change: &StateChange, selection: &Selection, batches: &mut Batches) -> Value {
-    let event = to_i64(selection.count_before(change.entries)) - 1;
-    let node = change.node.0;
-    match &change.what {
-        StateDelta::File { path, kept, rest } => {
-            json!([event, node, "file", path, kept, batches.parts(path, rest)])
+/// A state change: the index of the preceding event (-1 if there is none), the node, the kind and its details.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Change<'a> {
+    File(i64, i32, &'a str, &'a str, u64, Vec<FilePart>),
+    Removed(i64, i32, &'a str, &'a str),
+    Image(i64, i32, &'a str, &'a [String]),
+    Unreachable(i64, i32, &'a str, Vec<i32>),
+    Queue(i64, i32, &'a str, &'a [&'a str], &'a [i64]),
+    Paused(i64, i32, &'a str, bool),
+}
+
+impl<'a> Change<'a> {
+    fn new(change: &'a StateChange, selection: &Selection, batches: &mut Batches) -> Self {
+        let event = to_i64(selection.count_before(change.entries)) - 1;
+        let node = change.node.0;
+        match &change.what {
+            StateDelta::File { path, kept, rest } => {
+                Self::File(event, node, "file", path, *kept, batches.parts(path, rest))
+            }
+            StateDelta::Removed { path } => Self::Removed(event, node, "removed", path),
+            StateDelta::Image(lines) => Self::Image(event, node, "image", lines),
+            StateDelta::Unreachable(nodes) => {
+                let nodes = nodes.iter().map(|id| id.0).collect();
+                Self::Unreachable(event, node, "unreachable", nodes)
+            }
+            StateDelta::Queue(names, offsets) => Self::Queue(event, node, "queue", names, offsets),
+            StateDelta::Paused(paused) => Self::Paused(event, node, "paused", *paused),
         }
-        StateDelta::Removed { path } => json!([event, node, "removed", path]),
-        StateDelta::Image(lines) => json!([event, node, "image", lines]),
-        StateDelta::Unreachable(nodes) => {
-            let nodes: Vec<i32> = nodes.iter().map(|id| id.0).collect();
-            json!([event, node, "unreachable", nodes])
-        }
-        StateDelta::Queue(events, offsets) => json!([event, node, "queue", events, offsets]),
-        StateDelta::Paused(paused) => json!([event, node, "paused", paused]),
     }
 }

@@ -7,8 +7,7 @@ use engine::playback::{Files, Options, run};
 use engine::run::BugOverrides;
 use releases::Release;
 use scenario::{Problem, parse};
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 
 use crate::{Embedding, Recording, Report};
 
@@ -47,8 +46,14 @@ pub fn handle_request(request: &str) -> String {
     })
 }
 
+#[derive(Serialize)]
+struct ErrorResponse<'a> {
+    problem: &'a str,
+    line: Option<usize>,
+}
+
 fn error_response(problem: &str, line: Option<usize>) -> String {
-    json!({ "problem": problem, "line": line }).to_string()
+    serde_json::to_string(&ErrorResponse { problem, line }).expect("the keys are strings")
 }
 
 fn run_request(request: &Request) -> Result<String, Problem> {
