@@ -1,4 +1,5 @@
 use raft::message::{ApiKey, Request, Response};
+use raft_log::batch::Batch;
 use records::NodeId;
 use world::PendingMessage;
 
@@ -36,15 +37,13 @@ impl MessagePayload {
         }
     }
 
-    fn carries_data(&self) -> bool {
-        let MessagePayload::Response(Response::Fetch(fetch)) = self else {
-            return false;
+    /// The batches of a fetch response. Other messages have none.
+    pub(crate) fn batches(&self) -> impl Iterator<Item = &Batch> {
+        let partition = match self {
+            MessagePayload::Response(Response::Fetch(fetch)) => fetch.partition.as_ref(),
+            _ => None,
         };
-        fetch
-            .partition
-            .iter()
-            .flat_map(|partition| &partition.records)
-            .any(|batch| !batch.is_control())
+        partition.into_iter().flat_map(|data| &data.records)
     }
 }
 
@@ -75,14 +74,13 @@ impl InFlight {
 
 impl DropFilter {
     pub(super) fn matches(&self, in_flight: &InFlight) -> bool {
-        let payload = &in_flight.payload;
-        self.from.is_none_or(|node| node == in_flight.message.from)
-            && self.to.is_none_or(|node| node == in_flight.to)
-            && self
-                .node
-                .is_none_or(|node| node == in_flight.message.from || node == in_flight.to)
+        let (from, to, payload) = (in_flight.message.from, in_flight.to, &in_flight.payload);
+        let carries_data = || payload.batches().any(|batch| !batch.is_control());
+        self.from.is_none_or(|node| node == from)
+            && self.to.is_none_or(|node| node == to)
+            && self.node.is_none_or(|node| node == from || node == to)
             && self.api.is_none_or(|api| api == payload.api())
             && self.kind.is_none_or(|kind| kind == payload.kind())
-            && self.data.is_none_or(|data| data == payload.carries_data())
+            && self.data.is_none_or(|data| data == carries_data())
     }
 }

@@ -10,9 +10,10 @@ pub(super) struct ScheduleContext {
 
 impl ScheduleContext {
     /// All features that a server of this release supports, sorted by name.
-    pub(super) fn supported_features(&self) -> Vec<(&'static str, VersionRange)> {
-        let mut supported = Vec::from_iter(self.rules.features.supported_features(self.unstable));
+    pub(super) fn supported_features(&self) -> Vec<(String, VersionRange)> {
+        let mut supported = self.rules.features.supported_features(self.unstable);
         supported.sort_by_key(|(name, _)| *name);
-        supported
+        let to_owned = |(name, range): (&str, _)| (name.to_owned(), range);
+        supported.into_iter().map(to_owned).collect()
     }
 }

@@ -6,7 +6,6 @@ use quorum_controller::{
     Endpoint, FeatureUpdate, NewTopic, SetConfigs, UpdateFeatures,
 };
 use records::NodeId;
-use records::feature::VersionRange;
 use serde_json::Value;
 
 use super::admin_requests;
@@ -55,18 +54,15 @@ fn controller_registration(
     context: &ScheduleContext,
 ) -> Result<Option<ControllerRequest>, Exception> {
     let incarnation = fields.number::<i32>("incarnation")?;
-    let Some(id) = fields.number::<i32>("id")? else {
-        return Ok(None);
-    };
-    Ok(Some(ControllerRequest::RegisterController(
-        ControllerRegistration {
+    Ok(fields.number("id")?.map(|id| {
+        ControllerRequest::RegisterController(ControllerRegistration {
             controller_id: NodeId(id),
             incarnation_id: uuid(9, incarnation.unwrap_or(id).into()),
             zk_migration_ready: false,
             endpoints: vec![endpoint("CONTROLLER", 9000, id)],
-            features: supported_features(context),
-        },
-    )))
+            features: context.supported_features(),
+        })
+    }))
 }
 
 fn broker_registration(
@@ -76,19 +72,16 @@ fn broker_registration(
     let incarnation = fields.number::<i32>("incarnation")?;
     // The driver sends requests of version 0, which do not have this field.
     fields.integer("previous_epoch")?;
-    let Some(id) = fields.number::<i32>("id")? else {
-        return Ok(None);
-    };
-    Ok(Some(ControllerRequest::RegisterBroker(
-        BrokerRegistration {
+    Ok(fields.number("id")?.map(|id| {
+        ControllerRequest::RegisterBroker(BrokerRegistration {
             broker_id: NodeId(id),
             incarnation_id: uuid(7, incarnation.unwrap_or(id).into()),
             endpoints: vec![endpoint("PLAINTEXT", 10_000, id)],
-            features: supported_features(context),
+            features: context.supported_features(),
             log_dirs: vec![uuid(8, id.into())],
             previous_epoch: None,
-        },
-    )))
+        })
+    }))
 }
 
 fn endpoint(name: &str, base_port: i32, id: i32) -> Endpoint {
@@ -174,15 +167,11 @@ fn set_configs(fields: &Fields<'_>) -> Result<ControllerOperation, Exception> {
     let Some(values) = fields.entries("set")? else {
         return Ok(ControllerOperation::Refused(CommandRefusal::Incomplete));
     };
-    let values = values.iter().map(|(key, value)| match value.as_str() {
-        Some(text) => Ok((key.clone(), text.to_owned())),
-        None => Err(type_error(
-            &format!("the value of `{key}`"),
-            "a string",
-            value,
-        )),
+    let values = values.iter().map(|(key, value)| {
+        let error = || type_error(&format!("the value of `{key}`"), "a string", value);
+        Ok((key.clone(), value.as_str().ok_or_else(error)?.to_owned()))
     });
-    let values = values.collect::<Result<_, _>>()?;
+    let values = values.collect::<Result<_, Exception>>()?;
     let Some(kind) = kind.unwrap_or(Some(ResourceKind::Topic)) else {
         let description = "the configuration of groups and of client metrics".to_owned();
         let refusal = CommandRefusal::Unavailable(description);
@@ -232,10 +221,3 @@ const METHODS: [&str; 10] = [
     "processBrokerHeartbeat",
     "renewDelegationToken",
 ];
-
-fn supported_features(context: &ScheduleContext) -> Vec<(String, VersionRange)> {
-    let supported = context.supported_features().into_iter();
-    supported
-        .map(|(name, range)| (name.to_owned(), range))
-        .collect()
-}

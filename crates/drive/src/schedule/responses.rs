@@ -1,120 +1,189 @@
+use std::collections::BTreeMap;
+
 use raft_log::batch::Batch;
 use serde::Serialize;
-use serde_json::{Map, Value, json};
+use serde_json::Value;
 
 use super::context::ScheduleContext;
+use super::exceptions::Exception;
 use super::{bodies, calls, states};
 use crate::{
     CommandResponse, CommandResult, LogBytes, MessagePayload, MessageSide, MessageSummary,
     SentMessage,
 };
 
-/// Writes the fields of `response` into `line`, the JSON object that is printed for a command.
-pub(super) fn fill(
-    line: &mut Map<String, Value>,
-    response: &CommandResponse,
-    context: &ScheduleContext,
-) {
-    match &response.outcome {
-        Ok(result) => fill_result(line, result, context),
-        Err(refusal) => {
-            line.insert("ok".into(), false.into());
-            if line.get("cmd").is_some_and(|name| name == "state") {
-                line.insert("nodes".into(), json!([]));
-            }
-            let error = format!("{}: {refusal}", refusal.exception());
-            line.insert("error".into(), error.into());
-        }
-    }
-    if let Some(changed) = &response.changed {
-        let states = changed.iter().map(|state| states::state(state, context));
-        line.insert("changed".into(), states.collect());
-    }
-    line.insert("now".into(), response.now_ms.into());
-    let messages = response.sent.iter().map(|sent| message(sent, context));
-    line.insert("sent".into(), messages.collect());
+#[derive(Serialize)]
+struct ResponseLine<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cmd: Option<&'a str>,
+    ok: bool,
+    #[serde(flatten)]
+    outcome: Outcome<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changed: Option<Vec<Value>>,
+    now: i64,
+    sent: Vec<Message>,
+    /// An exception comes last, whereas the `error` of a refusal is part of the outcome.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<String>,
 }
 
-fn fill_result(line: &mut Map<String, Value>, result: &CommandResult, context: &ScheduleContext) {
-    let mut put = |key: &str, value: Value| drop(line.insert(key.to_owned(), value));
-    match result {
-        CommandResult::Done => {}
-        CommandResult::SetUp { directory_ids } => {
-            let ids: Map<String, Value> = directory_ids
-                .iter()
-                .map(|(node, id)| (node.to_string(), id.to_string().into()))
-                .collect();
-            put("directory_ids", ids.into());
-            put("kafka", context.rules.release.to_string().into());
+/// The fields that depend on the command. A tuple variant is a single field with the name of the variant.
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Outcome<'a> {
+    Lost(bool),
+    Batches(Vec<LogBatch>),
+    Op(u64),
+    LastOffset(i64),
+    Created(bool),
+    #[serde(untagged)]
+    Done,
+    #[serde(untagged)]
+    SetUp {
+        directory_ids: BTreeMap<i32, String>,
+        kafka: String,
+    },
+    #[serde(untagged)]
+    Polled {
+        handled: Option<u64>,
+        next_poll_within: i64,
+    },
+    #[serde(untagged)]
+    Ran {
+        did: &'a [String],
+        #[serde(skip_serializing_if = "Option::is_none")]
+        reached: Option<bool>,
+    },
+    #[serde(untagged)]
+    State {
+        nodes: Vec<Value>,
+        in_flight: Vec<Summary>,
+    },
+    #[serde(untagged)]
+    Refused {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        nodes: Option<[Value; 0]>,
+        error: String,
+    },
+}
+
+/// The JSON object that is printed for a command. `cmd` is `None` if the line cannot be read.
+pub(super) fn line(
+    cmd: Option<&str>,
+    response: &CommandResponse,
+    error: Option<&Exception>,
+    context: &ScheduleContext,
+) -> Value {
+    let outcome = match &response.outcome {
+        Ok(result) => outcome(result, context),
+        Err(refusal) => Outcome::Refused {
+            nodes: (cmd == Some("state")).then_some([]),
+            error: Exception::from_refusal(refusal).to_string(),
+        },
+    };
+    let changed = response.changed.as_ref();
+    let sent = response.sent.iter().map(|sent| message(sent, context));
+    files::to_json(ResponseLine {
+        cmd,
+        ok: response.outcome.is_ok() && error.is_none(),
+        outcome,
+        changed: changed.map(|nodes| states::states(nodes, context)),
+        now: response.now_ms,
+        sent: sent.collect(),
+        error: error.map(ToString::to_string),
+    })
+}
+
+fn outcome<'a>(result: &'a CommandResult, context: &ScheduleContext) -> Outcome<'a> {
+    match *result {
+        CommandResult::Done => Outcome::Done,
+        CommandResult::SetUp { ref directory_ids } => {
+            let ids = directory_ids.iter();
+            Outcome::SetUp {
+                directory_ids: ids.map(|(node, id)| (node.0, id.to_string())).collect(),
+                kafka: context.rules.release.to_string(),
+            }
         }
         CommandResult::Polled {
             handled,
             next_poll_within,
-        } => {
-            put("handled", (*handled).into());
-            put("next_poll_within", (*next_poll_within).into());
+        } => Outcome::Polled {
+            handled,
+            next_poll_within,
+        },
+        CommandResult::Lost => Outcome::Lost(true),
+        CommandResult::Ran { ref did, reached } => Outcome::Ran { did, reached },
+        CommandResult::State {
+            ref nodes,
+            ref in_flight,
+        } => Outcome::State {
+            nodes: states::states(nodes, context),
+            in_flight: in_flight.iter().map(summary).collect(),
+        },
+        CommandResult::Log { ref batches, bytes } => {
+            Outcome::Batches(batches.iter().map(|entry| batch(entry, bytes)).collect())
         }
-        CommandResult::Lost => put("lost", true.into()),
-        CommandResult::Ran {
-            did: steps,
-            reached,
-        } => {
-            put("did", steps.as_slice().into());
-            if let Some(reached) = reached {
-                put("reached", (*reached).into());
-            }
-        }
-        CommandResult::State { nodes, in_flight } => {
-            let states = nodes.iter().map(|node| states::state(node, context));
-            put("nodes", states.collect());
-            put("in_flight", in_flight.iter().map(summary).collect());
-        }
-        CommandResult::Log { batches, bytes } => {
-            let batches = batches.iter().map(|entry| batch(entry, *bytes));
-            put("batches", batches.collect());
-        }
-        CommandResult::Operation(number) => put("op", (*number).into()),
-        CommandResult::Appended { last_offset } => put("last_offset", (*last_offset).into()),
-        CommandResult::Snapshot { created } => put("created", (*created).into()),
+        CommandResult::Operation(number) => Outcome::Op(number),
+        CommandResult::Appended { last_offset } => Outcome::LastOffset(last_offset),
+        CommandResult::Snapshot { created } => Outcome::Created(created),
     }
 }
 
-fn summary(message: &MessageSummary) -> Map<String, Value> {
-    let mut object = Map::new();
-    object.insert("id".into(), message.id.into());
-    let kind = match message.kind {
-        MessageSide::Request => "request",
-        MessageSide::Response => "response",
-    };
-    object.insert("kind".into(), kind.into());
-    object.insert("api".into(), message.api.name().into());
-    object.insert("from".into(), message.from.0.into());
-    object.insert("to".into(), message.to.0.into());
-    if let Some(request) = message.in_reply_to {
-        object.insert("in_reply_to".into(), request.into());
-    }
-    object
+#[derive(Serialize)]
+struct Summary {
+    id: u64,
+    kind: &'static str,
+    api: &'static str,
+    from: i32,
+    to: i32,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    in_reply_to: Option<u64>,
 }
 
-fn message(sent: &SentMessage, context: &ScheduleContext) -> Value {
-    let mut object = summary(&sent.brief);
-    object.insert("version".into(), sent.version.into());
-    object.insert("correlation".into(), sent.correlation.into());
-    let (body, batches) = match &sent.payload {
-        MessagePayload::Request(request) => (
-            bodies::request(request, sent.version, &context.rules),
-            Vec::new(),
-        ),
-        MessagePayload::Response(response) => (
-            bodies::response(response, sent.version, context),
-            bodies::batches(response),
-        ),
-    };
-    object.insert("body".into(), body);
-    if !batches.is_empty() {
-        object.insert("batches".into(), batches.into());
+fn summary(message: &MessageSummary) -> Summary {
+    Summary {
+        id: message.id,
+        kind: match message.kind {
+            MessageSide::Request => "request",
+            MessageSide::Response => "response",
+        },
+        api: message.api.name(),
+        from: message.from.0,
+        to: message.to.0,
+        in_reply_to: message.in_reply_to,
     }
-    Value::Object(object)
+}
+
+#[derive(Serialize)]
+struct Message {
+    #[serde(flatten)]
+    summary: Summary,
+    version: i16,
+    correlation: i32,
+    body: Value,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    batches: Vec<String>,
+}
+
+fn message(sent: &SentMessage, context: &ScheduleContext) -> Message {
+    let version = sent.version;
+    let body = match &sent.payload {
+        MessagePayload::Request(request) => bodies::request(request, version, &context.rules),
+        MessagePayload::Response(response) => bodies::response(response, version, context),
+    };
+    let name = |batch: &Batch| {
+        let control = if batch.is_control() { " control" } else { "" };
+        let (base, last) = (batch.base_offset(), batch.last_offset());
+        format!("{base}-{last}@{}{control}", batch.leader_epoch())
+    };
+    Message {
+        summary: summary(&sent.brief),
+        version,
+        correlation: sent.correlation,
+        body,
+        batches: sent.payload.batches().map(name).collect(),
+    }
 }
 
 #[derive(Serialize)]
@@ -131,8 +200,8 @@ struct LogBatch {
     hex: Option<String>,
 }
 
-fn batch(batch: &Batch, bytes: LogBytes) -> Value {
-    files::to_json(LogBatch {
+fn batch(batch: &Batch, bytes: LogBytes) -> LogBatch {
+    LogBatch {
         base: batch.base_offset(),
         last: batch.last_offset(),
         epoch: batch.leader_epoch(),
@@ -142,5 +211,5 @@ fn batch(batch: &Batch, bytes: LogBytes) -> Value {
         crc: batch.stored_checksum(),
         records: calls::records_json(batch),
         hex: (bytes == LogBytes::Shown).then(|| format!("{:x}", batch.bytes())),
-    })
+    }
 }

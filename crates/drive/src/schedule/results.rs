@@ -126,10 +126,8 @@ pub(super) fn refusal(error: &RequestError) -> Option<Value> {
     };
     let code = Errors(ErrorCode::InvalidUpdateVersion.code());
     let message = empty_request().error_response(code, Some(&error.to_string()))?;
-    Some(bodies::to_json(
-        &Message::Controller(message),
-        NEWEST_VERSION,
-    ))
+    let message = Message::Controller(message);
+    Some(bodies::to_json(&message, NEWEST_VERSION))
 }
 
 /// Formats an error with the class name of the exception that Kafka's controller throws for it.

@@ -1,14 +1,14 @@
 use invariants::Violation;
 use records::feature::UnstableFeatureVersions;
 use releases::Rules;
-use serde_json::{Map, Value, json};
+use serde_json::Value;
 
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
 use super::limits::MAX_LINE_BYTES;
 use super::lines::ScheduleLine;
 use super::{commands, responses, setup};
-use crate::{Drive, DriveCommand, RunPlan};
+use crate::{CommandResponse, CommandResult, Drive, DriveCommand, RunPlan};
 
 /// Executes a schedule, a sequence of JSON commands, and returns a JSON response for each command.
 #[derive(Clone, Debug)]
@@ -49,9 +49,8 @@ impl ScheduleSession {
     pub fn line(&mut self, line: &ScheduleLine) -> Option<Value> {
         self.bad_input = None;
         let ScheduleLine::Whole(line) = line else {
-            let max_bytes = MAX_LINE_BYTES;
-            let text = format!("a line of more than {max_bytes} bytes");
-            return Some(self.error_response(&Exception::malformed(text)));
+            let text = format!("a line of more than {MAX_LINE_BYTES} bytes");
+            return Some(self.error_response(None, &Exception::malformed(text)));
         };
         let line = line.trim_start_matches(files::text_file::BYTE_ORDER_MARK);
         if line.trim().is_empty() || line.trim_start().starts_with('#') {
@@ -61,103 +60,85 @@ impl ScheduleSession {
             Ok(command) => self.execute(&command),
             Err(error) => {
                 let text = format!("invalid JSON in column {}", error.column());
-                self.error_response(&Exception::malformed(text))
+                self.error_response(None, &Exception::malformed(text))
             }
         })
     }
 
-    fn error_response(&mut self, error: &Exception) -> Value {
-        let mut response = Map::from_iter([("ok".to_owned(), Value::Bool(true))]);
-        self.add_error(&mut response, error);
-        Value::Object(response)
-    }
-
     /// Executes one command.
     pub fn execute(&mut self, command: &Value) -> Value {
-        let mut response = Map::new();
         let name = command["cmd"].as_str().unwrap_or_default();
-        response.insert("cmd".into(), name.into());
-        response.insert("ok".into(), true.into());
+        match self.dispatch(name, command) {
+            Ok(response) => responses::line(Some(name), &response, None, &self.context),
+            Err(error) => self.error_response(Some(name), &error),
+        }
+    }
+
+    fn dispatch(&mut self, name: &str, command: &Value) -> Result<CommandResponse, Exception> {
         match (&mut self.drive, name) {
-            (None, "init") => self.init(command, &mut response),
-            (None, _) => self.execute_before_init(command, &mut response),
-            (Some(_), "init") => {
-                let error = Exception::UnexpectedCommand("a cluster is set up already".to_owned());
-                self.add_error(&mut response, &error);
-            }
+            (None, "init") => self.init(command),
+            (None, _) => self.execute_before_init(command),
+            (Some(_), "init") => Err(Exception::UnexpectedCommand(
+                "a cluster is set up already".to_owned(),
+            )),
             (Some(drive), _) => match commands::parse(command, &self.context) {
-                Ok(command) => {
-                    let result = drive.execute(command);
-                    responses::fill(&mut response, &result, &self.context);
-                }
+                Ok(command) => Ok(drive.execute(command)),
                 Err(error) => {
                     self.bad_input = error.bad_input();
                     let node =
                         commands::required_running_node(command).filter(|_| !error.is_malformed());
                     let node_refusal = node.and_then(|node| drive.refusal_of(node));
-                    let error =
-                        node_refusal.map_or(error, |refusal| Exception::from_refusal(&refusal));
-                    self.add_error(&mut response, &error);
+                    Err(node_refusal.map_or(error, |refusal| Exception::from_refusal(&refusal)))
                 }
             },
         }
-        Value::Object(response)
     }
 
-    fn init(&mut self, command: &Value, response: &mut Map<String, Value>) {
-        match setup::parse(command, &self.context.rules) {
-            Ok(setup) => {
-                if command["unstable"] == true {
-                    self.context.unstable = UnstableFeatureVersions::Enabled;
-                }
-                let (drive, result) = Drive::new(setup);
-                self.drive = Some(drive);
-                responses::fill(response, &result, &self.context);
-            }
-            Err(error) => {
-                self.add_error(response, &error);
-                self.bad_input.get_or_insert_with(|| error.to_string());
-            }
+    fn init(&mut self, command: &Value) -> Result<CommandResponse, Exception> {
+        let setup = setup::parse(command, &self.context.rules).inspect_err(|error| {
+            self.bad_input.get_or_insert_with(|| error.to_string());
+        })?;
+        if command["unstable"] == true {
+            self.context.unstable = UnstableFeatureVersions::Enabled;
         }
+        let (drive, response) = Drive::new(setup);
+        self.drive = Some(drive);
+        Ok(response)
     }
 
     /// Handles a command that precedes `init`. No node exists yet, so only the clock can change.
-    fn execute_before_init(&mut self, command: &Value, response: &mut Map<String, Value>) {
-        let error = match commands::parse(command, &self.context) {
+    fn execute_before_init(&mut self, command: &Value) -> Result<CommandResponse, Exception> {
+        self.bad_input = Some("no valid `init` precedes this command".to_owned());
+        let needs_node = commands::required_running_node(command).is_some();
+        let result = match commands::parse(command, &self.context) {
             Ok(DriveCommand::Advance { ms } | DriveCommand::Run(RunPlan { ms, .. })) => {
                 self.clock_before_init_ms = self.clock_before_init_ms.saturating_add(ms);
-                None
+                CommandResult::Done
             }
-            Ok(DriveCommand::State(None)) => {
-                response.insert("nodes".into(), json!([]));
-                response.insert("in_flight".into(), json!([]));
-                None
-            }
-            Err(error)
-                if error.is_malformed() || commands::required_running_node(command).is_none() =>
-            {
-                Some(error)
-            }
-            _ => Some(Exception::illegal_argument("no such node")),
+            Ok(DriveCommand::State(None)) => CommandResult::State {
+                nodes: Vec::new(),
+                in_flight: Vec::new(),
+            },
+            Err(error) if error.is_malformed() || !needs_node => return Err(error),
+            _ => return Err(Exception::illegal_argument("no such node")),
         };
-        self.bad_input = Some("no valid `init` precedes this command".to_owned());
-        if let Some(error) = error {
-            return self.add_error(response, &error);
-        }
-        response.insert("now".into(), self.clock_before_init_ms.into());
-        response.insert("sent".into(), json!([]));
+        Ok(self.response_before_init(result))
     }
 
-    /// Adds an error to the response, which still contains the pending messages and state changes.
-    fn add_error(&mut self, response: &mut Map<String, Value>, error: &Exception) {
-        self.bad_input = error.bad_input().or(self.bad_input.take());
-        if let Some(drive) = &mut self.drive {
-            responses::fill(response, &drive.take_pending(), &self.context);
-        } else {
-            response.insert("now".into(), self.clock_before_init_ms.into());
-            response.insert("sent".into(), json!([]));
+    fn response_before_init(&self, result: CommandResult) -> CommandResponse {
+        CommandResponse {
+            outcome: Ok(result),
+            changed: None,
+            now_ms: self.clock_before_init_ms,
+            sent: Vec::new(),
         }
-        response.insert("ok".into(), false.into());
-        response.insert("error".into(), error.to_string().into());
+    }
+
+    /// The response for an error, which still contains the pending messages and state changes.
+    fn error_response(&mut self, name: Option<&str>, error: &Exception) -> Value {
+        self.bad_input = error.bad_input().or(self.bad_input.take());
+        let pending = self.drive.as_mut().map(Drive::take_pending);
+        let pending = pending.unwrap_or_else(|| self.response_before_init(CommandResult::Done));
+        responses::line(name, &pending, Some(error), &self.context)
     }
 }

@@ -57,8 +57,12 @@ enum Operation {
     Failed { op: u64, error: String },
 }
 
-/// The state of a node, with the events since the last response.
-pub(super) fn state(state: &NodeState, context: &ScheduleContext) -> Value {
+/// The state of each node, with the events since the last response.
+pub(super) fn states(nodes: &[NodeState], context: &ScheduleContext) -> Vec<Value> {
+    nodes.iter().map(|node| state(node, context)).collect()
+}
+
+fn state(state: &NodeState, context: &ScheduleContext) -> Value {
     let operations = state.operations.iter();
     let operations = operations.map(|(number, outcome)| operation(*number, outcome, context));
     let draws = state.draws.iter().map(|(purpose, random)| match purpose {
