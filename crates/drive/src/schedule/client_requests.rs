@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use super::bodies::{TOPIC, TOPIC_ID};
 use super::exceptions::Exception;
+use super::fields::as_i32;
 use crate::ClientRequest;
 
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exception> {
@@ -69,39 +70,29 @@ struct Fields<'a> {
 }
 
 impl<'a> Fields<'a> {
-    fn field(&self, name: &str) -> Result<&'a Value, Exception> {
-        self.value.get(name).ok_or_else(|| invalid_field(name))
+    fn read<T>(&self, name: &str, read: fn(&'a Value) -> Option<T>) -> Result<T, Exception> {
+        let value = self.value.get(name).and_then(read);
+        value.ok_or_else(|| invalid_field(name))
     }
 
     fn int64(&self, name: &str) -> Result<i64, Exception> {
-        self.field(name)?
-            .as_i64()
-            .ok_or_else(|| invalid_field(name))
+        self.read(name, Value::as_i64)
     }
 
     fn int32(&self, name: &str) -> Result<i32, Exception> {
-        i32::try_from(self.int64(name)?).map_err(|_| invalid_field(name))
-    }
-
-    fn boolean(&self, name: &str) -> Result<bool, Exception> {
-        self.field(name)?
-            .as_bool()
-            .ok_or_else(|| invalid_field(name))
+        self.read(name, as_i32)
     }
 
     fn text(&self, name: &str) -> Result<&'a str, Exception> {
-        self.field(name)?
-            .as_str()
-            .ok_or_else(|| invalid_field(name))
+        self.read(name, Value::as_str)
     }
 
     fn uuid(&self, name: &str) -> Result<Uuid, Exception> {
-        self.text(name)?.parse().map_err(|_| invalid_field(name))
+        self.read(name, |value| value.as_str()?.parse().ok())
     }
 
     fn array(&self, name: &str) -> Result<&'a [Value], Exception> {
-        let array = self.field(name)?.as_array();
-        array.map(Vec::as_slice).ok_or_else(|| invalid_field(name))
+        self.read(name, |value| value.as_array().map(Vec::as_slice))
     }
 
     fn nested(&self, value: &'a Value) -> Fields<'a> {
@@ -131,16 +122,17 @@ impl<'a> Fields<'a> {
         }
     }
 
-    fn tagged_uuid(&self, name: &str) -> Result<Uuid, Exception> {
-        match self.value.get(name) {
-            Some(_) => self.uuid(name),
-            None => Ok(Uuid::ZERO),
+    /// The tagged field with the directory id of the sender, which was added in `version`.
+    fn replica_directory_id(&self, version: i16) -> Result<Uuid, Exception> {
+        match self.value.get("replicaDirectoryId") {
+            Some(_) if self.version >= version => self.uuid("replicaDirectoryId"),
+            _ => Ok(Uuid::ZERO),
         }
     }
 
     /// The cluster id; the field can be null.
     fn cluster_id(&self) -> Result<Option<Arc<str>>, Exception> {
-        match self.field("clusterId")? {
+        match self.read("clusterId", Some)? {
             Value::Null => Ok(None),
             _ => Ok(Some(self.text("clusterId")?.into())),
         }
@@ -206,7 +198,7 @@ fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> 
         voter_directory_id: partition.since(1, || partition.uuid("voterDirectoryId"))?,
         last_offset_epoch: partition.int32("lastOffsetEpoch")?,
         last_offset: partition.int64("lastOffset")?,
-        pre_vote: partition.since(2, || partition.boolean("preVote"))?,
+        pre_vote: partition.since(2, || partition.read("preVote", Value::as_bool))?,
     })))
 }
 
@@ -260,13 +252,10 @@ fn end_quorum_epoch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
 
 fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let cluster_id = body.tagged_cluster_id()?;
-    let replica_id = if body.version >= 15 {
-        match body.value.get("replicaState") {
-            Some(state) => body.nested(state).int32("replicaId")?,
-            None => -1,
-        }
-    } else {
-        body.int32("replicaId")?
+    let replica_id = match body.value.get("replicaState") {
+        _ if body.version < 15 => body.int32("replicaId")?,
+        Some(state) => body.nested(state).int32("replicaId")?,
+        None => -1,
     };
     let (max_wait_ms, max_bytes) = (body.int32("maxWaitMs")?, body.int32("maxBytes")?);
     for field in ["minBytes", "isolationLevel", "sessionId", "sessionEpoch"] {
@@ -287,8 +276,7 @@ fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     Ok(Some(Request::Fetch(FetchRequest {
         cluster_id,
         replica_id,
-        replica_directory_id: partition
-            .since(17, || partition.tagged_uuid("replicaDirectoryId"))?,
+        replica_directory_id: partition.replica_directory_id(17)?,
         max_wait_ms,
         max_bytes,
         current_leader_epoch: partition.int32("currentLeaderEpoch")?,
@@ -307,11 +295,11 @@ fn fetch_snapshot(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let Some(partition) = body.partition("name", "partition")? else {
         return Ok(None);
     };
-    let id = partition.nested(partition.field("snapshotId")?);
+    let id = partition.nested(partition.read("snapshotId", Some)?);
     Ok(Some(Request::FetchSnapshot(FetchSnapshotRequest {
         cluster_id,
         replica_id,
-        replica_directory_id: partition.since(1, || partition.tagged_uuid("replicaDirectoryId"))?,
+        replica_directory_id: partition.replica_directory_id(1)?,
         max_bytes,
         current_leader_epoch: partition.int32("currentLeaderEpoch")?,
         snapshot_id: OffsetAndEpoch::new(id.int64("endOffset")?, id.int32("epoch")?),
@@ -326,7 +314,7 @@ fn add_voter(body: &Fields<'_>) -> Result<Request, Exception> {
         voter_id: body.int32("voterId")?,
         voter_directory_id: body.uuid("voterDirectoryId")?,
         listeners: body.endpoints("listeners")?,
-        ack_when_committed: body.version < 1 || body.boolean("ackWhenCommitted")?,
+        ack_when_committed: body.version < 1 || body.read("ackWhenCommitted", Value::as_bool)?,
     }))
 }
 
@@ -339,7 +327,7 @@ fn remove_voter(body: &Fields<'_>) -> Result<Request, Exception> {
 }
 
 fn update_voter(body: &Fields<'_>) -> Result<Request, Exception> {
-    let range = body.nested(body.field("kRaftVersionFeature")?);
+    let range = body.nested(body.read("kRaftVersionFeature", Some)?);
     Ok(Request::UpdateRaftVoter(UpdateRaftVoterRequest {
         cluster_id: body.cluster_id()?,
         current_leader_epoch: body.int32("currentLeaderEpoch")?,

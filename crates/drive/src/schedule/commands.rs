@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
-use super::fields::{Fields, hint};
+use super::fields::{Fields, as_i32, hint};
 use super::{client_requests, json_records, operations};
 use crate::{
     DriveCommand, DropFilter, LogBytes, MessageSide, RestartDirectory, RunPlan, StopCondition,
@@ -161,7 +161,7 @@ pub(super) fn required_running_node(command: &Value) -> Option<NodeId> {
         "release",
     ];
     let name = command["cmd"].as_str()?;
-    let id = command["node"].as_i64().and_then(|id| id.try_into().ok());
+    let id = as_i32(&command["node"]);
     commands.contains(&name).then(|| NodeId(id.unwrap_or(-1)))
 }
 

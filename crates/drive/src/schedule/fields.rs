@@ -172,9 +172,7 @@ impl<'a> Fields<'a> {
     }
 
     pub(super) fn integers(&self, name: &'static str) -> Result<Option<Vec<i32>>, Exception> {
-        self.list(name, "integers of 32 bits", |value| {
-            i32::try_from(value.as_i64()?).ok()
-        })
+        self.list(name, "integers of 32 bits", as_i32)
     }
 
     /// Reads an object field as a map that preserves the order of its keys.
@@ -187,9 +185,8 @@ impl<'a> Fields<'a> {
 
     pub(super) fn nested(&self, name: &'static str) -> Result<Option<Fields<'a>>, Exception> {
         let location = format!("`{name}` of {}", self.location);
-        Ok(self
-            .entries(name)?
-            .map(|object| Fields::new(location, object)))
+        let object = self.entries(name)?;
+        Ok(object.map(|object| Fields::new(location, object)))
     }
 
     /// The fields of each object in a list.
@@ -225,6 +222,10 @@ impl<'a> Fields<'a> {
     }
 }
 
+pub(super) fn as_i32(value: &Value) -> Option<i32> {
+    value.as_i64()?.try_into().ok()
+}
+
 /// Suggests the most similar known word, as a suffix for an error message.
 pub(super) fn hint<'a>(keyword: &str, known: impl IntoIterator<Item = &'a str>) -> String {
     nearest(keyword, known).map_or_else(String::new, |suggestion| {
@@ -236,11 +237,8 @@ pub(super) fn type_error(location: &str, type_name: &str, actual: &Value) -> Exc
     const MAX_SHOWN_CHARS: usize = 60;
     let text = actual.to_string();
     let excerpt: String = text.chars().take(MAX_SHOWN_CHARS).collect();
-    let ellipsis = if excerpt.len() < text.len() {
-        "…"
-    } else {
-        ""
-    };
+    let is_cut = excerpt.len() < text.len();
+    let ellipsis = if is_cut { "…" } else { "" };
     Exception::malformed(format!(
         "{location}: expected {type_name}, found {excerpt}{ellipsis}"
     ))

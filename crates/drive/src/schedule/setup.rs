@@ -6,7 +6,7 @@ use scenario::nearest_key;
 use serde_json::{Map, Value};
 
 use super::exceptions::Exception;
-use super::fields::{Fields, type_error};
+use super::fields::{Fields, as_i32, type_error};
 use super::limits;
 use crate::{ListenerKind, QuorumKind, Setup, StartKind, Trace};
 
@@ -33,10 +33,8 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
             .unwrap_or(QuorumKind::Static),
         seed: fields.integer("seed")?.unwrap_or(defaults.seed),
         node_properties: by_node(&fields, "node_props", &node_ids, |value| {
-            match value.as_object() {
-                Some(entries) => self::properties("node_props", entries),
-                None => Err(type_error("`node_props` of a node", "an object", value)),
-            }
+            let error = || type_error("`node_props` of a node", "an object", value);
+            self::properties("node_props", value.as_object().ok_or_else(error)?)
         })?,
         draws: by_node(&fields, "draws", &node_ids, random_values)?,
         release_version: fields.text("release_version")?.map(str::to_owned),
@@ -97,9 +95,8 @@ fn unique_node_ids(nodes: &[NodeId], observers: &[NodeId]) -> Result<BTreeSet<No
 }
 
 fn random_values(value: &Value) -> Result<Vec<i32>, Exception> {
-    let to_i32 = |item: &Value| i32::try_from(item.as_i64()?).ok();
     let items = value.as_array();
-    let values = items.and_then(|items| items.iter().map(to_i32).collect());
+    let values = items.and_then(|items| items.iter().map(as_i32).collect());
     values.ok_or_else(|| type_error("`draws` of a node", "a list of integers", value))
 }
 
@@ -107,8 +104,7 @@ fn ids(fields: &Fields<'_>, name: &'static str) -> Result<Option<Vec<NodeId>>, E
     let range = 0..=limits::MAX_NODE_ID;
     let type_name = format!("ids of nodes from 0 to {}", limits::MAX_NODE_ID);
     fields.list(name, &type_name, |value| {
-        let id = i32::try_from(value.as_i64()?).ok()?;
-        range.contains(&id).then_some(NodeId(id))
+        as_i32(value).filter(|id| range.contains(id)).map(NodeId)
     })
 }
 
