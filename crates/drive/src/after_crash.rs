@@ -9,6 +9,7 @@ use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 
 use super::Call;
+use super::driver_node::fault_call;
 
 /// Drains the event queue of a paused controller whose process has crashed, and returns the resulting faults.
 ///
@@ -23,11 +24,7 @@ pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call
         let fatal_faults_before = controller.survived_faults().len();
         let kind = controller.poll_event(now, replica);
         if controller.survived_faults().len() > fatal_faults_before {
-            faults.push(Call::Fault {
-                fatal: true,
-                message: "the controller".to_owned(),
-                cause: "crashed".to_owned(),
-            });
+            faults.push(fault_call(&"crashed", true));
             faults.push(non_fatal_fault());
             continue;
         }

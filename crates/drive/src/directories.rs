@@ -39,32 +39,22 @@ pub(super) fn port(node: NodeId) -> i32 {
 
 /// The `server.properties` of a node.
 pub(super) fn configuration(setup: &Setup, node: NodeId) -> Result<NodeConfig, CommandRefusal> {
-    let entry = |key: &str, value: String| (key.to_owned(), value);
-    let voters = |prefix: fn(NodeId) -> String| {
-        let addresses = setup
-            .nodes
-            .iter()
-            .map(|id| format!("{}localhost:{}", prefix(*id), port(*id)));
-        addresses.collect::<Vec<_>>().join(",")
+    let (quorum_key, prefix): (_, fn(NodeId) -> String) = match setup.quorum {
+        QuorumKind::Static => ("controller.quorum.voters", |id| format!("{id}@")),
+        QuorumKind::Dynamic => ("controller.quorum.bootstrap.servers", |_| String::new()),
     };
-    let quorum = match setup.quorum {
-        QuorumKind::Static => entry("controller.quorum.voters", voters(|id| format!("{id}@"))),
-        QuorumKind::Dynamic => entry(
-            "controller.quorum.bootstrap.servers",
-            voters(|_| String::new()),
-        ),
-    };
-    let mut entries = vec![
-        entry("process.roles", "controller".to_owned()),
-        entry("node.id", node.to_string()),
-        entry("controller.listener.names", "CONTROLLER".to_owned()),
-        entry(
-            "listeners",
-            format!("CONTROLLER://localhost:{}", port(node)),
-        ),
-        entry("log.dirs", LOG_DIR.to_owned()),
-        quorum,
+    let address = |id: &NodeId| format!("{}localhost:{}", prefix(*id), port(*id));
+    let voters: Vec<String> = setup.nodes.iter().map(address).collect();
+    let listener = format!("CONTROLLER://localhost:{}", port(node));
+    let entries = [
+        ("process.roles", "controller".to_owned()),
+        ("node.id", node.to_string()),
+        ("controller.listener.names", "CONTROLLER".to_owned()),
+        ("listeners", listener),
+        ("log.dirs", LOG_DIR.to_owned()),
+        (quorum_key, voters.join(",")),
     ];
+    let mut entries = Vec::from(entries.map(|(key, value)| (key.to_owned(), value)));
     let node_overrides = setup.node_properties.get(&node).into_iter().flatten();
     let overrides = setup.properties.iter().chain(node_overrides);
     entries.extend(overrides.map(|(key, value)| (key.clone(), value.clone())));

@@ -138,8 +138,7 @@ impl Drive {
             if driver_node.status == ProcessStatus::FailedAtStartup {
                 continue;
             }
-            let state = driver_node.state(*node, self.world.machine(*node));
-            driver_node.clear_events();
+            let state = driver_node.take_state(*node, self.world.machine(*node));
             let current = state.without_events();
             if state.has_events() || self.last_states.get(node) != Some(&current) {
                 self.last_states.insert(*node, current);
@@ -297,8 +296,7 @@ impl Drive {
             if driver_node.status == ProcessStatus::FailedAtStartup {
                 return Err(CommandRefusal::NoRole(node));
             }
-            states.push(driver_node.state(node, self.world.machine(node)));
-            driver_node.clear_events();
+            states.push(driver_node.take_state(node, self.world.machine(node)));
         }
         let in_flight = self.in_flight_messages.iter();
         Ok(CommandResult::State {

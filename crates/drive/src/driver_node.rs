@@ -236,24 +236,17 @@ impl DriverNode {
         }
     }
 
-    /// The state of the node, with the events since the last response.
-    pub(crate) fn state(&self, node: NodeId, machine: Option<&Machine>) -> NodeState {
+    /// The state of the node. It takes the calls, results and random numbers, which are reported only once.
+    pub(crate) fn take_state(&mut self, node: NodeId, machine: Option<&Machine>) -> NodeState {
         let process = machine.and_then(|machine| machine.process()?.model());
         NodeState {
             node,
             up: process.is_some() && self.status != ProcessStatus::Failed,
             standing: process.map(|process| self.replica_state(process)),
-            calls: self.calls.iter().map(|(_, call)| call.clone()).collect(),
-            operations: self.outcomes.clone(),
-            draws: self.draws.clone(),
+            calls: self.calls.drain(..).map(|(_, call)| call).collect(),
+            operations: std::mem::take(&mut self.outcomes),
+            draws: std::mem::take(&mut self.draws),
         }
-    }
-
-    /// Removes the calls, results and random numbers, which are reported only once.
-    pub(crate) fn clear_events(&mut self) {
-        self.calls.clear();
-        self.outcomes.clear();
-        self.draws.clear();
     }
 
     fn replica_state(&self, process: &Node) -> ReplicaState {
@@ -296,7 +289,7 @@ fn fatal_fault_calls(fault: &FatalFault) -> Vec<Call> {
     calls
 }
 
-fn fault_call(fault: &FatalFault, fatal: bool) -> Call {
+pub(super) fn fault_call(fault: &impl ToString, fatal: bool) -> Call {
     Call::Fault {
         fatal,
         message: "the controller".to_owned(),
