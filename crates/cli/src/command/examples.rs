@@ -10,7 +10,6 @@ use files::new_folder::NewFolder;
 use files::scenarios;
 use scenario::nearest;
 use serde::Serialize;
-use serde_json::json;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::run::{RunArgs, run_sources};
@@ -166,6 +165,11 @@ struct Example {
     title: String,
 }
 
+#[derive(Serialize)]
+struct Document {
+    examples: Vec<Example>,
+}
+
 fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let mut files = select(&args.names)?;
     files.retain(|(name, _)| is_scenario(name) || is_path_file(name));
@@ -174,15 +178,12 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
             name,
             title: title(content),
         });
-        files::json::print(console, &json!({ "examples": rows.collect::<Vec<_>>() }))?;
+        let examples = rows.collect();
+        files::json::print(console, &Document { examples })?;
         return Ok(Exit::SUCCESS);
     }
     for group in files.chunk_by(|file, other| folder(file.0) == folder(other.0)) {
-        let width = group
-            .iter()
-            .map(|(name, _)| name.len())
-            .max()
-            .unwrap_or_default();
+        let width = group.iter().map(|(name, _)| name.len()).fold(0, usize::max);
         for (name, content) in group {
             writeln!(console.out, "{name:width$}  {}", title(content))?;
         }

@@ -2,7 +2,6 @@
 
 use clap::Args;
 use serde::Serialize;
-use serde_json::json;
 use storage_tool::{FeatureDependencies, feature_dependencies};
 use terminal::{CommandError, Console, Exit};
 
@@ -32,8 +31,8 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
     });
     match args.output.format() {
         OutputFormat::Json => {
-            let features: Vec<_> = results.iter().map(document).collect();
-            files::json::print(console, &json!({ "features": features }))?;
+            let features = results.iter().map(entry).collect();
+            files::json::print(console, &Document { features })?;
         }
         OutputFormat::Text => results
             .iter()
@@ -49,18 +48,14 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
     }
 }
 
-fn print(dependencies: &FeatureDependencies, console: &mut Console) -> Result<(), CommandError> {
-    let name = describe_level(
-        &dependencies.name,
-        dependencies.level,
-        dependencies.metadata_version,
-    );
-    if dependencies.dependencies.is_empty() {
+fn print(feature: &FeatureDependencies, console: &mut Console) -> Result<(), CommandError> {
+    let name = describe_level(&feature.name, feature.level, feature.metadata_version);
+    if feature.dependencies.is_empty() {
         writeln!(console.out, "{name} has no dependencies.")?;
         return Ok(());
     }
     writeln!(console.out, "{name} requires:")?;
-    for (needed, level, metadata_version) in &dependencies.dependencies {
+    for (needed, level, metadata_version) in &feature.dependencies {
         let requirement = describe_level(needed, *level, *metadata_version);
         writeln!(console.out, "    {requirement}")?;
     }
@@ -87,7 +82,12 @@ struct Entry<'a> {
     requires: Vec<Requirement>,
 }
 
-fn document(dependencies: &FeatureDependencies) -> impl Serialize {
+#[derive(Serialize)]
+struct Document<'a> {
+    features: Vec<Entry<'a>>,
+}
+
+fn entry(dependencies: &FeatureDependencies) -> Entry<'_> {
     let requirement = |&(feature, level, _)| Requirement { feature, level };
     Entry {
         feature: &dependencies.name,

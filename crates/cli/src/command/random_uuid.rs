@@ -3,7 +3,7 @@
 use clap::Args;
 use files::system_draws::random_uuid;
 use releases::Release;
-use serde_json::json;
+use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
 
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -20,12 +20,17 @@ pub struct RandomUuidArgs {
     pub output: OutputArgs,
 }
 
+#[derive(Serialize)]
+struct Document {
+    uuid: String,
+}
+
 /// Runs the command.
 pub fn run(args: &RandomUuidArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let id = random_uuid().to_string();
+    let uuid = random_uuid().to_string();
     match args.output.format() {
-        OutputFormat::Json => files::json::print(console, &json!({ "uuid": id }))?,
-        OutputFormat::Text => writeln!(console.out, "{id}")?,
+        OutputFormat::Json => files::json::print(console, &Document { uuid })?,
+        OutputFormat::Text => writeln!(console.out, "{uuid}")?,
     }
     Ok(Exit::SUCCESS)
 }

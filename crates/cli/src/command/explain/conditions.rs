@@ -2,9 +2,10 @@
 
 use scenario::condition_table::{CONDITIONS, OLDER_NAMES, standard_name};
 use serde::Serialize;
-use serde_json::{Value, json};
 use terminal::Console;
 use terminal::console::Tone;
+
+use super::document::List;
 
 const OPERATORS_HELP: &str = "\
 `no` negates a condition, and `and` combines two. A COUNT is `7`, `at-least 7` or `at-most 7`.
@@ -43,22 +44,19 @@ impl Explanation {
         for (syntax, meaning) in &self.0 {
             let alias_note = older_name(syntax).map(|old| format!(" (older name: {old})"));
             let syntax = console.paint(Tone::Strong, syntax);
-            writeln!(
-                console.out,
-                "{syntax}{}\n  {meaning}",
-                alias_note.unwrap_or_default()
-            )?;
+            let alias_note = alias_note.unwrap_or_default();
+            writeln!(console.out, "{syntax}{alias_note}\n  {meaning}")?;
         }
         writeln!(console.out, "\n{OPERATORS_HELP}")
     }
 
-    pub(super) fn document(&self) -> Value {
+    pub(super) fn document(&self) -> impl Serialize {
         let rows = self.0.iter().map(|(syntax, meaning)| Entry {
             condition: names(syntax).next(),
             syntax,
             older_name: older_name(syntax),
             summary: meaning,
         });
-        json!({ "conditions": rows.collect::<Vec<_>>() })
+        List::Conditions(rows.collect())
     }
 }

@@ -3,9 +3,17 @@
 use invariants::Invariants;
 use releases::{Behaviour, KNOWN_BUGS, KnownBug, Release, RuleRow, Rules};
 use serde::Serialize;
-use serde_json::json;
 
 use super::errors;
+
+/// A document that has only a list. The variant determines the JSON key.
+#[derive(Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum List<T> {
+    Conditions(Vec<T>),
+    Invariants(Vec<T>),
+    Rules(Vec<T>),
+}
 
 #[derive(Serialize)]
 struct Index {
@@ -93,14 +101,12 @@ struct InvariantDocument<'a> {
 }
 
 pub(super) fn invariants(catalogue: &[(&str, &str, &str)]) -> impl Serialize {
-    let rows = catalogue
-        .iter()
-        .map(|(id, description, source)| InvariantDocument {
-            invariant: id,
-            sentence: description,
-            source,
-        });
-    json!({ "invariants": rows.collect::<Vec<_>>() })
+    let row = |&(invariant, sentence, source)| InvariantDocument {
+        invariant,
+        sentence,
+        source,
+    };
+    List::Invariants(catalogue.iter().map(row).collect())
 }
 
 #[derive(Serialize)]
@@ -132,7 +138,7 @@ pub(super) fn rules(rows: &[RuleRow]) -> impl Serialize {
             source: row.source,
         }
     });
-    json!({ "rules": rules.collect::<Vec<_>>() })
+    List::Rules(rules.collect())
 }
 
 /// The names of the releases in which a rule has this behaviour.
