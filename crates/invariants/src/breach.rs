@@ -1,6 +1,5 @@
 //! Typed descriptions of violations. `{}` prints the frozen wording, which transcripts and run hashes contain. `{:#}` prints the
-//! standard wording, for all other output. A liveness violation prints its `unmet` in both cases, and only
-//! [`Violation::what`](crate::Violation::what) has its frozen wording.
+//! standard wording, for all other output.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -12,12 +11,9 @@ use raft_log::SourceKind;
 use records::NodeId;
 use releases::Release;
 
+use super::compat::standard_wording;
 use super::observation::AdminChange;
 use super::one_line::joined;
-
-// The frozen wording of two reasons that released fields hold as text.
-pub(crate) const NON_REPLICA_IN_ISR: &str = "its ISR has a broker that is no replica";
-pub(crate) const UNEVEN_LEADERS: &str = "the leaders do not take turns";
 
 macro_rules! breaches {
     ($($variant:ident $name:literal { $($field:ident: $kind:ty),* } => ($($text:tt)+) $(standard ($($standard:tt)+))?;)*) => {
@@ -72,7 +68,7 @@ macro_rules! breaches {
     };
 }
 
-// Variant and field names are public API. The error of a process is quoted unchanged in both wordings, as in the journal.
+// Variant and field names are public API. Some fields hold text in the frozen wording, which `standard_wording` converts.
 breaches! {
     ActiveWithoutVersion "active-without-version" { epoch: i32, end_offset: i64 } => (
         "it is active in epoch {epoch}, all that it wrote is committed up to offset {end_offset}, and the committed log \
@@ -190,12 +186,10 @@ breaches! {
         "broker {broker} is unfenced on {release}, which does not support the finalized {name} {level}");
     PartitionState "partition-state" { partition: String, offset: i64, what: &'static str } => (
         "partition {partition} at offset {offset}: {what}")
-        standard ("partition {partition} at offset {offset}: {}", match *what {
-            NON_REPLICA_IN_ISR => "its ISR has a broker that is not a replica",
-            other => other,
-        });
+        standard ("partition {partition} at offset {offset}: {}", standard_wording(what));
 
-    UnexpectedError "unexpected-error" { epoch: i32, error: String } => ("the controller renounced epoch {epoch}: {error}");
+    UnexpectedError "unexpected-error" { epoch: i32, error: String } => ("the controller renounced epoch {epoch}: {error}")
+        standard ("the controller renounced epoch {epoch}: {}", standard_wording(error));
     VotersNotStored "voters-not-stored" { known: Vec<i32>, stored: Vec<i32> } => (
         "the replica knows the voters [{}], and its files say [{}]", joined(known), joined(stored));
     EpochsIncomplete "epochs-incomplete" { offset: i64, epoch: i32 } => (
@@ -223,26 +217,23 @@ breaches! {
     OtherResponse "other-response" { request: String, found: String, expected: String } => (
         "`{request}`: the response is {found}, and the model gives {expected}");
     OtherEffect "other-effect" { request: String, difference: String } => ("after `{request}`, {difference}")
-        standard ("after `{request}`, {}", match difference.as_str() {
-            UNEVEN_LEADERS => "the leaders are not assigned round-robin",
-            other => other,
-        });
+        standard ("after `{request}`, {}", standard_wording(difference));
     BusyLoop "busy-loop" { events: u64, millis: u64 } => ("{events} events happen within {millis} ms, so the process is paused");
     FormatAccepted "format-accepted" { reason: &'static str } => ("the storage tool formats although {reason}");
     FormatRefused "format-refused" { error: String } => ("the storage tool refuses valid options: {error}");
     FormattedCredential "formatted-credential" { user: String } => ("the credential of {user} is not written");
 
     // Liveness violations. The variant names the diagnosed cause, and `unmet` describes the condition that did not hold.
-    ProcessExits "process-exits" { reason: ExitReason, unmet: String } => ("{unmet}");
-    ClockBehind "clock-behind" { unmet: String } => ("{unmet}");
-    NoActiveController "no-active-controller" { unmet: String } => ("{unmet}");
-    NoVersionCommitted "no-version-committed" { unmet: String } => ("{unmet}");
-    VoterChangePending "voter-change-pending" { unmet: String } => ("{unmet}");
-    FeatureChangePending "feature-change-pending" { unmet: String } => ("{unmet}");
-    NodeBehind "node-behind" { unmet: String } => ("{unmet}");
-    NodeStopped "node-stopped" { unmet: String } => ("{unmet}");
-    NoProgress "no-progress" { unmet: String } => ("{unmet}");
-    LeaderDeposed "leader-deposed" { unmet: String } => ("{unmet}");
+    ProcessExits "process-exits" { reason: ExitReason, unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
+    ClockBehind "clock-behind" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
+    NoActiveController "no-active-controller" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
+    NoVersionCommitted "no-version-committed" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
+    VoterChangePending "voter-change-pending" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
+    FeatureChangePending "feature-change-pending" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
+    NodeBehind "node-behind" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
+    NodeStopped "node-stopped" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
+    NoProgress "no-progress" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
+    LeaderDeposed "leader-deposed" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
 
     // The violation of a custom invariant.
     Own "own-invariant" { what: String } => ("{what}");

@@ -427,25 +427,11 @@ impl Invariants {
 
     /// Records the violation of a liveness property. Returns whether the violation is new.
     pub fn report_liveness(&mut self, now: Time, id: &str, breach: Breach) -> bool {
-        let what = breach.to_string();
-        self.report_liveness_as(now, id, breach, what)
-    }
-
-    /// Like [`Self::report_liveness`], with a separate text for [`Violation::what`], which run hashes cover.
-    #[doc(hidden)]
-    pub fn report_liveness_as(
-        &mut self,
-        now: Time,
-        id: &str,
-        breach: Breach,
-        what: String,
-    ) -> bool {
         let property = LIVENESS_PROPERTIES
             .iter()
             .find(|property| property.id == id);
         let property = property.expect("the id is that of a liveness property");
-        self.reports
-            .add_as(now, None, property.definition(), breach, Some(what))
+        self.reports.add(now, None, property.definition(), breach)
     }
 
     /// The violations so far, in order, with at most one for each invariant.

@@ -65,7 +65,9 @@ const PHRASES: &[(&str, &str)] = &[
     ("a broker that is no replica", "a broker that is not a replica"),
     ("the leaders do not take turns", "the leaders are not assigned round-robin"),
     // The exit reasons that a `Breach` quotes.
-    (" is no voter", " is not a voter"),
+    ("and is no voter", "and is not a voter"),
+    ("which is no voter", "which is not a voter"),
+    ("node is no voter", "node is not a voter"),
     ("but is no node id", "but is not a node id"),
     // The texts of `listener::BrokenContract`.
     ("a checkpoint up to ", "a snapshot up to "),
@@ -73,18 +75,9 @@ const PHRASES: &[(&str, &str)] = &[
     ("a listener that stood at ", "a listener that was at "),
     // The descriptions of unmet conditions, which the engine supplies for liveness properties.
     ("did not go on holding", "stopped holding"),
-    ("it did not end by itself", "it did not exit on its own"),
-    ("answers that have not come", "requests without a response"),
+    ("it did not end by itself", "it did not exit by itself"),
+    ("answers that have not come", "outstanding responses"),
     ("everything is answered", "every request has a response"),
-    (": it runs", ": it is running"),
-    ("nobody is ", "no node is "),
-    ("nobody leads", "there is no leader"),
-    ("all processes live, and", "all nodes are running, but"),
-    ("follows nobody", "is down or knows no leader"),
-    ("does not stand where the first one does", "differs from the first node in leader, epoch or log end"),
-    ("all stand at the same", "all logs end at the same"),
-    (" is voter", " is a voter"),
-    ("it is quiet", "the cluster is quiescent"),
 ];
 
 /// Converts a stored text of a [`Breach`](crate::Breach) to standard terms. Converting it twice has no further effect.
@@ -121,11 +114,11 @@ impl AdminOutcome {
 
 #[cfg(test)]
 mod tests {
+    use determinism::Time;
     use listener::BrokenContract;
 
     use super::{PHRASES, standard_wording};
-    use crate::Breach;
-    use crate::breach::{NON_REPLICA_IN_ISR, UNEVEN_LEADERS};
+    use crate::{Breach, Violation};
 
     #[test]
     fn stored_and_typed_breaches_read_the_same() {
@@ -150,21 +143,6 @@ mod tests {
                 "a snapshot ends at offset 8, but only the log before offset 5 is committed",
             ),
             (
-                Breach::PartitionState {
-                    partition: "a-0".to_owned(),
-                    offset: 3,
-                    what: NON_REPLICA_IN_ISR,
-                },
-                "partition a-0 at offset 3: its ISR has a broker that is not a replica",
-            ),
-            (
-                Breach::OtherEffect {
-                    request: "create".to_owned(),
-                    difference: UNEVEN_LEADERS.to_owned(),
-                },
-                "after `create`, the leaders are not assigned round-robin",
-            ),
-            (
                 Breach::HighWatermarkDecreased { from: 2, to: 1 },
                 "the high watermark went from 2 down to 1",
             ),
@@ -180,5 +158,21 @@ mod tests {
             assert_eq!(standard_wording(frozen), *standard);
             assert_eq!(standard_wording(standard), *standard);
         }
+    }
+
+    #[test]
+    fn a_violation_is_displayed_in_standard_terms_unless_its_invariant_is_custom() {
+        let display =
+            |breach| Violation::new(Time::ZERO, None, ("X-1", "", ""), breach).to_string();
+        let unmet = "it did not go on holding".to_owned();
+        let what = unmet.clone();
+        assert_eq!(
+            display(Breach::NoProgress { unmet }),
+            "X-1 violated: it stopped holding"
+        );
+        assert_eq!(
+            display(Breach::Own { what }),
+            "X-1 violated: it did not go on holding"
+        );
     }
 }

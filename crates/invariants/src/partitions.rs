@@ -133,7 +133,7 @@ impl Partitions {
 fn state_error(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<&'static str> {
     let (isr, leader) = (&partition.isr, partition.leader);
     Some(if isr.iter().any(|id| !partition.replicas.contains(id)) {
-        crate::breach::NON_REPLICA_IN_ISR
+        "its ISR has a broker that is no replica"
     } else if (1..isr.len()).any(|at| isr[..at].contains(&isr[at])) {
         "its ISR has a broker twice"
     } else if partition

@@ -47,18 +47,6 @@ impl Reports {
         definition: Definition,
         breach: Breach,
     ) -> bool {
-        self.add_as(at, node, definition, breach, None)
-    }
-
-    /// Like [`Self::add`]. If `what` is given, it is the frozen text of the violation.
-    pub(crate) fn add_as(
-        &mut self,
-        at: Time,
-        node: Option<NodeId>,
-        definition: Definition,
-        breach: Breach,
-        what: Option<String>,
-    ) -> bool {
         let id = definition.0;
         self.remarks.checked.insert(id);
         if self
@@ -67,16 +55,11 @@ impl Reports {
         {
             self.remarks.last_symptom.insert(id, at);
         }
-        let violation = || {
-            let mut violation = Violation::new(at, node, definition, breach);
-            violation.what = what.unwrap_or(violation.what);
-            violation
-        };
         let has_id = |list: &[Violation]| list.iter().any(|other| other.id == id);
         if has_id(&self.violations) {
             // With real Kafka nodes, keep one violation per signature, so that an accepted failure cannot hide a different one.
             if self.remarks.skipped.contains(&Skip::RealNode) {
-                let new_violation = violation();
+                let new_violation = Violation::new(at, node, definition, breach);
                 let mut other = self.violations.iter().chain(&self.remarks.exits);
                 if other
                     .all(|other| other.id != id || signature(other) != signature(&new_violation))
@@ -89,9 +72,12 @@ impl Reports {
         let is_unhashed = node.is_some_and(|node| self.unhashed_nodes.contains(&node))
             && Skip::DiskFault.invariants().contains(&id);
         if !is_unhashed {
-            self.violations.push(violation());
+            self.violations
+                .push(Violation::new(at, node, definition, breach));
         } else if !has_id(&self.remarks.exits) {
-            self.remarks.exits.push(violation());
+            self.remarks
+                .exits
+                .push(Violation::new(at, node, definition, breach));
         }
         !is_unhashed
     }

@@ -15,17 +15,12 @@ const DIFFERENCE_KEYWORDS: &str = "feature features fencing broker controller co
 pub fn signature(violation: &Violation) -> String {
     let breach = &violation.breach;
     let mut parts = vec![violation.id.to_owned(), breach.symptom().name().to_owned()];
-    parts.extend(
-        details(breach, &violation.what)
-            .iter()
-            .map(|detail| hyphenate(detail)),
-    );
+    parts.extend(details(breach).iter().map(|detail| hyphenate(detail)));
     parts.retain(|part| !part.is_empty());
     parts.join("/")
 }
 
-/// Signatures are stored, so a text that is parsed must be in the frozen wording, as `what` is.
-fn details(breach: &Breach, what: &str) -> Vec<String> {
+fn details(breach: &Breach) -> Vec<String> {
     // A request that succeeds by mistake is identified by the check that it should have failed.
     let response = |request: String, found: String, expected: String| {
         let expected = (found == Errors::NONE.to_string()).then_some(expected);
@@ -74,9 +69,9 @@ fn details(breach: &Breach, what: &str) -> Vec<String> {
         | Breach::NotDurable { what: detail }
         | Breach::PartitionState { what: detail, .. }
         | Breach::FormatAccepted { reason: detail } => vec![(*detail).to_owned()],
-        Breach::FeatureChangePending { .. } => {
+        Breach::FeatureChangePending { unmet } => {
             // The text ends with a feature name and a level. The level is kept only for kraft.version, as other levels vary by run.
-            let (name, level) = what
+            let (name, level) = unmet
                 .rsplit(": ")
                 .next()
                 .and_then(|found| found.split_once(' '))
@@ -149,12 +144,11 @@ mod tests {
     #[test]
     fn a_response_is_identified_by_its_request_and_code_but_not_by_its_arguments() {
         let details_of = |request: &str, found, expected| {
-            let breach = Breach::WrongResponse {
+            details(&Breach::WrongResponse {
                 request: request.to_owned(),
                 found,
                 expected: vec![expected],
-            };
-            details(&breach, "")
+            })
         };
         let none = Errors::NONE;
         let invalid = Errors::INVALID_REQUEST;

@@ -360,14 +360,7 @@ impl Observer {
         observer.observe_process(state);
     }
 
-    pub(crate) fn report_liveness_violation(
-        &mut self,
-        now: Time,
-        id: &str,
-        breach: Breach,
-        what: String,
-    ) {
-        self.results
-            .report_liveness_violation(now, id, breach, what);
+    pub(crate) fn report_liveness_violation(&mut self, now: Time, id: &str, breach: Breach) {
+        self.results.report_liveness_violation(now, id, breach);
     }
 }

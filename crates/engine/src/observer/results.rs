@@ -123,19 +123,13 @@ impl Results {
     }
 
     fn record_violation(&mut self, now: Time, violation: &Violation) {
-        let event = JournalEvent::Violation(format!("of {}: {}", violation.id, violation.what));
+        let event = JournalEvent::Violation(format!("of {}: {}", violation.id, violation.breach));
         let data = EventData::Violation(violation.id, violation.breach.symptom());
         self.record_data(now, violation.node, event, data);
     }
 
-    pub(super) fn report_liveness_violation(
-        &mut self,
-        now: Time,
-        id: &str,
-        breach: Breach,
-        what: String,
-    ) {
-        let is_new = self.invariants.report_liveness_as(now, id, breach, what);
+    pub(super) fn report_liveness_violation(&mut self, now: Time, id: &str, breach: Breach) {
+        let is_new = self.invariants.report_liveness(now, id, breach);
         self.record_violations(now, usize::from(is_new));
     }
 }

@@ -48,13 +48,12 @@ impl Run {
             return Ok(());
         }
         let text = self.condition_text(condition, invariant);
-        let within = duration::print(within);
-        let [message, unmet] =
-            [self.wording_of_wait(invariant), Wording::Standard].map(|wording| {
-                let actual = self.explain_with(condition, wording);
-                format!("`{text}` did not hold within {within}: {actual}")
-            });
-        Err(self.report_violation(invariant, condition, message, unmet))
+        let actual = self.explain_with(condition, self.wording_of_wait(invariant));
+        let message = format!(
+            "`{text}` did not hold within {}: {actual}",
+            duration::print(within)
+        );
+        Err(self.report_violation(invariant, condition, message))
     }
 
     /// Advances time by `length`, while a condition must hold. If it stops holding, the run ends early, the result
@@ -75,31 +74,28 @@ impl Run {
         if !self.advance(deadline, agent, |run| !run.holds(condition))? {
             return Ok(Ok(()));
         }
-        let text = self.condition_text(condition, invariant);
-        let [message, unmet] =
-            [self.wording_of_wait(invariant), Wording::Standard].map(|wording| {
-                let actual = self.explain_with(condition, wording);
-                format!(
-                    "`{text}` {}: {actual}",
-                    Phrase::StoppedHolding.text(wording)
-                )
-            });
+        let wording = self.wording_of_wait(invariant);
+        let unmet = format!(
+            "`{}` {}: {}",
+            self.condition_text(condition, invariant),
+            Phrase::StoppedHolding.text(wording),
+            self.explain_with(condition, wording)
+        );
         let is_about_leader =
             |clause: &Clause| matches!(clause.fact, Fact::Leads(..) | Fact::LeaderUnchanged);
         match invariant {
             Some(id) if was_true && condition.clauses.iter().any(is_about_leader) => {
                 let now = self.now();
-                let breach = Breach::LeaderDeposed { unmet };
+                let breach = Breach::LeaderDeposed {
+                    unmet: unmet.clone(),
+                };
                 for circumstance in self.circumstances_of_processes() {
                     self.observer.record_circumstance(now, circumstance);
                 }
-                self.observer
-                    .report_liveness_violation(now, id, breach, message.clone());
-                Ok(Err(message))
+                self.observer.report_liveness_violation(now, id, breach);
+                Ok(Err(unmet))
             }
-            _ => Ok(Err(
-                self.report_violation(invariant, condition, message, unmet)
-            )),
+            _ => Ok(Err(self.report_violation(invariant, condition, unmet))),
         }
     }
 
@@ -111,13 +107,16 @@ impl Run {
             return Ok(());
         }
         let text = self.condition_text(condition, invariant);
-        let wording = invariant.map_or(Wording::Standard, |_| Wording::Frozen);
+        let actual = self.explain_with(
+            condition,
+            invariant.map_or(Wording::Standard, |_| Wording::Frozen),
+        );
         let hint = invariant.map_or_else(|| self.hint(condition), |_| "");
-        let [message, unmet] = [wording, Wording::Standard].map(|wording| {
-            let actual = self.explain_with(condition, wording);
-            format!("expected {text}; {actual}{hint}")
-        });
-        Err(self.report_violation(invariant, condition, message, unmet))
+        Err(self.report_violation(
+            invariant,
+            condition,
+            format!("expected {text}; {actual}{hint}"),
+        ))
     }
 
     /// The wording for a failed wait. It must stay frozen in violations, which are hashed, and in transcripts before version 3.
@@ -157,17 +156,15 @@ impl Run {
         }
     }
 
-    /// Reports a violation of the liveness property `id`, if any, and returns `message`, which the run hash covers.
-    /// `unmet` says the same in the standard wording.
+    /// Reports a violation of the liveness property `id`, if any, and returns the message unchanged.
     fn report_violation(
         &mut self,
         id: Option<&str>,
         condition: &Condition,
         message: String,
-        unmet: String,
     ) -> String {
         if let Some(id) = id {
-            let (now, breach) = (self.now(), self.classify_stall(condition, unmet));
+            let (now, breach) = (self.now(), self.classify_stall(condition, message.clone()));
             for clause in &condition.clauses {
                 if self.is_blocked_by_retired_controller(&clause.fact) {
                     self.observer
@@ -178,8 +175,7 @@ impl Run {
                         .record_circumstance(now, Circumstance::ClearedElr);
                 }
             }
-            self.observer
-                .report_liveness_violation(now, id, breach, message.clone());
+            self.observer.report_liveness_violation(now, id, breach);
         }
         message
     }

@@ -45,7 +45,7 @@ fn check_placement(
     };
     require(
         assignments.chunks(unfenced.len()).all(is_striped),
-        InvalidChoice(crate::breach::UNEVEN_LEADERS),
+        InvalidChoice("the leaders do not take turns"),
     )
 }
 
