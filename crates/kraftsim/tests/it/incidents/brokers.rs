@@ -294,9 +294,9 @@ fn trailing_zeros_are_harmless_only_if_log_recovery_removes_them() {
 #[test]
 fn a_roll_that_omits_the_brokers_lists_them_as_not_checked() {
     let incident = Incident::new("tiered-storage-without-plugin");
-    for (steps, is_listed) in [("", true), ("--roll-brokers 4.3.1", false)] {
+    for (steps, is_listed) in [("", true), (" --roll-brokers 4.3.1", false)] {
         let document = incident.json(&format!(
-            "rehearse --on 4.3.1 --seeds 1 --roll 4.3.1 {steps}"
+            "rehearse --on 4.3.1 --seeds 1 --roll 4.3.1{steps}"
         ));
         let kinds = strings_at(&document["verdict"]["not_checked"], "kind");
         assert_eq!(kinds.contains(&"broker-roll"), is_listed, "{steps}");

@@ -42,9 +42,10 @@ fn start_order(procedure: &Value) -> String {
     labels.collect::<Vec<_>>().join(" ")
 }
 
-/// Executes the first procedure, which needs none of Kafka's tools, and returns the diagnosis after its edits.
+/// Executes the first procedure except for its elections, which need a running cluster. Returns the diagnosis after its edits.
 fn after_first_procedure(incident: &Incident, options: &str) -> Value {
-    incident.shell(&incident.text(&format!("diagnose {options} --procedure 1")));
+    let script = incident.text(&format!("diagnose {options} --procedure 1"));
+    incident.shell(&script.replace("kafka-leader-election.sh", "true"));
     incident.json(&format!("diagnose {options}"))
 }
 
@@ -75,7 +76,7 @@ fn a_restored_last_replica_loses_only_messages_without_another_copy() {
             start_order(procedure).as_str(),
             lost_partitions(&procedure["then"])
         ),
-        ("2 3 E 1", vec!["logs-0"])
+        ("2 3 E 1 E", vec!["logs-0"])
     );
     let backups = list(&procedure["commands"])
         .iter()
@@ -113,6 +114,7 @@ fn a_clone_gets_a_directory_id_of_its_own() {
     let document = assert_diagnosis(&incident, "--on 3.9.2", "duplicate-directory-id");
     assert_eq!(lost_partitions(&document["verdict"]), ["logs-2"]);
     assert_eq!(document["verdict"]["missing"], json!([]));
+    assert_eq!(start_order(&document["ways_out"][0]), "1 2 3 E");
     assert_eq!(
         causes(&after_first_procedure(&incident, "--on 3.9.2")),
         ["replicas-gone"]
