@@ -31,7 +31,7 @@ const MAX_CLOCK_DRIFT: Time = Time::from_millis(500);
 pub fn check(scenario: &Scenario) -> Result<(), Problem> {
     let mut checker = Checker::default();
     checker.check_part(scenario)?;
-    if checker.members.is_empty() {
+    if checker.node_ids.is_empty() {
         return Err(Problem::new(0..0, "this scenario has no controllers")
             .with_suggestion("begin with a line such as `controllers 1 2 3`"));
     }
@@ -54,7 +54,7 @@ fn check_command_count(scenario: &Scenario) -> CheckResult {
     Ok(())
 }
 
-fn check_prefix(statement: &Statement) -> CheckResult {
+fn check_outcome_prefix(statement: &Statement) -> CheckResult {
     let (command, prefix) = (&statement.command.value, &statement.demand);
     let message = match prefix.value {
         ExpectedOutcome::Any if !command.allows_try() => {
@@ -85,12 +85,12 @@ fn command_count(statement: &Statement) -> u64 {
 /// Validates a scenario incrementally.
 #[derive(Clone, Default)]
 pub struct Checker {
-    members: Vec<NodeId>,
+    node_ids: Vec<NodeId>,
     has_controllers: bool,
     is_header_complete: bool,
     needs_quantifiers: bool,
-    copies: Vec<String>,
-    backups: Vec<String>,
+    saved_file_names: Vec<String>,
+    backup_names: Vec<String>,
     seen_declarations: Vec<Discriminant<Declaration>>,
 }
 
@@ -106,7 +106,7 @@ impl Checker {
         self.needs_quantifiers |= scenario.has_default(VersionDefault::Quantifiers);
         for statement in scenario.all_statements() {
             self.check_command(&statement.command.value, &statement.command.span)?;
-            check_prefix(statement)?;
+            check_outcome_prefix(statement)?;
         }
         check_command_count(scenario)
     }
@@ -186,7 +186,7 @@ impl Checker {
 
     /// Marks the end of the cluster declarations. Fails if no nodes were declared.
     fn end_header(&mut self, span: &Span) -> CheckResult {
-        if self.members.is_empty() {
+        if self.node_ids.is_empty() {
             let hint = "begin with a line such as `controllers 1 2 3`";
             return reject(span, "no controllers are named before this line", hint);
         }
@@ -202,9 +202,9 @@ impl Checker {
                     return Err(Problem::new(span.clone(), message));
                 }
                 self.has_controllers = true;
-                self.add_members(nodes)?;
+                self.declare_nodes(nodes)?;
             }
-            Declaration::Observers(nodes) => self.add_members(nodes)?,
+            Declaration::Observers(nodes) => self.declare_nodes(nodes)?,
             Declaration::Brokers(nodes) => self.add_brokers(nodes, span)?,
             Declaration::With(bug) | Declaration::Without(bug) => {
                 Rules::known_bug(&bug.value)
@@ -258,19 +258,19 @@ impl Checker {
             let hint = "move it below a line such as `controllers 1 2 3`";
             return reject(span, "no controllers are named before this line", hint);
         }
-        let controllers = std::mem::take(&mut self.members);
-        self.add_members(nodes)?;
-        self.members = controllers;
-        let new: Vec<_> = nodes
+        let controllers = std::mem::take(&mut self.node_ids);
+        self.declare_nodes(nodes)?;
+        self.node_ids = controllers;
+        let broker_only_nodes: Vec<_> = nodes
             .iter()
-            .filter(|node| !self.members.contains(&node.value))
+            .filter(|node| !self.node_ids.contains(&node.value))
             .cloned()
             .collect();
-        self.add_members(&new)
+        self.declare_nodes(&broker_only_nodes)
     }
 
-    fn add_members(&mut self, nodes: &[Spanned<NodeId>]) -> CheckResult {
-        let count = self.members.len() + nodes.len();
+    fn declare_nodes(&mut self, nodes: &[Spanned<NodeId>]) -> CheckResult {
+        let count = self.node_ids.len() + nodes.len();
         if count > MAX_NODES
             && let Some(node) = nodes.first()
         {
@@ -278,28 +278,28 @@ impl Checker {
             return Err(Problem::new(node.span.clone(), message));
         }
         for node in nodes {
-            if self.members.contains(&node.value) {
+            if self.node_ids.contains(&node.value) {
                 let message = format!("node {node} is named twice");
                 return Err(Problem::new(node.span.clone(), message));
             }
-            self.members.push(node.value);
+            self.node_ids.push(node.value);
         }
         Ok(())
     }
 
     fn check_node_id(&self, node: &Spanned<NodeId>) -> CheckResult {
-        if self.members.contains(&node.value) {
+        if self.node_ids.contains(&node.value) {
             return Ok(());
         }
-        let members: Vec<String> = self.members.iter().map(ToString::to_string).collect();
+        let node_ids: Vec<String> = self.node_ids.iter().map(ToString::to_string).collect();
         Err(Problem::new(
             node.span.clone(),
             format!("there is no node {node} in this scenario"),
         )
-        .with_suggestion(if members.is_empty() {
+        .with_suggestion(if node_ids.is_empty() {
             "declare the nodes first, as in `controllers 1 2 3`".to_owned()
         } else {
-            format!("it has {}", members.join(" "))
+            format!("it has {}", node_ids.join(" "))
         }))
     }
 
@@ -323,19 +323,19 @@ impl Checker {
             DiskAction::Format(format) => self.check_nodes(&format.nodes),
             DiskAction::Load { node, .. } => self.check_node_id(node),
             DiskAction::Copy { file, name } => {
-                self.copies.push(name.value.clone());
+                self.saved_file_names.push(name.value.clone());
                 self.check_file(file)
             }
             DiskAction::Put { name, file } => {
-                check_saved(name, &self.copies, "copy 1:FILE")?;
+                check_saved(name, &self.saved_file_names, "copy 1:FILE")?;
                 self.check_file(file)
             }
             DiskAction::BackUp { node, name } => {
-                self.backups.push(name.value.clone());
+                self.backup_names.push(name.value.clone());
                 self.check_node_id(node)
             }
             DiskAction::Restore { name, node } => {
-                check_saved(name, &self.backups, "back-up 1")?;
+                check_saved(name, &self.backup_names, "back-up 1")?;
                 self.check_node_id(node)
             }
             DiskAction::Remove(file)
@@ -428,7 +428,7 @@ impl Checker {
                 // An unknown name is only a warning: a scenario can test the response to it.
                 feature_level(&feature.value, level).map(|_| ())
             }
-            // Other requests may name a controller or a broker that has no node.
+            // Other requests may refer to a controller or broker that is not simulated.
             _ => Ok(()),
         }
     }
@@ -447,7 +447,7 @@ impl Checker {
     }
 }
 
-/// Checks the name of a file or disk that an earlier command saved.
+/// Checks that an earlier `save_command` has saved a file or disk under `name`.
 fn check_saved(name: &Spanned<String>, saved_names: &[String], save_command: &str) -> CheckResult {
     if saved_names.contains(&name.value) {
         return Ok(());

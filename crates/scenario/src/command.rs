@@ -73,7 +73,7 @@ impl Command {
         ) && self.can_be_refused()
     }
 
-    /// Whether Kafka can reject the command, which is true of formats, process starts and requests.
+    /// Whether Kafka can reject the command: true for `format`, for commands that start a process, and for requests.
     pub(crate) fn can_be_refused(&self) -> bool {
         use ClientAction::{MeetBug, StartBroker, StopBroker};
         match self.deferred().unwrap_or(self) {

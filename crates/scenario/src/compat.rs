@@ -14,6 +14,7 @@ use crate::condition::Count;
 pub use crate::condition::{OnNode as On, Polarity as Sense};
 pub use crate::document::ExpectedOutcome as Demand;
 pub use crate::moment::{FORMAT_HINT as FORM, format as shown};
+pub use crate::rule_file::parse_rule_set as rule_set;
 pub use crate::verbs::assertion::{Assertion as Judging, ElseInvariant as Else};
 pub use crate::verbs::inspection::Inspection as Looking;
 pub use crate::verbs::{assertion as judging, inspection as looking};

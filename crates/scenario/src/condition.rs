@@ -20,7 +20,7 @@ pub struct Condition {
 /// A fact that must hold, or must not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clause {
-    /// Whether the fact is negated with `no`.
+    /// The polarity: whether the fact is negated with `no`.
     pub sense: Polarity,
     pub fact: Fact,
 }
@@ -64,7 +64,7 @@ pub enum Count {
 }
 
 impl Count {
-    /// Whether `actual` satisfies the requirement.
+    /// Whether `actual` satisfies the constraint.
     pub const fn matches(self, actual: i64) -> bool {
         match self {
             Count::Exactly(bound) => actual == bound,
@@ -104,9 +104,9 @@ impl PartitionState {
 pub enum Fact {
     /// This controller, or any controller, is active and has completed its activation.
     Active(Option<Spanned<NodeSelector>>),
-    /// This controller, or any controller, has learned that it leads, but has not completed its activation.
+    /// This controller, or any controller, has been notified that it is the leader, but has not completed its activation.
     Claimed(Option<Spanned<NodeSelector>>),
-    /// This replica, or any replica, leads.
+    /// This replica, or any replica, is the Raft leader.
     Leader(Option<Spanned<NodeSelector>>),
     /// This node leads this epoch, and no node leads a higher one.
     Leads(Spanned<NodeId>, i32),
@@ -132,9 +132,9 @@ pub enum Fact {
     Registered(Nodes),
     /// The nodes know the leader, have applied the log up to their high watermarks, and are registered at their addresses.
     CaughtUp(Nodes),
-    /// These brokers run, and the active controller has committed that their processes are unfenced.
+    /// These brokers are running, and their current incarnations are unfenced in the active controller's committed metadata.
     Unfenced(Nodes),
-    /// The active controller has committed that these brokers are fenced.
+    /// These brokers are fenced in the active controller's committed metadata.
     Fenced(Nodes),
     /// Number of partitions in a state, in the committed metadata of the active controller.
     Partitions(PartitionState, Count),
@@ -164,7 +164,7 @@ pub enum Fact {
     SameLog(Nodes),
     /// The committed images are equal.
     SameImage(Nodes),
-    /// The response to the last request has the error code of this name.
+    /// The response to the last request has this error code, such as `NONE`.
     Response(String),
     /// The log ends inside a metadata transaction.
     OpenTransaction(OnNode),

@@ -153,7 +153,7 @@ pub const CONDITIONS: &[(&str, &str)] = &[
     ),
 ];
 
-/// The older names that remain valid, each with its standard name.
+/// The legacy keywords that remain valid, as `(legacy keyword, standard keyword)`.
 pub const OLDER_NAMES: &[(&str, &str)] = &[
     ("working", "ready"),
     ("moved-on", "advanced"),
@@ -162,7 +162,7 @@ pub const OLDER_NAMES: &[(&str, &str)] = &[
     ("answered", "requests-completed"),
 ];
 
-/// The standard name for an older one; `None` for any other word.
+/// The standard keyword for a legacy keyword; `None` for any other word.
 pub fn standard_name(word: &str) -> Option<&'static str> {
     let mut names = OLDER_NAMES.iter();
     names.find_map(|(old, standard)| (*old == word).then_some(*standard))

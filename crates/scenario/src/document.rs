@@ -44,9 +44,9 @@ impl Scenario {
             .split('\n')
             .map(|line| ScenarioLine::Comment(format!(" {line}")));
         let version = Command::Declaration(Declaration::Version(1));
-        let lines = [&version].into_iter().chain(script).cloned().map(line_for);
+        let commands = [&version].into_iter().chain(script).cloned();
         Scenario {
-            lines: comment.chain(lines).collect(),
+            lines: comment.chain(commands.map(statement_line)).collect(),
         }
     }
 
@@ -80,7 +80,7 @@ impl Scenario {
                 if matches!(statement.command.value, Command::Declaration(Declaration::Seed(_) | Declaration::RandomDelays)))
         };
         let header = [Declaration::Seed(seed), Declaration::RandomDelays];
-        let header = header.map(Command::Declaration).map(line_for);
+        let header = header.map(Command::Declaration).map(statement_line);
         let rest = self.lines.iter().filter(|line| !is_replaced(line)).cloned();
         Scenario {
             lines: header.into_iter().chain(rest).collect(),
@@ -90,13 +90,13 @@ impl Scenario {
     /// A copy of the scenario in which each of these real Kafka builds replaces the modelled release of the same name.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_jars(&self, jars: &[Release]) -> Self {
-        let default = jars.first().map(|_| &Release::V4_4_0);
-        let header = jars
+    pub fn with_jars(&self, jar_releases: &[Release]) -> Self {
+        let default_release = jar_releases.first().map(|_| &Release::V4_4_0);
+        let header = jar_releases
             .iter()
-            .chain(default)
+            .chain(default_release)
             .map(|release| Command::Declaration(Declaration::Release(*release)));
-        let header = header.map(line_for);
+        let header = header.map(statement_line);
         Scenario {
             lines: header.chain(self.lines.iter().cloned()).collect(),
         }
@@ -107,7 +107,7 @@ impl Scenario {
     pub fn has_jars(&self) -> bool {
         self.all_statements()
             .iter()
-            .any(|statement| starts_jars(&statement.command.value))
+            .any(|statement| uses_jars(&statement.command.value))
     }
 
     /// Returns a copy with `try` before every command that allows it, so that commands may be rejected or have no effect.
@@ -118,7 +118,7 @@ impl Scenario {
         scenario
     }
 
-    /// Like [`Self::with_outcomes_unchecked`], but admin requests keep their required result.
+    /// Like [`Self::with_outcomes_unchecked`], but admin requests keep their expected outcome.
     #[must_use]
     pub fn with_only_requests_checked(&self) -> Self {
         let mut scenario = self.clone();
@@ -158,7 +158,7 @@ impl Scenario {
         digest.value()
     }
 
-    /// The text with a new path in each `load` command. The rest of the text does not change.
+    /// Returns `text`, the scenario's source, with `map_path` applied to the path of each `load` command.
     pub fn with_paths(&self, text: &str, map_path: impl Fn(&str) -> String) -> String {
         let mut out = String::with_capacity(text.len());
         let mut copied_up_to = 0;
@@ -176,7 +176,7 @@ impl Scenario {
         out + &text[copied_up_to..]
     }
 
-    /// The text with the printed output in place of the expected output.
+    /// Returns `text`, the scenario's source, with the actual output in place of the expected output.
     ///
     /// `printed` is in the order of [`Scenario::statements`]. The rest of the text does not change.
     pub fn bless(&self, text: &str, printed: &[Vec<String>]) -> String {
@@ -199,7 +199,6 @@ impl Scenario {
     }
 }
 
-/// The statements in a list of lines.
 pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
     lines.iter().filter_map(|line| match line {
         ScenarioLine::Statement(statement) => Some(statement),
@@ -207,17 +206,17 @@ pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
     })
 }
 
-fn line_for(command: Command) -> ScenarioLine {
+fn statement_line(command: Command) -> ScenarioLine {
     ScenarioLine::Statement(Statement::new(command))
 }
 
-fn starts_jars(command: &Command) -> bool {
+fn uses_jars(command: &Command) -> bool {
     match command {
         Command::Declaration(Declaration::Release(release))
         | Command::Action(Action::Process(ProcessAction::Start(_, Some(release)))) => {
             release.runs_on_jars()
         }
-        _ => command.deferred().is_some_and(starts_jars),
+        _ => command.deferred().is_some_and(uses_jars),
     }
 }
 

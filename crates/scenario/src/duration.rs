@@ -4,7 +4,7 @@ use determinism::Time;
 
 use super::Problem;
 
-/// Reads a duration. The caller must set the position in the error.
+/// Parses a duration. An error has an empty span, which the caller must set.
 pub fn parse(word: &str) -> Result<Time, Problem> {
     let error = |message: String| Problem::new(0..0, message);
     let unit_start = word

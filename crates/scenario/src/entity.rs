@@ -1,4 +1,4 @@
-//! Parses an [`Entity`], with the same syntax as the request that creates it.
+//! Parses the [`Entity`] of a condition: a topic, partition, config, ACL or SCRAM user, written as in the request that creates it.
 
 use records::NodeId;
 use winnow::combinator::{alt, opt};

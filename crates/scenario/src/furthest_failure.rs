@@ -39,7 +39,7 @@ pub(crate) const CONDITION: Expected = Expected::Kind("a condition");
 /// The furthest position that any parser reached, and the words expected at that position.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FurthestFailure {
-    /// Number of consumed words.
+    /// Number of tokens consumed before the failure.
     position: usize,
     expected: BTreeSet<Expected>,
     /// A specific error from a parser, which takes precedence over the list of expected words.
@@ -66,7 +66,7 @@ impl FurthestFailure {
         })
     }
 
-    /// Builds an error that names the unexpected word and the words that were expected instead.
+    /// Builds an error that quotes the unexpected token and lists the tokens that were expected instead.
     pub(crate) fn into_problem(self, tokens: &[Token], line_end: usize) -> Problem {
         if let Some(fatal_error) = self.fatal_error {
             return fatal_error;

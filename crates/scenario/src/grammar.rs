@@ -58,7 +58,7 @@ pub(crate) fn abort<T>(input: &mut Input<'_>, problem: Problem) -> ParseResult<T
     Err(ErrMode::Cut(EmptyError))
 }
 
-/// Runs `parser` for a command inside another command.
+/// Runs `parser` for a nested command, and enforces [`MAX_DEPTH`].
 pub(crate) fn nested<'t, T>(
     mut parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
 ) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
@@ -284,7 +284,7 @@ pub(crate) fn is_digits(word: &str) -> bool {
     word.bytes().all(|b| b.is_ascii_digit())
 }
 
-/// Records that a rejected word was too large, if it is a nonzero number.
+/// Called after a number failed to parse. If the token is all digits and nonzero, it overflowed, so `max` is recorded for the error.
 fn expect_at_most(input: &mut Input<'_>, max: u64) {
     if let Some((word, _)) = peek_word(input)
         && is_digits(word)

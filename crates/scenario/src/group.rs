@@ -58,7 +58,7 @@ pub fn with_nodes(fact: &Fact, nodes: Nodes) -> Fact {
     fact
 }
 
-/// The fact with a quantifier before its nodes; unchanged if it cannot have one.
+/// Returns `fact` with `quantifier` applied to its nodes, or unchanged if it is not a per-node fact.
 pub fn with_quantifier(quantifier: Quantifier, fact: &Fact) -> Fact {
     match nodes_of(fact) {
         Some(nodes) => Fact::Quantified(quantifier, Box::new(with_nodes(fact, nodes))),
@@ -66,7 +66,7 @@ pub fn with_quantifier(quantifier: Quantifier, fact: &Fact) -> Fact {
     }
 }
 
-/// Whether a clause could mean either `any of` or `all of` its nodes. `follows_never` is true if it follows `never`.
+/// Whether a clause could mean either `any of` or `all of` its nodes. `follows_never` is true in a `never` command.
 pub(crate) fn is_ambiguous(clause: &Clause, follows_never: bool) -> bool {
     use NodeSelector::{All, Brokers, Controllers, Followers, Running};
     let is_negated = follows_never || clause.sense == Polarity::HoldsNot;

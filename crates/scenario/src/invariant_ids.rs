@@ -1,4 +1,4 @@
-//! The invariant and bug ids that a scenario can name. The lists duplicate the `invariants` crate to avoid a dependency on it.
+//! The invariant and bug ids that a scenario can use. The lists duplicate the `invariants` crate to avoid a dependency on it.
 
 pub(crate) const INVARIANTS: &[&str] = &[
     "BOOT-1", "BOOT-2", "BOOT-3", "BRK-1", "BRK-2", "BRK-3", "CB-1", "CB-2", "CB-3", "DUR-1",
@@ -8,7 +8,7 @@ pub(crate) const INVARIANTS: &[&str] = &[
     "TOOL-2", "TXN-1",
 ];
 
-/// The liveness properties, which the `else ID` clause of an assertion can name.
+/// The liveness properties, which the `else ID` clause of an assertion accepts.
 pub(crate) const LIVENESS: &[&str] = &["LDR-3", "LIVE-1", "LIVE-2", "LIVE-3", "LIVE-4"];
 
 /// The bug ids that `expect violation` accepts in place of the invariants that detect them.

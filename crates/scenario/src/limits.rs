@@ -10,9 +10,9 @@ pub const MAX_LINE_BYTES: usize = 64 << 10;
 pub const MAX_DEPTH: usize = 16;
 /// Maximum number of executed commands. The commands in a `repeat` count once for each repetition.
 pub const MAX_COMMANDS: u64 = 100_000;
-/// Maximum number of `at`, `when` and `never` lines that wait at the same time.
+/// Maximum number of `at`, `when` and `never` commands that are pending at the same time.
 pub const MAX_WAITING: usize = 10_000;
-/// Maximum simulated time: 14 days, twice the time for which Kafka keeps the metadata log.
+/// Maximum simulated time: 14 days, twice the default retention time of Kafka's metadata log.
 pub const MAX_TIME: Time = Time::from_secs(14 * 24 * 3600);
 /// Maximum number of events in one scenario. Three idle controllers produce about 50 million in 14 days.
 pub const MAX_EVENTS: u64 = 60_000_000;

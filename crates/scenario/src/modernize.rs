@@ -26,7 +26,7 @@ fn modernize_line(line: &str) -> Result<String, Problem> {
     let (mut updated, mut command) = (line.to_owned(), parse_command(line)?);
     for token in tokenize(line, 0)?.tokens.iter().rev() {
         let (before, after) = updated.split_at(token.span.end);
-        let ambiguous_count = ambiguous_clauses(&command);
+        let ambiguous_count = ambiguous_clause_count(&command);
         let insertions = [" all of", " on all of running"]
             .into_iter()
             .filter(|_| ambiguous_count > 0);
@@ -34,7 +34,7 @@ fn modernize_line(line: &str) -> Result<String, Problem> {
             .map(|words| [before, words, after].concat())
             .find_map(|edited| {
                 let parsed = parse_command(&edited).ok()?;
-                (ambiguous_clauses(&parsed) < ambiguous_count).then_some((edited, parsed))
+                (ambiguous_clause_count(&parsed) < ambiguous_count).then_some((edited, parsed))
             });
         if let Some(edit) = quantifier_edit {
             (updated, command) = edit;
@@ -54,7 +54,7 @@ fn modernize_line(line: &str) -> Result<String, Problem> {
     Ok(updated)
 }
 
-fn ambiguous_clauses(command: &Command) -> usize {
+fn ambiguous_clause_count(command: &Command) -> usize {
     let follows_never = matches!(command, Command::Judging(Assertion::Never(_)));
     let clauses = command
         .condition()
@@ -63,7 +63,7 @@ fn ambiguous_clauses(command: &Command) -> usize {
     clauses
         .filter(|clause| is_ambiguous(clause, follows_never))
         .count()
-        + command.deferred().map_or(0, ambiguous_clauses)
+        + command.deferred().map_or(0, ambiguous_clause_count)
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ pub use crate::compat::{FORM, shown};
 pub const FORMAT_HINT: &str =
     "a time from 1970-01-01 to 9999-12-30, such as 2026-12-17 or 2026-12-17T08:00:00Z";
 
-/// Reads a time and returns it in ms since 1970.
+/// Parses a timestamp into Unix milliseconds. Returns `None` if it is malformed or out of range.
 ///
 /// ```
 /// use scenario::moment::{format, parse};

@@ -44,7 +44,7 @@ pub(super) fn features() -> impl Iterator<Item = &'static str> {
         .chain(table_features)
 }
 
-/// Checks the name of a feature.
+/// Checks that at least one release has a feature called `name`.
 pub fn feature(name: &str, span: &Span) -> Result<(), Problem> {
     if features().any(|known| known == name) {
         return Ok(());
@@ -83,7 +83,7 @@ pub(super) fn check_violation(id: &Spanned<String>) -> Result<(), Problem> {
     Err(Problem::new(id.span.clone(), message).suggest_nearest(&id.value, ids))
 }
 
-/// File names of a controller, in which 0 stands for any digit.
+/// The names of the files that a controller writes, in which 0 stands for any digit.
 const FILES: [&str; 18] = [
     "00000000000000000000.log",
     "00000000000000000000.index",
@@ -117,7 +117,7 @@ pub(super) fn check_file(path: &str, span: &Span) -> Result<(), Problem> {
         let rest = name.strip_prefix(file);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
     };
-    // The folder of a broker's replica.
+    // Also accept `TOPIC-N/partition.metadata`, which belongs to a broker's replica.
     let partition = path
         .strip_suffix("/partition.metadata")
         .and_then(|folder| folder.rsplit_once('-'));

@@ -2,8 +2,8 @@ use releases::{known_keys, split_listener_prefix};
 
 /// The most similar word in `candidates`, if it is similar enough to be what the user meant.
 ///
-/// The distance counts insertions, deletions, replacements and swapped neighbours. It can be at most a third of the
-/// longer word, and the words must have something in common.
+/// The distance counts insertions, deletions, replacements and transpositions. It must be less than the longer word's length, and at
+/// most a third of it, rounded up.
 pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let length = word.chars().count();
     candidates
@@ -12,8 +12,7 @@ pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) ->
             let candidate_length = candidate.chars().count();
             let longest = length.max(candidate_length);
             let near_enough = |distance| distance <= longest.div_ceil(3) && distance < longest;
-            // The distance is at least the difference of the lengths, so very different lengths need no comparison of
-            // letters.
+            // The distance is at least the difference of the lengths, so very different lengths are rejected without computing it.
             let edits = near_enough(length.abs_diff(candidate_length))
                 .then(|| distance(word, candidate))?;
             near_enough(edits).then_some((edits, candidate))
@@ -38,7 +37,7 @@ mod tests {
     use super::{distance, nearest};
 
     #[test]
-    fn distances() {
+    fn distance_counts_edits_and_ignores_case() {
         for (a, b, expected) in [
             ("", "", 0),
             ("start", "strat", 1),

@@ -32,7 +32,7 @@ impl fmt::Display for Nodes {
     }
 }
 
-/// Parses the number of a node, or a role: `leader`, `followers`, `all`.
+/// Parses a node id, or a role: `leader`, `followers`, `all`.
 pub(crate) fn node(input: &mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> {
     let role = |word, selector| keyword(word).map(move |span| Spanned::new(selector, span));
     alt((

@@ -76,8 +76,8 @@ struct Body {
 }
 
 /// Parses lines up to the end of the text, or up to the `end` of the innermost `repeat`.
-fn parse_body(lines: &mut Lines<'_>, repeats: &[Span]) -> Result<Body, Problem> {
-    let repeat = repeats.last();
+fn parse_body(lines: &mut Lines<'_>, open_repeats: &[Span]) -> Result<Body, Problem> {
+    let repeat = open_repeats.last();
     let mut body = Vec::new();
     let mut end = 0;
     while let Some(line) = lines.next() {
@@ -91,7 +91,10 @@ fn parse_body(lines: &mut Lines<'_>, repeats: &[Span]) -> Result<Body, Problem> 
             ParsedLine::End => return Err(error("this `end` has no `repeat`")),
             ParsedLine::Statement(statement) => {
                 body.push(ScenarioLine::Statement(finish_statement(
-                    statement, lines, &line, repeats,
+                    statement,
+                    lines,
+                    &line,
+                    open_repeats,
                 )?));
             }
         }
@@ -102,25 +105,25 @@ fn parse_body(lines: &mut Lines<'_>, repeats: &[Span]) -> Result<Body, Problem> 
     }
 }
 
-/// Adds the following lines to a statement: the body of a `repeat`, and the output.
+/// Consumes the lines that belong to a statement: the body of a `repeat`, and the expected output.
 fn finish_statement(
     mut statement: Statement,
     lines: &mut Lines<'_>,
     line: &SourceLine<'_>,
-    repeats: &[Span],
+    open_repeats: &[Span],
 ) -> Result<Statement, Problem> {
     let mut end = line.end;
     if let Command::Timing(Timing::Repeat(_, inner)) = &mut statement.command.value {
         let span = statement.command.span.clone();
-        if repeats.len() >= MAX_DEPTH {
+        if open_repeats.len() >= MAX_DEPTH {
             return Err(nesting_error(span));
         }
-        let body = parse_body(lines, &[repeats, &[span]].concat())?;
+        let body = parse_body(lines, &[open_repeats, &[span]].concat())?;
         *inner = body.lines;
         end = body.end;
     }
     let (expected, last) = parse_output(lines)?;
-    if !repeats.is_empty() && !expected.is_empty() {
+    if !open_repeats.is_empty() && !expected.is_empty() {
         return Err(Problem::new(
             last.clone().unwrap_or_default(),
             "write the output of a `repeat` below its `end`",

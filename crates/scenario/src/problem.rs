@@ -16,7 +16,6 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// An error at this position, without a suggestion.
     pub fn new(span: Span, message: impl Into<String>) -> Self {
         Problem {
             span,
@@ -26,7 +25,6 @@ impl Problem {
         }
     }
 
-    /// Adds a suggestion to the error.
     #[must_use]
     pub fn with_suggestion(mut self, suggestion: impl Into<String>) -> Self {
         self.suggestion = Some(suggestion.into());

@@ -1,8 +1,10 @@
-//! Parses rule-set files. A rule is a Kafka behaviour that varies by release; a rule set names a base release and overrides rules.
+//! Parses rule-set files. A rule is a Kafka behaviour that varies by release; a rule set is a base release plus overrides.
 
 use releases::{Release, RuleChange};
 use toml::de::{DeTable, DeValue};
 
+#[doc(hidden)]
+pub use crate::compat::rule_set;
 use crate::token::{TokenKind, tokenize};
 use crate::{Problem, Span, Spanned};
 
@@ -13,18 +15,18 @@ fn format_error(span: Span, message: impl Into<String>) -> Problem {
     Problem::new(span, message).with_suggestion(FORMAT_HINT)
 }
 
-/// Whether a word names a rule-set file, and not a release.
+/// Whether `word` is the path of a rule-set file (`*.toml`) rather than a release name.
 pub fn is_rule_file(word: &str) -> bool {
     word.rsplit_once('.')
         .is_some_and(|(_, suffix)| suffix.eq_ignore_ascii_case("toml"))
 }
 
-/// Reads the text of a rule-set file.
+/// Parses the TOML of a rule-set file, and returns its base release with the overrides applied.
 ///
 /// # Errors
 ///
 /// If a key, a rule or a behaviour is unknown, or if the model cannot run the combination.
-pub fn rule_set(text: &str) -> Result<Release, Problem> {
+pub fn parse_rule_set(text: &str) -> Result<Release, Problem> {
     let table = DeTable::parse(text)
         .map_err(|error| format_error(error.span().unwrap_or(0..0), error.message()))?;
     let table = table.get_ref();
@@ -55,7 +57,7 @@ pub fn rule_set(text: &str) -> Result<Release, Problem> {
         .parse()
         .map_err(|error| Problem::new(base.span(), format!("{error}")))?;
     let mut changes = Vec::new();
-    read_changes("", rules, &mut changes)?;
+    collect_overrides("", rules, &mut changes)?;
     if changes.is_empty() {
         return Err(format_error(rules.span(), "this rule set changes no rule"));
     }
@@ -65,7 +67,7 @@ pub fn rule_set(text: &str) -> Result<Release, Problem> {
 }
 
 /// Collects the rule overrides under `name`. Recurses, because TOML parses a dotted key as nested tables.
-fn read_changes(
+fn collect_overrides(
     name: &str,
     value: &toml::Spanned<DeValue<'_>>,
     changes: &mut Vec<RuleChange>,
@@ -74,7 +76,7 @@ fn read_changes(
     match value.get_ref() {
         DeValue::Table(table) => table.iter().try_for_each(|(key, value)| {
             let dot = if name.is_empty() { "" } else { "." };
-            read_changes(&format!("{name}{dot}{}", key.get_ref()), value, changes)
+            collect_overrides(&format!("{name}{dot}{}", key.get_ref()), value, changes)
         }),
         DeValue::String(behaviour) if !name.is_empty() => {
             changes.push(
@@ -86,7 +88,7 @@ fn read_changes(
     }
 }
 
-/// The words of a scenario that may name a release, because they follow `on`, `to`, `with` or `release`.
+/// Returns the tokens of a scenario that may be release names, because they follow `on`, `to`, `with` or `release`.
 pub fn release_words(text: &str) -> Vec<Spanned<String>> {
     let (mut words, mut start) = (Vec::new(), 0);
     for line in text.split_inclusive('\n') {
@@ -114,7 +116,7 @@ pub fn release_words(text: &str) -> Vec<Spanned<String>> {
     words
 }
 
-/// The changed rules that a scenario names, in its releases and after `with`.
+/// Returns a scenario's rule overrides, from `4.4.0+rule=value` and `with rule=value`.
 pub fn rule_changes(text: &str) -> Vec<RuleChange> {
     let changes =
         release_words(text)
@@ -142,7 +144,7 @@ mod tests {
             "[rules]\n\"bootstrap.both_files\" = \"LegacyFile\"\r\n",
             "[rules.bootstrap]\nboth_files = \"LegacyFile\"",
         ] {
-            let release = rule_set(&format!("{HEADER}{rules}"));
+            let release = parse_rule_set(&format!("{HEADER}{rules}"));
             assert_eq!(release.ok(), expected, "{rules}");
         }
     }
@@ -158,7 +160,7 @@ mod tests {
             (HEADER.replace('1', "2"), 1),
             (HEADER.replace("4.4.0", "4.9") + "[rules]", 2),
         ] {
-            let problem = rule_set(&text).unwrap_err();
+            let problem = parse_rule_set(&text).unwrap_err();
             assert_eq!(problem.position(&text).line, line, "{text}");
         }
     }

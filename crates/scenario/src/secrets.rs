@@ -168,7 +168,7 @@ fn mask_command(line: &str) -> Option<String> {
     })
 }
 
-/// The properties to which a command gives a value.
+/// The `(key, value)` pairs that a command sets.
 fn properties(command: &Command) -> Vec<(&str, &str)> {
     match command {
         Command::Declaration(Declaration::Set { key, value, .. }) => vec![(&key.value, value)],
@@ -188,7 +188,7 @@ fn properties(command: &Command) -> Vec<(&str, &str)> {
     }
 }
 
-/// How many backticks are tried as the end of a command. The bound keeps a long line cheap.
+/// Maximum number of backticks to try as the end of a quoted command. It bounds the parsing work for a long line.
 const MAX_CLOSING_BACKTICKS: usize = 16;
 
 /// Masks a command that a line of output quotes in backticks or after `when:`. `None` if no such command was parsed.
@@ -219,7 +219,7 @@ enum TextKind {
     Word,
 }
 
-/// Masks everything after the first word that may name a secret.
+/// Masks everything after the first word that may be the key of a secret.
 fn mask_heuristically(text: &str, kind: TextKind) -> String {
     match value_start(text, kind).map(|start| text.split_at(start)) {
         Some((before, value)) if value.trim() != "= (redacted)" => {
@@ -229,10 +229,10 @@ fn mask_heuristically(text: &str, kind: TextKind) -> String {
     }
 }
 
-/// The byte offset after the first key that may name a secret; `None` if there is no such key.
+/// The byte offset after the first key whose value may be a secret; `None` if there is no such key.
 fn value_start(text: &str, kind: TextKind) -> Option<usize> {
     const SETTERS: [&str; 4] = ["set", "append", "subtract", "config"];
-    const HINTS: [&str; 4] = ["passw", "passphrase", "secret", "jaas"];
+    const SECRET_MARKERS: [&str; 4] = ["passw", "passphrase", "secret", "jaas"];
     let ends_word = |c: char| !c.is_alphanumeric() && !"._-".contains(c);
     let (mut offset, mut follows_setter, mut has_setter) = (0, false, false);
     for piece in text.split_inclusive(ends_word) {
@@ -243,14 +243,14 @@ fn value_start(text: &str, kind: TextKind) -> Option<usize> {
         }
         let is_assigned = piece.ends_with('=');
         let is_dotted = word.trim_matches('.').contains('.');
-        let has_hint = || {
+        let looks_secret = || {
             let word = word.to_lowercase();
-            HINTS.iter().any(|hint| word.contains(hint))
+            SECRET_MARKERS.iter().any(|hint| word.contains(hint))
         };
         let is_key = match kind {
-            TextKind::Command => follows_setter || has_setter && is_dotted || has_hint(),
-            TextKind::Prose => follows_setter && is_dotted || is_assigned && has_hint(),
-            TextKind::Word => has_hint(),
+            TextKind::Command => follows_setter || has_setter && is_dotted || looks_secret(),
+            TextKind::Prose => follows_setter && is_dotted || is_assigned && looks_secret(),
+            TextKind::Word => looks_secret(),
         };
         if (is_key || is_known_key(word))
             && may_be_secret(word)

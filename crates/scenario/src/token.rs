@@ -125,7 +125,7 @@ fn needs_escape(c: char) -> bool {
     c != '\t' && determinism::needs_escape(c)
 }
 
-/// `text` in double quotes, so that [`tokenize`] can read it again.
+/// Quotes and escapes `text`, so that [`tokenize`] parses it back unchanged.
 pub(crate) fn quoted(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 2);
     if text.contains(needs_escape) {

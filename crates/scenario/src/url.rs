@@ -1,4 +1,4 @@
-//! Credentials in URLs. Kafka does not declare `sasl.oauthbearer.token.endpoint.url` a password, but it can hold one.
+//! Masks credentials in URLs. A config such as `sasl.oauthbearer.token.endpoint.url` is not of type `PASSWORD`, but can contain one.
 
 /// The URL schemes to mask. Any other scheme is taken to be a listener name, as in `1@CONTROLLER://a:9093`.
 const SCHEMES: [&str; 5] = ["http", "https", "ftp", "ldap", "ldaps"];
@@ -6,20 +6,20 @@ const SCHEMES: [&str; 5] = ["http", "https", "ftp", "ldap", "ldaps"];
 /// Replaces each byte of the user information and of the query of every URL by `*`.
 pub fn mask_urls(text: &str) -> String {
     let mut masked = text.to_owned();
-    let mut scanned = 0;
+    let mut url_end = 0;
     for (scheme_end, separator) in text.match_indices("://") {
         let before = text[..scheme_end].trim_end_matches(|c: char| c.is_ascii_alphabetic());
         let scheme = text[before.len()..scheme_end].to_ascii_lowercase();
-        if scheme_end < scanned || before.ends_with('@') || !SCHEMES.contains(&scheme.as_str()) {
+        if scheme_end < url_end || before.ends_with('@') || !SCHEMES.contains(&scheme.as_str()) {
             continue;
         }
         let start = scheme_end + separator.len();
         let rest = text[start..].split(char::is_whitespace).next();
         let rest = rest.unwrap_or_default().trim_end_matches('"');
-        scanned = start + rest.len();
+        url_end = start + rest.len();
         // Passwords are often not percent-encoded, so the last `@` counts, even after a `/`.
         let user = rest.rfind('@').map(|end| start..start + end);
-        let query = rest.find('?').map(|index| start + index + 1..scanned);
+        let query = rest.find('?').map(|index| start + index + 1..url_end);
         for range in user.into_iter().chain(query) {
             masked.replace_range(range.clone(), &"*".repeat(range.len()));
         }

@@ -82,7 +82,7 @@ impl Scenario {
     }
 }
 
-/// The text with a `version` line, which is 1 unless it declares a later version. Invalid text is returned unchanged.
+/// Adds `version 1` to a scenario that declares no version. Invalid text is returned unchanged.
 pub fn with_version_line(text: &str) -> String {
     match super::parse(text) {
         Ok(scenario) if !scenario.requires_effects() => {

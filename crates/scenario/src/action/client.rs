@@ -26,9 +26,8 @@ pub enum ClientAction {
         feature: Spanned<String>,
         /// A number, or the name of a metadata.version or of a release.
         level: Spanned<String>,
-        /// The allowed direction of the change.
         change: UpgradeType,
-        /// Whether the request is carried out or, with `dry-run`, only checked.
+        /// Whether the request is applied or, with `dry-run`, only validated.
         execution: Execution,
     },
     /// `unregister-controller N`
@@ -57,7 +56,7 @@ pub enum ClientAction {
     StartBroker(NodeId, Option<Release>),
     /// `stop-broker ID`: the controlled shutdown of a broker that `start-broker` started.
     StopBroker(NodeId),
-    /// `describe-features NODE`: the finalized features according to any node.
+    /// `describe-features NODE`: the finalized features according to this node.
     DescribeFeatures(Spanned<NodeSelector>),
     /// `inject-error` (alias `meet-bug`): injects an unexpected exception into the active controller.
     MeetBug,

@@ -23,7 +23,7 @@ pub enum Declaration {
     Brokers(Vec<Spanned<NodeId>>),
     /// `release 4.4.0`: the default release for running and formatting.
     Release(Release),
-    /// `quorum static`: how nodes learn the voters.
+    /// `quorum static`: how nodes discover the voter set.
     Quorum(QuorumKind),
     /// `set [NODE] KEY VALUE`: sets a line of server.properties.
     Set {
@@ -60,7 +60,7 @@ pub enum Declaration {
     Version(u32),
 }
 
-/// How nodes learn the voters.
+/// How nodes discover the voter set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum QuorumKind {
     /// `controller.quorum.voters`, kraft.version 0.

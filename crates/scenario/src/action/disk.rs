@@ -84,7 +84,7 @@ pub struct Format {
     pub nodes: Nodes,
     /// The release of `kafka-storage`; `None` for the scenario's default release.
     pub release: Option<Release>,
-    /// The initial voters of a dynamic quorum; `None` passes no such option.
+    /// The initial voters of a dynamic quorum; `None` passes none of the `FormatVoters` flags.
     pub voters: Option<FormatVoters>,
     /// `--cluster-id`; `None` for the id of the other nodes.
     pub cluster_id: Option<String>,
@@ -93,7 +93,7 @@ pub struct Format {
     pub features: Vec<(String, i16)>,
     /// `--add-scram` for these users.
     pub scram: Vec<String>,
-    /// What happens if the directory is already formatted.
+    /// The policy for a directory that is already formatted; `None` passes no option.
     pub formatted: Option<ReformatPolicy>,
 }
 

@@ -75,7 +75,7 @@ pub enum MetadataRequest {
         broker: NodeId,
         /// The requested state: Kafka's `WantFence` and `WantShutDown` flags.
         wish: RequestedBrokerState,
-        /// Whether the broker has read no metadata.
+        /// Whether the broker reports that it has not replayed any metadata yet.
         is_behind: bool,
         /// Whether the heartbeat has a stale broker epoch.
         is_stale: bool,
@@ -89,7 +89,7 @@ pub enum MetadataRequest {
         partition: i32,
         isr: Vec<NodeId>,
         is_recovering: bool,
-        /// The default is the leader of the partition.
+        /// The broker that sends the request; `None` for the partition leader.
         sender: Option<NodeId>,
         wrong_epoch: Option<WrongEpoch>,
     },

@@ -1,6 +1,6 @@
 //! The actions that change the simulated cluster (the "world"). Both scenario files and generated runs use them.
 //!
-//! An [`Action`] happens at one moment of simulated time. It identifies nodes by their number, or by their role at
+//! An [`Action`] happens at one moment of simulated time. It identifies nodes by their id, or by their role at
 //! this moment. [`Declaration`]s describe the world. The [scenario](crate) language defines how both are
 //! written as text.
 
@@ -31,13 +31,13 @@ pub use crate::compat::{Change, Formatted, Keep, MessageFate, Which};
 /// An action that changes the world at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// A change of disks, while their nodes are down.
+    /// A change to the disks of stopped nodes.
     Disk(DiskAction),
     Process(ProcessAction),
     Network(NetworkAction),
     /// A change to a machine's clock or disk while its process keeps running.
     Machine(MachineAction),
-    /// A request of an administrator to the leader.
+    /// A request from an admin client or a simulated broker.
     Client(ClientAction),
 }
 

@@ -35,7 +35,7 @@ pub enum NetworkAction {
     },
     /// `limit 1 to 3 to 20000 bytes per second`: limits the bandwidth, so that messages queue up.
     Limit(LinkEnds, u64),
-    /// Drops, delays or strands individual messages. Stranding breaks the connection, but still delivers a request late.
+    /// Drops, delays or strands individual messages. Stranding closes the connection, but a request is still delivered late.
     /// `drop|delay|strand KIND [A to B] [by TIME|for TIME] [next N [after K]|number K]`
     Single {
         /// The fault to apply to the matching messages.

@@ -27,7 +27,7 @@ pub enum NodeSelector {
     Running,
 }
 
-/// One or more selectors, in the written order.
+/// One or more selectors, in source order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Nodes(pub Vec<Spanned<NodeSelector>>);
 
@@ -37,7 +37,6 @@ impl Nodes {
         Nodes(vec![Spanned::unspanned(NodeSelector::All)])
     }
 
-    /// A single node.
     pub fn single(id: NodeId) -> Self {
         Nodes(vec![Spanned::unspanned(NodeSelector::Number(id))])
     }

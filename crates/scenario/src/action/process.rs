@@ -9,7 +9,7 @@ use super::Nodes;
 pub enum ProcessAction {
     /// `start NODES [on RELEASE]`
     Start(Nodes, Option<Release>),
-    /// `stop NODES [within TIME]`: requests a clean stop. After this time, or after 30 s, the process is killed.
+    /// `stop NODES [within TIME]`: requests a clean stop. The process is killed after `TIME`, by default 30 s.
     Stop(Nodes, Option<Time>),
     /// `crash NODES`: kills the process like `kill -9`. Written data stays, even if it was not synced.
     Crash(Nodes),
@@ -20,7 +20,7 @@ pub enum ProcessAction {
     FailAt(Nodes, DiskPoint),
     /// `ignore NODES at sync|sync-directory [K] of FILE`: the fsync reports success, but persists nothing.
     Ignore(Nodes, DiskPoint),
-    /// `flip NODES at read [K] of FILE [bit N]`: this read returns one wrong bit. The file stays as it is.
+    /// `flip NODES at read [K] of FILE [bit N]`: this read returns data with one bit flipped. The file is unchanged.
     Flip {
         nodes: Nodes,
         at: DiskPoint,
@@ -31,7 +31,7 @@ pub enum ProcessAction {
     Disarm(Nodes),
     /// `lose-unsynced NODES`: a power loss. The process dies, and the data that was written but not synced is lost.
     LoseUnsynced(Nodes, PowerLoss),
-    /// `pause NODES [for TIME]`: the process stops working, as in a long garbage collection.
+    /// `pause NODES [for TIME]`: suspends the process, like a long GC pause.
     Pause(Nodes, Option<Time>),
     /// `resume NODES`
     Resume(Nodes),
@@ -68,7 +68,7 @@ pub struct PowerLoss {
 /// The disk operation at which a fault fires. Operations are counted from the time of the command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskPoint {
-    /// The operation and the name of the file; `None` for any operation that changes the disk.
+    /// The target: an operation and a file name pattern. `None` matches any operation that changes the disk.
     pub what: Option<(Operation, String)>,
     /// The number of the matching operation, counted from 1.
     pub nth: u32,

@@ -1,4 +1,4 @@
-//! Checks the nodes and files that conditions name.
+//! Checks the nodes and files that conditions refer to.
 
 use super::{CheckResult, Checker};
 use crate::condition::{Condition, Fact};
@@ -7,7 +7,7 @@ use crate::{Command, Span, group, names};
 impl Checker {
     /// Rejects an ambiguous condition on a group of nodes, if the scenario version requires quantifiers.
     pub(super) fn check_quantifiers(&self, command: &Command, span: &Span) -> CheckResult {
-        if self.needs_quantifiers && self.members.len() > 1 {
+        if self.needs_quantifiers && self.node_ids.len() > 1 {
             return group::missing_quantifier(command, span).map_or(Ok(()), Err);
         }
         Ok(())

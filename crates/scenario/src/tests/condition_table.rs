@@ -26,7 +26,7 @@ fn example(placeholder: &str) -> &str {
     }
 }
 
-/// The syntax without its optional parts, and with all of them.
+/// Returns two example conditions for `syntax`: one without its optional parts, and one with all of them.
 fn examples(syntax: &str) -> [String; 2] {
     [2, 1].map(|step| {
         let parts: String = syntax.split(['[', ']']).step_by(step).collect();

@@ -1,4 +1,4 @@
-//! Prints a [`MetadataRequest`].
+//! Prints a [`MetadataRequest`] or an [`Entity`] in scenario syntax.
 
 use std::fmt::{self, Display};
 
@@ -20,7 +20,7 @@ use crate::token::word_or_quoted;
 #[derive(Default)]
 struct LineBuilder(Vec<String>);
 
-fn name_of<T: PartialEq>(list: &[(&'static str, T)], value: &T) -> &'static str {
+fn keyword_for<T: PartialEq>(list: &[(&'static str, T)], value: &T) -> &'static str {
     list.iter()
         .find(|(_, known)| known == value)
         .map_or("unknown", |(name, _)| name)
@@ -86,19 +86,19 @@ impl LineBuilder {
     }
 
     fn acl(&mut self, acl: &AclBinding) -> &mut Self {
-        self.word(name_of(PERMISSIONS, &acl.permission_type))
+        self.word(keyword_for(PERMISSIONS, &acl.permission_type))
             .text(&acl.principal)
-            .word(name_of(OPERATIONS, &acl.operation))
-            .word(name_of(RESOURCES, &acl.resource_type))
+            .word(keyword_for(OPERATIONS, &acl.operation))
+            .word(keyword_for(RESOURCES, &acl.resource_type))
             .text(&acl.resource_name)
             .flag("prefixed", acl.pattern_type != LITERAL)
             .option("host", (acl.host != "*").then(|| word_or_quoted(&acl.host)))
     }
 
     fn filter(&mut self, filter: &AclFilter) -> &mut Self {
-        let code = |list, code| (code != ANY).then(|| name_of(list, &code));
+        let code = |list, code| (code != ANY).then(|| keyword_for(list, &code));
         self.flag(
-            name_of(PERMISSIONS, &filter.permission_type),
+            keyword_for(PERMISSIONS, &filter.permission_type),
             filter.permission_type != ANY,
         )
         .option("principal", filter.principal.as_deref().map(word_or_quoted))
@@ -106,7 +106,7 @@ impl LineBuilder {
         .option("resource", code(RESOURCES, filter.resource_type))
         .option("name", filter.resource_name.as_deref().map(word_or_quoted))
         .flag(
-            name_of(PATTERNS, &filter.pattern_type),
+            keyword_for(PATTERNS, &filter.pattern_type),
             filter.pattern_type != ANY,
         )
         .option("host", filter.host.as_deref().map(word_or_quoted))
@@ -213,7 +213,7 @@ impl LineBuilder {
                     "delete-credential"
                 });
                 self.text(user)
-                    .word(name_of(MECHANISMS, mechanism))
+                    .word(keyword_for(MECHANISMS, mechanism))
                     .option("iterations", *iterations)
             }
             _ => self.broker_request(request),
@@ -269,7 +269,7 @@ impl LineBuilder {
                     .list("isr", isr);
                 self.flag("recovering", *is_recovering)
                     .option("from", *sender);
-                let epoch = wrong_epoch.map(|epoch| name_of(WRONG_EPOCHS, &epoch));
+                let epoch = wrong_epoch.map(|epoch| keyword_for(WRONG_EPOCHS, &epoch));
                 self.option("with", epoch)
             }
             MetadataRequest::AssignDirectory {
@@ -339,7 +339,7 @@ impl Display for Entity {
                 iterations,
             } => mechanism
                 .iter()
-                .map(|code| name_of(MECHANISMS, code))
+                .map(|code| keyword_for(MECHANISMS, code))
                 .fold(line.word("scram-user").text(name), LineBuilder::word)
                 .option("iterations", *iterations),
         };

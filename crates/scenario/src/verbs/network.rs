@@ -1,4 +1,4 @@
-//! Parses and prints network faults. `strand` breaks the connection of a message, but still delivers a request late. `mend` is an
+//! Parses and prints network faults. `strand` closes a message's connection, but a request is still delivered late. `mend` is an
 //! alias of `repair`.
 
 use std::fmt;

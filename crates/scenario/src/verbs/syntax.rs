@@ -47,7 +47,6 @@ pub enum Timing {
     /// `write PATH [uncommitted]`: appends the record batches from `PATH` to the log, one at a time.
     Write {
         path: Spanned<String>,
-        /// The state for which the command waits after each batch.
         until: WriteUntil,
     },
     /// `roll [NODES] [to RELEASE]`: restarts one node after the other, and waits until each has caught up.
@@ -58,7 +57,7 @@ pub enum Timing {
     MarkLeader,
 }
 
-/// The state for which `write` waits.
+/// The state that each batch must reach before `write` appends the next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteUntil {
     Committed,
