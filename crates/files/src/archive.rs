@@ -35,7 +35,7 @@ pub use crate::compat::{Packing, inside, packing};
 const TAR_MAGIC_AT: usize = 257;
 /// Number of leading bytes needed to detect the format.
 const HEAD_BYTES: u64 = 512;
-/// The most content that the first pass keeps in memory. A second pass reads the rest, if the total fits the budget.
+/// Maximum file content that the first pass keeps in memory. A second pass reads the rest, if the total fits the budget.
 const FIRST_PASS_BYTES: u64 = 128 << 20;
 
 /// The magic bytes of the unsupported formats that GNU tar and bsdtar can write.
@@ -61,7 +61,7 @@ pub enum Compression {
     Xz,
 }
 
-/// The compression, if these bytes are the beginning of an archive.
+/// Detects the compression from the first bytes of a file. Returns `None` if they do not start a supported archive.
 pub fn detect_compression(head: &[u8]) -> Option<Compression> {
     if head.starts_with(&[0x1f, 0x8b]) {
         Some(Compression::Gzip)
@@ -186,7 +186,7 @@ pub(crate) fn begins_with(path: &Path, name: &str) -> Option<bool> {
     Some(read.is_ok() && first == name.as_bytes())
 }
 
-/// Streams the requested members of a previously read archive, with their sizes. Stops without an error at any damage.
+/// Calls `read(name, size, content)` for each wanted member of a previously read archive. Stops and returns `None` at the first error.
 pub(crate) fn stream_members(
     path: &Path,
     is_wanted: impl Fn(&str) -> bool,

@@ -38,7 +38,7 @@ pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
     })
 }
 
-/// A warning if a byte order mark hides the first property. Java reads the mark as part of the first key.
+/// Returns a warning if a byte order mark hides the first property. Java reads the mark as part of the first key.
 pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String> {
     let bytes = properties.to_bytes();
     let without_bom = bytes.slice_ref(bytes.strip_prefix(text_file::BYTE_ORDER_MARK.as_bytes())?);

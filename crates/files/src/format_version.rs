@@ -22,7 +22,7 @@ impl UnsupportedVersion {
     }
 }
 
-/// Refuses a version that this build cannot read.
+/// Rejects a version that this build cannot read.
 pub fn check(version: u64) -> Result<(), UnsupportedVersion> {
     if version == CURRENT {
         Ok(())
@@ -31,7 +31,7 @@ pub fn check(version: u64) -> Result<(), UnsupportedVersion> {
     }
 }
 
-/// Checks the key `version` of a document.
+/// Checks the `version` key of a JSON document. A missing key is accepted.
 pub fn check_json(document: &Value) -> Result<(), UnsupportedVersion> {
     match &document["version"] {
         Value::Null => Ok(()),

@@ -84,7 +84,7 @@ pub(crate) fn header(batch: &Batch) -> BatchHeader {
     }
 }
 
-/// A batch with its records.
+/// Converts a batch and its records to JSON.
 pub fn batch(batch: &Batch, secrets: Secrets) -> Value {
     to_json(BatchJson {
         header: header(batch),
@@ -121,7 +121,7 @@ fn unreadable(error: impl std::fmt::Display) -> Value {
     })
 }
 
-/// A metadata record.
+/// Converts a metadata record to JSON.
 pub fn record(record: &VersionedRecord, secrets: Secrets) -> Value {
     let secrets = match &record.record {
         MetadataRecord::Config(config)
@@ -140,7 +140,7 @@ pub fn record(record: &VersionedRecord, secrets: Secrets) -> Value {
     })
 }
 
-/// A control record. Its version is next to the data, like that of a metadata record.
+/// Converts a control record to JSON. As in a metadata record, `version` is a sibling of `data`.
 pub fn control_record(record: &ControlRecord, secrets: Secrets) -> Value {
     let mut fields = Fields::new(secrets);
     record.accept(&mut fields);
@@ -155,12 +155,12 @@ pub fn control_record(record: &ControlRecord, secrets: Secrets) -> Value {
     })
 }
 
-/// A violated invariant.
+/// Converts an invariant violation to JSON.
 pub fn violation(violation: &Violation) -> Value {
     violation_json(violation, None)
 }
 
-/// A violation with the known bugs that cause it.
+/// Like [`violation`], but also lists the known bugs that cause the violation.
 pub fn violation_with_bugs(violation: &Violation, bugs: &[&str]) -> Value {
     violation_json(violation, Some(bugs))
 }

@@ -17,7 +17,7 @@ pub const MAX_CONFIG_BYTES: u64 = 1 << 20;
 pub const MAX_CONFIG_DEPTH: usize = 32;
 /// Maximum number of services in a Compose file.
 pub const MAX_SERVICES: usize = 256;
-/// Maximum number of files and directories that `inspect` looks at, besides those of topics.
+/// Maximum number of files and directories that `inspect` visits, excluding topic data.
 pub const MAX_INSPECTED_ENTRIES: usize = 100_000;
 /// Maximum size of a scenario file: 1 MiB.
 pub const MAX_SCENARIO_BYTES: u64 = 1 << 20;

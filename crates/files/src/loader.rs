@@ -20,7 +20,7 @@ pub struct Loader {
     directory: PathBuf,
     budget: Budget,
     pub loaded: BTreeMap<String, Files>,
-    /// The loaded files that earlier runs have indexed.
+    /// A cache of the loaded files with their indexes, shared between runs.
     pub shared: disk::SharedFiles,
 }
 

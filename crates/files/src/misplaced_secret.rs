@@ -44,7 +44,7 @@ pub(crate) fn masked_name(name: &str) -> String {
     let Some((key, rest)) = end_of_secret_key(name).map(|end| name.split_at(end)) else {
         return name.to_owned();
     };
-    // The images read a secret from the file that such a variable names.
+    // The images read a secret from the file that a `*_FILE` variable points to.
     let mask = if ["", "_FILE"].contains(&rest) {
         rest
     } else {

@@ -54,7 +54,7 @@ impl Access {
             .map_err(|error| creation_error(path, option, &error))
     }
 
-    /// Tells the user if what was written at `path` must not be shared.
+    /// Prints a warning if the output at `path` may contain secrets.
     pub fn warn(self, path: &Path, console: &mut Console) {
         if self == Access::OwnerOnly {
             // A closed standard error must not prevent the result from being printed.
@@ -102,7 +102,7 @@ pub fn new_file(path: &Path, option: &str) -> Result<File, Diagnosis> {
     Access::Umask.new_file(path, option)
 }
 
-/// Checks before a long run that no two options name the same new file or folder.
+/// Checks before a long run that no two options specify the same output path.
 pub fn check_different(targets: &[(&str, &Option<PathBuf>)]) -> Result<(), Diagnosis> {
     let mut options_by_path: BTreeMap<PathBuf, &str> = BTreeMap::new();
     for (option, path) in targets {
@@ -137,7 +137,7 @@ pub fn check_new_file(path: &Path, option: &str) -> Result<(), Diagnosis> {
     } else if folder != Path::new(".") && !folder.is_dir() {
         (io::ErrorKind::NotFound, "there is no such folder")
     } else {
-        return try_to_write(folder).map_err(|error| creation_error(path, option, &error));
+        return check_writable(folder).map_err(|error| creation_error(path, option, &error));
     };
     Err(creation_error(path, option, &io::Error::new(kind, why)))
 }
@@ -149,7 +149,7 @@ pub fn check_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
     let diagnosis = if !existing.is_dir() {
         Diagnosis::new(format!("{option} needs a folder, but this is a file"))
             .advice("name another folder")
-    } else if let Err(error) = try_to_write(existing) {
+    } else if let Err(error) = check_writable(existing) {
         Diagnosis::new(format!("{option} cannot write into this folder: {error}"))
             .advice(write_advice(&error))
     } else {
@@ -159,7 +159,7 @@ pub fn check_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
 }
 
 /// Creates a file in a folder, and removes it at once.
-fn try_to_write(folder: &Path) -> io::Result<()> {
+fn check_writable(folder: &Path) -> io::Result<()> {
     temp_builder(0o600).tempfile_in(folder)?.close()
 }
 
@@ -216,7 +216,7 @@ fn validate_name(name: &str) -> Result<String, WriteError> {
 }
 
 impl WriteError {
-    /// The diagnosis for the option that named the new folder.
+    /// The diagnosis for the command-line option that specified the new folder.
     pub fn to_diagnosis(&self, option: &str) -> Diagnosis {
         match self {
             WriteError::Exists { .. } => {
@@ -301,7 +301,6 @@ impl NewFolder {
         Ok(())
     }
 
-    /// The path at which the folder was created.
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -11,7 +11,7 @@ use super::loader::Loader;
 use super::problems::LocatedProblem;
 use super::scenarios::ScenarioText;
 
-/// The parsed scenario, and the files that its `load` commands name. They are read only once.
+/// Parses a scenario, and reads the files of its `load` commands once. Returns both.
 pub fn with_files(source: &ScenarioText) -> Result<(Scenario, InputFiles), LocatedProblem> {
     let locate = |problem| LocatedProblem::new(source, problem);
     let scenario = parse(&source.text).map_err(locate)?;

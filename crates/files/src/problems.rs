@@ -15,7 +15,7 @@ pub struct LocatedProblem {
 }
 
 impl LocatedProblem {
-    /// A problem in this scenario, without its secrets.
+    /// Attaches `problem` to its scenario, and masks the secrets in both.
     pub fn new(source: &ScenarioText, problem: Problem) -> Self {
         LocatedProblem {
             name: source.name.clone(),

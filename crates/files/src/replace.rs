@@ -26,14 +26,14 @@ pub(crate) fn folder_of(file: &Path) -> &Path {
 /// Creates or replaces a file atomically. Only a writable file is replaced, and it keeps its mode. A symbolic link to it stays a
 /// link; other hard links keep the old text.
 pub fn save_file(path: &Path, text: &str) -> io::Result<()> {
-    let (path, old) = target(path)?;
+    let (path, old) = open_target(path)?;
     let new = write_temporary(&path, old.as_ref(), text)?;
     rename(new, &path)
 }
 
-/// Like [`save_file`], for a file that its user edits: other hard links show the new text too, but updating them is not atomic.
+/// Like [`save_file`], for a hand-edited file: other hard links show the new text too, but updating them is not atomic.
 pub fn replace_file(path: &Path, text: &str) -> io::Result<()> {
-    let (path, old) = target(path)?;
+    let (path, old) = open_target(path)?;
     let new = write_temporary(&path, old.as_ref(), text)?;
     match old {
         Some(mut old) if old.metadata()?.nlink() > 1 => {
@@ -45,8 +45,8 @@ pub fn replace_file(path: &Path, text: &str) -> io::Result<()> {
     }
 }
 
-/// The path with all symbolic links resolved, and the file there, opened for writing.
-fn target(path: &Path) -> io::Result<(PathBuf, Option<File>)> {
+/// Resolves symbolic links, and opens the file for writing. The file is `None` if it does not exist yet.
+fn open_target(path: &Path) -> io::Result<(PathBuf, Option<File>)> {
     let path = match fs::canonicalize(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound && !path.is_symlink() => {
             return Ok((path.to_owned(), None));

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use releases::Release;
-use scenario::rule_file::{is_rule_file, release_words, rule_set};
+use scenario::rule_file::{is_rule_file, parse_rule_set, release_words};
 use scenario::{LineColumn, Spanned};
 use terminal::Diagnosis;
 
@@ -11,7 +11,7 @@ use crate::limits::{MAX_CONFIG_BYTES, MAX_SCENARIO_BYTES};
 use crate::replace::folder_of;
 use crate::text_file;
 
-/// A release by its name, or the rule set in a `.toml` file.
+/// Parses a release name, or reads the rule set if `token` is the path of a `.toml` file.
 pub fn release(token: &str) -> Result<Release, String> {
     if token.starts_with("jars:") {
         Err("this needs the model, whose rules and state kraftsim can read and copy; run, explore, sweep, shrink, matrix and rehearse \
@@ -31,7 +31,7 @@ fn read(path: &Path) -> Result<Release, String> {
     let name = path.display();
     let text = text_file::read(path, MAX_CONFIG_BYTES)
         .map_err(|reason| format!("the rule set {name} cannot be read: {reason}"))?;
-    rule_set(&text).map_err(|problem| {
+    parse_rule_set(&text).map_err(|problem| {
         let hint = problem.suggestion.as_ref().map(|hint| format!("; {hint}"));
         format!(
             "{name}:{}: {}{}",
@@ -42,7 +42,7 @@ fn read(path: &Path) -> Result<Release, String> {
     })
 }
 
-/// The files that the scenario at `path` names, each with its rule set.
+/// The rule-set files that the scenario at `path` refers to, each with the release that it defines.
 fn rule_files_in(text: &str, path: &Path) -> Result<Vec<(Spanned<String>, Release)>, Diagnosis> {
     let tokens = release_words(text)
         .into_iter()

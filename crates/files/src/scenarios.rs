@@ -59,7 +59,7 @@ pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
     Ok(sources)
 }
 
-/// The only scenario at a path, for commands that take a single one.
+/// Reads the scenario at `path`. Fails if there is more than one.
 pub fn find_one(path: &Path) -> Result<ScenarioText, Diagnosis> {
     let mut sources = find(&[path.to_owned()])?;
     match (sources.pop(), sources.len()) {

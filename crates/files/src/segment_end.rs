@@ -46,7 +46,7 @@ impl From<io::Error> for UnreadableReason {
 pub(crate) struct SegmentEnd {
     /// The offset after its last complete batch.
     pub(crate) offset: i64,
-    /// The offset after an incomplete batch that follows, as far as its header or the time index shows.
+    /// The end offset of a trailing torn batch, according to its header or the time index. `None` if there is no such batch.
     pub(crate) torn_end: Option<i64>,
     /// The number of bytes after the last complete batch.
     pub(crate) trailing_bytes: u64,

@@ -1,4 +1,4 @@
-//! Recognises the log of a server, which users may pass by mistake instead of its configuration or its metadata log.
+//! Detects a server's application log (`server.log`), which users may pass by mistake instead of its configuration or its metadata log.
 
 use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
@@ -45,7 +45,7 @@ pub(crate) fn is_server_log(content: &[u8]) -> bool {
         && text.lines().any(is_log_line)
 }
 
-/// An error if the file is the log of a server. It quotes no line, because logs can contain secrets.
+/// Fails if the file is a server's application log. The error quotes no line, because logs can contain secrets.
 pub(crate) fn reject_if_server_log(path: &Path) -> Result<(), Diagnosis> {
     let Ok(RegularFile { mut file, metadata }) = regular::open(path) else {
         return Ok(());

@@ -12,7 +12,7 @@ pub use crate::compat::SystemDraws;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SystemEntropy;
 
-/// A random id that Kafka would also accept.
+/// Returns a random UUID that Kafka's `Uuid.randomUuid` could also return.
 pub fn random_uuid() -> Uuid {
     loop {
         if let Some(id) = Uuid::generate_from(random()) {

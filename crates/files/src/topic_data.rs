@@ -25,7 +25,7 @@ pub(crate) fn is_unmodelled(entry: &Candidate) -> bool {
         && (entry.kind != EntryKind::Directory || entry.path.ends_with("-future"))
 }
 
-/// Whether a path names a file in a topic partition's folder, as opposed to the metadata log.
+/// Whether a path refers to a file in a topic partition's folder, as opposed to the metadata log.
 pub(crate) fn is_topic_file(file: &str) -> bool {
     let folder = path::file_name(path::parent(file));
     is_partition_name(folder)
@@ -33,7 +33,7 @@ pub(crate) fn is_topic_file(file: &str) -> bool {
         && is_partition_file_name(path::file_name(file))
 }
 
-/// Whether a broker gives this name to a file in a partition folder.
+/// Whether `name` is one of the file names that a broker uses in a partition folder.
 pub(crate) fn is_partition_file_name(name: &str) -> bool {
     use FileKind::{Index, LeaderEpochs, PartitionMetadata, Producers, Segment};
     matches!(

@@ -93,7 +93,7 @@ fn directory_kind(listing: impl BufRead) -> io::Result<Kind> {
 fn file_kind<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kind> {
     const BAD_SPARSE: &str = "a sparse file whose header cannot be read";
     let unsupported = |reason: &str| Ok(Kind::Other(reason.to_owned()));
-    let (mut sparse, mut paths, mut in_attributes) = (None::<SparseLayout>, 0, false);
+    let (mut sparse, mut path_record_count, mut in_attributes) = (None::<SparseLayout>, 0, false);
     for record in entry.pax_extensions()?.into_iter().flatten() {
         let Some((key, value)) = record
             .ok()
@@ -113,7 +113,7 @@ fn file_kind<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kin
             return unsupported(BAD_SPARSE);
         }
         in_attributes |= key.ends_with("time") || key.starts_with("LIBARCHIVE.");
-        paths += u32::from(key == "path");
+        path_record_count += u32::from(key == "path");
     }
     if let Some(real_name) = sparse.as_mut().and_then(|sparse| sparse.name.take()) {
         *name = real_name;
@@ -122,7 +122,7 @@ fn file_kind<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kin
         .as_ref()
         .map_or(Some(entry.size()), |sparse| sparse.size)
     {
-        _ if paths > 1 => unsupported("an extended header with two paths"),
+        _ if path_record_count > 1 => unsupported("an extended header with two paths"),
         Some(0) if name.ends_with('/') => Ok(Kind::Directory),
         Some(_) if name.ends_with('/') => unsupported("a file with the name of a directory"),
         // The name is a placeholder if the records that replace it were not read.

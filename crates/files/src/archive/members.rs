@@ -13,7 +13,7 @@ use super::sparse::SparseLayout;
 use super::unpacked::{ByteLimit, Input, LimitedReader};
 use crate::topic_data::{is_partition_name, is_topic_file};
 
-/// The headers and the padding of a member with a long name.
+/// The size of the headers and padding of a member with a long name.
 const OVERHEAD_BYTES: u64 = 4 * 512;
 
 #[derive(Default)]
@@ -25,7 +25,7 @@ pub(super) struct Pass {
     pub(super) is_over_budget: bool,
 }
 
-/// Reads requested files up to `eager_bytes`, and defers the others.
+/// Keeps up to `eager_bytes` of the selected files in memory, and defers the rest. `limit` bounds the uncompressed size.
 pub(super) fn run_pass(
     input: Input,
     limit: u64,
@@ -141,7 +141,7 @@ impl MemberReader<'_> {
         }
         let entry_kind = match &kind {
             Kind::File { size, .. } => Ok(EntryKind::File { size: *size }),
-            // tar stores a file that is named twice as a link to itself.
+            // tar stores a file that was added twice as a link to itself.
             Kind::HardLink(target) if *target == path && self.seen_entries.contains_key(target) => {
                 return Ok(true);
             }

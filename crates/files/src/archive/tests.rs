@@ -184,7 +184,7 @@ fn a_name_in_an_extended_header_is_validated_too() {
 }
 
 #[test]
-fn a_small_archive_does_not_grow_without_bound() {
+fn a_decompression_bomb_is_rejected() {
     let mut inner = tar::Header::new_gnu();
     inner.set_path("0.log").unwrap();
     inner.set_size(1 << 33);
@@ -203,7 +203,7 @@ fn a_small_archive_does_not_grow_without_bound() {
 }
 
 #[test]
-fn attributes_of_macos_are_not_files() {
+fn macos_attribute_members_are_ignored() {
     let mut builder = tar::Builder::new(Vec::new());
     append(&mut builder, "./d/._0.log", Regular, b"\0\x05\x16\x07");
     let attributes = b"27 LIBARCHIVE.xattr.a=AQr/\n22 SCHILY.xattr.a=\x01\n\xff\n";

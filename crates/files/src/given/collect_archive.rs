@@ -1,4 +1,4 @@
-//! Reads an archive of `collect`, and presents it like the directories from which it was made.
+//! Reads an archive written by `kraftsim collect`, and presents it as the original log directories.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -207,7 +207,7 @@ impl CollectArchive {
             .any(|(directory, _)| directory.has_segments)
     }
 
-    /// The path of a directory from which both archives were taken.
+    /// The path of a log directory that both archives contain; `None` if they share none.
     pub(super) fn shared_with(&self, other: &CollectArchive) -> Option<&String> {
         let others = &other.manifest.directories;
         let is_shared = |identity| others.iter().any(|dir| dir.identity == Some(identity));

@@ -32,7 +32,7 @@ pub(super) fn page_member(directory: usize, page: usize) -> String {
 pub struct Collection {
     /// The host's time when the collection finished, in ms since 1970.
     pub time_ms: i64,
-    /// Whether a server was seen to use the directories.
+    /// Whether a running server was detected in the directories.
     pub was_running: bool,
 }
 

@@ -39,7 +39,7 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
     Ok(())
 }
 
-/// Whether a node and its whole quorum are ordinary services of one project. Otherwise a host name can be that of another machine.
+/// Whether a node and its whole quorum are ordinary services of one project. Otherwise a host name may refer to another machine.
 fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
     let (source, config, _) = node;
     let is_in_input = |id| nodes.iter().any(|other| other.1.node_id == id);
@@ -146,7 +146,7 @@ fn controller_host<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
     host.or(to.0.service()?.name.as_deref())
 }
 
-/// Why one container certainly cannot connect to a controller in another.
+/// Returns an error if the container `from` certainly cannot connect to the controller in the container `to`.
 fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
     let (client, server, host) = (
         isolated_service(from)?,
@@ -206,7 +206,7 @@ fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diag
     })
 }
 
-/// A connection that works only if something outside the Compose files makes it work.
+/// Reports a connection whose host name the Compose files alone do not resolve to `to`.
 fn unverified_route(from: &Node, to: &Node) -> Option<UncheckedInput> {
     let (client, server) = (isolated_service(from)?, isolated_service(to)?);
     let service = server.name.clone()?;
@@ -240,7 +240,7 @@ fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = UncheckedInput> {
     })
 }
 
-/// Reports a broker without static voters if none of its bootstrap servers names a controller service.
+/// Reports a broker without static voters if none of its bootstrap servers resolves to a controller service.
 fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<UncheckedInput> {
     let is_controller = |node: &&Node| node.1.has_role(ProcessRole::Controller);
     let client = isolated_service(from)

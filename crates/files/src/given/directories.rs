@@ -20,7 +20,7 @@ pub(super) enum Directories {
     /// Each directory path as the node sees it, with the mount that stores the directory.
     Local(Vec<(String, Mount)>),
     Copied(HostCopy, Vec<LocatedDir>),
-    /// An archive of `collect`, with the paths of the node.
+    /// A `kraftsim collect` archive, with the directory paths as the node sees them.
     Archive(Arc<CollectArchive>, Vec<String>),
 }
 

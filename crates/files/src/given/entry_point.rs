@@ -19,7 +19,7 @@ use super::storage;
 
 const ADVERTISED: &str = "KAFKA_ADVERTISED_LISTENERS";
 
-/// Runs the entry point or the start script of the node, if it has one, on the copy of its directories.
+/// Runs the entry point or the start script of the node, if it has one, on the simulated disk. Returns `Some` if it fails.
 pub(super) fn run(
     source: &mut NodeSource,
     config: &ServerConfig,
@@ -84,7 +84,7 @@ fn check_writable_paths(
     })
 }
 
-/// The checks of Apache's and Confluent's `configure`.
+/// Runs the checks of Apache's and Confluent's `configure` scripts, and returns the first failure.
 fn check_variables(
     container: &Container,
     config: &ServerConfig,
@@ -138,7 +138,7 @@ fn check_variables(
     needs_flag.then(|| Cause::DynamicQuorum(service.setting("KAFKA_CONTROLLER_QUORUM_VOTERS")))
 }
 
-/// The variables that must name files. The scripts check the names of the listeners, not their protocols.
+/// The variables that must be set to file names. The scripts check the names of the listeners, not their protocols.
 fn required_files(service: &Service) -> &'static [&'static str] {
     const FILES: &[&str] = &[
         "KAFKA_SSL_KEYSTORE_FILENAME",

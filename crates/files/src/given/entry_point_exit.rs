@@ -18,10 +18,10 @@ pub(super) enum Cause {
     ControllerAdvertises(Setting),
     Deprecated(Setting),
     Missing(Setting),
-    /// The variable names a file in `/etc/kafka/secrets`.
+    /// The file that this variable refers to is missing from `/etc/kafka/secrets`.
     MissingFile(Setting),
     ClusterIdMismatch {
-        /// `None` if the id is that of `--cluster-id`.
+        /// Where the configured id is set; `None` if it comes from `--cluster-id`.
         setting: Option<Setting>,
         configured: String,
         stored: String,

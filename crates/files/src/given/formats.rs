@@ -1,4 +1,4 @@
-//! Recognises the format of a file that `-c` names, and finds the nodes in it.
+//! Detects the format of a file passed with `--config`, and finds the nodes in it.
 
 use std::path::Path;
 
@@ -59,7 +59,7 @@ fn env_var(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
-/// The nodes of `FILE`, or the node of `FILE#SERVICE`.
+/// Reads all nodes of a `FILE` argument, or the one node of `FILE#SERVICE`.
 pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSource>, Diagnosis> {
     if archive::begins_with(Path::new(argument), "").is_some() {
         return Ok(vec![NodeSource::from_archive(argument)?]);
@@ -215,9 +215,9 @@ pub(super) fn select(
         .partition(|node| node.participation == Participation::Always);
     let (mut brokers, mut stopped) = (Vec::new(), Vec::new());
     for node in rest {
-        let service = name_of(&node).to_owned();
+        let service = service_name(&node).to_owned();
         let is_same = |known: &NodeSource| {
-            name_of(known) == service && Path::new(&known.file) == Path::new(&node.file)
+            service_name(known) == service && Path::new(&known.file) == Path::new(&node.file)
         };
         match node.participation {
             _ if nodes.iter().any(is_same) => {}
@@ -235,7 +235,7 @@ pub(super) fn select(
     nodes
 }
 
-fn name_of(node: &NodeSource) -> &str {
+fn service_name(node: &NodeSource) -> &str {
     node.service()
         .and_then(|service| service.name.as_deref())
         .unwrap_or_default()
@@ -259,7 +259,7 @@ fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> 
         } else {
             continue;
         };
-        let [a, b] = [a, b].map(name_of);
+        let [a, b] = [a, b].map(service_name);
         return Err(Diagnosis::new(format!("services {a} and {b} have {reason}"))
             .at(file)
             .advice("if the file has several clusters, select the controllers of one, each with -c FILE#SERVICE"));
@@ -284,7 +284,7 @@ fn no_controller_error(
         nodes
             .iter()
             .filter(move |node| node.participation == participation)
-            .map(name_of)
+            .map(service_name)
             .collect()
     };
     for (label, names) in [

@@ -24,7 +24,7 @@ const MARKER_FILES: [&str; 2] = [meta_properties::FILE_NAME, METADATA_LOG_DIR_NA
 /// The location of a host's copied directories.
 #[derive(Debug)]
 pub(super) struct HostCopy {
-    /// The path that the user gave.
+    /// The path from `--data`.
     path: String,
     kind: CopyKind,
     logs: MetadataLogs,

@@ -1,4 +1,4 @@
-//! Finds the metadata logs in a copy of a host, whether or not a configuration names their directories.
+//! Finds the metadata logs in a copy of a host, whether or not a configuration lists their directories.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -76,7 +76,7 @@ pub(super) fn directory_of(member: &str) -> Option<&str> {
     Some(path::parent(log))
 }
 
-/// The node that a `meta.properties` names.
+/// The `node.id` in a `meta.properties`; `None` if it is missing or unparsable.
 pub(super) fn owner(content: &Bytes) -> Option<NodeId> {
     let properties = Properties::parse(meta_properties::FILE_NAME, content).ok()?;
     properties.get("node.id")?.parse().ok().map(NodeId)

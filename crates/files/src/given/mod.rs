@@ -156,7 +156,7 @@ impl NodesArgs {
         self.read_with_archives(&[], releases, console)
     }
 
-    /// Like [`NodesArgs::read`], with more nodes from archives of `collect`.
+    /// Like [`NodesArgs::read`], with additional nodes from `kraftsim collect` archives.
     pub fn read_with_archives(
         &self,
         archives: &[String],
@@ -216,14 +216,14 @@ impl NodesArgs {
         Ok(inputs)
     }
 
-    /// The nodes that take part, and the ids of the services that have no container.
+    /// Returns the nodes to simulate, and the node ids of the Compose services that have no container.
     fn sources(&self, archives: &[String]) -> Result<(Vec<NodeSource>, Vec<NodeId>), Diagnosis> {
-        check_count(self.config.len() + archives.len())?;
+        check_node_count(self.config.len() + archives.len())?;
         let sources = archives.iter().map(|file| NodeSource::from_archive(file));
         let mut all = sources.collect::<Result<Vec<_>, _>>()?;
         for path in &self.config {
             all.extend(formats::read(path, self.image)?);
-            check_count(
+            check_node_count(
                 all.iter()
                     .filter(|source| source.participation == Participation::Always)
                     .count(),
@@ -242,13 +242,14 @@ impl NodesArgs {
             })
             .map(id)
             .collect();
-        let is_named = |id: NodeId| {
+        let has_option = |id: NodeId| {
             self.unformatted.contains(&id.0) || self.data.iter().any(|data| data.node == id)
         };
         let mut sources = formats::select(all, |broker| {
-            !running.contains(&id(broker)) && (self.new_cluster || id(broker).is_some_and(is_named))
+            !running.contains(&id(broker))
+                && (self.new_cluster || id(broker).is_some_and(has_option))
         });
-        check_count(sources.len())?;
+        check_node_count(sources.len())?;
         let has_archive = sources.iter().any(|source| source.archive.is_some());
         for source in &mut sources {
             source.hashes_jaas_passwords = has_archive;
@@ -257,7 +258,7 @@ impl NodesArgs {
         Ok((sources, stopped))
     }
 
-    /// Refuses options for unknown nodes, and more than one `--data` for a node.
+    /// Rejects options for unknown nodes, and more than one `--data` for a node.
     fn check_node_options(&self, nodes: &[NodeId]) -> Result<(), Diagnosis> {
         let with_data = self.data.iter().map(|data| data.node);
         let mut requested = self
@@ -284,7 +285,7 @@ impl NodesArgs {
     }
 }
 
-fn check_count(count: usize) -> Result<(), Diagnosis> {
+fn check_node_count(count: usize) -> Result<(), Diagnosis> {
     if count > MAX_NODES {
         return Err(Diagnosis::new(format!(
             "{count} configurations, and at most {MAX_NODES} nodes are rehearsed"

@@ -41,7 +41,7 @@ impl NodeFile {
         path::file_name(&self.name) == legacy::FILE_NAME
     }
 
-    /// The content of a small text file.
+    /// The content, if this is one of Kafka's small text files; otherwise `None`.
     pub fn text(&self) -> Option<&str> {
         let name = path::file_name(&self.name);
         let is_text = TEXT_FILES.contains(&name) && self.content.len() <= MAX_TEXT_BYTES;
@@ -55,7 +55,7 @@ pub fn files(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> 
     listed.filter_map(|file| file.read(disk)).collect()
 }
 
-/// A file that is not read yet.
+/// A file's name and size, without its content.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct ListedFile {

@@ -21,7 +21,7 @@ use crate::misplaced_secret::{has_secret, masked_name};
 /// Properties that no release has validated yet, and where they came from.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NodeSource {
-    /// The file that the user named.
+    /// The input file, as passed on the command line.
     pub(super) file: String,
     pub(super) properties: NodeProperties,
     pub(super) container: Option<Container>,
@@ -116,7 +116,7 @@ impl NodeSource {
         })
     }
 
-    /// Applies the rules of `image_override`, or else of the image that the service names or suggests.
+    /// Applies the rules of `image_override`, or else of the image that the service specifies or that its variables suggest.
     pub(super) fn from_service(
         mut service: Service,
         image_override: Option<Image>,

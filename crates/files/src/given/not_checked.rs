@@ -13,7 +13,7 @@ pub enum UncheckedInput {
     ProviderValues { keys: Vec<String> },
     /// Variables that a file refers to and that have no value on this machine.
     UnsetVariables { names: Vec<String> },
-    /// Kafka services of a Compose file that are not controllers.
+    /// Kafka services of a Compose file that are not controllers, and were not simulated.
     BrokerServices { services: Vec<String> },
     /// A service replaces the command or the entry point of its image.
     CustomCommand { service: String },

@@ -66,7 +66,7 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
     }
 }
 
-/// Formats the copy of the node's directories, if its entry point or its start script does.
+/// Formats the node's directories on the simulated disk, if its entry point or start script would do so.
 pub(super) fn format(
     source: &mut NodeSource,
     config: &ServerConfig,

@@ -28,7 +28,7 @@ use crate::segment_end::UnreadableReason;
 #[doc(hidden)]
 pub use crate::compat::Subject;
 
-/// A node with the configuration and files that the user gave.
+/// A node with its user-supplied configuration and files.
 pub struct InputNode {
     pub config_path: String,
     pub loaded: LoadedNode,
@@ -36,7 +36,7 @@ pub struct InputNode {
     pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
     /// The partition folders whose offsets could not be determined, with the reasons.
     pub unreadable_folders: BTreeMap<String, UnreadableReason>,
-    /// Set if its directories come from an archive of `collect`.
+    /// Set if the node's directories come from a `kraftsim collect` archive.
     pub collection: Option<Collection>,
     /// The node's initial files, before any entry point or start script has run.
     pub found: Vec<NodeFile>,
@@ -66,13 +66,13 @@ impl InputNode {
         let dirs = config.all_directories();
         let (mut segment_collector, mut has_links) = (SegmentCollector::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
-        let (mut paths, mut has_lock_file) = (Vec::new(), false);
+        let (mut unmodelled_paths, mut has_lock_file) = (Vec::new(), false);
         let mut metadata_indexes = Vec::new();
         let mut loaded = load(config, |_, select| {
             let contents = directories.read(budget, &mut |dir, entry| {
                 segment_collector.add(dir, entry);
                 if is_broker && crate::topic_data::is_unmodelled(entry) {
-                    paths.push(disk::path::join(dir, entry.path));
+                    unmodelled_paths.push(disk::path::join(dir, entry.path));
                 }
                 if world::is_metadata_log(disk::path::parent(entry.path)) {
                     let stem = entry.path.strip_suffix(".index");
@@ -105,7 +105,8 @@ impl InputNode {
         }
         let mut not_checked = source.ephemeral_directories(&dirs);
         not_checked.extend_from_slice(&source.not_checked);
-        not_checked.extend((!paths.is_empty()).then_some(UncheckedInput::LogDirEntries { paths }));
+        let paths = Some(unmodelled_paths).filter(|paths| !paths.is_empty());
+        not_checked.extend(paths.map(|paths| UncheckedInput::LogDirEntries { paths }));
         InputNode {
             config_path: source.file.clone(),
             loaded,

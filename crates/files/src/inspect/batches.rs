@@ -85,7 +85,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     if base.is_none() {
         report.note("its name does not begin with an offset");
     }
-    let mut next = base.unwrap_or(0);
+    let mut next_offset = base.unwrap_or(0);
     let mut epoch = -1;
     let mut has_offset_error = false;
     for PositionedBatch {
@@ -93,18 +93,19 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     } in &batches
     {
         if base.is_none() && *position == 0 {
-            next = batch.base_offset();
+            next_offset = batch.base_offset();
         }
-        if let Err(error) = check_offsets(&path, *position, (base.unwrap_or(next), next), batch) {
+        let offsets = (base.unwrap_or(next_offset), next_offset);
+        if let Err(error) = check_offsets(&path, *position, offsets, batch) {
             has_offset_error = true;
             report.damage.push(error);
         } else if i64::from(batch.last_offset_delta()) != i64::from(batch.count()) - 1 {
             let expected = format!("a last offset delta of {}", batch.count() - 1);
             let found = batch.last_offset_delta().to_string();
             report.add_invalid(position + LAST_OFFSET_DELTA_AT, expected, found);
-        } else if batch.base_offset() != next {
+        } else if batch.base_offset() != next_offset {
             let found = format!("offset {}", batch.base_offset());
-            let expected = format!("a batch that starts at offset {next}");
+            let expected = format!("a batch that starts at offset {next_offset}");
             report.add_invalid(*position, expected, found);
         }
         if batch.leader_epoch() < epoch {
@@ -112,7 +113,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
             let found = format!("epoch {}", batch.leader_epoch());
             report.add_invalid(position + LEADER_EPOCH_AT, expected, found);
         }
-        (next, epoch) = (next.max(batch.next_offset()), batch.leader_epoch());
+        (next_offset, epoch) = (next_offset.max(batch.next_offset()), batch.leader_epoch());
     }
     if has_offset_error {
         let note = "its offsets are out of order: a server does not start with this file";
@@ -130,7 +131,7 @@ fn valid_bytes(batches: &[PositionedBatch]) -> u64 {
         .map_or(0, |last| last.position + last.batch.size() as u64)
 }
 
-/// Inspects a snapshot: checks whether a server can load it, and whether header and footer are in their places.
+/// Inspects a snapshot: checks whether a server can load it, and whether it ends with a footer.
 pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
     let path = report.path.clone();
     let (batches, damage) = scan(&path, content);
@@ -183,8 +184,8 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
 /// Reads the snapshot as a server does. Returns the position of a torn final batch, if there is one.
 fn load(checkpoint: &Checkpoint) -> Result<Option<u64>, Corrupt> {
     let mut batches = checkpoint.batches();
-    for next in batches.by_ref() {
-        let (position, batch) = next?;
+    for result in batches.by_ref() {
+        let (position, batch) = result?;
         check_records(&batch).map_err(|error| error.in_file(checkpoint.name(), position))?;
     }
     Ok(batches.torn().map(|_| batches.position()))

@@ -30,7 +30,7 @@ const MAX_PRINTED: usize = 40;
 pub enum Status {
     /// Both files have the same content.
     Same,
-    /// Both are snapshots with the same id and the same records, but the order or the time of writing differs.
+    /// Both are snapshots with the same id and the same records, but in a different order or with different timestamps.
     SameRecords,
     /// Both sources have the file, with different contents.
     Differs,
@@ -43,7 +43,7 @@ pub enum Status {
 }
 
 impl Status {
-    /// Whether both sides certainly differ.
+    /// Whether the two sides are known to differ.
     pub fn is_difference(self) -> bool {
         matches!(self, Status::Differs | Status::OnlyLeft | Status::OnlyRight)
     }

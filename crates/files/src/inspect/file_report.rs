@@ -28,7 +28,6 @@ pub enum Content {
     None,
 }
 
-/// A batch with its position.
 #[derive(Clone, Debug)]
 pub struct PositionedBatch {
     /// Position of its first byte.

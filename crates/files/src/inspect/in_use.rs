@@ -1,4 +1,4 @@
-//! Finds out whether a process uses a directory.
+//! Detects whether a process holds the `.lock` file of a log directory.
 
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;

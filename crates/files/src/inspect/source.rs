@@ -19,7 +19,6 @@ use crate::limits::MAX_INSPECTED_ENTRIES;
 use crate::server_log::{self, is_server_log};
 use crate::topic_data::is_partition_name;
 
-/// The type of a source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SourceKind {
     Directory,
@@ -35,7 +34,7 @@ pub struct SourceFile {
     pub kind: FileKind,
     /// Content; `None` if the file does not belong to a controller and was not read.
     pub content: Option<Bytes>,
-    /// Size in bytes in the directory list.
+    /// Size in bytes according to the directory listing.
     pub size: u64,
     /// How the file changed while it was read, if it did.
     pub change: Option<String>,
@@ -44,7 +43,7 @@ pub struct SourceFile {
 /// The files of a source.
 #[derive(Clone, Debug)]
 pub struct Source {
-    /// The path that the user gave.
+    /// The input path, as passed on the command line.
     pub path: String,
     pub kind: SourceKind,
     /// The files, sorted by path.
@@ -53,7 +52,7 @@ pub struct Source {
     pub not_read: Vec<SkippedEntry>,
     /// Descriptions of the directories that a process uses or may use.
     pub in_use: Vec<String>,
-    /// Number of folders with partitions of topics. Their files are not read.
+    /// Number of topic partition folders. Their files are not read.
     pub topic_folders: usize,
 }
 

@@ -143,7 +143,7 @@ fn print_batches(
     console: &mut Console,
 ) -> Result<(), CommandError> {
     while let Some(first) = batches.first() {
-        let run = no_op_run(batches);
+        let run = leading_no_op_count(batches);
         if run < MIN_COLLAPSED_BATCHES {
             print_batch(first, secrets, console)?;
             batches = &batches[1..];
@@ -166,7 +166,7 @@ fn print_batches(
 }
 
 /// Number of leading batches that hold only no-op records, are intact, and follow each other in one epoch.
-fn no_op_run(batches: &[PositionedBatch]) -> usize {
+fn leading_no_op_count(batches: &[PositionedBatch]) -> usize {
     let mut next = None;
     let is_no_op = |entry: &VersionedRecord| matches!(entry.record, MetadataRecord::NoOp(_));
     let run = batches.iter().take_while(|entry| {

@@ -17,7 +17,7 @@ pub(super) struct TopicFolders {
     log_directories: BTreeSet<String>,
     /// Folders with a `quorum-state`: renamed copies of the metadata log.
     quorum_folders: BTreeSet<String>,
-    non_topic_names: BTreeSet<String>,
+    non_topic_folders: BTreeSet<String>,
 }
 
 impl TopicFolders {
@@ -30,7 +30,7 @@ impl TopicFolders {
         }
         let should_skip = entry.kind != EntryKind::Directory
             && is_topic_file(entry.path)
-            && !self.non_topic_names.contains(folder);
+            && !self.non_topic_folders.contains(folder);
         if should_skip {
             self.skipped.insert(folder.to_owned());
         }
@@ -47,7 +47,7 @@ impl TopicFolders {
             .into_iter()
             .partition(is_topic);
         self.skipped = topic_folders;
-        self.non_topic_names.extend(misclassified.iter().cloned());
+        self.non_topic_folders.extend(misclassified.iter().cloned());
         !misclassified.is_empty()
     }
 

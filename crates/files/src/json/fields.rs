@@ -56,7 +56,6 @@ enum Frame {
 }
 
 impl Fields {
-    /// A visitor without any fields yet.
     pub fn new(secrets: Secrets) -> Self {
         Fields {
             secrets,
@@ -72,7 +71,6 @@ impl Fields {
         Fields { bytes, ..self }
     }
 
-    /// The collected value.
     pub fn finish(self) -> Value {
         self.root
     }

@@ -1,6 +1,5 @@
 //! Extracts metadata records from the `result.json` recording of a real Kafka cluster, for scenarios to write through a controller.
-//!
-//! A path contains the number of an action, and optionally a range of offsets (inclusive): `12` or `12/43-49`.
+//! A path inside the recording is the number of a recorded action, and optionally a range of offsets (inclusive): `12` or `12/43-49`.
 //! `12/truncated/15-16` means batches that were later truncated. Control batches and the registrations of controllers
 //! are left out, because every controller writes them itself.
 

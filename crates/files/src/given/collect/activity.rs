@@ -1,4 +1,4 @@
-//! Finds out whether a server uses the directories, without taking or testing a lock.
+//! Detects whether a running server uses a node's log directories, without taking or testing a lock.
 
 use std::fs;
 use std::path::Path;

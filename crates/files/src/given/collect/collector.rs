@@ -54,7 +54,7 @@ pub struct Report {
     pub replicas: usize,
     /// The configured directories that do not exist.
     pub missing: Vec<String>,
-    /// The files and folders that could not be read.
+    /// The unreadable files and folders, whose content is therefore unknown.
     pub unknown: Vec<SkippedEntry>,
 }
 
@@ -105,7 +105,7 @@ impl Collector {
         })
     }
 
-    /// The directories that are read.
+    /// The log directories to collect.
     pub fn directories(&self) -> &[String] {
         &self.dirs
     }
@@ -183,8 +183,8 @@ struct Writer<'a> {
     unknown: Vec<SkippedEntry>,
 }
 
-/// A hash that identifies a directory. The boot id distinguishes cloned hosts, and the creation time reused inodes.
-fn identity(dir: &str) -> Option<u64> {
+/// A hash that identifies a directory. It includes the boot id, as hosts can be cloned, and the creation time, as inodes are reused.
+fn directory_identity(dir: &str) -> Option<u64> {
     let (metadata, mut digest) = (fs::metadata(dir).ok()?, determinism::Digest::new());
     let boot = fs::read("/proc/sys/kernel/random/boot_id").ok()?;
     let created = metadata.created().or_else(|_| metadata.modified()).ok()?;
@@ -196,7 +196,7 @@ impl<'a> Writer<'a> {
     fn new(out: &'a mut dyn Write, dirs: &[String]) -> io::Result<Self> {
         let directory = |dir: &String| Directory {
             path: dir.clone(),
-            identity: identity(dir),
+            identity: directory_identity(dir),
             ..Directory::default()
         };
         let mut writer = Writer {
@@ -356,7 +356,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_open_file_is_copied_if_it_grows_and_unknown_if_it_shrinks() {
+    fn an_open_file_is_copied_if_it_grows_and_unreadable_if_it_shrinks() {
         for (new_content, expected) in [("node.id=1\nversion=1", (1, 0)), ("node", (0, 1))] {
             let (temp, mut out) = (tempfile::tempdir().unwrap(), Vec::new());
             let (dirs, file) = (

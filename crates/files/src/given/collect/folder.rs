@@ -11,8 +11,8 @@ use crate::given::segments::PartitionFiles;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::segment_end::UnreadableReason;
 
-/// The number of attempts to read a changing folder before it is reported as unreadable.
-pub(super) const ATTEMPTS: usize = 5;
+/// Maximum number of attempts to read a changing folder before it is reported as unreadable.
+pub(super) const MAX_READ_ATTEMPTS: usize = 5;
 const SMALL_FILES: [&str; 2] = ["leader-epoch-checkpoint", "partition.metadata"];
 
 /// The summary of a folder, and whether the folder contains symbolic links or segment files.
@@ -46,7 +46,7 @@ fn scan_with(
     mut list: impl FnMut() -> io::Result<Listing>,
 ) -> Scan {
     let mut previous = Scan::default();
-    for _ in 0..ATTEMPTS {
+    for _ in 0..MAX_READ_ATTEMPTS {
         let Ok(listing) = list() else { break };
         let mut partition_files = PartitionFiles::default();
         for (name, is_regular) in &listing.names {

@@ -1,4 +1,4 @@
-//! Finds directories of a node that its configuration no longer names, such as a disk that was dropped from `log.dirs`.
+//! Finds directories of a node that its configuration no longer lists, such as a disk that was dropped from `log.dirs`.
 
 use std::fs;
 use std::path::Path;

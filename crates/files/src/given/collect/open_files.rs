@@ -1,4 +1,4 @@
-//! Chooses the files that are copied, and opens them together. An open file stays readable when a server deletes it.
+//! Selects the files that `collect` copies, and opens them all first: an open file stays readable if a server deletes it.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -9,7 +9,7 @@ use disk::{Disk as _, Entry, EntryKind, StdDisk, Via, path};
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 
-use super::folder::ATTEMPTS;
+use super::folder::MAX_READ_ATTEMPTS;
 use crate::limits::MAX_CONFIG_BYTES;
 
 const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
@@ -65,7 +65,7 @@ impl OpenFiles {
     ) -> Self {
         let names = |entries: Vec<Entry>| entries.into_iter().map(|entry| entry.name);
         let mut reason = "its files kept changing".to_owned();
-        for attempt in 1..=ATTEMPTS {
+        for attempt in 1..=MAX_READ_ATTEMPTS {
             let entries = match list() {
                 Ok(entries) => entries,
                 Err(error) => {
@@ -88,7 +88,7 @@ impl OpenFiles {
                 files.add(dir, path::join(folder, &entry.name), entry.kind, is_copied);
             }
             let is_stable = list().is_ok_and(|after| names(after).eq(names(entries)));
-            if is_stable && (files.unreadable.is_empty() || attempt == ATTEMPTS) {
+            if is_stable && (files.unreadable.is_empty() || attempt == MAX_READ_ATTEMPTS) {
                 return files;
             }
         }

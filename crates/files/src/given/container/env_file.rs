@@ -1,6 +1,6 @@
 //! Files of environment variables: for a shell, for `docker run --env-file`, or printed by `env`.
 //!
-//! The dotenv crates refuse unquoted values with spaces, which Docker and `env` write, and give no line numbers.
+//! The dotenv crates reject unquoted values with spaces, which Docker and `env` write, and report no line numbers.
 
 use std::collections::BTreeSet;
 
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn values_are_those_of_a_real_shell() {
+    fn parsed_values_match_a_real_shell() {
         for text in [
             "export X=1 # c",
             "A=0\nexport\tA=1 \\\n  X=$A$OUTER",

@@ -1,4 +1,4 @@
-//! The container images whose rules are known.
+//! The Kafka container images whose startup behaviour kraftsim models.
 
 use clap::ValueEnum;
 use config::environment::variable_name;
@@ -29,7 +29,7 @@ impl Image {
         }
     }
 
-    /// Recognises a reference with any registry, tag and digest.
+    /// Identifies the image from a reference with any registry, tag and digest. Returns `None` for an unknown image.
     pub(crate) fn from_reference(reference: &str) -> Option<Image> {
         let mut names = reference.rsplit('/');
         let repository = names.next()?.split([':', '@']).next()?;

@@ -21,7 +21,7 @@ pub(crate) enum Mount {
     Container,
 }
 
-/// Mounts by their clean path in the container.
+/// Mounts keyed by their normalized path in the container.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Mounts(pub(crate) BTreeMap<String, Mount>);
 
@@ -37,7 +37,7 @@ impl Mounts {
         self.0.keys().rfind(contains)
     }
 
-    /// Where a path of the container is stored.
+    /// Where a container path is stored; `None` if no mount contains it.
     pub(crate) fn locate(&self, container_path: &str) -> Option<Mount> {
         let target = self.target(container_path)?;
         let rest = &path::normalize(container_path)[target.len()..];

@@ -1,4 +1,4 @@
-//! The description of one container.
+//! [`Service`]: the definition of one container, from a Compose file or an environment file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -48,7 +48,7 @@ pub(crate) struct Service {
 pub(crate) enum Startup {
     /// The unchanged scripts of the image.
     Image,
-    /// Other commands, and then the unchanged scripts.
+    /// Custom commands, followed by the image's unchanged scripts.
     Wrapped,
     Custom,
 }

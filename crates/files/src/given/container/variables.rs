@@ -57,7 +57,7 @@ impl Environment {
         Ok(())
     }
 
-    /// Like [`Self::set`], with a note if an earlier line of the file gives one of Kafka's variables another value.
+    /// Like [`Self::set`], but adds a note if this overrides a `KAFKA_*` value from an earlier line of the same file.
     pub(crate) fn assign(
         &mut self,
         name: &str,

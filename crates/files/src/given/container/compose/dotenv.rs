@@ -1,6 +1,6 @@
 //! `.env` and `env_file`, which Compose reads without a shell (`compose-spec/compose-go`: `dotenv/parser.go`).
 //!
-//! The dotenv crates follow other rules for spaces, escapes and defaults, and give no line numbers.
+//! The dotenv crates treat spaces, escapes and defaults differently, and report no line numbers.
 
 use std::collections::BTreeSet;
 

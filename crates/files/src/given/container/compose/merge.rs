@@ -70,7 +70,7 @@ pub(super) fn repeats_overridden_value(node: &Node) -> bool {
     node.history.len() == MAX_HISTORY || since_first.any(|value| !is_same(value))
 }
 
-/// A definition without tags, and without the parts that `!reset` removes.
+/// Strips the tags of a definition and removes its `!reset` parts. Returns `None` if the whole node is reset.
 pub(super) fn apply_tags(node: &Node) -> Option<Node> {
     apply_tags_below(Tag::None, node)
 }

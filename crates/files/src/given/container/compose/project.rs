@@ -34,7 +34,7 @@ const RESOURCES: [&str; 4] = ["volumes", "networks", "configs", "secrets"];
 const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
 
 pub(super) struct Project<'a> {
-    /// The file that the user named.
+    /// The main Compose file, as passed on the command line.
     pub(super) file: &'a str,
     pub(super) name: String,
     /// The names of the services, in the order of the files.
@@ -209,7 +209,7 @@ impl<'a> Project<'a> {
                     }
                 }
             } else if key.starts_with("x-") {
-                // Compose refuses an invalid reference even where no service uses it.
+                // Compose rejects an invalid reference even where no service uses it.
                 expansion.node(node, None);
             } else if !matches!(key, "name" | "version") {
                 unsupported.push(node.describe_key(key));
@@ -266,7 +266,7 @@ impl<'a> Project<'a> {
         }
     }
 
-    /// The document and the service that `extends` names.
+    /// Returns the base service that `extends` refers to, as `(its document, its definition)`.
     fn base(
         &self,
         root: &Node,
@@ -314,7 +314,7 @@ impl<'a> Project<'a> {
         Ok((root, base))
     }
 
-    /// Parses a file that `extends` names. As in Compose, an invalid variable reference anywhere in the file is an error.
+    /// Parses a file that `extends` refers to. As in Compose, an invalid variable reference anywhere in the file is an error.
     fn extended_file(&self, file: &str) -> Result<Vec<Node>, Diagnosis> {
         let origin = Origin {
             file: file.to_owned(),

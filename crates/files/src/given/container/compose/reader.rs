@@ -29,7 +29,7 @@ const IGNORED_DEPLOY_KEYS: [&str; 5] = [
     "update_config",
 ];
 /// Maximum number of ports per range that are checked for conflicts with other services.
-const MAX_PORTS_OF_RANGE: usize = 16;
+const MAX_PORTS_PER_RANGE: usize = 16;
 
 /// Reads a service. It continues after an error, so that the caller can still tell whether the service runs Kafka.
 pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagnosis>) {
@@ -219,7 +219,7 @@ impl Reader<'_> {
             .map(|address| format!("{address}:"))
             .unwrap_or_default();
         let protocol = protocol.unwrap_or("tcp");
-        let ports = (first..=last).take(MAX_PORTS_OF_RANGE);
+        let ports = (first..=last).take(MAX_PORTS_PER_RANGE);
         let ports = ports.map(|port| format!("{address}{port}/{protocol}"));
         self.service.published_ports.extend(ports);
     }

@@ -51,7 +51,7 @@ fn integer(text: &str) -> Option<String> {
     fits.then(|| value.to_string())
 }
 
-/// Formats a float as Go does, with an exponent outside of 0.0001 to 999999. `None` if the text is not a float.
+/// Formats a float as Go does, using an exponent for magnitudes outside 0.0001 to 999999. `None` if the text is not a float.
 fn float(text: &str) -> Option<String> {
     let value = text.parse::<f64>().ok();
     let value = value.filter(|value| value.is_finite() && FLOAT.is_match(text))?;

@@ -161,7 +161,7 @@ impl Reader<'_> {
         self.mount("tmpfs", target, Mount::Tmpfs, is_read_only);
     }
 
-    /// An entry of `configs` or `secrets`.
+    /// Adds the mount for an entry of `configs` or `secrets`.
     pub(super) fn mounted_file(&mut self, kind: &str, node: &Node) {
         let name = self.text(node.get("source").unwrap_or(node));
         let target = self.field(node, "target").unwrap_or_else(|| name.clone());
