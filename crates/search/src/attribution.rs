@@ -1,5 +1,5 @@
-//! Attributes the failures of a run to known Kafka bugs by rerunning it with those bugs fixed. A *mutant* is an artificial bug that was
-//! injected. A *finding* is a documented Kafka problem for which the simulator has no fix.
+//! Attributes the failures of a run to known Kafka bugs by rerunning it with those bugs fixed. A *mutant* is an injected artificial bug. A
+//! *finding* is a documented Kafka problem for which the simulator has no fix.
 //!
 //! Known bugs are the cause only if all of this holds:
 //!
@@ -9,7 +9,7 @@
 //! 3. That was not a coincidence: the failure does not disappear without the injected mutants. If the fix changes the schedule of
 //!    most runs, the failure is also absent under other schedules.
 //!
-//! Bugs whose rows list the symptom are tried first. Blaming any other bug needs stronger evidence from the reruns.
+//! Bugs whose table rows list the symptom are tried first. Blaming any other bug needs stronger evidence from the reruns.
 //!
 //! A finding is the cause if its row matches, its preconditions held at the failure, and the failure needs no injected bug.
 
@@ -31,7 +31,7 @@ const CONTROL_SCHEDULES: u64 = 4;
 #[doc(hidden)]
 pub struct Evidence {
     pub failures: Vec<(Failure, Time)>,
-    /// The number of events, if it is known. Runs with equal numbers had the same schedule.
+    /// The event count, if known. Runs with equal counts are assumed to have had the same schedule.
     pub events: Option<u64>,
     /// The time at which a command could not be executed, which aborted the run; `None` if the run completed.
     pub stuck_at: Option<Time>,
@@ -46,7 +46,7 @@ impl Evidence {
 
 /// A run that can be repeated with bugs fixed, in order to attribute its failures.
 pub trait Rerunnable {
-    /// Whether real nodes take part. A bug cannot be removed from them, and a symptom alone must not excuse a failure of a patched build.
+    /// Whether any node runs real Kafka jars. Their bugs cannot be disabled, and a symptom alone must not excuse a failure.
     fn has_jars(&self) -> bool {
         false
     }
@@ -81,7 +81,7 @@ pub trait Rerunnable {
         self.mutants()
     }
 
-    /// Runs again without anything that was injected; `None` if nothing was.
+    /// Reruns without the injected bugs; `None` if there are none.
     #[doc(hidden)]
     fn as_released(&self) -> Option<Evidence> {
         None
@@ -101,7 +101,7 @@ pub trait Rerunnable {
     }
 }
 
-/// For each failure of a run, the known bugs that cause it. [`causes`] also names findings.
+/// For each failure of a run, the known bugs that cause it. [`causes`] also reports findings.
 pub fn attribute(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static KnownBug>> {
     if simulation.has_jars() {
         return vec![Vec::new(); run.failures.len()];
@@ -175,7 +175,7 @@ struct Attribution<'a> {
     run: &'a Evidence,
     present_bugs: Bugs,
     reruns: BTreeMap<Vec<&'static str>, Option<Evidence>>,
-    /// The failures of other schedules without any known bug.
+    /// The failures of the control runs: other schedules with all known bugs fixed. Computed on first use.
     controls: Option<Vec<Failure>>,
 }
 
@@ -388,7 +388,7 @@ impl<'a> Attribution<'a> {
         Some(bugs)
     }
 
-    /// The failures of the same invariant without these bugs; `None` if that run is inconclusive.
+    /// Reruns with `bugs` fixed, and returns the failures of the same invariant; `None` if the rerun is inconclusive.
     fn remaining_failures(
         &mut self,
         bugs: &[&'static KnownBug],
@@ -451,7 +451,7 @@ pub fn is_independent_of_mutants(simulation: &dyn Rerunnable, failure: &Failure)
             .is_some_and(|run| run.has(failure))
 }
 
-/// The failures of other schedules without any known bug.
+/// Runs the control schedules with all known bugs fixed, and returns their failures.
 fn control_failures(
     simulation: &dyn Rerunnable,
     present_bugs: &[&'static KnownBug],

@@ -65,7 +65,7 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
     cause
 }
 
-/// The positions of the faults. `frontier` says up to which position each node could influence the violation.
+/// The positions of the faults. `frontier` holds each node's last position that could influence the violation.
 fn faults(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usize> {
     let mut lossy_links = BTreeSet::new();
     let mut is_relevant = |at: usize, entry: &JournalEntry| match (&entry.what, entry.node) {
@@ -129,7 +129,7 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
         .collect()
 }
 
-/// The arrivals that informed a node of a change that it did not know, each with the position where the message was sent.
+/// Finds the messages that advanced the receiver's vector clock. Maps each one's arrival position to its send position.
 fn informing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
     let mut clocks: BTreeMap<NodeId, VectorClock> = BTreeMap::new();
     let mut in_flight: BTreeMap<(NodeId, NodeId, &str), VecDeque<Message>> = BTreeMap::new();
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_that_no_message_carried_is_not_a_cause() {
+    fn a_change_without_a_message_chain_to_the_violation_is_not_a_cause() {
         let journal = [
             entry(1, 1, JournalEvent::Leads(1)),
             entry(1, 3, JournalEvent::Leads(7)),

@@ -13,7 +13,7 @@ pub const DELTA_BUGS: [&str; 3] = [
     "KAFKA-19497",
 ];
 
-/// The delta bugs that these rules have and the user did not request. Bugs cannot be removed from jars.
+/// Returns the delta bugs to disable: those active in `rules` that the user did not request. Empty if any node runs Kafka jars.
 pub(crate) fn to_remove(rules: &[Rules], bugs: &BugOverrides) -> Vec<String> {
     let has_jars = rules.iter().any(|rules| rules.release.runs_on_jars());
     let is_removed = |id: &&str| {

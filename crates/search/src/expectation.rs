@@ -187,18 +187,18 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    fn is_failed(&self, statement: &Statement) -> bool {
+    fn is_failed_expectation(&self, statement: &Statement) -> bool {
         statement.command.span.contains(&self.span.start)
     }
 
-    /// Unrolls each `repeat`, and leaves out transcripts, comments, and what only prints or checks something else.
+    /// Unrolls each `repeat`, and drops expected output, comments, inspections and unrelated assertions.
     fn unroll(&mut self, lines: &[ScenarioLine]) {
         for statement in statements(lines) {
             let command = &statement.command.value;
             let is_version = matches!(command, Command::Declaration(Declaration::Version(_)));
             if let Command::Timing(Timing::Repeat(times, body)) = command {
                 (0..*times).for_each(|_| self.unroll(body));
-            } else if self.is_failed(statement)
+            } else if self.is_failed_expectation(statement)
                 || is_version
                 || expects_failure(command)
                 || !only_prints_or_checks(command)
@@ -238,7 +238,7 @@ impl Search<'_> {
         Some(())
     }
 
-    /// The run of these statements, if it fails as the input scenario does.
+    /// Runs `statements`. Returns `None` unless they fail in the same way as the input scenario.
     fn reproduce(&self, statements: &[Statement]) -> Option<Trial> {
         let max_events = self.events * 4 + 10_000;
         let trial = run(&scenario_of(statements), max_events, self.files).ok()?;
@@ -288,18 +288,18 @@ impl Search<'_> {
     /// The statements without the removable ones in a range; `None` if it has none.
     fn without(&self, range: Range<usize>, includes_waits: bool) -> Option<Vec<Statement>> {
         let is_action = |statement: &Statement| {
-            !is_wait(&statement.command.value) && !self.is_failed(statement)
+            !is_wait(&statement.command.value) && !self.is_failed_expectation(statement)
         };
         let last_action = self.best.iter().rposition(is_action).unwrap_or(0);
         let failed = self
             .best
             .iter()
-            .find(|statement| self.is_failed(statement))?;
+            .find(|statement| self.is_failed_expectation(statement))?;
         let is_removed = |index: usize, statement: &Statement| {
             let command = &statement.command.value;
             let is_needed = |action| ends_fault(action) || relies_on(&failed.command.value, action);
             range.contains(&index)
-                && !self.is_failed(statement)
+                && !self.is_failed_expectation(statement)
                 && is_ever_removable(command)
                 && (!is_wait(command) || (includes_waits && index < last_action))
                 && !action_of(command).is_some_and(is_needed)

@@ -34,7 +34,7 @@ fn declaration_without(declaration: &Declaration, removed: NodeId) -> Option<Dec
         Declaration::Brokers(ids) => remaining(ids).map(Declaration::Brokers),
         Declaration::Set { node, .. } | Declaration::Unset { node, .. } if is_removed(node) => None,
         Declaration::Set { node, key, value } => {
-            // Lists of servers name every node.
+            // The value may be a server list that includes the removed node.
             let servers = value
                 .split(',')
                 .filter(|server| *server != address(removed));
@@ -84,7 +84,7 @@ fn action_without(action: &Action, removed: NodeId) -> Option<Action> {
             | ClientAction::RemoveVoter { node, .. }
             | ClientAction::DescribeFeatures(node),
         ) => !is_removed(node),
-        // Other disk actions name one or two nodes. If they name the removed node, the scenario is rejected.
+        // Other disk actions target one or two nodes. If they target the removed node, the scenario is rejected.
         Action::Disk(_) | Action::Client(_) => true,
     };
     is_kept.then_some(action)

@@ -29,7 +29,7 @@ struct RerunnableScenario<'a> {
     excused: Vec<Failure>,
 }
 
-/// For each violation of a run, the known bugs that cause it. A violation without any is new.
+/// For each violation of a run, the known bugs that cause it. A violation without a cause is new.
 ///
 /// `events` is the number of events of the run. A cause must match the bug's [`Signature`](super::Signature), and the violation
 /// must disappear when just this bug is removed, and not by coincidence.

@@ -135,7 +135,7 @@ impl Script {
         })
     }
 
-    /// Smaller variants of this script, with the largest reductions first.
+    /// Returns smaller candidate scripts, the most aggressive first.
     pub(super) fn simpler(&self, is_removable: impl Fn(&Command) -> bool) -> Vec<Self> {
         let nodes = self.all_nodes().into_iter().rev();
         let mut simpler: Vec<Self> = nodes.map(|id| self.without_node(id)).collect();
@@ -165,7 +165,7 @@ impl Script {
         times.max().unwrap_or(Time::ZERO)
     }
 
-    /// For each long gap between commands, variants in which all later commands happen earlier.
+    /// For each long gap between commands, candidates in which all later commands happen earlier.
     fn with_shorter_gaps(&self) -> Vec<Self> {
         let mut times: Vec<Time> = self.commands.iter().filter_map(time_of).collect();
         times.push(Time::ZERO);
@@ -415,7 +415,7 @@ pub(super) fn only_prints_or_checks(command: &Command) -> bool {
     )
 }
 
-/// How many commands a scenario has as it is written, without those that only print or check.
+/// Counts the commands of a scenario without unrolling `repeat`. Commands that only print or check are excluded.
 pub(super) fn command_count(scenario: &Scenario) -> usize {
     let all = scenario.all_statements().into_iter();
     all.filter(|statement| !only_prints_or_checks(&statement.command.value))

@@ -14,9 +14,9 @@ use super::script::{Script, command_count};
 /// The default budget of a search, in events. It takes a few seconds on one core.
 pub const DEFAULT_EVENT_BUDGET: u64 = 15_000_000;
 /// The number of seeds with which a simpler scenario is tried. Its schedule differs from the original, and failures are rare.
-const SEEDS: usize = 100;
+const MAX_SEEDS: usize = 100;
 /// The number of seeds that are tried when reducing randomness, which is optional.
-const FEW_SEEDS: usize = 15;
+const MAX_SEEDS_TO_DERANDOMIZE: usize = 15;
 /// Times are rounded to the first of these steps that preserves the failure.
 const ROUNDING_STEPS: [Time; 5] = [
     Time::from_secs(1),
@@ -37,7 +37,7 @@ pub fn find_sequentially(count: usize, fails: &(dyn Fn(usize) -> bool + Sync)) -
     (0..count).find(|at| fails(*at))
 }
 
-/// The shortest scenario that was found and fails in the same way. It is never longer than the input.
+/// The shortest scenario found that reproduces the failure. It is never longer than the input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShrunkScenario {
     pub scenario: Scenario,
@@ -331,28 +331,28 @@ impl Search<'_> {
             started.rounded_to(ROUNDING_STEPS[0]),
             script.without_delays(),
         ];
-        self.try_with_seeds(&variants, FEW_SEEDS);
+        self.try_with_seeds(&variants, MAX_SEEDS_TO_DERANDOMIZE);
     }
 
-    /// Looks for a simpler scenario that fails with any seed.
+    /// Looks for a simpler script that fails with at least one of the tried seeds. Returns whether it found one.
     fn simplify(&mut self) -> bool {
         let removable = self.removable;
         let simpler = self.script.simpler(|command| removable.allows(command));
-        self.try_with_seeds(&simpler, SEEDS)
+        self.try_with_seeds(&simpler, MAX_SEEDS)
     }
 
     /// Rounds the times as far as the failure allows.
     fn round(&mut self) {
         for step in ROUNDING_STEPS {
             let round = self.script.rounded_to(step);
-            if round == self.script || self.try_with_seeds(&[round], SEEDS) {
+            if round == self.script || self.try_with_seeds(&[round], MAX_SEEDS) {
                 return;
             }
         }
     }
 
     /// Accepts the first of these scripts that fails with any of the seeds.
-    fn try_with_seeds(&mut self, scripts: &[Script], seeds: usize) -> bool {
+    fn try_with_seeds(&mut self, scripts: &[Script], seed_count: usize) -> bool {
         // After the last command, allow as much time as the failure has needed so far, plus a margin.
         let failed_at = self.failing_run.violation.at;
         let tail_time = failed_at.since(self.script.last_command_time()) + EXTRA_TIME;
@@ -363,7 +363,7 @@ impl Search<'_> {
             let seed = (at / scripts.len()) as u64 + 1;
             Some(longer.as_ref().unwrap_or(script).with_seed(seed))
         };
-        let accepted = self.try_candidates(scripts.len() * seeds, &candidate);
+        let accepted = self.try_candidates(scripts.len() * seed_count, &candidate);
         if accepted.is_some() {
             self.end_at_failure();
         }

@@ -78,7 +78,7 @@ pub struct Sweep<'a> {
     /// The line that starts the first process. The commands that schedule a fault are inserted before this line.
     line: usize,
     pub points: Vec<SweepPoint>,
-    /// The result of the scenario without a fault.
+    /// The baseline: the result of the scenario without an injected fault.
     pub without: SweepRun,
     /// The warnings of the fault-free run.
     pub warnings: Vec<Problem>,
@@ -165,7 +165,7 @@ impl<'a> Sweep<'a> {
         &self.options
     }
 
-    /// Where in the text of the scenario the commands of a fault belong.
+    /// The byte offset in the scenario's text at which the fault commands are inserted.
     pub fn position(&self) -> usize {
         match &self.scenario.lines[self.line] {
             ScenarioLine::Statement(statement) => statement.command.span.start,
@@ -224,14 +224,14 @@ impl<'a> Sweep<'a> {
         let fails_while_down = |outcome: &ScenarioOutcome| {
             outcome.simulated < at + DOWNTIME && !outcome.judgement.passed()
         };
-        let mut missed = trial
+        let mut blocked_commands = trial
             .overlaps
             .missed
             .range((node, at)..=(node, at + DOWNTIME));
         if trial.overlaps.in_shutdown.contains(&(node, at)) {
             // The crash happened during a planned shutdown, so leave the restart to the scenario.
             self.run_with_recovery(point, None, 0, options)
-        } else if has_no_safety_violation && missed.next().is_some() {
+        } else if has_no_safety_violation && blocked_commands.next().is_some() {
             // Restart immediately, because a `stop` or `roll` command would otherwise skip the crashed node.
             self.run_with_recovery(point, Some(at), 0, options)
         } else if has_no_safety_violation && trial.outcome.as_ref().is_some_and(fails_while_down) {
@@ -328,7 +328,7 @@ impl SweepOutcome {
     /// The preferred alias for [`Self::Held`].
     pub const PASSED: Self = Self::Held;
 
-    /// Whether the run shows that the scenario does not survive its fault.
+    /// Whether the scenario failed under the injected fault.
     pub fn is_failure(&self) -> bool {
         !matches!(self, SweepOutcome::Held | SweepOutcome::BeforeRestart)
     }

@@ -56,8 +56,8 @@ fn an_exhausted_budget_preserves_the_failure() {
 }
 
 #[test]
-fn the_result_is_never_longer_than_the_given_scenario() {
-    // Written out, this `repeat` has 40 commands.
+fn the_result_is_never_longer_than_the_input() {
+    // Unrolled, this `repeat` has 40 commands.
     let repeated = "repeat 20\ncut 1 2\nmend 1 2\nend\n";
     let text = run_shrink(&failing_seed(), DEFAULT_EVENT_BUDGET / 30)
         .scenario

@@ -127,7 +127,7 @@ fn several_bugs_are_reported_whether_they_act_together_or_alone() {
 }
 
 #[test]
-fn a_failure_is_new_unless_each_condition_holds() {
+fn a_failure_is_new_unless_all_attribution_criteria_hold() {
     let is_new = |simulation: MockRun| simulation.causes().is_empty();
     let known = || MockRun::new(&[A], |has| has(A).then_some(ImageDiffers));
     assert!(!is_new(known()));

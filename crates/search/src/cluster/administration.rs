@@ -41,7 +41,7 @@ impl Administration {
         }
     }
 
-    /// The action to take now, if there is a possible one, and the time until the next action.
+    /// Returns the action to take now (`None` if none is possible), and the delay until the next action.
     pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<AdminAction>, Time) {
         let actions = self.possible_actions(run, ids);
         let pause = self.rng.range(20, self.max_interval_ms);
@@ -53,7 +53,7 @@ impl Administration {
         (action, Time::from_millis(pause))
     }
 
-    /// A request for another level of any feature, which the controller may refuse.
+    /// Generates an update of a random feature, which the controller may reject. `None` if there is no leader.
     fn draw_feature_update(&mut self, run: &Run) -> Option<AdminAction> {
         let leader = run.world().machine(run.leader()?)?;
         let node = leader.process()?;
@@ -123,10 +123,10 @@ pub(crate) fn supports(release: Release, name: &str, level: i16) -> bool {
         || known.any(|(known, range)| *known == name && range.contains(level))
 }
 
-/// Whether a process of this release can start with the metadata that a leader knows.
+/// Whether a process of this release supports the feature levels in the leader's metadata image.
 fn can_read(release: Release, leader: NodeView<'_>, run: &Run) -> bool {
     let features = leader.image().features();
-    let knows_version = match features.metadata_version() {
+    let supports_version = match features.metadata_version() {
         Some(version) => supports(release, METADATA_VERSION, version.0),
         // The directories were formatted by the oldest release.
         None => run
@@ -134,7 +134,7 @@ fn can_read(release: Release, leader: NodeView<'_>, run: &Run) -> bool {
             .machines()
             .any(|machine| machine.rules().release.base() <= release.base()),
     };
-    knows_version
+    supports_version
         && features
             .levels()
             .all(|(name, level)| supports(release, name, level))

@@ -9,7 +9,7 @@ use scenario::action::ClientAction;
 
 use super::selector;
 
-/// The brokers that register. They only send heartbeats.
+/// Brokers without a simulated process. They only register and send heartbeats.
 const BROKERS: [NodeId; 2] = [NodeId(101), NodeId(102)];
 /// Topic configs that accept small numbers.
 const SETTINGS: [&str; 3] = ["min.insync.replicas", "max.message.bytes", "retention.ms"];
@@ -19,8 +19,8 @@ const SETTINGS: [&str; 3] = ["min.insync.replicas", "max.message.bytes", "retent
 pub(crate) struct Clients {
     rng: Rng,
     max_interval_ms: u64,
-    /// Number of topics whose creation was requested. Each has a unique name.
-    topics: u64,
+    /// Number of `CreateTopic` requests so far. It makes each topic name unique.
+    topic_count: u64,
     injects_errors: bool,
     /// Whether the clients send arbitrary requests, valid or not.
     is_unrestricted: bool,
@@ -31,7 +31,7 @@ impl Clients {
         let max_interval_ms = *rng.pick(&[300, 2_000]).expect("the list is not empty");
         Clients {
             max_interval_ms,
-            topics: 0,
+            topic_count: 0,
             injects_errors: rng.chance(1, 4),
             is_unrestricted: false,
             rng,
@@ -72,9 +72,9 @@ impl Clients {
             }),
             0..=7 if broker.is_some() => broker.map(ClientAction::BrokerHeartbeat),
             4..=6 => {
-                self.topics += 1;
+                self.topic_count += 1;
                 Some(ClientAction::CreateTopic {
-                    name: Spanned::unspanned(format!("t{}", self.topics)),
+                    name: Spanned::unspanned(format!("t{}", self.topic_count)),
                     partitions: self.rng.range(1, 3) as u32,
                 })
             }
@@ -91,15 +91,15 @@ impl Clients {
         (request, pause)
     }
 
-    /// One of the latest topics. It may not exist.
+    /// Picks a recently requested topic, which may not exist. `None` before the first topic is requested.
     fn topic(&mut self) -> Option<Spanned<String>> {
-        let first = self.topics.saturating_sub(5);
-        let number = self.rng.range(first + 1, self.topics.max(first + 1));
-        (self.topics > 0).then(|| Spanned::unspanned(format!("t{number}")))
+        let first = self.topic_count.saturating_sub(5);
+        let number = self.rng.range(first + 1, self.topic_count.max(first + 1));
+        (self.topic_count > 0).then(|| Spanned::unspanned(format!("t{number}")))
     }
 }
 
-/// Whether the leader knows this broker, and can assign replicas to it.
+/// Whether the broker is registered and unfenced in the leader's metadata image.
 fn is_unfenced(run: &Run, broker: NodeId) -> bool {
     let registration = run
         .leading_process()

@@ -98,7 +98,7 @@ impl Cluster {
         is_met.then(|| self.run.now().since(start))
     }
 
-    /// Advances time by a fixed length. If the condition stops holding in this time, `invariant` is violated.
+    /// Advances time by `duration`. If the condition stops holding meanwhile, `invariant` is violated.
     pub(crate) fn run_while(
         &mut self,
         condition: impl Into<Condition>,
@@ -192,15 +192,15 @@ impl Cluster {
         self.run.observer_mut().skip(skip);
     }
 
-    pub(crate) fn commands(&self) -> usize {
-        self.preamble.len() + self.director.commands()
+    pub(crate) fn command_count(&self) -> usize {
+        self.preamble.len() + self.director.command_count()
     }
 
     pub(crate) fn violations(&self) -> &[invariants::Violation] {
         self.run.observer().invariants().violations()
     }
 
-    /// The run as commands, and the number of faults.
+    /// Returns the recorded commands and the number of injected faults.
     pub fn into_script(self) -> (Vec<Command>, u64) {
         let (mut script, faults) = self.director.into_script();
         script.splice(..0, self.preamble);

@@ -64,14 +64,14 @@ pub struct Director {
     clients: Option<Clients>,
     tasks: BTreeMap<(Time, u64), Task>,
     task_sequence: u64,
-    starting: BTreeSet<NodeId>,
+    pending_starts: BTreeSet<NodeId>,
     leaderships: BTreeMap<NodeId, Leadership>,
     restart_rng: Rng,
     /// How long a process stays down while fault injection is off.
     restart_delay: Time,
     script: Vec<Command>,
     fault_count: u64,
-    pauses: u64,
+    pause_count: u64,
     /// Number of journal entries that were already read.
     journal_position: usize,
 }
@@ -91,13 +91,13 @@ impl Director {
             clients: None,
             tasks: BTreeMap::new(),
             task_sequence: 0,
-            starting: BTreeSet::new(),
+            pending_starts: BTreeSet::new(),
             leaderships: BTreeMap::new(),
             restart_rng,
             restart_delay: Time::from_secs(1),
             script: Vec::new(),
             fault_count: 0,
-            pauses: 0,
+            pause_count: 0,
             journal_position: 0,
         }
     }
@@ -109,19 +109,18 @@ impl Director {
         self.tasks.insert((at, self.task_sequence), task);
     }
 
-    /// Plans an action.
     pub fn act_at(&mut self, at: Time, action: impl Into<Action>) {
         self.schedule(at, Task::Act(action.into()));
     }
 
-    /// Plans the start of a process, unless its start is already planned.
+    /// Schedules a process start, unless one is already scheduled or restarts are disabled for the node.
     pub(crate) fn start_at(&mut self, at: Time, id: NodeId) {
-        if !self.restart_disabled.contains(&id) && self.starting.insert(id) {
+        if !self.restart_disabled.contains(&id) && self.pending_starts.insert(id) {
             self.schedule(at, Task::Start(id));
         }
     }
 
-    /// Prevents the supervisor from starting this node.
+    /// Prevents the supervisor from pending_starts this node.
     pub fn disable_restart(&mut self, id: NodeId) {
         self.restart_disabled.insert(id);
     }
@@ -131,7 +130,7 @@ impl Director {
         self.nodes.insert(id, release);
     }
 
-    /// Lets the supervisor restart a node on this release, without planning a start.
+    /// Lets the supervisor restart a node on this release, without scheduling a start.
     pub(super) fn supervise(&mut self, id: NodeId, release: Release) {
         self.set_next_release(id, release);
         self.restart_disabled.remove(&id);
@@ -142,8 +141,8 @@ impl Director {
     }
 
     /// The number of `pause` actions that left a process suspended.
-    pub(crate) fn pauses(&self) -> u64 {
-        self.pauses
+    pub(crate) fn pause_count(&self) -> u64 {
+        self.pause_count
     }
 
     /// Allows the supervisor to start a node again.
@@ -163,7 +162,7 @@ impl Director {
         self.faults = Some(faults);
     }
 
-    /// Counts a fault that the caller has planned.
+    /// Counts a fault that the caller has scheduled.
     pub(crate) fn count_fault(&mut self) {
         self.fault_count += 1;
     }
@@ -183,19 +182,19 @@ impl Director {
     }
 
     /// Sets the restart delay that applies while fault injection is off.
-    pub(crate) fn restart_after(&mut self, pause: Time) {
+    pub(crate) fn set_restart_delay(&mut self, pause: Time) {
         self.restart_delay = pause;
     }
 
     /// Hashes the state that determines later actions. Valid only if there are no random faults, admin actions or clients.
     pub(crate) fn fingerprint(&self, fingerprint: &mut Fingerprint) {
-        fingerprint.add(&(&self.nodes, &self.restart_disabled, &self.starting));
+        fingerprint.add(&(&self.nodes, &self.restart_disabled, &self.pending_starts));
         self.tasks
             .iter()
             .for_each(|((at, _), task)| fingerprint.add(&(at, task)));
     }
 
-    /// Ends all faults. Afterwards, every process is running or has a planned start.
+    /// Ends all faults. Afterwards, every process is running or has a scheduled start.
     pub fn end_faults(&mut self, run: &Run) {
         let now = run.now();
         self.faults = None;
@@ -230,7 +229,7 @@ impl Director {
         self.script.push(command);
     }
 
-    pub(crate) fn commands(&self) -> usize {
+    pub(crate) fn command_count(&self) -> usize {
         self.script.len()
     }
 
@@ -244,7 +243,7 @@ impl Director {
         })
     }
 
-    /// The run as commands, and the number of injected faults.
+    /// Returns the recorded commands and the number of injected faults.
     pub(crate) fn into_script(self) -> (Vec<Command>, u64) {
         (self.script, self.fault_count)
     }
@@ -266,7 +265,7 @@ impl Director {
         result.expect("a director performs only valid actions");
         run.take_output();
         if let Action::Process(ProcessAction::Pause(..)) = action {
-            self.pauses += u64::from(run.world().machines().any(Machine::is_paused));
+            self.pause_count += u64::from(run.world().machines().any(Machine::is_paused));
         }
         for id in self.nodes.keys().copied().collect::<Vec<_>>() {
             self.check_node(run, id);
@@ -352,7 +351,8 @@ impl Director {
                 self.schedule(now + after, Task::FaultOn(id));
             }
         }
-        if has_exited && !self.restart_disabled.contains(&id) && !self.starting.contains(&id) {
+        if has_exited && !self.restart_disabled.contains(&id) && !self.pending_starts.contains(&id)
+        {
             let pause = self.next_restart_delay();
             self.start_at(now + pause, id);
         }
@@ -388,7 +388,7 @@ impl Agent for Director {
         match task {
             Task::Act(action) => self.perform(run, action),
             Task::Start(id) => {
-                self.starting.remove(&id);
+                self.pending_starts.remove(&id);
                 if !self.restart_disabled.contains(&id) && !run.is_up(id) {
                     let release = self.nodes.get(&id).copied();
                     let start = ProcessAction::Start(Nodes::single(id), release);

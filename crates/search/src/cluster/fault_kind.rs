@@ -66,15 +66,15 @@ pub(super) const KINDS: [(FaultKind, &str); 21] = [
     (FaultKind::SlowDisk, "slow disks"),
 ];
 
-/// The built-in profiles draw from this many leading entries of [`KINDS`]. A larger number would change the run of every seed.
+/// The built-in profiles sample from this many leading entries of [`KINDS`]. A larger number would change the run of every seed.
 pub(super) const DEFAULT_KIND_COUNT: usize = 9;
 
-/// A profile names a fault that does not exist.
+/// A profile lists a fault kind that does not exist.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("unknown fault `{0}`: there are {known}", known = fault_names().collect::<Vec<_>>().join(", "))]
 pub struct UnknownFault(pub String);
 
-/// Earlier names of faults, each with its documented name. Profiles can use either.
+/// The legacy fault names, as `(legacy name, documented name)`. Profiles can use either.
 #[doc(hidden)]
 pub const FAULT_ALIASES: [(&str, &str); 3] = [
     ("wrong-clocks", "clock-skew"),
@@ -90,14 +90,14 @@ pub fn stored_fault(fault: &str) -> &str {
 }
 
 /// Converts a description in [`KINDS`] to a fault name, such as `power-loss`.
-pub(super) fn name_of(description: &str) -> String {
+pub(super) fn fault_name(description: &str) -> String {
     description.replace(' ', "-")
 }
 
 /// The documented names of all faults, in the order of [`KINDS`].
 fn fault_names() -> impl Iterator<Item = String> {
     KINDS.iter().map(|(_, description)| {
-        let name = name_of(description);
+        let name = fault_name(description);
         let alias = FAULT_ALIASES.iter().find(|(old, _)| *old == name);
         alias.map_or(name, |(_, new)| (*new).to_owned())
     })
@@ -106,6 +106,6 @@ fn fault_names() -> impl Iterator<Item = String> {
 /// Looks up a row of [`KINDS`] by either of its names.
 pub(super) fn kind_named(name: &str) -> Result<(FaultKind, &'static str), UnknownFault> {
     let mut rows = KINDS.into_iter();
-    rows.find(|(_, description)| name_of(description) == stored_fault(name))
+    rows.find(|(_, description)| fault_name(description) == stored_fault(name))
         .ok_or_else(|| UnknownFault(name.to_owned()))
 }

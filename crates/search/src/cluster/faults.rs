@@ -4,7 +4,9 @@ use std::fmt;
 use determinism::{Rng, Time};
 use records::NodeId;
 
-use super::fault_kind::{DEFAULT_KIND_COUNT, FaultKind, KINDS, UnknownFault, kind_named, name_of};
+use super::fault_kind::{
+    DEFAULT_KIND_COUNT, FaultKind, KINDS, UnknownFault, fault_name, kind_named,
+};
 
 /// When faults happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +57,7 @@ pub struct Faults {
 /// The kinds of faults that a run can have, with their frequency and timing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultPlan {
-    /// A kind that is listed twice is drawn twice as often.
+    /// A kind that is listed twice is chosen twice as often.
     kinds: Vec<(FaultKind, &'static str)>,
     max_interval_ms: u64,
     timing: FaultTiming,
@@ -74,8 +76,8 @@ impl FaultPlan {
         for (name, weight) in weights {
             kinds.extend(std::iter::repeat_n(kind_named(name)?, *weight as usize));
         }
-        // The order decides what a seed draws, so it must not depend on which name of a fault the profile uses.
-        kinds.sort_by_cached_key(|(_, description)| name_of(description));
+        // The order determines a seed's random choices, so it must not depend on which alias of a fault the profile uses.
+        kinds.sort_by_cached_key(|(_, description)| fault_name(description));
         Ok(FaultPlan {
             kinds,
             max_interval_ms,
@@ -109,7 +111,7 @@ impl Faults {
         }
     }
 
-    /// Draws a subset of the plan's fault kinds for one run.
+    /// Enables a random subset of the plan's fault kinds for one run.
     pub(crate) fn planned(mut rng: Rng, mut ids: Vec<NodeId>, plan: &FaultPlan) -> Self {
         let is_disabled: Vec<bool> = KINDS.iter().map(|_| rng.chance(1, 3)).collect();
         let mut kinds = plan.kinds.clone();

@@ -61,7 +61,7 @@ enum UnsyncedRisk {
 type FaultActions = (Vec<Action>, Vec<Action>);
 
 impl Faults {
-    /// Draws one fault for this node; `None` if the drawn fault is not possible now.
+    /// Generates a random fault for node `id`; `None` if the chosen kind is not possible now.
     pub(crate) fn draw_fault(
         &mut self,
         run: &Run,

@@ -11,9 +11,9 @@ use super::metadata_requests::{BROKERS, MetadataRequests};
 const TIMEOUT: Time = Time::from_secs(30);
 
 impl Cluster {
-    /// Registers the scripted brokers if they are missing, and sends the given number of random requests one by one. Returns `None`
+    /// Registers any missing scripted brokers, which have no process, and sends `request_count` random requests in turn. Returns `None`
     /// if a request gets no response.
-    pub fn change_metadata(&mut self, rng: &mut Rng, requests: u64) -> Option<()> {
+    pub fn change_metadata(&mut self, rng: &mut Rng, request_count: u64) -> Option<()> {
         for broker in BROKERS {
             let image = self.run.leading_process()?.image();
             if image.cluster().broker(broker).is_none() {
@@ -25,7 +25,7 @@ impl Cluster {
             }
             self.request(ClientAction::BrokerHeartbeat(broker))?;
         }
-        for _ in 0..requests {
+        for _ in 0..request_count {
             let image = self.run.leading_process()?.image();
             let kind = if image.topics().is_empty() {
                 MetadataRequests::TOPIC

@@ -173,7 +173,7 @@ impl<'a> MetadataRequests<'a> {
         self.partition().0
     }
 
-    /// Draws a topic name and a partition index, with the partition's record if it was taken from the image.
+    /// Picks a random `(topic, partition index, record)`. The record is `None` if the partition was not taken from the image.
     fn partition(&mut self) -> (String, i32, Option<&'a PartitionRecord>) {
         let mut choices = Vec::new();
         for topic in self.image.topics().iter() {

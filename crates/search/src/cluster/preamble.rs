@@ -51,7 +51,7 @@ impl ClusterShape {
         Cluster::from_run(run, preamble, releases.collect(), supervision)
     }
 
-    /// The commands that describe the world and format every node.
+    /// The commands that declare the cluster and format every node.
     pub(super) fn preamble(&self) -> Vec<Command> {
         let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
         let (voters, observers) = self.members();
@@ -59,7 +59,7 @@ impl ClusterShape {
             Declaration::Seed(self.world_seed),
             Declaration::Controllers(spanned(&voters)),
         ];
-        // Some config keys differ between releases, so the scenario names the release that they are meant for.
+        // Some config keys differ between releases, so the scenario declares the release that they are meant for.
         declarations.extend(self.initial_release().map(Declaration::Release));
         if !observers.is_empty() {
             declarations.push(Declaration::Observers(spanned(&observers)));
@@ -168,13 +168,13 @@ impl Cluster {
 
 /// Performs declarations and disk actions.
 fn run_preamble(preamble: &[Command]) -> Run {
-    let mut setting = ClusterSpec::default();
+    let mut spec = ClusterSpec::default();
     for command in preamble {
         if let Command::Declaration(declaration) = command {
-            setting.apply(declaration, &(0..0));
+            spec.apply(declaration, &(0..0));
         }
     }
-    let mut run = Run::new(setting).expect("every release takes a plain configuration");
+    let mut run = Run::new(spec).expect("every release takes a plain configuration");
     for command in preamble {
         if let Command::Action(format) = command {
             run.perform(format, &(0..0))

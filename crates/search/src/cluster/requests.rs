@@ -31,7 +31,7 @@ fn one_of(rng: &mut Rng, choices: &[&str]) -> Spanned<String> {
     )
 }
 
-/// Draws an arbitrary request; `None` while there is no leader.
+/// Generates an arbitrary request; `None` while there is no leader.
 pub(crate) fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     let id = *rng.pick(&run.spec().nodes())?;
     let node = selector(id);

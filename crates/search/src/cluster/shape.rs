@@ -8,7 +8,7 @@ use releases::raft::VoterRecords;
 use releases::{Definitions, Release, Rules};
 use scenario::action::QuorumKind;
 
-/// The cluster of a seed: its quorum and the releases of its nodes.
+/// The topology and configuration of a generated cluster: its quorum, its nodes and their releases.
 #[derive(Clone, Debug)]
 #[expect(
     clippy::struct_excessive_bools,
@@ -33,7 +33,7 @@ pub struct ClusterShape {
     pub(super) bootstrap_batch_size: Option<u32>,
     pub(super) bugs: BugOverrides,
     pub(super) seed: u64,
-    /// The release whose tool formats the directories. Without it, the oldest release is used, so that all nodes can
+    /// The release whose `kafka-storage` formats the directories. If `None`, the oldest release is used, so that all nodes can
     /// read the files.
     pub(super) tool: Option<Release>,
     /// The `--release-version` option of the tool.
@@ -126,7 +126,7 @@ impl ClusterShape {
         shape.with_random_directories()
     }
 
-    /// For some seeds, gives the real nodes several directories. Modelled nodes keep one, so that existing seeds stay reproducible.
+    /// For some seeds, gives nodes that run Kafka jars several log directories. Modelled nodes keep one, so that old seeds reproduce.
     #[doc(hidden)]
     #[must_use]
     pub fn with_random_directories(mut self) -> Self {
@@ -164,7 +164,7 @@ impl ClusterShape {
         }
     }
 
-    /// A cluster without random choices: this number of nodes with the same rules.
+    /// Creates a cluster of `size` voters that all follow `rules`, without random choices.
     pub fn plain(seed: u64, quorum: QuorumKind, size: u64, rules: &Rules) -> Self {
         Self::new(seed, quorum, size, |_| rules.clone())
     }

@@ -4,15 +4,15 @@ use determinism::Time;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Bounds {
-    /// The number of crashes. A process can be killed before any disk change, or after any step in which it wrote or sent something.
+    /// Maximum number of crashes. A process can be killed before any disk change, or after any step in which it wrote or sent.
     pub crashes: u32,
-    /// The number of crashes that also lose unsynced data.
+    /// Maximum number of crashes that also lose unsynced data.
     pub power_losses: u32,
-    /// How many messages never arrive.
+    /// Maximum number of dropped messages.
     pub drops: u32,
-    /// How often another message or a timer of the same node overtakes a message.
+    /// Maximum number of times that a message is overtaken by another message or a timer of its receiver.
     pub reorderings: u32,
-    /// The number of times that a node's Raft timers can be forced to expire early.
+    /// Maximum number of times that a node's Raft timers are forced to expire early.
     pub timeouts: u32,
     /// How long a killed process stays down.
     pub restart_after: Time,
@@ -61,7 +61,7 @@ impl Bounds {
     }
 }
 
-/// The deviations that a path may still have.
+/// The remaining number of deviations on a path, per kind and in total.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Budget {
     pub(super) counts: [u32; 5],

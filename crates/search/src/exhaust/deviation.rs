@@ -36,7 +36,7 @@ struct SentMessage {
     from: NodeId,
     to: NodeId,
     kind: MessageKind,
-    /// How many messages of this kind precede it on its link.
+    /// Number of earlier messages of this kind on the same link.
     after: u32,
     arrives: Time,
 }

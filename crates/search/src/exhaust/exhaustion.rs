@@ -39,7 +39,7 @@ const MAX_TASKS: usize = 20_000;
 #[non_exhaustive]
 pub struct ExhaustiveSearch {
     pub reductions: Reductions,
-    /// Whether results have the fingerprints of their end states.
+    /// Whether results include the fingerprints of their end states.
     pub keeps_ends: bool,
     /// The commands of the scenario that have no effect on the path without deviations.
     pub warnings: Vec<Problem>,
@@ -118,7 +118,7 @@ impl ExhaustiveSearch {
             pending_checks.check_never(run);
             false
         });
-        cluster.director.restart_after(bounds.restart_after);
+        cluster.director.set_restart_delay(bounds.restart_after);
         for id in cluster.ids() {
             if !cluster.run.is_up(id) {
                 // Delay the start, so that the search can schedule a crash during startup.
@@ -212,7 +212,7 @@ impl ExhaustiveSearch {
         self.tasks
     }
 
-    /// Searches the paths with exactly `depth` deviations whose first one is in the state of this task. Searching the depths in
+    /// Searches the paths that have exactly `depth` deviations, and branch off at the state of `task`. Searching the depths in
     /// ascending order finds a counterexample with the fewest deviations.
     pub fn search(&self, depth: u32, task: usize, should_stop: &dyn Fn() -> bool) -> SearchResult {
         let mut walk = self.walk(&self.expectations, should_stop);

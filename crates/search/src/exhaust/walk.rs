@@ -22,7 +22,7 @@ use crate::timeouts::{ALL_TIMEOUTS, detection_time};
 
 const FIRST_PROBE_BROKER: i32 = 1_000;
 
-/// Whether the search leaves out paths that lead to the same states as others.
+/// Whether the search prunes equivalent paths, by sleep sets and state fingerprints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Reductions {
@@ -61,11 +61,11 @@ pub struct PathEnd {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SearchResult {
-    /// The visited states between two instants.
+    /// Number of visited states. A state lies between two instants of simulated time.
     pub states: u64,
-    /// The paths that ran until the cluster had settled.
+    /// Number of paths that ran to their end.
     pub paths: u64,
-    /// The paths that a reduction pruned.
+    /// Number of paths that a reduction pruned.
     pub pruned: u64,
     /// The counterexample with the earliest violation.
     pub counterexample: Option<Counterexample>,
@@ -318,7 +318,7 @@ impl Walk<'_> {
         self.result.paths += 1;
     }
 
-    /// Requires that the cluster has settled by this deadline, and records the time that has passed.
+    /// Asserts that the cluster has settled by `deadline`, and records the elapsed time in the script.
     fn require_settled(&self, state: &mut State, deadline: Time) {
         if !state.is_violated() && !self.has_settled(state) {
             state.advance(deadline, |_| false);
@@ -374,7 +374,7 @@ impl Walk<'_> {
         state
             .pending_checks
             .close(&mut state.cluster.run, self.expectations);
-        let settled_after = state.cluster.commands();
+        let settled_after = state.cluster.command_count();
         // A path that has not used up its budget was checked at a smaller depth.
         if state.budget.total == 0 && !state.is_violated() {
             self.require_progress(&mut state);

@@ -24,7 +24,7 @@ const FAULTS: [(&str, u32); 7] = [
 ];
 /// An interval of 0 disables no-op records, so that a log ends with the record of the last request.
 const IDLE_INTERVALS_MS: [&str; 4] = ["0", "0", "500", "5000"];
-const SERVERS: &str = "controller.quorum.bootstrap.servers";
+const BOOTSTRAP_KEY: &str = "controller.quorum.bootstrap.servers";
 const SNAPSHOT_BYTES: [&str; 4] = ["1", "150", "1000", "20971520"];
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
@@ -71,19 +71,19 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
 /// only one voter.
 pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
     let addresses: Vec<String> = cluster.ids().into_iter().map(address).collect();
-    let setting = cluster.run.spec();
-    if !setting.observers.is_empty() {
-        for id in setting.controllers.clone() {
-            cluster.declare(set_config(Some(id), SERVERS, &addresses.join(",")));
+    let spec = cluster.run.spec();
+    if !spec.observers.is_empty() {
+        for id in spec.controllers.clone() {
+            cluster.declare(set_config(Some(id), BOOTSTRAP_KEY, &addresses.join(",")));
         }
     }
-    let setting = cluster.run.spec();
+    let spec = cluster.run.spec();
     if let (Some(observer), Some(voter), true) = (
-        setting.observers.first(),
-        rng.pick(&setting.controllers),
+        spec.observers.first(),
+        rng.pick(&spec.controllers),
         rng.chance(1, 3),
     ) {
-        cluster.declare(set_config(Some(*observer), SERVERS, &address(*voter)));
+        cluster.declare(set_config(Some(*observer), BOOTSTRAP_KEY, &address(*voter)));
     }
 }
 

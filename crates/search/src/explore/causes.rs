@@ -24,7 +24,7 @@ impl Exploration {
         }
     }
 
-    /// For each violation of one of its seeds, the known bugs that cause it. [`Self::causes`] also names findings.
+    /// For each violation of one of its seeds, the known bugs that cause it. [`Self::causes`] also reports findings.
     pub fn known_causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static KnownBug>> {
         attribute(
             &self.seed_run(outcome),
@@ -32,7 +32,7 @@ impl Exploration {
         )
     }
 
-    /// For each of [`SeedOutcome::all_violations`], the known bugs or the finding that cause it. A violation without any is new.
+    /// For each of [`SeedOutcome::all_violations`], the known bugs or the finding that cause it. A violation without a cause is new.
     pub fn causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static str>> {
         if outcome.all_violations().next().is_none() {
             return Vec::new();

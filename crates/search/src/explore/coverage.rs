@@ -32,8 +32,7 @@ impl From<ActiveRule> for CoverageEvent {
     }
 }
 
-/// The coverage kind for a run with a custom rule set whose committed bootstrap records differ from those that all nodes were
-/// formatted with.
+/// The coverage kind for a run on a custom rule set that commits other bootstrap records than `kafka-storage format` wrote.
 pub const NOT_AS_FORMATTED: &str = "bootstrap records not as formatted";
 const ROLE: &str = "role";
 const LOST: &str = "lost message";

@@ -66,7 +66,7 @@ pub(super) struct PlannedDamage {
 }
 
 impl PlannedDamage {
-    /// Draws damage for this percentage of clusters; always `None` if there are too few voters.
+    /// Plans random damage with a probability of `percentage`. Returns `None` otherwise, or if there are too few voters.
     pub(super) fn draw(cluster: &Cluster, percentage: u64) -> Option<Self> {
         let mut rng = cluster.rng("mishap");
         let voters = &cluster.run.spec().controllers;

@@ -38,7 +38,7 @@ pub struct ImpossibleSelection {
 
 /// The source of a seed's run: a built-in profile or a recipe.
 #[derive(Clone, Debug)]
-enum SeedKind {
+enum RunSource {
     Profile(Profile),
     Recipe(Box<Recipe>, FaultPlan),
 }
@@ -46,7 +46,7 @@ enum SeedKind {
 /// Generates one random run per seed, from a profile and the releases that its nodes may run.
 #[derive(Clone, Debug)]
 pub struct Exploration {
-    kind: SeedKind,
+    kind: RunSource,
     rules: Vec<Rules>,
     bugs: BugOverrides,
     selection: Selection,
@@ -57,7 +57,7 @@ pub struct Exploration {
 }
 
 impl Exploration {
-    /// Creates the runs of `profile`. Each node draws one of `releases`, with known bugs injected or fixed as `bugs` specifies.
+    /// Creates the runs of `profile`. Each node runs a random one of `releases`, with known bugs injected or fixed as `bugs` specifies.
     ///
     /// # Errors
     ///
@@ -67,7 +67,7 @@ impl Exploration {
         releases: &[Release],
         bugs: BugOverrides,
     ) -> Result<Self, UnknownBug> {
-        Self::of(SeedKind::Profile(profile), releases, bugs)
+        Self::of(RunSource::Profile(profile), releases, bugs)
     }
 
     /// Like [`Self::new`], for a profile that is not built in.
@@ -81,11 +81,11 @@ impl Exploration {
         bugs: BugOverrides,
     ) -> Result<Self, RecipeError> {
         let plan = recipe.plan()?;
-        let kind = SeedKind::Recipe(Box::new(recipe), plan);
+        let kind = RunSource::Recipe(Box::new(recipe), plan);
         Ok(Self::of(kind, releases, bugs)?)
     }
 
-    fn of(kind: SeedKind, releases: &[Release], bugs: BugOverrides) -> Result<Self, UnknownBug> {
+    fn of(kind: RunSource, releases: &[Release], bugs: BugOverrides) -> Result<Self, UnknownBug> {
         let rules = releases.iter().map(|release| bugs.rules(*release));
         Ok(Exploration {
             kind,
@@ -112,7 +112,7 @@ impl Exploration {
             return Err(ImpossibleSelection { situation, voters });
         }
         if selection.eligible_situations().is_empty()
-            && matches!(self.kind, SeedKind::Profile(Profile::Quorum))
+            && matches!(self.kind, RunSource::Profile(Profile::Quorum))
         {
             return Err(ImpossibleSelection {
                 situation: Situation::FirstElection,
@@ -127,7 +127,7 @@ impl Exploration {
         coverage::goals(&self.rules)
     }
 
-    /// The rules and known bugs of all releases, each of them once.
+    /// The rules and known bugs of all releases, without duplicates.
     pub fn active_rules(&self) -> Vec<ActiveRule> {
         let all: BTreeSet<_> = self.rules.iter().flat_map(Rules::active_rules).collect();
         all.into_iter().collect()
@@ -148,44 +148,44 @@ impl Exploration {
 
     fn removed_delta_bugs(&self) -> Vec<String> {
         match self.kind {
-            SeedKind::Profile(Profile::Limits) => Vec::new(),
+            RunSource::Profile(Profile::Limits) => Vec::new(),
             _ => delta_bugs::to_remove(&self.rules, &self.bugs),
         }
     }
 
     fn run(&self, seed: u64) -> SeedOutcome {
         match &self.kind {
-            SeedKind::Profile(profile @ (Profile::Bootstrap | Profile::Directories)) => {
+            RunSource::Profile(profile @ (Profile::Bootstrap | Profile::Directories)) => {
                 self.first_start(seed, *profile)
             }
-            SeedKind::Profile(Profile::Quorum) => self.quorum(seed),
-            SeedKind::Profile(Profile::Membership) => self.membership(seed),
-            SeedKind::Profile(profile @ (Profile::Brokers | Profile::Combined)) => {
+            RunSource::Profile(Profile::Quorum) => self.quorum(seed),
+            RunSource::Profile(Profile::Membership) => self.membership(seed),
+            RunSource::Profile(profile @ (Profile::Brokers | Profile::Combined)) => {
                 let shape = self.shape(seed, BROKER_PROFILE_SIZES);
                 brokers::run_seed(seed, shape, &self.rules, *profile == Profile::Combined)
             }
-            SeedKind::Profile(Profile::Setup) => {
+            RunSource::Profile(Profile::Setup) => {
                 setup::run_seed(seed, self.shape(seed, &[1, 1, 2, 2, 3]), &self.bugs)
             }
-            SeedKind::Profile(Profile::Admin) => {
+            RunSource::Profile(Profile::Admin) => {
                 admin::run_seed(seed, self.shape(seed, &[1, 3, 3, 3, 4]), &self.rules)
             }
-            SeedKind::Profile(Profile::Metadata) => {
+            RunSource::Profile(Profile::Metadata) => {
                 metadata::run_seed(seed, self.shape(seed, &[1, 1, 1, 3]), &self.rules)
             }
-            SeedKind::Profile(Profile::Limits) => {
+            RunSource::Profile(Profile::Limits) => {
                 limits::run_seed(seed, self.shape(seed, &[1, 1, 3, 3, 5]), &self.rules)
             }
-            SeedKind::Profile(Profile::Voters) => {
+            RunSource::Profile(Profile::Voters) => {
                 let shape = self.shape_with_quorum(seed, &[3, 3, 4], Some(QuorumKind::Dynamic));
                 voters::run_seed(seed, shape, &self.rules)
             }
-            SeedKind::Profile(Profile::Storage) => {
+            RunSource::Profile(Profile::Storage) => {
                 storage::run_seed(seed, self.shape(seed, &[1, 3, 3]), &self.rules)
             }
-            SeedKind::Recipe(recipe, plan) => {
+            RunSource::Recipe(recipe, plan) => {
                 let shape = self.shape_with_quorum(seed, &recipe.voters, recipe.quorum);
-                recipe.seed(seed, plan, shape, &self.rules)
+                recipe.run_seed(seed, plan, shape, &self.rules)
             }
         }
     }
@@ -217,12 +217,12 @@ impl Exploration {
         fixed
     }
 
-    /// The same exploration, with `jars` on every real node.
-    pub(crate) fn with_jars(&self, jars: Release) -> Self {
+    /// The same exploration, with `jar_release` on every node that runs Kafka jars.
+    pub(crate) fn with_jars(&self, jar_release: Release) -> Self {
         let mut other = self.clone();
         for rules in &mut other.rules {
             if rules.release.runs_on_jars() {
-                *rules = jars.rules();
+                *rules = jar_release.rules();
             }
         }
         other

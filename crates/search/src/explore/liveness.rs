@@ -102,8 +102,8 @@ fn catch_up_bound(cluster: &Cluster) -> Time {
         + cluster.run.now().min(MAX_REGISTRATION_BACKOFF)
 }
 
-/// Whether a node that has lost the leader can find it. An administrator may have replaced or moved all its bootstrap servers.
-fn knows_a_voter(cluster: &Cluster, id: NodeId) -> bool {
+/// Whether a node can rediscover the leader after losing it. An administrator may have replaced or moved all its bootstrap servers.
+fn can_find_leader(cluster: &Cluster, id: NodeId) -> bool {
     let (Some(node), Some(leader)) = (
         cluster.machine(id).last_process(),
         cluster.run.leading_process(),
@@ -149,7 +149,7 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
     let (nodes, skipped_nodes): (Vec<_>, Vec<_>) = cluster
         .ids()
         .into_iter()
-        .partition(|id| knows_a_voter(cluster, *id) && !is_too_old(cluster, *id));
+        .partition(|id| can_find_leader(cluster, *id) && !is_too_old(cluster, *id));
     let nodes = if skipped_nodes.is_empty() {
         Nodes::all()
     } else {
@@ -175,7 +175,7 @@ pub(super) fn outcome(
     recovered_in: Option<Time>,
 ) -> SeedOutcome {
     let (world, violations_before) = (cluster.run.world(), cluster.violations().len());
-    let (hash, commands) = (cluster.run.hash(), cluster.commands());
+    let (hash, command_count) = (cluster.run.hash(), cluster.command_count());
     let counters = (world.events(), world.messages_sent(), world.now());
     if recovered_in.is_some() {
         await_catch_up(&mut cluster);
@@ -184,7 +184,7 @@ pub(super) fn outcome(
     if outcome.violations.len() == violations_before {
         outcome.hash = hash;
         (outcome.events, outcome.messages, outcome.simulated) = counters;
-        outcome.tail = outcome.script.split_off(commands);
+        outcome.tail = outcome.script.split_off(command_count);
     }
     outcome
 }

@@ -100,10 +100,10 @@ fn asks_bootstrap_servers(rules: &Rules) -> bool {
 /// Whether the leader is missing from the bootstrap servers of some node. Up to 4.1, an observer that loses such a leader never
 /// finds it again. This only affects a static quorum, whose configurations do not list all nodes.
 fn is_leader_undiscoverable(cluster: &Cluster) -> bool {
-    let (leader, setting) = (cluster.run.leader(), cluster.run.spec());
+    let (leader, spec) = (cluster.run.leader(), cluster.run.spec());
     let mut machines = cluster.machines();
-    setting.quorum == QuorumKind::Static
-        && leader.is_some_and(|id| !setting.controllers.contains(&id))
+    spec.quorum == QuorumKind::Static
+        && leader.is_some_and(|id| !spec.controllers.contains(&id))
         && machines.any(|machine| asks_bootstrap_servers(machine.rules()))
 }
 

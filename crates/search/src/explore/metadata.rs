@@ -59,7 +59,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     liveness::outcome(cluster, seed, description, recovered_in)
 }
 
-/// Waits for the quorum, and then registers and unfences the scripted brokers.
+/// Waits for the quorum, and then registers and unfences the scripted brokers, which send requests but have no process.
 pub(super) fn register_brokers(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     cluster.await_controller()?;
     liveness::await_catch_up(cluster)?;

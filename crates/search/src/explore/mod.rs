@@ -7,11 +7,11 @@
 //! ever loses unsynced data, and a disk is only lost while every other voter has the whole log. In a fault-free phase at the end, a
 //! controller must become active (LIVE-1).
 //!
-//! Reading order: [`Exploration`] (runs one seed of a profile), [`Profile`], [`Recipe`] (a profile from a file), `cluster` (the
-//! cluster that a seed draws, its director and its faults), [`Situation`] (the situations of profile `quorum`), `situation_runner` (sets
-//! up a situation and checks the recovery), `membership` (voter changes), `rejoin` (an isolated follower returns), [`Selection`]
-//! (parameters that are fixed instead of drawn), `liveness` (the fault-free phase), [`SeedOutcome`], [`CoverageEvent`] (coverage points),
-//! `effective_rules` (the rules that affected a run), [`Workload`] (benchmarks).
+//! Reading order: [`Exploration`] (runs one seed of a profile), [`Profile`], [`Recipe`] (a profile from a file), `cluster` (the generated
+//! cluster, its director and its faults), [`Situation`] (the situations of profile `quorum`), `situation_runner` (sets up a situation and
+//! checks the recovery), `membership` (voter changes), `rejoin` (an isolated follower returns), [`Selection`] (parameters that are fixed
+//! instead of random), `liveness` (the fault-free phase), [`SeedOutcome`], [`CoverageEvent`] (coverage points), `effective_rules` (the
+//! rules that affected a run), [`Workload`] (benchmarks).
 //!
 //! ```
 //! use releases::Release;

@@ -8,7 +8,7 @@ use scenario::document::Scenario;
 use super::coverage::{self, CoverageEvent};
 use crate::cluster::Cluster;
 
-/// The result of one seed: its violations, drawn parameters, counters and hash.
+/// The result of one seed: its violations, random parameters, counters and hash.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SeedOutcome {
     pub seed: u64,

@@ -1,7 +1,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// The kind of run that a seed generates.
+/// A built-in test profile: the kind of cluster, workload and faults that each seed generates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Profile {
     /// The first start of a quorum of one to five controllers, with faults at every stage of it.

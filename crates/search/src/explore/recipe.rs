@@ -18,15 +18,15 @@ use crate::cluster::{
 /// `kraftsim explore` reads recipes from files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recipe {
-    /// The possible numbers of voters. A number that is listed twice is drawn twice as often.
+    /// The possible numbers of voters. A number that is listed twice is chosen twice as often.
     pub voters: Vec<u64>,
-    /// The largest number of controllers that are not voters.
+    /// The maximum number of observers: controllers that are not voters.
     pub most_observers: u64,
-    /// The kind of quorum; `None` if each seed draws it.
+    /// The kind of quorum; `None` to choose it at random for each seed.
     pub quorum: Option<QuorumKind>,
     /// The percentage of seeds that write small snapshots every few seconds, and delete old segments.
     pub small_checkpoints: u64,
-    /// The percentage of seeds in which one disk is damaged after the other faults.
+    /// The percentage of seeds with a disk fault: one disk is damaged after the other faults.
     pub disk_mishaps: u64,
     /// The minimum and maximum length of the fault phase, in ms.
     pub faults_for_ms: (u64, u64),
@@ -40,7 +40,7 @@ pub struct Recipe {
     pub clients: bool,
     /// Whether the faults are limited so that the cluster must recover. If not, only safety is checked.
     pub contract: FaultContract,
-    /// How often each kind of fault is drawn, relative to the others. An example of a name is `power-loss`.
+    /// The relative weight of each fault kind, keyed by its name, such as `power-loss`.
     pub faults: BTreeMap<String, u32>,
 }
 
@@ -121,7 +121,7 @@ impl Recipe {
         Ok(plan?)
     }
 
-    pub(super) fn seed(
+    pub(super) fn run_seed(
         &self,
         seed: u64,
         plan: &FaultPlan,

@@ -35,7 +35,7 @@ pub enum Situation {
 struct Row {
     situation: Situation,
     name: &'static str,
-    /// The quorum sizes that a seed draws from.
+    /// The quorum sizes that a seed chooses from.
     default_sizes: &'static [u64],
     /// The quorum sizes that a user can select.
     supported_sizes: &'static [u64],
@@ -101,7 +101,6 @@ impl Situation {
         self.row().name
     }
 
-    /// A short description.
     pub fn description(self) -> &'static str {
         self.row().description
     }
@@ -121,12 +120,11 @@ impl Situation {
         }
     }
 
-    /// Whether the situation supports this number of voters.
     pub fn supports_voters(self, voters: u64) -> bool {
         self.row().supported_sizes.contains(&voters)
     }
 
-    /// The quorum sizes that a seed draws from if none is selected.
+    /// The quorum sizes that a seed chooses from if none is selected.
     pub(super) fn default_sizes(self) -> &'static [u64] {
         self.row().default_sizes
     }

@@ -197,12 +197,12 @@ pub(super) fn lose_disk(cluster: &mut Cluster, id: NodeId) {
 
 /// Formats an empty disk, for this cluster or for another one.
 pub(super) fn new_disk(cluster: &Cluster, id: NodeId, cluster_id: Option<&str>) -> DiskAction {
-    let setting = cluster.run.spec();
-    let voters = match setting.quorum {
+    let spec = cluster.run.spec();
+    let voters = match spec.quorum {
         QuorumKind::Static => None,
         QuorumKind::Dynamic => Some(FormatVoters::NoInitialControllers),
     };
-    let release = setting.tool_release(None);
+    let release = spec.tool_release(None);
     DiskAction::Format(Format {
         cluster_id: cluster_id.map(str::to_owned),
         formatted: Some(ReformatPolicy::Again),

@@ -4,7 +4,7 @@ use scenario::{Problem, parse};
 
 use super::{BugOverrides, Exploration, Profile, QuorumKind, Selection, Situation};
 
-/// The range in which the injected bug must show: about one seed in 750 does.
+/// A range that contains a seed that triggers the injected bug. About one seed in 750 does.
 const INJECTED_BUG_SEEDS: std::ops::Range<u64> = 440..460;
 
 /// About one seed in two hundred of profile `membership` triggers this bug.
@@ -146,10 +146,10 @@ fn every_situation_passes_with_three_voters_and_with_five() {
 }
 
 /// The run of a seed, written as a scenario and run as one, has the same events and the same hash.
-fn assert_seeds_replay(profile: Profile, seeds: u64) {
+fn assert_seeds_replay(profile: Profile, seed_count: u64) {
     let releases = [Release::V4_3_1, Release::V4_4_0];
     let exploration = explore(profile, &releases, with_injected_bug());
-    for seed in 1..=seeds {
+    for seed in 1..=seed_count {
         let outcome = exploration.run_seed(seed);
         let text = outcome.scenario().to_string();
         let render = |problem: Problem| problem.render("seed", &text);

@@ -8,7 +8,7 @@ use super::outcome::SeedOutcome;
 use super::situation::Situation;
 use crate::cluster::{Cluster, ClusterShape, Supervision};
 
-/// How many controllers the workloads have, except for [`Workload::Rig`].
+/// The default number of controllers in a workload, except for [`Workload::Rig`].
 pub const DEFAULT_VOTERS: u64 = 3;
 
 /// A benchmark: the same work for every seed, with all invariants checked.
@@ -20,7 +20,7 @@ pub enum Workload {
     Idle3,
     /// Three controllers for ten simulated hours, without faults.
     Long,
-    /// The situations of profile `quorum` except the lost disk, with the timing and the load of Kafka's simulation of raft.
+    /// The situations of profile `quorum` except the lost disk, with the timing and load of Kafka's `RaftEventSimulationTest`.
     Rig,
 }
 
@@ -35,7 +35,6 @@ pub struct RunMetrics {
 }
 
 impl RunMetrics {
-    /// The measurements of one seed.
     pub fn of(outcome: &SeedOutcome) -> Self {
         RunMetrics {
             events: outcome.events,
@@ -79,7 +78,6 @@ impl Workload {
         Workload::Rig,
     ];
 
-    /// `activate3`, `idle3`, `long`, `rig`.
     pub fn name(self) -> &'static str {
         match self {
             Workload::Activate3 => "activate3",

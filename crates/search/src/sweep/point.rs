@@ -95,7 +95,7 @@ impl SweepPoint {
         }
     }
 
-    /// The commands that plan the fault before the first process starts.
+    /// The commands that schedule the fault before the first process starts.
     pub fn commands(&self) -> Vec<Command> {
         self.commands_with(Some(self.at() + DOWNTIME))
     }

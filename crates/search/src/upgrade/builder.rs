@@ -11,7 +11,7 @@ use super::expected::{ExpectedState, finalization};
 use super::path::{Brokers, History, Setup, UpgradePath};
 use super::step::{Fault, FeatureLevel, RollOrder, Step};
 
-/// Builds an [`UpgradePath`]. [`Self::build`] reports the first mistake.
+/// Builds an [`UpgradePath`]. [`Self::build`] reports the first error.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 #[must_use]
@@ -77,7 +77,7 @@ impl UpgradePathBuilder {
         self
     }
 
-    /// Gives the cluster brokers.
+    /// Sets the broker layout.
     pub fn brokers(mut self, brokers: Brokers) -> Self {
         self.path.setup.brokers = brokers;
         self
@@ -102,13 +102,12 @@ impl UpgradePathBuilder {
         })
     }
 
-    /// Adds any step.
     pub fn step(mut self, step: Step) -> Self {
         self.path.push(step);
         self
     }
 
-    /// Adds a roll to a newer or an older release, the leader last.
+    /// Adds a rolling restart to a newer or older release, which restarts the leader last.
     pub fn roll(self, release: Release) -> Self {
         self.step(Step::Roll(release, RollOrder::LeaderLast))
     }
@@ -127,7 +126,7 @@ impl UpgradePathBuilder {
         })
     }
 
-    /// Adds the last step of the upgrade guide of the release that runs now: `upgrade --release-version`.
+    /// Adds the finalization step from the current release's upgrade guide: `upgrade --release-version`.
     pub fn finalize(self) -> Self {
         let release = self.path.steps().into_iter().rev().find_map(Step::release);
         let update = finalization(release.unwrap_or(self.path.setup.release));

@@ -17,7 +17,7 @@ use super::verdict::Verdict;
 use crate::attribution::causes;
 use crate::known_bugs::evidence;
 
-/// The cause of a violation that [`Checker::accept_signature`] names.
+/// The cause of a violation whose signature was passed to [`Checker::accept_signature`].
 const ACCEPTED_SIGNATURE: &str = "an accepted signature";
 
 /// Runs upgrade paths with all built-in invariants, and audits the metadata after each step. Invalid arguments of the builder methods are

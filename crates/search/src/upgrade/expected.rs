@@ -23,7 +23,7 @@ use crate::cluster::supports;
 #[derive(Clone, Debug)]
 pub(super) struct ExpectedState {
     pub(super) setup: Setup,
-    /// The release of the last complete roll.
+    /// The release of the last complete rolling restart (roll).
     pub(super) release: Release,
     /// The release of the nodes that an incomplete roll has reached.
     partial_release: Option<Release>,
@@ -94,7 +94,7 @@ impl ExpectedState {
         Ok(expected)
     }
 
-    /// The state after each step of a path, or the number of its first unsupported step.
+    /// Returns the state after each step of a path, or the number of the first unsupported step with the reason.
     pub(super) fn after_each_step(path: &UpgradePath) -> Result<Vec<Self>, (usize, Unsupported)> {
         let mut states = vec![ExpectedState::new(path.setup).map_err(|reason| (0, reason))?];
         for (before, step) in path.steps().into_iter().enumerate() {

@@ -17,7 +17,6 @@ use crate::cluster::Cluster;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct InjectedFault {
-    /// What was injected.
     pub kind: Fault,
     /// Whether it had an effect: the process was killed or suspended, or the partition dropped a message.
     pub has_fired: bool,
@@ -161,7 +160,7 @@ pub(super) fn fault_effect_count(cluster: &Cluster) -> u64 {
     let ids = || world.machines().map(Machine::id);
     let links = ids().flat_map(|from| ids().map(move |to| Direction { from, to }));
     let dropped: u64 = links.map(|link| world.network().traffic(link).cut).sum();
-    dropped + cluster.run.observer().crashes_at_disk() + cluster.director.pauses()
+    dropped + cluster.run.observer().crashes_at_disk() + cluster.director.pause_count()
 }
 
 impl fmt::Display for InjectedFault {

@@ -26,7 +26,7 @@ const TIMEOUT: Time = Time::from_secs(70);
 const QUORUM_LIVENESS: &str = "LIVE-1";
 const BROKER_LIVENESS: &str = "LIVE-2";
 const CATCH_UP_LIVENESS: &str = "LIVE-3";
-/// The pauses in milliseconds before each repetition of a request. A leader refuses kraft.version 1 for some seconds after its election.
+/// The backoff in milliseconds before each retry of a request. A leader rejects kraft.version 1 for some seconds after its election.
 const BACKOFFS: [u64; 7] = [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000];
 
 /// Executes the steps of a path. Methods return `None` if a violation or an exit ends the path.

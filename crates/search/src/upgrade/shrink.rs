@@ -43,7 +43,7 @@ impl UpgradePath {
             .then_some(path)
     }
 
-    /// The supported paths that are simpler in one respect: fewer steps, then fewer faults, then a smaller cluster.
+    /// Returns the supported paths that differ by one simplification: fewer steps, then fewer faults, then a smaller cluster.
     pub fn simpler(&self) -> Vec<UpgradePath> {
         let mut paths: Vec<UpgradePath> = Vec::new();
         let mut add = |change: &dyn Fn(&mut UpgradePath)| {

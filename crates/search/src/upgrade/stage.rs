@@ -1,4 +1,4 @@
-/// How far an upgrade has come.
+/// The progress of an upgrade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Stage {
@@ -8,7 +8,7 @@ pub enum Stage {
     Roll,
     /// Individual features were upgraded on the new release.
     FeatureUpgrade,
-    /// The last step of the guide was taken: `upgrade --release-version`, or before 4.0 `upgrade --metadata`.
+    /// The upgrade was finalized: `upgrade --release-version`, or before 4.0 `upgrade --metadata`.
     Finalization,
     /// Levels that the first release does not support were finalized, and downgraded again.
     FeatureDowngrade,

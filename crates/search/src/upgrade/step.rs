@@ -30,7 +30,7 @@ pub enum Step {
     UseBootstrapServers,
     /// Formats and starts a controller with the next free id, and adds it to the voters.
     AddController,
-    /// Removes a voter and stops it for good. It is unregistered if the metadata.version allows that.
+    /// Removes a voter and stops it permanently. It is unregistered if the metadata.version allows that.
     RetireController(NodeId),
     /// Gives a voter an empty disk. In a dynamic quorum, it is then removed from the voters and added again.
     ReplaceController(NodeId),
@@ -56,7 +56,6 @@ pub enum RollOrder {
 pub struct FeatureLevel {
     /// The name of a feature, or `release-version` for all the default levels of a metadata.version.
     pub feature: &'static str,
-    /// The numeric level.
     pub level: i16,
 }
 
@@ -87,7 +86,7 @@ impl Fault {
 }
 
 impl Step {
-    /// The release to which the step switches nodes; `None` for a step that names no release.
+    /// The release to which the step switches nodes; `None` for a step that does not switch releases.
     pub fn release(self) -> Option<Release> {
         match self {
             Step::Roll(release, _) | Step::PartialRoll(release, ..) | Step::Restart(release) => {

@@ -53,7 +53,7 @@ pub struct StepReport {
     pub rolls_back: Option<Stage>,
     /// For a feature upgrade that leaves a level too new for the first release, the stage that the step reaches.
     pub prevents_rollback: Option<Stage>,
-    /// Whether the step is an `upgrade --release-version` that makes a static quorum dynamic for good (KAFKA-21426).
+    /// Whether the step is an `upgrade --release-version` that makes a static quorum dynamic permanently (KAFKA-21426).
     pub makes_quorum_dynamic: bool,
 }
 
