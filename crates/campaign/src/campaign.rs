@@ -34,7 +34,7 @@ enum Kind {
 
 #[derive(Clone, Debug)]
 struct Slot {
-    /// The prefix of each seed's description, which names the profile.
+    /// The prefix of each seed's description, which identifies the profile.
     label: String,
     exploration: Arc<Exploration>,
 }
@@ -297,7 +297,7 @@ impl Campaign {
         }
     }
 
-    /// Runs a seed again.
+    /// Reruns a seed, and returns its full run with a scenario that reproduces it.
     pub fn replay(&self, seed: u64) -> Replay {
         let Kind::Faults(slots) = &self.kind else {
             return self.shrink_path((seed, None), 0, &|| true);

@@ -11,7 +11,7 @@ use crate::result::ViolationRecord;
 pub enum Change {
     /// The failure occurs only on the patched build, or significantly more often there.
     Introduced,
-    /// The failure was too rare, or the time too short, for a conclusion.
+    /// The failure was too rare, or the time limit too short, to classify it.
     Undecided,
     /// The failure occurs on both builds.
     Shared,

@@ -29,7 +29,7 @@ impl Summary {
         last.map_or(0, |seed| self.seed_count_up_to(seed))
     }
 
-    /// Whether the second half of the seeds reached nothing new.
+    /// Whether at least [`MIN_SEEDS`] seeds have run, and their second half reached no new coverage point.
     pub fn is_saturated(&self) -> bool {
         self.seed_count() >= MIN_SEEDS && 2 * self.seeds_until_last_new() <= self.seed_count()
     }

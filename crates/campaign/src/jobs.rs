@@ -16,7 +16,7 @@ pub const MAX_JOBS: i64 = 1_024;
 /// The number of candidates per job in one batch. If an early candidate matches, the work on the others is wasted.
 const CANDIDATES_PER_JOB: usize = 4;
 
-/// Threads that run simulations.
+/// A pool of worker threads (jobs) that run simulations.
 pub struct Jobs {
     pool: ThreadPool,
     interrupt: Option<Interrupt>,
@@ -68,8 +68,7 @@ impl Jobs {
     }
 
     /// Calls `run` for each number while `should_start` returns true, and passes each result to `on_result` on this thread, in
-    /// order and as soon as possible. The first number always runs. Returns the number of results delivered, which stops
-    /// after Ctrl-C or a break.
+    /// order and as soon as possible. The first number always runs. Stops at Ctrl-C or a `Break`, and returns the result count.
     pub fn stream<R: Send>(
         &self,
         numbers: Range<u64>,

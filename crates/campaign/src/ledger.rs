@@ -74,7 +74,7 @@ impl Ledger {
         Ok(ledger)
     }
 
-    /// The seeds that no earlier run with `--resume` ran.
+    /// The subranges of `seeds` that no earlier `--resume` run has completed.
     pub fn remaining(&self, seeds: Seeds) -> Vec<Seeds> {
         match &self.resume_file {
             Some(resume_file) => resume_file.remaining(seeds),
@@ -125,7 +125,7 @@ impl Ledger {
         self.write()
     }
 
-    /// Writes the seeds first: if the process is killed between both files, nothing is counted twice.
+    /// Writes the seeds first: if the process is killed between the two writes, nothing is counted twice.
     fn write(&mut self) -> Result<(), Diagnosis> {
         self.last_write = Instant::now();
         if let Some(resume_file) = &self.resume_file {

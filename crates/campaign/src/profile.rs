@@ -9,8 +9,7 @@ use search::explore::{FaultContract, Profile, Recipe};
 
 use super::profile_file::recipe;
 
-/// The profile files bundled with the program.
-const FILES: [(&str, &str); 6] = [
+const BUNDLED_FILES: [(&str, &str); 6] = [
     ("chaos3", include_str!("../profiles/chaos3.toml")),
     ("swarm", include_str!("../profiles/swarm.toml")),
     ("disk", include_str!("../profiles/disk.toml")),
@@ -39,21 +38,18 @@ const MIX: [(&str, usize); 16] = [
     ("snapshot", 1),
 ];
 
-/// The kind of run that a seed generates.
+/// A test profile, as selected by `--profile`. It determines the kind of run that each seed generates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SeedKind {
-    /// A cluster and its faults.
+    /// A built-in fault-injection profile.
     Faults(Profile),
-    /// A cluster and its faults, as defined by a profile file.
-    Recipe {
-        /// The name on the command line.
-        name: String,
-        recipe: Recipe,
-    },
+    /// A fault-injection profile defined by a TOML file. A [`Recipe`] holds the file's parameters.
+    Recipe { name: String, recipe: Recipe },
+    /// The `upgrade` profile: one random upgrade path per seed.
     UpgradePath,
-    /// The seeds rotate through all fault profiles except `directories` and `limits`. Stored seeds depend on this mix.
+    /// A round-robin of the fault profiles except `directories` and `limits`. The mix is frozen, so that recorded seeds reproduce.
     All,
-    /// Like `All`, but including `directories`.
+    /// The `All` mix plus the `directories` profile.
     Full,
 }
 
@@ -80,17 +76,17 @@ impl SeedKind {
         stem.and_then(|stem| stem.to_str()).unwrap_or("seed")
     }
 
-    /// The names of all profiles that come with the program.
+    /// The names of all built-in and bundled profiles.
     pub fn names() -> impl Iterator<Item = &'static str> {
         let built_in = Profile::all().map(Profile::name);
-        let files = FILES.iter().map(|(name, _)| *name);
+        let files = BUNDLED_FILES.iter().map(|(name, _)| *name);
         built_in
             .chain(["upgrade"])
             .chain(files)
             .chain(["all", "full"])
     }
 
-    /// The profile with this name, or the one in this `.toml` file.
+    /// Looks up a profile by name, or reads it from a file if `name` ends in `.toml`.
     pub fn named(name: &str) -> Result<Self, String> {
         match name {
             "upgrade" => return Ok(SeedKind::UpgradePath),
@@ -105,7 +101,7 @@ impl SeedKind {
             path.extension()
                 .is_some_and(|extension| extension.eq_ignore_ascii_case("toml"))
         });
-        let bundled_file = FILES.iter().find(|(known, _)| *known == name);
+        let bundled_file = BUNDLED_FILES.iter().find(|(known, _)| *known == name);
         let text = match (bundled_file, toml_path) {
             (Some((_, text)), _) => (*text).to_owned(),
             (None, Some(path)) => files::text_file::read(path, MAX_CONFIG_BYTES)
@@ -170,11 +166,11 @@ mod tests {
     use releases::Release;
     use search::explore::{BugOverrides, Exploration};
 
-    use super::{FILES, SeedKind, bundled_recipe};
+    use super::{BUNDLED_FILES, SeedKind, bundled_recipe};
 
     #[test]
-    fn every_shipped_profile_runs_and_passes() {
-        for (name, _) in FILES {
+    fn every_bundled_profile_runs_and_passes() {
+        for (name, _) in BUNDLED_FILES {
             let releases = [Release::V4_4_0];
             let bug_overrides = BugOverrides {
                 with: Vec::new(),
@@ -188,14 +184,15 @@ mod tests {
             for seed in 1..=3 {
                 let outcome = exploration.run_seed(seed);
                 assert_eq!(outcome.violations, [], "{name} {seed}");
-                assert!(outcome.faults > 0 || seed > 1, "{name}: {}", outcome.drawn);
+                let description = &outcome.drawn;
+                assert!(outcome.faults > 0 || seed > 1, "{name}: {description}");
             }
         }
     }
 
     /// Earlier versions stored the `Debug` output. If a rename breaks this test, freeze the expected strings here.
     #[test]
-    fn resume_files_of_earlier_versions_name_the_same_profiles() {
+    fn the_stored_identity_matches_earlier_resume_files() {
         for name in SeedKind::names() {
             let profile = SeedKind::named(name).unwrap();
             assert_eq!(profile.stored_identity(), format!("{profile:?}"));

@@ -28,7 +28,7 @@ const KEYS: [&str; 13] = [
     "faults",
 ];
 
-/// Earlier names of keys, each with its current name.
+/// The legacy key names, as `(legacy name, current name)`.
 const ALIASES: [(&str, &str); 4] = [
     ("most-observers", "max-observers"),
     ("longest-pause", "max-pause"),
@@ -55,7 +55,7 @@ struct FaultsOnly {
     faults: Entries,
 }
 
-/// Reads the text of a profile file.
+/// Parses the TOML of a profile file into its parameters.
 pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
     let entries: Entries = toml::from_str(text).map_err(|error| {
         let line = error.span().map_or(1, |span| line_of(text, span.start));

@@ -22,9 +22,9 @@ pub struct SeedResult {
     pub description: String,
     /// The violations. An upgrade path has them only if it runs real Kafka jars.
     pub violations: Vec<ViolationRecord>,
-    /// Whether violations with a known cause were left out.
+    /// Whether violations were omitted from `violations` because they are accepted.
     pub has_hidden: bool,
-    /// The known causes of the seed's failures that do not fail the campaign.
+    /// The accepted known causes of the seed's failures. They do not fail the campaign.
     #[serde(default)]
     pub excused: Vec<String>,
     /// The checks that did not apply to the run, or to a part of it.
@@ -32,10 +32,10 @@ pub struct SeedResult {
     pub skipped: Vec<String>,
     #[serde(skip)]
     pub(crate) checks: crate::stored_checks::StoredChecks,
-    /// The failures that a baseline has too.
+    /// The failures that also occur on the baseline build.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shared: Vec<String>,
-    /// The failures that only a baseline has.
+    /// The failures that occur only on the baseline build.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fixed: Vec<String>,
     /// The run of this seed on the baseline; `None` without a baseline, and after the comparison.
@@ -123,7 +123,7 @@ impl SeedResult {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct BuildRun {
     pub(crate) hash: u64,
-    /// The first violation with each signature, in the order of time.
+    /// The first violation with each signature, in time order.
     pub(crate) violations: Vec<ViolationRecord>,
 }
 
@@ -343,12 +343,12 @@ impl PathFailure {
     }
 }
 
-/// The classification of a path's outcome, from best to worst.
+/// The classification of a path's outcome, from best to worst. Shard files store the serialized variant names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum PathOutcome {
-    /// Every step finished as requested. Shard files store the names of these variants.
+    /// Every step finished as requested.
     #[serde(rename = "as-asked")]
     Completed,
     /// One of the documented outcomes of the path's unsupported step.

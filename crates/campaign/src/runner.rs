@@ -79,7 +79,7 @@ impl Runner {
             .is_some_and(|until| Instant::now() + reserved >= until)
     }
 
-    /// Runs the seeds. `observe` sees each result in the order of the seeds, with the summary of those before it.
+    /// Runs the seeds. `observe` receives each result in seed order, with the summary of all earlier seeds.
     ///
     /// # Panics
     ///

@@ -10,14 +10,12 @@ pub struct Seeds {
     pub to: u64,
 }
 
-/// An error from parsing a range of seeds.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ParseSeedsError {
     /// The text is neither a number nor a range.
     #[error("expected A..B (without B), A..=B or one number")]
     Malformed,
-    /// The number is too large.
     #[error("the last seed is {}", u64::MAX - 1)]
     TooLarge,
     /// The end is not greater than the start.

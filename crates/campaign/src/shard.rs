@@ -20,7 +20,7 @@ use crate::summary::Summary;
 const MAX_SHARDS: u64 = 100_000;
 /// The maximum number of seeds whose results fit into one shard file.
 pub const MAX_SEEDS_PER_SHARD: u64 = 10_000_000;
-/// The versions of the program that give a seed the same run and the same verdict, so that their shards can be mixed. Release
+/// The kraftsim versions that produce the same run and verdict for every seed, so that their shards can be merged. Release
 /// 0.1.1 marked its shards 0.1.0. A version is added only if the frozen shards in `tests/compat` agree with it.
 const COMPATIBLE_VERSIONS: [&str; 3] = ["0.1.0", "0.1.2", "0.1.3"];
 
@@ -77,12 +77,12 @@ impl Shard {
 #[non_exhaustive]
 pub struct ShardFile {
     version: u64,
-    /// The version of the program.
+    /// The kraftsim version that wrote the file.
     kraftsim: String,
     pub shard: Shard,
     /// The seeds of the whole campaign.
     pub seeds: Seeds,
-    /// The options that decide what a seed runs.
+    /// The campaign options that determine each seed's run.
     pub options: Value,
     /// The summary of the seeds that have run, which are a prefix of the shard's range.
     pub summary: Summary,
@@ -133,7 +133,7 @@ impl ShardFile {
     }
 
     fn is_consistent(&self) -> bool {
-        let summary = &self.summary;
+        let (summary, new_failure_count) = (&self.summary, self.summary.new);
         let is_valid = self.shard.is_valid()
             && self.seeds.from < self.seeds.to
             && self.shard.count <= self.seeds.count();
@@ -141,7 +141,7 @@ impl ShardFile {
             && self.summary.ranges().all(|(from, count, _)| {
                 from == self.seed_range().from && (1..=self.seed_range().count()).contains(&count)
             })
-            && summary.new <= summary.failed
+            && new_failure_count <= summary.failed
             && summary.failed <= summary.seed_count()
             && summary.failures.len() as u64
                 == summary.failed.min(files::limits::MAX_FAILURES_KEPT as u64)
@@ -165,7 +165,7 @@ impl ShardFile {
         self.shard.seed_range(self.seeds)
     }
 
-    /// The seeds of this shard that have not run.
+    /// The seeds of this shard that have not run; `None` if the shard is complete.
     pub fn remaining_seeds(&self) -> Option<Seeds> {
         let rest = Seeds {
             from: self.seed_range().from + self.summary.seed_count(),
@@ -232,7 +232,7 @@ fn with_checksum(members: &str) -> String {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ShardProblem {
-    /// The indexes of the missing shards, and the total number of shards.
+    /// A half-open range of missing shard indexes, and the shard count. `Seeds` serves only as a range type: it holds no seeds here.
     Missing(Seeds, u64),
     Duplicate(Shard, PathBuf, PathBuf),
     /// A file from another campaign, and how it differs from the campaign of most files.
@@ -275,7 +275,7 @@ impl fmt::Display for ShardProblem {
 ///
 /// # Errors
 ///
-/// Names every shard that is missing, duplicate, foreign or unfinished.
+/// Lists every shard that is missing, duplicate, foreign or unfinished.
 pub fn merge(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProblem>> {
     let mut campaigns: Vec<(usize, &ShardFile)> = Vec::new();
     for (_, file) in files {

@@ -22,11 +22,11 @@ const MAX_LISTED: usize = 10;
 pub struct Summary {
     /// The run hashes of each seed range, keyed by its first seed. All are kept, because the digest is order-dependent.
     hashes: BTreeMap<u64, Vec<u64>>,
-    /// How many seeds [failed](SeedResult::has_failed).
+    /// Number of seeds that [failed](SeedResult::has_failed).
     pub failed: u64,
-    /// How many seeds have a [new](SeedResult::is_new) failure.
+    /// Number of seeds with a [new](SeedResult::is_new) failure: one without a known cause.
     pub new: u64,
-    /// How many seeds have [hidden](SeedResult::has_hidden) violations.
+    /// Number of seeds with [hidden](SeedResult::has_hidden) violations, which were omitted because their cause is accepted.
     pub hidden: u64,
     /// The lowest failing seeds, the new failures first; at most [`MAX_FAILURES_KEPT`].
     pub failures: Vec<SeedResult>,
@@ -45,6 +45,7 @@ pub struct Summary {
     pub causes: Counts<String>,
     pub endings: Counts<(Option<String>, String)>,
     pub transitions: Counts<Transition>,
+    /// The number of upgrade paths with each new failure.
     #[serde(default)]
     pub new_paths: Counts<PathFailure>,
     #[serde(default)]
@@ -62,10 +63,10 @@ pub struct Summary {
     /// The seeds that [wait](SeedResult::is_pending) for the comparison, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) pending: Vec<SeedResult>,
-    /// How many seeds run differently on the baseline.
+    /// Number of seeds whose run has a different hash on the baseline.
     #[serde(default)]
     pub diverged: u64,
-    /// The classes that differ from the baseline's, each with whether a run has loaded it.
+    /// The Java classes that the patch changes, each mapped to whether any run has loaded it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub changed_classes: BTreeMap<String, bool>,
     /// The failures classified against the baseline. Like `shared` and `fixed`, they are computed after shards are merged.
@@ -174,7 +175,7 @@ impl Summary {
             .map(|violation| &violation.known_bugs)
             .chain(rejected);
         let violated_ids: BTreeSet<_> = result.violations.iter().map(|record| &record.id).collect();
-        let failed_for: BTreeSet<_> = causes.filter(|causes| !causes.is_empty()).collect();
+        let known_causes: BTreeSet<_> = causes.filter(|causes| !causes.is_empty()).collect();
         Summary {
             failed: result.has_failed().into(),
             new: result.is_new().into(),
@@ -193,7 +194,7 @@ impl Summary {
             transitions: Counts::of(seed, path.iter().flat_map(|path| path.transitions.clone())),
             new_paths: Counts::of(seed, path.and_then(|path| path.new_failure.clone())),
             path_events: Counts::of(seed, path.iter().flat_map(|path| path.events.clone())),
-            failed_for: Counts::of(seed, failed_for.into_iter().cloned()),
+            failed_for: Counts::of(seed, known_causes.into_iter().cloned()),
             excused: Counts::of(seed, result.excused.iter().cloned()),
             skipped: Counts::of(seed, result.skipped.iter().cloned()),
             checks: result.checks.clone(),
@@ -299,7 +300,6 @@ impl Summary {
         })
     }
 
-    /// The number of seeds.
     pub fn seed_count(&self) -> u64 {
         self.hashes.values().map(|hashes| hashes.len() as u64).sum()
     }
@@ -319,7 +319,6 @@ impl Summary {
             .map(|(from, hashes)| (*from, hashes.len() as u64, hashes.first().copied()))
     }
 
-    /// The highest seed.
     pub fn last_seed(&self) -> Option<u64> {
         let (from, hashes) = self.hashes.last_key_value()?;
         Some(from + hashes.len() as u64 - 1)

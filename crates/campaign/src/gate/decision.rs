@@ -16,7 +16,7 @@ const MAX_P_TO_SEARCH: f64 = 0.13;
 const MIN_ROUNDS: u64 = 4;
 const MAX_ROUNDS: u64 = 200;
 
-/// How often one failure occurred on the suspected build and on the other build.
+/// The occurrences of one failure on the suspected build, where it was observed, and on the other build.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Evidence {
     /// The number of failing seeds: only on the suspected build, only on the other build, and on both.
