@@ -11,10 +11,10 @@ use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse, FIRST_BRO
 use super::pending_message::{Delivery, Envelope};
 
 impl World {
-    /// Sends an admin request, using the receiver's Kafka release as the client version. Returns the request's correlation number.
+    /// Sends an admin request, using the receiver's Kafka release as the client version. Returns the request number.
     pub fn send_admin_request(&mut self, to: NodeId, admin_request: AdminRequest) -> u32 {
         self.administrator.request_count += 1;
-        self.send_numbered(to, admin_request, self.administrator.request_count)
+        self.send_with_number(to, admin_request, self.administrator.request_count)
     }
 
     /// The number that [`Self::send_admin_request`] returns next.
@@ -24,12 +24,12 @@ impl World {
 
     /// Sends a request on behalf of a broker that has no simulated machine. The request does not count as a pending admin request.
     pub fn send_broker_request(&mut self, to: NodeId, request: ControllerRequest) -> u32 {
-        self.administrator.broker_requests += 1;
-        let number = FIRST_BROKER_REQUEST + self.administrator.broker_requests;
-        self.send_numbered(to, AdminRequest::Controller(request), number)
+        self.administrator.broker_request_count += 1;
+        let number = FIRST_BROKER_REQUEST + self.administrator.broker_request_count;
+        self.send_with_number(to, AdminRequest::Controller(request), number)
     }
 
-    fn send_numbered(&mut self, to: NodeId, admin_request: AdminRequest, number: u32) -> u32 {
+    fn send_with_number(&mut self, to: NodeId, admin_request: AdminRequest, number: u32) -> u32 {
         let payload = match admin_request {
             AdminRequest::Raft(request) => Payload::RaftRequest {
                 correlation_id: number.cast_signed(),

@@ -6,12 +6,11 @@ use records::NodeId;
 /// The sender id of an administrator's requests. No machine has this id, and network partitions do not affect it.
 pub const ADMINISTRATOR: NodeId = NodeId(-1);
 
-/// A request of an administrator.
+/// A request that the simulated admin client sends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminRequest {
     /// A request that raft handles, such as adding or removing a voter.
     Raft(Request),
-    /// A request to change finalized features.
     UpdateFeatures(UpdateFeatures),
     /// A request for the finalized features, which any node handles.
     Features,
@@ -19,7 +18,7 @@ pub enum AdminRequest {
     Controller(ControllerRequest),
 }
 
-/// The response to an administrator.
+/// The response to an [`AdminRequest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminResponse {
     Raft(Response),
@@ -39,9 +38,9 @@ pub(super) struct Administrator {
     pub(super) request_count: u32,
     pub(super) response_count: u32,
     /// The number of requests sent on behalf of brokers that have no simulated machine. See [`FIRST_BROKER_REQUEST`].
-    pub(super) broker_requests: u32,
+    pub(super) broker_request_count: u32,
     pub(super) responses: Vec<(u32, AdminResponse)>,
 }
 
-/// The base of the numbers of broker requests, which distinguishes them from admin requests.
+/// Broker requests are numbered above this value, which distinguishes them from admin requests.
 pub(super) const FIRST_BROKER_REQUEST: u32 = 1 << 30;

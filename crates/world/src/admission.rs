@@ -53,7 +53,7 @@ impl World {
         voter_sets.collect::<BTreeSet<_>>().len() > 1
     }
 
-    /// The error for a request that the receiver rejects because of its listener, authentication or authorization settings.
+    /// The error if the receiver's listener, authentication or authorization settings reject a request; `None` if they accept it.
     pub(super) fn rejection(
         &self,
         direction: Direction,
@@ -81,7 +81,7 @@ impl World {
     }
 }
 
-/// The image of a node whose loader has published it.
+/// The metadata image of a node whose loader has caught up.
 struct LoadedImage<'a>(&'a MetadataImage);
 
 impl<'a> LoadedImage<'a> {

@@ -1,7 +1,7 @@
 use determinism::Time;
 use node::Thread;
 
-const THREADS: usize = Thread::ALL.len();
+const THREADS_PER_MACHINE: usize = Thread::ALL.len();
 
 /// The next wake-up time of every simulated thread. These times change after almost every event, so scanning this short list
 /// is faster than updating the event queue.
@@ -37,23 +37,24 @@ pub(super) struct Wakeup {
 
 impl Wakeup {
     pub(super) fn machine(self) -> u16 {
-        u16::try_from(self.slot / THREADS).expect("a world has fewer than 2^16 machines")
+        u16::try_from(self.slot / THREADS_PER_MACHINE)
+            .expect("a world has fewer than 2^16 machines")
     }
 
     pub(super) fn thread(self) -> Thread {
-        Thread::ALL[self.slot % THREADS]
+        Thread::ALL[self.slot % THREADS_PER_MACHINE]
     }
 }
 
 impl Alarms {
     pub(super) fn add_machine(&mut self) {
-        self.slots.extend([UNSET; THREADS]);
+        self.slots.extend([UNSET; THREADS_PER_MACHINE]);
     }
 
     /// Cancels the alarms of a machine's threads when its process exits or starts.
     pub(super) fn clear(&mut self, machine: u16) {
-        let first = usize::from(machine) * THREADS;
-        self.slots[first..first + THREADS].fill(UNSET);
+        let first = usize::from(machine) * THREADS_PER_MACHINE;
+        self.slots[first..first + THREADS_PER_MACHINE].fill(UNSET);
     }
 
     pub(super) fn next(&self) -> Option<Wakeup> {
@@ -118,5 +119,5 @@ impl Alarms {
 }
 
 fn slot(machine: u16, thread: Thread) -> usize {
-    usize::from(machine) * THREADS + thread as usize
+    usize::from(machine) * THREADS_PER_MACHINE + thread as usize
 }

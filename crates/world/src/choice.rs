@@ -14,7 +14,6 @@ use crate::{ADMINISTRATOR, World};
 pub struct EnabledEvent {
     /// The argument for [`World::apply`].
     pub choice: Choice,
-    /// The scheduled time of the event.
     pub at: Time,
     /// The node on which the event happens, or [`ADMINISTRATOR`].
     pub node: NodeId,
@@ -52,14 +51,14 @@ pub struct NotEnabled(pub Choice);
 impl World {
     /// All events that can happen next, the earliest first. In a seeded world, [`Self::step`] applies the first one.
     pub fn enabled(&self) -> Vec<EnabledEvent> {
-        let id = |machine: u16| self.machines[usize::from(machine)].id;
+        let node_id = |machine: u16| self.machines[usize::from(machine)].id;
         let mut events: Vec<(u32, EnabledEvent)> = match &self.scheduler {
             Scheduler::Seeded(seeded) => {
                 let mut events: Vec<_> = seeded.events().collect();
                 events.sort_by_key(|scheduled| scheduled.number);
                 let events = events.into_iter().map(|scheduled| {
                     let (choice, at) = (Choice::for_event(scheduled), scheduled.at);
-                    let node = scheduled.event.machine().map_or(ADMINISTRATOR, id);
+                    let node = scheduled.event.machine().map_or(ADMINISTRATOR, node_id);
                     (scheduled.rank, EnabledEvent { choice, at, node })
                 });
                 events.collect()
@@ -73,7 +72,7 @@ impl World {
             }
         };
         events.extend(self.alarms.pending().map(|wakeup| {
-            let node = id(wakeup.machine());
+            let node = node_id(wakeup.machine());
             let (choice, at) = (Choice::Run(node, wakeup.thread()), wakeup.at);
             (wakeup.rank, EnabledEvent { choice, at, node })
         }));

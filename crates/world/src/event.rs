@@ -8,10 +8,14 @@ type Generation = u32;
 /// A scheduler event. `message` is a key into `World::messages`, which keeps events small.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Event {
-    /// A message reaches a machine.
-    Arrive { machine: MachineIndex, message: u32 },
+    Arrive {
+        machine: MachineIndex,
+        message: u32,
+    },
     /// A message reaches the admin client.
-    AdminResponse { message: u32 },
+    AdminResponse {
+        message: u32,
+    },
     /// A process with a fatal fault exits. Ignored unless the generation still equals `Machine::starts`.
     Halt(MachineIndex, Generation),
     /// A clean shutdown times out. Ignored unless the generation still equals `Machine::starts`.

@@ -12,7 +12,7 @@ struct PendingRequest {
     request: RequestId,
 }
 
-/// Requests without a response, with the senders that must be notified if their connection is lost.
+/// The requests that await a response. Their senders must be notified if the connection is lost.
 ///
 /// Each request has its own connection. A response to an exited process can therefore never reach its successor.
 #[derive(Clone, Debug, Default)]
@@ -22,7 +22,6 @@ pub(super) struct InFlight {
 }
 
 impl InFlight {
-    /// Opens a connection for a request.
     pub(super) fn open(&mut self, direction: Direction, request: RequestId) -> Connection {
         self.connection_count += 1;
         let connection = Connection(self.connection_count);
@@ -31,7 +30,7 @@ impl InFlight {
         connection
     }
 
-    /// Closes the connection of a request. Returns whether the sender still waited for the response.
+    /// Closes the connection of a request. Returns whether the sender was still waiting for the response.
     pub(super) fn close(&mut self, connection: Connection) -> bool {
         self.pending.remove(&connection).is_some()
     }

@@ -18,9 +18,9 @@ const MAX_UNRELATED_FILE_BYTES: u64 = 1 << 20;
 pub struct LoadedNode {
     /// The parsed `server.properties`.
     pub config: NodeConfig,
-    /// The directories, under the paths of the configuration.
+    /// A copy of the node's directories, at their configured paths.
     pub disk: SimDisk,
-    /// Directories of the configuration that do not exist.
+    /// The configured directories that do not exist.
     pub missing: Vec<String>,
     /// The files that a controller needs but that could not be copied, by full path. If there are any, the copy cannot predict the
     /// server's behaviour.
@@ -34,7 +34,7 @@ pub struct LoadedNode {
 pub struct ScannedDirectory {
     /// The path in the configuration.
     pub dir: String,
-    /// The location from which the directory was read, for use in messages.
+    /// The source from which the directory was read, for use in messages.
     pub place: String,
     /// The contents of the directory, or the read error.
     pub reading: Result<TreeContents, DiskError>,
@@ -90,7 +90,7 @@ impl LoadedNode {
         dir: &str,
         source: &str,
         contents: TreeContents,
-        folders: &BTreeSet<String>,
+        unrelated_folders: &BTreeSet<String>,
     ) {
         let relative = contents.directories().iter();
         let subdirectories = relative.map(|relative| path::join(dir, relative));
@@ -99,7 +99,7 @@ impl LoadedNode {
                 return self.record_error(source.to_owned(), error);
             }
         }
-        let (files, not_read) = contents.into_parts();
+        let (files, skipped_entries) = contents.into_parts();
         for file in files {
             if file.grew_by > 0 {
                 self.notes.push(format!(
@@ -118,11 +118,12 @@ impl LoadedNode {
                 self.disk.put(&path::join(dir, &file.path), content);
             }
         }
-        // No controller opens these folders, and `lost+found` is usually readable only by root.
-        let (in_folders, not_read): (Vec<_>, Vec<_>) = not_read.into_iter().partition(|file| {
-            let folder = file.path.split('/').next().unwrap_or_default();
-            !folder.is_empty() && folders.contains(&path::join(dir, folder))
-        });
+        // Unreadable entries in unrelated folders only cause a warning: no controller opens them, and `lost+found` usually needs root.
+        let (in_folders, required_files): (Vec<_>, Vec<_>) =
+            skipped_entries.into_iter().partition(|file| {
+                let folder = file.path.split('/').next().unwrap_or_default();
+                !folder.is_empty() && unrelated_folders.contains(&path::join(dir, folder))
+            });
         if let Some(first) = in_folders.first() {
             self.notes.push(format!(
                 "{source}: the topic id of {} of its folders is unknown; {first}",
@@ -130,7 +131,7 @@ impl LoadedNode {
             ));
         }
         self.not_read
-            .extend(not_read.into_iter().map(|file| SkippedEntry {
+            .extend(required_files.into_iter().map(|file| SkippedEntry {
                 path: path::join(source, &file.path),
                 why: file.why,
             }));

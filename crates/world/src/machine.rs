@@ -21,7 +21,6 @@ pub const EPOCH_MS: i64 = 1_735_689_600_000;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DownReason {
     NeverStarted,
-    /// The last process refused to start.
     Refused(StartRefusal),
     /// The last process exited, either on its own or after a clean shutdown.
     Ended(Termination),
@@ -76,7 +75,7 @@ pub(super) enum ProcessState {
 }
 
 impl ProcessState {
-    /// The process, if it runs and is not paused. The world drives it only through this interface.
+    /// The process, if it is running and not paused. The world drives it only through this interface.
     pub(super) fn running(&mut self) -> Option<&mut impl Process> {
         match self {
             ProcessState::Up(node) => Some(node),
@@ -103,7 +102,7 @@ pub struct Machine {
     /// The reason and the exception with which a real Kafka process has refused to start.
     pub(super) refusal: Option<(ExitReason, Option<&'static str>)>,
     pub(super) halt_reason: Option<Termination>,
-    /// Threads with a fatal fault.
+    /// For each thread, whether a fatal fault has stopped it.
     pub(super) stopped_threads: [bool; Thread::ALL.len()],
     /// Incremented by every pause and resume, to invalidate scheduled resumes.
     pub(super) pause_generation: u32,
@@ -112,7 +111,7 @@ pub struct Machine {
     pub(super) started_with_unsynced_log: bool,
     /// Whether the machine ever lost power while `started_with_unsynced_log` was set.
     pub(super) lost_unsynced_log: bool,
-    /// Messages that arrived during a pause.
+    /// The keys in `World::messages` of the messages that arrived during a pause.
     pub(super) buffered_messages: Vec<u32>,
     pub(super) wall_clock: WallClock,
     /// The wall-clock time at the start of the run, without clock skew.
@@ -124,7 +123,7 @@ pub struct Machine {
     pub(super) resumed_at: Time,
     /// When each replica last fetched from this machine.
     pub(super) fetches: Vec<(NodeId, Time)>,
-    /// The replicas whose responses to `BeginQuorumEpoch` have arrived, each with the time of the last one.
+    /// When each replica's last `BeginQuorumEpoch` response arrived.
     pub(super) epoch_responses: Vec<(NodeId, Time)>,
 }
 
@@ -137,12 +136,12 @@ impl Machine {
         &self.startup_settings.1
     }
 
-    /// Why the process exited by itself, hangs or did not start.
+    /// Why the process failed, hung or refused to start; `None` if it is running, was never started, or was stopped or killed.
     pub fn exit_reason(&self) -> Option<ExitReason> {
         match self.down_reason()? {
             DownReason::Refused(refusal) => Some(
                 self.refusal
-                    .map_or_else(|| refusal.into(), |external| external.0),
+                    .map_or_else(|| refusal.into(), |(reason, _)| reason),
             ),
             DownReason::Ended(Termination::Hangs { .. }) => Some(ExitReason::EndlessLoop),
             DownReason::Ended(Termination::Fault { .. }) => self.last_process()?.exit_reason(),
@@ -156,7 +155,7 @@ impl Machine {
         match self.down_reason()? {
             DownReason::Refused(refusal) => self
                 .refusal
-                .map_or_else(|| refusal.exception(), |external| external.1),
+                .map_or_else(|| refusal.exception(), |(_, exception)| exception),
             DownReason::Ended(Termination::Fault { .. }) => self.last_process()?.exit_exception(),
             _ => None,
         }
@@ -210,7 +209,6 @@ impl Machine {
         }
     }
 
-    /// The node id of the machine.
     pub fn id(&self) -> NodeId {
         self.id
     }
@@ -220,7 +218,6 @@ impl Machine {
         &self.config
     }
 
-    /// Sets the configuration for the next process.
     pub(super) fn set_config(&mut self, config: Arc<NodeConfig>) {
         self.partition_dir = partition_dir(&config);
         self.config = config;
@@ -328,7 +325,7 @@ impl Machine {
         entry.map(|(_, at)| *at)
     }
 
-    /// When the last response of each replica to `BeginQuorumEpoch` has arrived.
+    /// The arrival time of each replica's last `BeginQuorumEpoch` response.
     #[doc(hidden)]
     pub fn epoch_responses(&self) -> &[(NodeId, Time)] {
         &self.epoch_responses
@@ -353,7 +350,7 @@ impl Machine {
         }
     }
 
-    /// Number of starts on this machine.
+    /// The number of process starts on this machine, including failed ones.
     pub fn starts(&self) -> u32 {
         self.starts
     }

@@ -37,7 +37,7 @@ impl World {
     ///
     /// # Errors
     ///
-    /// Returns the reason why the process has ended.
+    /// Returns the reason if the event terminated the process.
     pub fn run_thread(
         &mut self,
         id: NodeId,

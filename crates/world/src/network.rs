@@ -40,8 +40,9 @@ pub struct MessageRule {
     pub kind: Option<&'static str>,
     /// Number of matching messages that still arrive as usual.
     pub after: u64,
-    /// Number of messages that are lost or late after that; `u64::MAX` means all.
+    /// Number of messages that are dropped or delayed after that; `u64::MAX` means all.
     pub count: u64,
+    /// The fault to inject into those messages.
     pub fate: MessageFault,
 }
 
@@ -83,7 +84,7 @@ pub struct Traffic {
     pub passed: u64,
     /// Messages dropped because the link was down.
     pub cut: u64,
-    /// Requests that got a wrong address for their receiver.
+    /// Requests whose receiver was resolved through a DNS override.
     pub misdirected: u64,
 }
 
@@ -91,9 +92,9 @@ pub struct Traffic {
 pub(crate) struct Link {
     delay: Time,
     state: LinkState,
-    /// Arrival time of the last message, because a connection keeps the order of its messages.
+    /// The arrival time of the last message. Later messages arrive after it, because a connection preserves order.
     last_arrival: Time,
-    /// How many bytes the link transports in a second; `None` if there is no limit.
+    /// The bandwidth limit; `None` if there is no limit.
     bytes_per_second: Option<u64>,
     /// The link is busy with earlier messages until this time.
     busy_until: Time,
@@ -101,8 +102,8 @@ pub(crate) struct Link {
 }
 
 impl Link {
-    /// When the last byte of a message leaves, after all bytes of the messages before it.
-    fn sent_at(&mut self, now: Time, size: u64) -> Time {
+    /// Queues a message of `size` bytes behind earlier ones, and returns the time at which its last byte is sent.
+    fn transmit(&mut self, now: Time, size: u64) -> Time {
         let Some(rate) = self.bytes_per_second else {
             return now;
         };
@@ -131,7 +132,7 @@ pub struct Network {
     rules: Vec<(MessageRule, Statistics<usize>)>,
     /// For each rule that was ever added: whether the rule has dropped or delayed a message.
     has_applied: Statistics<Vec<bool>>,
-    /// The random numbers for additional delays, and the maximum of these delays.
+    /// The RNG for jitter, and the maximum jitter.
     jitter: Option<(Rng, Time)>,
     dns_overrides: BTreeMap<Direction, DnsResult>,
     lost_kinds: BTreeSet<&'static str>,
@@ -183,14 +184,13 @@ impl Network {
         self.link(direction).state = state;
     }
 
-    /// The state of one direction of a link.
     pub fn state(&self, direction: Direction) -> LinkState {
         self.links
             .get(&direction)
             .map_or(LinkState::Open, |link| link.state)
     }
 
-    /// Opens all links, resets their delays and limits, and removes all rules for messages.
+    /// Opens all links, resets their delays and bandwidth limits, and removes all message rules and DNS overrides.
     pub fn heal(&mut self) {
         let directions: Vec<Direction> = self.links.keys().copied().collect();
         for direction in directions {
@@ -200,7 +200,7 @@ impl Network {
         self.dns_overrides.clear();
     }
 
-    /// Overrides how `from` resolves the host name of `to`. `None` removes the override.
+    /// Overrides how `direction.from` resolves the host name of `direction.to`. `None` removes the override.
     pub fn override_dns(&mut self, direction: Direction, to: Option<DnsResult>) {
         match to {
             Some(overridden) => self.dns_overrides.insert(direction, overridden),
@@ -214,7 +214,7 @@ impl Network {
         overridden.unwrap_or(DnsResult::Machine(direction.to))
     }
 
-    /// Opens one direction of a link, and resets its delay and its limit.
+    /// Opens one direction of a link, and resets its delay and its bandwidth limit.
     pub fn repair(&mut self, direction: Direction) {
         let delay = self.default_delay;
         let link = self.link(direction);
@@ -227,12 +227,11 @@ impl Network {
         }
     }
 
-    /// Sets how many bytes one direction of a link transports in a second.
+    /// Limits the bandwidth of one direction of a link.
     pub fn set_bandwidth(&mut self, direction: Direction, bytes_per_second: u64) {
         self.link(direction).bytes_per_second = Some(bytes_per_second);
     }
 
-    /// Whether the direction has a bandwidth limit.
     pub fn is_limited(&self, direction: Direction) -> bool {
         self.bandwidth(direction).is_some()
     }
@@ -242,24 +241,22 @@ impl Network {
         self.links.get(&direction)?.bytes_per_second
     }
 
-    /// Sets the delay of one direction.
     pub fn set_delay(&mut self, direction: Direction, delay: Time) {
         self.link(direction).delay = delay;
     }
 
-    /// Adds a rule for losing or delaying messages.
+    /// Adds a rule that drops or delays messages.
     pub fn add_rule(&mut self, rule: MessageRule) {
         self.rules
             .push((rule, Statistics(self.has_applied.0.len())));
         self.has_applied.0.push(false);
     }
 
-    /// For each rule in the order of [`Self::add_rule`]: whether it has lost or delayed a message.
+    /// For each rule in the order of [`Self::add_rule`]: whether it has dropped or delayed a message.
     pub fn rules_used(&self) -> &[bool] {
         &self.has_applied.0
     }
 
-    /// The counters of one direction.
     pub fn traffic(&self, direction: Direction) -> Traffic {
         self.links
             .get(&direction)
@@ -329,7 +326,7 @@ impl Network {
         if let Some(delay) = delay_after_disconnect {
             return SendOutcome::Stranded(now + link.delay + delay);
         }
-        let arrival = link.sent_at(now, size) + link.delay + jitter + extra_delay;
+        let arrival = link.transmit(now, size) + link.delay + jitter + extra_delay;
         let arrival = arrival.max(link.last_arrival + Time::from_micros(1));
         link.last_arrival = arrival.min(now + MAX_BLOCKING_TIME);
         SendOutcome::Arrives(arrival)
@@ -344,8 +341,8 @@ impl Network {
         size: u64,
     ) -> Option<Time> {
         let link = self.links.get(&direction).cloned();
-        let sent_at = link.map_or(now, |mut link| link.sent_at(now, size));
-        let mut latency = sent_at.since(now) + self.delay(direction);
+        let send_time = link.map_or(now, |mut link| link.transmit(now, size));
+        let mut latency = send_time.since(now) + self.delay(direction);
         let rules = self.rules.iter().map(|(rule, _)| rule);
         for rule in rules.filter(|rule| rule.after == 0 && rule.matches(direction, kinds)) {
             match rule.fate {
@@ -361,7 +358,6 @@ impl Network {
         &self.lost_kinds
     }
 
-    /// The delay of messages in this direction.
     pub fn delay(&self, direction: Direction) -> Time {
         self.links
             .get(&direction)

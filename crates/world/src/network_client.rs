@@ -39,7 +39,7 @@ struct Attempt {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Timeouts {
     request: Time,
-    /// The first and the longest timeout of a connection setup.
+    /// The initial and the maximum connection setup timeout.
     setup_ms: (u64, u64),
 }
 
@@ -63,8 +63,8 @@ impl Timeouts {
 }
 
 /// Returns a delay that doubles with each attempt, with a jitter of 20 %.
-fn exponential_backoff((first, max): (u64, u64), attempts: u32, rng: &mut Rng) -> Time {
-    let millis = (first << attempts.min(16)).min(max.max(first));
+fn exponential_backoff((initial, max): (u64, u64), attempts: u32, rng: &mut Rng) -> Time {
+    let millis = (initial << attempts.min(16)).min(max.max(initial));
     Time::from_micros(millis * rng.range(800, 1_200))
 }
 
@@ -80,7 +80,7 @@ impl NetworkClients {
             )
     }
 
-    /// The time at which the client fails a lost request that was sent at `now`.
+    /// Records a lost request that was sent at `now`, and returns the time at which the client fails it.
     pub(super) fn fails_at(
         &mut self,
         direction: Direction,

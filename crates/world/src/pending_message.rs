@@ -22,7 +22,7 @@ pub(super) struct Envelope {
 #[derive(Clone, Debug)]
 pub(super) enum Delivery {
     Message(Payload),
-    /// The request with this number lost its connection, or was rejected.
+    /// The request with this id lost its connection, or was rejected.
     Failed(RequestId, Errors),
 }
 

@@ -156,7 +156,6 @@ impl World {
         self.hash_event("pause", id);
     }
 
-    /// Resumes the process after `delay`.
     pub fn resume_after(&mut self, id: NodeId, delay: Time) {
         let Some(index) = self.by_id.get(&id).copied() else {
             return;
@@ -169,7 +168,6 @@ impl World {
         );
     }
 
-    /// Resumes the process.
     pub fn resume(&mut self, id: NodeId) {
         let Some(index) = self.by_id.get(&id).copied() else {
             return;
@@ -221,18 +219,18 @@ impl World {
 
     /// Notifies every node that waits for a response from `id` that the connection was lost.
     fn fail_requests_to(&mut self, id: NodeId) {
-        let lost = self.in_flight.on_process_exit(id);
+        let lost_requests = self.in_flight.on_process_exit(id);
         if let Scheduler::Manual(_) = self.scheduler {
             return; // The caller decides when the requests fail.
         }
-        for (requester, request, connection) in lost {
+        for (requester, request, connection) in lost_requests {
             self.notify_disconnected(id, requester, request, connection);
         }
     }
 
     /// Closes all connections between two nodes. A request that is on its way still arrives, but its response does not.
-    pub fn break_connections(&mut self, first: NodeId, other: NodeId) {
-        for (from, to) in [(first, other), (other, first)] {
+    pub fn break_connections(&mut self, first: NodeId, second: NodeId) {
+        for (from, to) in [(first, second), (second, first)] {
             let direction = Direction { from, to };
             for request in self.in_flight.close_all(direction) {
                 let connection = self.in_flight.open(direction, request);
@@ -242,9 +240,9 @@ impl World {
         self.hash_event("break", first);
     }
 
-    /// Whether a request between two machines waits for its response.
-    pub fn has_requests_between(&self, first: NodeId, other: NodeId) -> bool {
-        [(first, other), (other, first)]
+    /// Whether a request is in flight between two machines, in either direction.
+    pub fn has_requests_between(&self, first: NodeId, second: NodeId) -> bool {
+        [(first, second), (second, first)]
             .into_iter()
             .any(|(from, to)| self.in_flight.has_requests(Direction { from, to }))
     }

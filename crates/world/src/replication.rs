@@ -7,7 +7,7 @@ use super::World;
 use super::pending_message::Delivery;
 use crate::{Direction, DnsResult};
 
-/// About the size of a fetch request, and of a response with one small batch.
+/// The approximate size of a fetch request, and of a response with one small batch.
 const FETCH_BYTES: u64 = 150;
 
 fn millis(value: i32) -> Time {
@@ -34,7 +34,7 @@ impl World {
             && self.rejection(to_leader, &Destination::Node(to)).is_none()
     }
 
-    /// Whether a fetch of the follower is under way, or it is about to send the next one. After a lost message, a follower waits for
+    /// Whether the follower has a fetch in flight or is about to send the next one. After a lost message, a follower waits for
     /// its timeout, even if the link works again.
     pub fn is_fetching(&self, follower: NodeView<'_>, leader: NodeView<'_>) -> bool {
         let (from, to) = (follower.id(), leader.id());

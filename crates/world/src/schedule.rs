@@ -28,7 +28,7 @@ const MAX_HALT_MICROS: u64 = 64_000;
 /// The halt delay is `MAX_HALT_MICROS >> n` for a random `n` below this bound, so a third of all delays are zero.
 const HALT_SHIFT_LIMIT: u64 = 24;
 
-/// The time and the node. They are converted to text only if tracing is enabled.
+/// The label of a tracing span: the simulated time and the node. It is formatted only if tracing is enabled.
 struct SpanLabel(Time, NodeId);
 
 impl fmt::Display for SpanLabel {
@@ -56,7 +56,7 @@ fn is_epoch_response(payload: &Payload) -> bool {
 
 /// Running the world: takes the next event from the scheduler and handles it.
 impl World {
-    /// Handles the next event in the seeded order; `None` if there is none, and in a [manual](Self::manual) world.
+    /// Handles the next event and returns the new time; `None` if there is no event, or if scheduling is [manual](Self::manual).
     pub fn step(&mut self) -> Option<Time> {
         let Scheduler::Seeded(seeded) = &mut self.scheduler else {
             return None;
@@ -122,7 +122,7 @@ impl World {
     /// Enters a tracing span that labels log output with the simulated time and the node.
     #[inline]
     pub(super) fn enter_span(&self, index: u16) -> Option<tracing::span::EnteredSpan> {
-        // Tracing is disabled. This check is the only cost for each event.
+        // With tracing disabled, this check is the only cost per event.
         if LevelFilter::current() == LevelFilter::OFF {
             return None;
         }
@@ -225,7 +225,7 @@ impl World {
     }
 
     /// Handles a fatal fault of a thread. The other threads continue until the process has halted. Kafka's fault
-    /// handler first writes to the log and then calls `Runtime.halt`
+    /// handler first logs the error and then calls `Runtime.halt`
     /// (`4.4:server-common/…/fault/ProcessTerminatingFaultHandler.java`). The duration is random, so a controller may
     /// or may not activate before the end.
     fn halt(&mut self, index: u16, thread: Thread, reason: Termination) {
@@ -301,7 +301,7 @@ impl World {
                 }
                 let (from, kind) = (direction.from, payload.kind());
                 self.trace
-                    .message(now, direction.to, TraceEvent::Arrived { from, kind });
+                    .record_message(now, direction.to, TraceEvent::Arrived { from, kind });
                 self.digest
                     .write_u64(now.as_micros() << 16 | u64::from(index) << 4 | 0xf);
                 payload.digest(&mut self.digest);
@@ -342,7 +342,7 @@ impl World {
         }
     }
 
-    /// After a machine changed: sends its messages and schedules its threads.
+    /// Sends a machine's outgoing messages and reschedules its threads. Call this after every change to the machine.
     pub(super) fn flush_machine(&mut self, index: u16) {
         self.trace_disk(index);
         self.send_all(index);

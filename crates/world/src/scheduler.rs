@@ -73,7 +73,6 @@ impl SeededScheduler {
         }
     }
 
-    /// Removes the event with this number.
     pub(crate) fn take(&mut self, number: u64) -> Option<ScheduledEvent> {
         if self.queue.peek()?.number == number {
             return self.queue.pop();

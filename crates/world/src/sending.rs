@@ -80,7 +80,7 @@ impl World {
             }
             SendOutcome::Lost => TraceEvent::Lost { to, kind },
         };
-        self.trace.message(self.now, from, trace_event);
+        self.trace.record_message(self.now, from, trace_event);
         let connection = match (destination, payload.request_id(), outcome) {
             (Destination::Answer { connection, .. }, _, SendOutcome::Arrives(_)) => *connection,
             (Destination::Answer { connection, .. }, _, SendOutcome::Lost) => {
@@ -126,7 +126,7 @@ impl World {
         let size = self.throttled_size(direction, sender_rules, payload);
         let sent_at = self.now + self.disk_latency;
         let kinds: &[_] = match payload.subkind() {
-            Some(subtype) => &[payload.kind(), subtype],
+            Some(subkind) => &[payload.kind(), subkind],
             None => &[payload.kind()],
         };
         self.network.send(sent_at, direction, kinds, size)

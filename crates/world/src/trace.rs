@@ -63,7 +63,7 @@ pub(super) struct TraceBuffer {
 }
 
 impl TraceBuffer {
-    pub(super) fn message(&mut self, now: Time, node: NodeId, trace_event: TraceEvent) {
+    pub(super) fn record_message(&mut self, now: Time, node: NodeId, trace_event: TraceEvent) {
         if self.options.messages {
             self.events.push((now, node, trace_event));
         }

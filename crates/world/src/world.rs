@@ -132,7 +132,7 @@ impl World {
         self.machine_mut(id).map(|machine| &mut machine.disk)
     }
 
-    /// Sets the correct wall-clock time at the start of the run, for the next process. Any clock skew is kept.
+    /// Sets the unskewed wall-clock time at the start of the run, for the next process. Any clock skew is kept.
     pub fn set_wall_clock(&mut self, id: NodeId, at_start_ms: i64) {
         if let Some(machine) = self.machine_mut(id) {
             let shift_ms = at_start_ms - machine.unskewed_start_ms;
@@ -141,12 +141,11 @@ impl World {
         }
     }
 
-    /// The network with its delays, cuts and dropped messages.
     pub fn network_mut(&mut self) -> &mut Network {
         &mut self.network
     }
 
-    /// The number of messages on the links, without those that wait for a paused process.
+    /// The number of messages on the links, excluding those buffered for a paused process.
     pub fn messages_in_transit(&self) -> usize {
         let buffered_messages = self
             .machines
@@ -171,7 +170,6 @@ impl World {
         self.trace.options = options;
     }
 
-    /// Whether there are recorded events.
     pub fn has_trace(&self) -> bool {
         !self.trace.events.is_empty()
     }
@@ -235,7 +233,6 @@ impl World {
         self.event_count
     }
 
-    /// Number of sent messages.
     pub fn messages_sent(&self) -> u64 {
         self.messages_sent
     }

@@ -22,8 +22,8 @@ pub(super) struct Change {
 }
 
 impl Changes {
-    /// Records that the latest operation changed the current or the durable state of a path.
-    pub(super) fn record(&mut self, path: &Arc<str>, operations: u64, is_append: bool) {
+    /// Records that the latest operation changed the current or the durable state of a path. `is_append` also covers file syncs.
+    pub(super) fn record(&mut self, path: &Arc<str>, operation_count: u64, is_append: bool) {
         let newest = self.recent.back();
         if newest.is_none_or(|change| !Arc::ptr_eq(&change.path, path)) {
             if self.recent.len() == MAX_CHANGES {
@@ -40,25 +40,25 @@ impl Changes {
             });
         }
         if let Some(change) = self.recent.back_mut() {
-            change.last_operation = operations;
+            change.last_operation = operation_count;
             if !is_append {
-                change.last_non_append = operations;
+                change.last_non_append = operation_count;
             }
         }
     }
 
     /// Records an untracked change, which makes the list incomplete up to this operation.
-    pub(super) fn invalidate(&mut self, operations: u64) {
-        self.complete_after = operations + 1;
+    pub(super) fn invalidate(&mut self, operation_count: u64) {
+        self.complete_after = operation_count + 1;
     }
 
     /// The changes after the given operation count, newest first; `None` if some were evicted or not tracked.
-    pub(super) fn since(&self, operations: u64) -> Option<impl Iterator<Item = &Change>> {
-        (self.complete_after <= operations).then(|| {
+    pub(super) fn since(&self, operation_count: u64) -> Option<impl Iterator<Item = &Change>> {
+        (self.complete_after <= operation_count).then(|| {
             self.recent
                 .iter()
                 .rev()
-                .take_while(move |change| change.last_operation > operations)
+                .take_while(move |change| change.last_operation > operation_count)
         })
     }
 }

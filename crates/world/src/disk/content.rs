@@ -79,26 +79,26 @@ impl FileContent {
         let end = position.saturating_add(length).min(self.size);
         let mut from = position.min(end);
         let mut parts = Vec::new();
-        let mut base = self.size;
+        let mut extent_start = self.size;
         let mut first = self.extents.len();
         // Readers usually need the end, so the search for `from` begins there.
-        while first > 0 && base > from {
+        while first > 0 && extent_start > from {
             first -= 1;
-            base -= self.extents[first].len() as u64;
+            extent_start -= self.extents[first].len() as u64;
         }
         for extent in &self.extents[first..] {
             if from >= end {
                 break;
             }
-            let stop = extent.len().min((end - base) as usize);
-            parts.push(extent.slice((from - base) as usize..stop));
-            base += extent.len() as u64;
-            from = base.min(end);
+            let end_in_extent = extent.len().min((end - extent_start) as usize);
+            parts.push(extent.slice((from - extent_start) as usize..end_in_extent));
+            extent_start += extent.len() as u64;
+            from = extent_start.min(end);
         }
         parts
     }
 
-    /// Whether the content begins with `prefix`. Bytes that both have at the same address are not compared.
+    /// Whether the content begins with `prefix`. Leading extents that share a buffer are not compared byte by byte.
     pub(super) fn starts_with(&self, prefix: &FileContent) -> bool {
         let mut position = 0;
         for (extent, other) in self.extents.iter().zip(&prefix.extents) {

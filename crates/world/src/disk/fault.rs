@@ -36,7 +36,7 @@ pub struct DiskFault {
     /// The operation; `None` for every operation that changes the disk.
     pub operation: Option<Operation>,
     pub name: NamePattern,
-    /// Number of matching operations that still succeed before the fault; 0 means that the next one fails.
+    /// Number of matching operations that still succeed before the fault; 0 means that the next one triggers it.
     pub after: u64,
     pub effect: FaultEffect,
 }

@@ -43,7 +43,6 @@ impl File {
         }
     }
 
-    /// A file whose content is completely durable.
     pub(super) fn new_durable(bytes: Bytes) -> Self {
         let durable = DurableContent::Prefix(bytes.len() as u64);
         File {
@@ -75,7 +74,6 @@ impl File {
         matches!(self.durable, DurableContent::Truncated { .. })
     }
 
-    /// Makes a pending truncation durable.
     pub(super) fn sync_truncation(&mut self) {
         if let DurableContent::Truncated { min_size, .. } = self.durable {
             self.durable = DurableContent::Prefix(min_size);
@@ -102,8 +100,8 @@ impl File {
         }
     }
 
-    /// Discards unsynced data. In a torn power loss a random part survives: a prefix of the appended bytes, or a truncation with
-    /// everything appended after it. File system metadata is written in order, so a truncation survives only if all directory changes do.
+    /// Discards unsynced data. With `rng` (a torn write), a random part survives: a prefix of the appended bytes, or a truncation and all
+    /// later appends. File system metadata is written in order, so a truncation survives only if all directory changes do.
     pub(super) fn lose_unsynced(&mut self, rng: Option<&mut Rng>, all_names_survive: bool) {
         match (std::mem::take(&mut self.durable), rng) {
             (DurableContent::Prefix(synced), None) => self.written.truncate(synced),

@@ -24,7 +24,7 @@ fn failure_reason(state: DiskState, operation: Operation) -> Option<&'static str
 }
 
 impl SimDisk {
-    /// Counts the operation, and returns an error if a fault is due.
+    /// Counts the operation and fires any fault that is due. Returns an error if the operation must fail.
     pub(super) fn check_faults(&mut self, operation: Operation, path: &str) -> Result<()> {
         self.check_faults_for_paths(operation, path, None)
     }

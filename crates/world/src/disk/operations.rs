@@ -154,10 +154,10 @@ impl Disk for SimDisk {
         self.check_faults(Operation::Remove, dir)?;
         self.require_directory(Operation::Remove, dir)?;
         let prefix = prefix_of(dir);
-        let removed: Vec<Arc<str>> = descendants(&self.names, &prefix)
+        let contents: Vec<Arc<str>> = descendants(&self.names, &prefix)
             .map(|(path, _)| path.clone())
             .collect();
-        let removed = removed.into_iter().chain([Arc::from(dir)]);
+        let removed = contents.into_iter().chain([Arc::from(dir)]);
         let change: Vec<(Arc<str>, Option<DirEntry>)> = removed.map(|path| (path, None)).collect();
         for (path, _) in &change {
             self.unlink(path);

@@ -26,9 +26,9 @@ impl SimDisk {
         }
         files.sort_by_key(|(.., content)| Reverse(content.len()));
         let mut shared = SharedFiles::default();
-        let mut distinct: BTreeMap<String, Vec<Bytes>> = BTreeMap::new();
+        let mut buffers_by_name: BTreeMap<String, Vec<Bytes>> = BTreeMap::new();
         for (name, disk_index, id, mut content) in files {
-            let buffers = distinct.entry(name).or_default();
+            let buffers = buffers_by_name.entry(name).or_default();
             let contains = |longer: &&Bytes| {
                 longer.as_ptr() == content.as_ptr() || longer.starts_with(&content)
             };

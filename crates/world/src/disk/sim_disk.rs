@@ -15,14 +15,14 @@ use super::names::{DirEntry, descendants, is_root, is_shareable, normalize, pref
 ///
 /// There are two kinds of crashes. If only the *process* ends, its writes stay, because they are in the page cache.
 /// If the *machine* loses power ([`Self::power_loss`]), only synced data stays, and file names are those at the last
-/// `sync_dir` of their directory. A truncation is durable after the next sync of any file, with all earlier changes of names.
+/// `sync_dir` of their directory. A truncation is durable after the next sync of any file, with all earlier directory changes.
 /// Directories themselves are always durable, because Kafka never syncs a parent of its log directories.
 ///
 /// A fault ([`Self::arm`]) happens at a chosen operation. After [`super::FaultEffect::Crash`], every operation fails with
 /// [`DiskError::Crash`] until [`Self::recover`], so that the process unwinds.
 #[derive(Clone, Debug, Default)]
 pub struct SimDisk {
-    // Persistent maps keep clones cheap even with a directory for each partition.
+    /// The directory tree, by full path. Persistent maps keep clones cheap even with a directory for each partition.
     pub(super) names: OrdMap<Arc<str>, DirEntry>,
     pub(super) durable_names: OrdMap<Arc<str>, DirEntry>,
     pub(super) files: OrdMap<FileId, File>,
@@ -39,7 +39,7 @@ pub struct SimDisk {
     pub(super) errors: u64,
     /// The number of operations that `disk_state` has delayed or refused.
     pub(super) degraded_operations: u64,
-    /// The number of flipped bits that no reader has seen.
+    /// The number of injected bit flips that had no effect.
     pub(super) ineffective_flips: u64,
     pub(super) operations: u64,
     pub(super) changes: Changes,
@@ -100,12 +100,12 @@ impl SimDisk {
         self.degraded_operations
     }
 
-    /// The kinds of faults that have changed the result of an operation, each with this operation.
+    /// The kinds of faults that have changed the result of an operation, each paired with the kind of operation.
     pub fn fired_faults(&self) -> &[(&'static str, Operation)] {
         &self.fired_faults
     }
 
-    /// How many operations have failed or given a wrong result. Crashes do not count.
+    /// The number of operations that failed or returned a wrong result. Crashes do not count.
     pub fn errors(&self) -> u64 {
         self.errors
     }
@@ -116,7 +116,6 @@ impl SimDisk {
         }
     }
 
-    /// Sets the state of the whole disk.
     pub fn set_disk_state(&mut self, disk_state: DiskState) {
         self.disk_state = disk_state;
     }
@@ -130,7 +129,6 @@ impl SimDisk {
         std::mem::take(&mut self.disk_latency)
     }
 
-    /// Removes all armed faults.
     pub fn disarm(&mut self) {
         self.faults.clear();
         self.crash_at_operation = None;
@@ -180,9 +178,9 @@ impl SimDisk {
         let changes = std::mem::take(&mut self.unsynced_names);
         let mut all_names_survive = changes.is_empty();
         if let Some(rng) = &mut rng {
-            let written = rng.below(changes.len() as u64 + 1) as usize;
-            all_names_survive = written == changes.len();
-            self.persist_names(changes.into_iter().take(written));
+            let surviving = rng.below(changes.len() as u64 + 1) as usize;
+            all_names_survive = surviving == changes.len();
+            self.persist_names(changes.into_iter().take(surviving));
         }
         self.names = self.durable_names.clone();
         self.changed_paths.clear();
@@ -359,7 +357,7 @@ impl SimDisk {
                 continue;
             }
             let mut unsynced = self.unsynced_names.iter().flatten();
-            if is_in(&self.durable_names) || unsynced.any(|(_, new)| *new == name) {
+            if is_in(&self.durable_names) || unsynced.any(|(_, entry)| *entry == name) {
                 self.unlinked.push(id);
             } else {
                 self.files.remove(&id);

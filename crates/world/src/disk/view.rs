@@ -58,7 +58,7 @@ impl FileView<'_> {
 }
 
 impl SimDisk {
-    /// The file at a path.
+    /// The file at `path`; `None` if the path is missing or is a directory.
     pub fn file(&self, path: &str) -> Option<FileView<'_>> {
         match self.names.get_key_value(&*normalize(path))? {
             (path, DirEntry::File(id)) => Some(FileView {
@@ -76,7 +76,7 @@ impl SimDisk {
         self.peek_from(path, 0)
     }
 
-    /// The content of this file after a power loss.
+    /// The content that the file would have after a power loss; `None` if it would not exist.
     pub fn peek_durable(&self, path: &str) -> Option<Bytes> {
         match self.durable_names.get(&*normalize(path))? {
             DirEntry::File(id) => Some(self.files.get(id)?.durable()),
@@ -111,7 +111,6 @@ impl SimDisk {
         Some(self.changes.since(since)?.map(|change| &change.path))
     }
 
-    /// Whether a file or a directory has this path.
     pub fn has_entry(&self, path: &str) -> bool {
         self.names.contains_key(&*normalize(path))
     }
@@ -119,18 +118,18 @@ impl SimDisk {
     /// All files below `dir`, sorted by path.
     pub fn files_in<'a>(&'a self, dir: &'a str) -> impl Iterator<Item = FileView<'a>> {
         let dir = normalize(dir);
-        let prefix = if is_root(&dir) { 0 } else { dir.len() };
+        let prefix_len = if is_root(&dir) { 0 } else { dir.len() };
         let names = self
             .names
             .range::<_, str>((Bound::Included(&*dir), Bound::Unbounded));
         names
             .take_while(move |(path, _)| path.starts_with(&*dir))
             .filter_map(move |(path, name)| {
-                let relative_path = &path[prefix..];
+                let relative_path = &path[prefix_len..];
                 Some(FileView {
                     disk: self,
                     path,
-                    name: if prefix == 0 {
+                    name: if prefix_len == 0 {
                         relative_path
                     } else {
                         relative_path.strip_prefix('/')?
