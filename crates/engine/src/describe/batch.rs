@@ -9,11 +9,10 @@ use super::record::{control_record, record};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordLine {
     pub offset: i64,
-    /// Description of the record.
     pub text: String,
 }
 
-/// Describes the records of a batch. If a record cannot be read, the list ends with the reason.
+/// Describes the records of a batch. If a record cannot be read, the last line contains the error.
 pub fn batch_lines(batch: &Batch) -> Vec<RecordLine> {
     let mut offset = batch.base_offset();
     batch

@@ -18,7 +18,7 @@ use scenario::is_secret;
 pub struct RecordField {
     /// Name, such as `key length` or `voters[0].voterId`.
     pub name: String,
-    /// The position in the batch.
+    /// The field's byte range in the batch.
     pub bytes: Range<usize>,
     /// The value on one line. Secrets are hidden.
     pub value: String,
@@ -32,8 +32,8 @@ impl RecordField {
     }
 }
 
-/// The fields of each record of a batch, in the order of their bytes. A field with inner fields comes before them. If a
-/// record cannot be read, the list ends.
+/// The fields of each record of a batch, in the order of their bytes. A nested field follows its parent. The list
+/// ends before the first unreadable record.
 pub fn record_fields(batch: &Batch) -> Vec<Vec<RecordField>> {
     let records = batch.records().map_while(Result::ok);
     records.map(|view| fields_of(batch, &view)).collect()

@@ -9,31 +9,30 @@ use super::batch::batch_lines;
 /// Maximum number of records that are described one by one.
 const MAX_LISTED_RECORDS: usize = 8;
 
-/// Describes the content of a file in a controller's directory on one line. `name` is the path of the file, or its
-/// last part.
+/// Describes the content of a file in a controller's directory on one line. `name` is its path or its file name.
 pub fn file(name: &str, content: &Bytes) -> String {
     visible(&describe(name, content)).into_owned()
 }
 
 fn describe(name: &str, content: &Bytes) -> String {
-    let last = name.rsplit('/').next().unwrap_or(name);
+    let file_name = name.rsplit('/').next().unwrap_or(name);
     if content.is_empty() {
         return "empty".to_owned();
     }
-    match last.rsplit_once('.') {
-        Some((_, "checkpoint")) => return snapshot(last, content),
-        Some((_, "log")) => return segment(last, content),
+    match file_name.rsplit_once('.') {
+        Some((_, "checkpoint")) => return describe_snapshot(file_name, content),
+        Some((_, "log")) => return describe_segment(file_name, content),
         _ => {}
     }
-    match last {
-        "leader-epoch-checkpoint" => epochs(content),
-        "quorum-state" | "meta.properties" | "partition.metadata" => text(content),
+    match file_name {
+        "leader-epoch-checkpoint" => describe_epochs(content),
+        "quorum-state" | "meta.properties" | "partition.metadata" => describe_text(content),
         _ => format!("{} bytes", content.len()),
     }
 }
 
 /// Describes the control records other than the header and footer, and then the metadata records.
-fn snapshot(name: &str, content: &Bytes) -> String {
+fn describe_snapshot(name: &str, content: &Bytes) -> String {
     let mut batches = Vec::new();
     let result =
         read_batches(name, content, 0).try_for_each(|batch| batch.map(|batch| batches.push(batch)));
@@ -74,7 +73,7 @@ fn is_header_or_footer(view: &RecordView) -> bool {
     )
 }
 
-fn segment(name: &str, content: &Bytes) -> String {
+fn describe_segment(name: &str, content: &Bytes) -> String {
     let (mut first, mut last, mut count, mut position) = (None, None, 0_usize, 0);
     let base = offset_in_name(name);
     let result = read_batches(name, content, 0).try_for_each(|batch| {
@@ -116,7 +115,7 @@ fn with_damage(summary: &str, damage: Option<raft_log::Corrupt>) -> String {
 }
 
 /// Describes `leader-epoch-checkpoint`, which has a version, a count, and one line per epoch with its start offset.
-fn epochs(content: &Bytes) -> String {
+fn describe_epochs(content: &Bytes) -> String {
     let decoded = std::str::from_utf8(content).unwrap_or_default();
     let pairs = decoded.lines().skip(2).map(|line| line.split_once(' '));
     let pairs: Option<Vec<String>> = pairs
@@ -124,11 +123,11 @@ fn epochs(content: &Bytes) -> String {
         .collect();
     pairs
         .filter(|pairs| !pairs.is_empty())
-        .map_or_else(|| text(content), |pairs| pairs.join(", "))
+        .map_or_else(|| describe_text(content), |pairs| pairs.join(", "))
 }
 
 /// Joins the lines of a small text file, without its comments.
-fn text(content: &Bytes) -> String {
+fn describe_text(content: &Bytes) -> String {
     match std::str::from_utf8(content) {
         Ok(text) => {
             let lines = text
@@ -205,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn text_files_without_comments() {
+    fn text_files_are_shown_without_comments() {
         let content = Bytes::from_static(b"#Thu\nnode.id=1\nversion=1\n");
         assert_eq!(file("meta.properties", &content), "node.id=1, version=1");
         assert!(file("meta.properties", &Bytes::from_static(b"a\xff")).contains("byte 1"));

@@ -17,7 +17,6 @@ pub fn feature_level(name: &str, level: i16) -> String {
     }
 }
 
-/// Describes a metadata record.
 pub fn record(record: &VersionedRecord) -> String {
     visible(&describe(record)).into_owned()
 }
@@ -70,7 +69,7 @@ fn describe(record: &VersionedRecord) -> String {
     }
 }
 
-/// Names a config resource, such as `config of broker 1`. In Kafka's `ConfigResource.Type`, 2 is a topic and 4 a
+/// The label of a config resource, such as `config of broker 1`. In Kafka's `ConfigResource.Type`, 2 is a topic and 4 a
 /// broker.
 pub(crate) fn config_resource_label(resource_type: i8, resource_name: &str) -> String {
     match (resource_type, resource_name) {
@@ -98,11 +97,10 @@ fn scram_mechanism(mechanism: i8) -> String {
     }
 }
 
-/// Describes a control record.
 pub fn control_record(record: &ControlRecord) -> String {
     match record {
         ControlRecord::LeaderChange(change) => {
-            let voters = ids(change.voters.iter().map(|voter| voter.voter_id));
+            let voters = format_id_set(change.voters.iter().map(|voter| voter.voter_id));
             format!("leader {}, voters {voters}", change.leader_id)
         }
         ControlRecord::SnapshotHeader(_) => "snapshot header".to_owned(),
@@ -111,7 +109,7 @@ pub fn control_record(record: &ControlRecord) -> String {
             feature_level("kraft.version", version.kraft_version)
         }
         ControlRecord::KRaftVoters(record) => {
-            let voters = ids(record.voters.iter().map(|voter| voter.voter_id));
+            let voters = format_id_set(record.voters.iter().map(|voter| voter.voter_id));
             format!("voters {voters}")
         }
         ControlRecord::Unknown { type_id, value, .. } => {
@@ -124,7 +122,7 @@ pub fn control_record(record: &ControlRecord) -> String {
 }
 
 /// Formats ids as a sorted set, such as `{1, 2, 3}`.
-fn ids(ids: impl Iterator<Item = i32>) -> String {
+fn format_id_set(ids: impl Iterator<Item = i32>) -> String {
     let mut ids: Vec<i32> = ids.collect();
     ids.sort_unstable();
     format!("{{{}}}", joined(ids))
@@ -144,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn metadata_records() {
+    fn metadata_records_are_described_on_one_line() {
         let level = |name: &str, feature_level| FeatureLevelRecord {
             name: name.to_owned(),
             feature_level,
@@ -179,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_not_shown() {
+    fn scram_keys_are_not_shown() {
         let credential = UserScramCredentialRecord {
             name: "alice".to_owned(),
             mechanism: 1,
@@ -193,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn control_records() {
+    fn a_leader_change_lists_its_voters_in_order() {
         let voter = |voter_id| LeaderChangeVoter {
             voter_id,
             ..Default::default()

@@ -1,8 +1,8 @@
 use records::build::Build;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 
-/// The name of a metadata.version, such as `4.4-IV2`, from the newest release line that knows the level. A level that
-/// loaded Kafka jars add or promote to production takes its name from those jars.
+/// The name of a metadata.version, such as `4.4-IV2`, from the newest release line that defines the level. If a custom
+/// Kafka build adds the level or promotes it to production, the name comes from that build.
 pub fn version_name(version: MetadataVersion) -> String {
     let in_line = |line: &Line| FeatureTable::for_line(*line).metadata_version(version);
     let in_build = |build: &Build| build.features.metadata_version(version);

@@ -1,5 +1,4 @@
-/// Replaces each run of words that contain a digit with `#`. Messages about the same problem in different runs are then
-/// equal.
+/// Replaces each sequence of words that contain a digit with one `#`, so that different runs report a problem with equal messages.
 pub fn without_numbers(text: &str) -> String {
     let mut normalized = String::with_capacity(text.len());
     let mut previous = None;

@@ -33,7 +33,6 @@ pub enum CheckResult {
         /// The known causes of each distinct violation. An empty list is a violation without a known cause.
         causes: BTreeSet<Vec<&'static str>>,
     },
-    /// The invariant was never evaluated.
     NotChecked(NotChecked),
 }
 
@@ -45,7 +44,7 @@ pub enum NotChecked {
     NotStrict,
     /// The invariant does not apply to this run.
     Skipped(Skip),
-    /// The run lacked the input that the invariant needs. The text names that input.
+    /// The run lacked the input that the invariant needs. The text describes that input.
     NoInput(&'static str),
 }
 
@@ -75,7 +74,6 @@ impl Checks {
         self.is_strict
     }
 
-    /// The ids of the invariants that were evaluated.
     pub fn checked(&self) -> impl Iterator<Item = &'static str> {
         self.checked.iter().copied()
     }
@@ -93,15 +91,16 @@ impl Checks {
         causes: BTreeSet<Vec<&'static str>>,
     ) {
         self.checked.insert(id);
-        let worst = self.violated.entry(id).or_insert((status, BTreeSet::new()));
-        if status > worst.0 {
-            *worst = (status, causes);
-        } else if status == worst.0 {
-            worst.1.extend(causes);
+        let (worst_status, worst_causes) =
+            self.violated.entry(id).or_insert((status, BTreeSet::new()));
+        if status > *worst_status {
+            (*worst_status, *worst_causes) = (status, causes);
+        } else if status == *worst_status {
+            worst_causes.extend(causes);
         }
     }
 
-    /// Adds other runs. An invariant is violated if any run violates it, and not checked if no run has checked it.
+    /// Merges the results of other runs. An invariant is violated if any run violates it, and not checked if no run has checked it.
     pub fn merge(&mut self, other: Checks) {
         self.checked.extend(other.checked);
         self.skipped.extend(other.skipped);
@@ -111,7 +110,7 @@ impl Checks {
         }
     }
 
-    /// The result of the invariant with this id. An unknown id is not checked.
+    /// The result of the invariant with this id. An unknown id gives [`CheckResult::NotChecked`].
     pub fn result(&self, id: &str) -> CheckResult {
         let mut skipped = self
             .skipped
@@ -142,7 +141,7 @@ impl Checks {
         ids.map(|id| (id, self.result(id))).collect()
     }
 
-    /// Lines of text that name the invariants that were not checked, or only in part.
+    /// Lines of text that list the invariants that were not checked, or were only partly checked.
     pub fn describe_coverage_gaps(&self) -> Vec<String> {
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (id, result) in self.results() {

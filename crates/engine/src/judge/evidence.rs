@@ -22,11 +22,11 @@ pub(super) enum Origin {
 /// All violations and exits that can fail a run. An exit that EXIT-1 has reported appears again as [`Origin::OtherExit`].
 pub(super) fn candidates<'a>(
     violations: &'a [Violation],
-    documented: impl Iterator<Item = &'a Violation>,
+    documented_exits: impl Iterator<Item = &'a Violation>,
     exits: &'a [ProcessExit],
 ) -> impl Iterator<Item = (&'a Violation, Origin)> {
     // An exit after a disk fault counts as injected. A justified refusal to start is reported by its `start` line instead.
-    let others = exits.iter().filter(|exit| {
+    let other_exits = exits.iter().filter(|exit| {
         exit.justification.is_none_or(|justification| {
             justification != ExitJustification::DiskFault && !exit.is_refused_start
         })
@@ -34,8 +34,8 @@ pub(super) fn candidates<'a>(
     violations
         .iter()
         .map(|violation| (violation, Origin::Invariant))
-        .chain(documented.map(|violation| (violation, Origin::DocumentedExit)))
-        .chain(others.map(|exit| (&exit.violation, Origin::OtherExit)))
+        .chain(documented_exits.map(|violation| (violation, Origin::DocumentedExit)))
+        .chain(other_exits.map(|exit| (&exit.violation, Origin::OtherExit)))
 }
 
 /// The node and the reason of an exit; `None` for the violation of another invariant.
@@ -67,7 +67,7 @@ impl ExpectedFailures {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FailedLine {
     pub(crate) problem: Problem,
-    /// The requirement that a command missed; `None` if the line is an assertion or a wait.
+    /// The requirement that the command did not meet; `None` if the line is an assertion or a wait.
     pub(crate) requirement: Option<UnmetRequirement>,
 }
 

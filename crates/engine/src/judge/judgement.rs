@@ -40,10 +40,10 @@ pub struct Judgement {
     violations: Vec<JudgedViolation>,
     remarks: Remarks,
     expected: ExpectedFailures,
-    /// The bugs that were added to the run.
+    /// The ids of the bugs that were injected into the run.
     injected: Vec<String>,
     pub(crate) lines: Vec<FailedLine>,
-    /// The commands whose output differs from the transcript, each with whether it has expected output (`|` lines).
+    /// The commands whose output differs from the transcript, and for each, whether it has any expected output (`|` lines).
     pub(crate) output: Vec<(Problem, bool)>,
     pub(crate) warnings: Vec<Problem>,
 }
@@ -70,10 +70,10 @@ impl Judgement {
         expected: ExpectedFailures,
     ) -> Self {
         // A process that a supervisor restarts can exit many times for the same reason.
-        let mut listed = BTreeSet::new();
+        let mut seen_exits = BTreeSet::new();
         let violations = candidates(violations, remarks.exits.iter(), &remarks.process_exits)
             .filter(|(violation, origin)| {
-                listed.insert((exit_of(violation), expected.has_exit(violation)))
+                seen_exits.insert((exit_of(violation), expected.has_exit(violation)))
                     || *origin != Origin::OtherExit
             })
             .map(|(violation, origin)| {
@@ -140,7 +140,6 @@ impl Judgement {
         }
     }
 
-    /// The violations and exits with this status.
     pub fn with_status(&self, status: Status) -> impl Iterator<Item = &JudgedViolation> {
         self.violations
             .iter()
@@ -248,7 +247,7 @@ impl Judgement {
     }
 
     /// Assigns known causes to the unattributed violations with this status. `find` returns the causes of each violation, and `injected`
-    /// names the bugs that were added to the run.
+    /// lists the bugs that were injected into the run.
     pub fn attribute(
         &mut self,
         status: Status,

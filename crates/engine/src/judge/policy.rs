@@ -22,7 +22,6 @@ pub struct Policy {
     pub requires_effects: bool,
     pub added_faults: AddedFaults,
     pub transcript: Transcript,
-    /// Whether a run with a warning fails.
     pub denies_warnings: bool,
 }
 
@@ -87,7 +86,7 @@ pub enum Status {
 }
 
 impl Status {
-    /// The value in JSON.
+    /// The name of the status in JSON.
     pub fn name(self) -> &'static str {
         match self {
             Status::Warning => "warning",
@@ -229,7 +228,7 @@ mod tests {
     #[test]
     fn every_cause_must_be_accepted_and_none_injected() {
         let (a, b) = ("MISSING-EPOCHS", "KAFKA-20839");
-        let [only, all, usual] = [
+        let [only, all, standard] = [
             AcceptedBugs::Only([a.to_owned()].into()),
             AcceptedBugs::All,
             AcceptedBugs::Standard,
@@ -238,6 +237,6 @@ mod tests {
         assert!(only.accepts(&[a], &[], false) && all.accepts(&[a, b], &[], false));
         assert!(!only.accepts(&[a, b], &[], true) && !all.accepts(&[], &[], true));
         assert!(!all.accepts(&[a, b], &["20839".to_owned()], true));
-        assert!(usual.accepts(&[a], &[], true) && !usual.accepts(&[a], &[], false));
+        assert!(standard.accepts(&[a], &[], true) && !standard.accepts(&[a], &[], false));
     }
 }

@@ -23,13 +23,10 @@ pub struct ActivationRow {
     pub node: NodeId,
     pub release: Release,
     pub epoch: i32,
-    /// How this process decides whether its log is empty.
+    /// A sentence that describes how this release decides whether the log is empty.
     pub log_rule: &'static str,
-    /// The source of the bootstrap records.
     pub source: SourceKind,
-    /// Number of bootstrap records.
     pub bootstrap_records: usize,
-    /// Description of the activation.
     pub text: String,
 }
 
@@ -66,7 +63,7 @@ pub fn legacy_records(machine: &Machine) -> Vec<VersionedRecord> {
     parsed.map_or_else(Vec::new, |file| file.records().cloned().collect())
 }
 
-/// The voters and the metadata records of a snapshot on disk.
+/// The voter set, if any, and the metadata records of a snapshot on disk.
 pub fn checkpoint_content(
     machine: &Machine,
     id: OffsetAndEpoch,

@@ -13,7 +13,7 @@ use super::results::Results;
 
 impl Results {
     pub(super) fn audit(&mut self, world: &World, readers: &[Rules]) {
-        let (now, mut images) = (world.now(), BTreeSet::new());
+        let (now, mut audited_images) = (world.now(), BTreeSet::new());
         for machine in world.machines() {
             let Some(node) = machine.process() else {
                 continue;
@@ -26,7 +26,7 @@ impl Results {
                     image,
                     rules: node.rules(),
                 };
-                if images.insert((metadata.offset, metadata.hash)) {
+                if audited_images.insert((metadata.offset, metadata.hash)) {
                     let inspection = Inspection::AuditedImage(metadata);
                     self.inspect(now, node.id(), &inspection);
                 }

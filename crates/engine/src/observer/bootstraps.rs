@@ -26,8 +26,7 @@ pub enum BootstrapItem {
 #[non_exhaustive]
 pub enum Difference {
     Lost(BootstrapItem),
-    /// The formatted and the committed level of a feature. If a user's credential was replaced, both items name that
-    /// user.
+    /// The formatted and the committed level of a feature. For a replaced SCRAM credential, both items are the same user.
     Replaced(BootstrapItem, BootstrapItem),
     /// The item was committed, but no node was last formatted with it.
     Added(BootstrapItem),
@@ -63,22 +62,23 @@ fn differences(
     formatted: &BTreeSet<BootstrapItem>,
     written: &BTreeSet<BootstrapItem>,
 ) -> Vec<Difference> {
-    let same_feature = |all: &BTreeSet<BootstrapItem>, item: &BootstrapItem| {
+    let find_same_feature = |all: &BTreeSet<BootstrapItem>, item: &BootstrapItem| {
         let is_same = |other: &&BootstrapItem| {
             matches!((item, other), (BootstrapItem::Feature(a, _), BootstrapItem::Feature(b, _))
             if a == b)
         };
         all.iter().find(is_same).cloned()
     };
-    let missing = formatted
-        .difference(written)
-        .map(|item| match same_feature(written, item) {
-            Some(other) => Difference::Replaced(item.clone(), other),
-            None => Difference::Lost(item.clone()),
-        });
+    let missing =
+        formatted
+            .difference(written)
+            .map(|item| match find_same_feature(written, item) {
+                Some(other) => Difference::Replaced(item.clone(), other),
+                None => Difference::Lost(item.clone()),
+            });
     let added = written
         .difference(formatted)
-        .filter(|item| !formatted.is_empty() && same_feature(formatted, item).is_none());
+        .filter(|item| !formatted.is_empty() && find_same_feature(formatted, item).is_none());
     let mut all: Vec<_> = missing
         .chain(added.cloned().map(Difference::Added))
         .collect();
@@ -92,12 +92,12 @@ fn replaced_credentials(
     formatted: &[VersionedRecord],
     written: &[VersionedRecord],
 ) -> Vec<Difference> {
-    let other: Vec<VersionedRecord> = written
+    let changed_records: Vec<VersionedRecord> = written
         .iter()
         .filter(|record| !formatted.contains(record))
         .cloned()
         .collect();
-    let common_items = &items(&other) & &items(formatted);
+    let common_items = &items(&changed_records) & &items(formatted);
     let users = common_items
         .into_iter()
         .filter(|item| matches!(item, BootstrapItem::ScramUser(_)));
@@ -115,6 +115,7 @@ struct WrittenBootstrap {
     records: Arc<[VersionedRecord]>,
 }
 
+/// Tracks bootstrap records from the formatted disks, through controller activations, to their commit.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Bootstraps {
     /// The bootstrap records of each controller's latest format.
@@ -148,10 +149,10 @@ impl Bootstraps {
             return;
         };
         let has_same_bootstrap = |log: Vec<Batch>| {
-            let first = log
+            let bootstrap_batches = log
                 .iter()
                 .filter(|batch| !batch.is_control() && batch.last_offset() <= written.last_offset);
-            let stored: Vec<VersionedRecord> = first
+            let stored: Vec<VersionedRecord> = bootstrap_batches
                 .flat_map(|batch| batch.data_records_in(Schemas::Declared).unwrap_or_default())
                 .collect();
             (!stored.is_empty()).then(|| {

@@ -1,6 +1,6 @@
 use node::{Callback, Listener};
 
-/// The names of the listener callbacks, indexed by number. The last entry represents the start of the process.
+/// The names of the listener callbacks, indexed as in [`CallbackOrders::record`]. The last entry represents the start of the process.
 const CALLBACKS: [&str; 6] = [
     "handleLoadSnapshot",
     "handleLoadBootstrap",
@@ -9,6 +9,7 @@ const CALLBACKS: [&str; 6] = [
     "beginShutdown",
     "start",
 ];
+/// The index of `start` in `CALLBACKS`, which is also the number of real callbacks.
 const START: u8 = 5;
 
 const LISTENERS: [Listener; 3] = [Listener::Loader, Listener::Controller, Listener::Recorder];
@@ -33,15 +34,15 @@ impl CallbackOrders {
         listener: Listener,
         callback: Callback,
     ) {
-        let number = match callback {
+        let callback_index = match callback {
             Callback::LoadSnapshot(_) => 0,
             Callback::LoadBootstrap(_) => 1,
             Callback::Commit(..) => 2,
             Callback::LeaderChange(_) => 3,
             Callback::BeginShutdown => 4,
         };
-        let before = std::mem::replace(&mut last.0[listener as usize], number);
-        self.0[listener as usize] |= 1 << (before * START + number);
+        let before = std::mem::replace(&mut last.0[listener as usize], callback_index);
+        self.0[listener as usize] |= 1 << (before * START + callback_index);
     }
 
     /// Each observed pair as the listener, a callback, and the callback that followed it.

@@ -15,7 +15,6 @@ pub(crate) enum DiskChange {
     Edited,
     /// A whole directory replaced the disk's content.
     Imported,
-    /// The storage tool formatted the disk.
     Formatted,
     /// The storage tool refused to format the disk, which has no `meta.properties`.
     LeftUnformatted,
@@ -35,7 +34,7 @@ pub(super) struct DiskChanges {
     has_edits: bool,
 }
 
-/// The kinds of the files that differ.
+/// The kind of damage for each file that differs between two disks.
 pub(super) fn differences(old: &SimDisk, new: &SimDisk) -> BTreeSet<Damage> {
     let names: BTreeSet<&str> = old
         .files_in("")
@@ -64,18 +63,18 @@ impl DiskChanges {
             .originals
             .entry(node)
             .or_insert_with(|| (before, damage.clone()));
-        let changed = differences(original, disk);
+        let new_damage = differences(original, disk);
         match change {
             DiskChange::Formatted => damage.clear(),
             DiskChange::LeftUnformatted => _ = damage.insert(Damage::Identity),
-            DiskChange::Imported if !changed.is_empty() && !self.has_edits => {
+            DiskChange::Imported if !new_damage.is_empty() && !self.has_edits => {
                 *damage = [Damage::Imported].into();
                 damage.extend((machine.starts() > 0).then_some(Damage::Rewound));
             }
-            DiskChange::Imported | DiskChange::Edited => *damage = &*earlier_damage | &changed,
+            DiskChange::Imported | DiskChange::Edited => *damage = &*earlier_damage | &new_damage,
         }
         self.has_edits |= change == DiskChange::Edited
-            && !changed.is_empty()
+            && !new_damage.is_empty()
             && disk.files_in("").next().is_some();
         if change == DiskChange::Formatted
             || (change == DiskChange::Imported && machine.starts() == 0)

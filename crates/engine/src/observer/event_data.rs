@@ -12,7 +12,6 @@ use releases::Release;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum EventData {
-    /// The entry has no structured data.
     #[default]
     None,
     Start(Release),
@@ -50,7 +49,6 @@ pub struct ResponseCode {
 }
 
 impl ResponseCode {
-    /// The request succeeded.
     pub const NONE: Self = ResponseCode {
         code: 0,
         name: "NONE",
@@ -85,6 +83,7 @@ pub struct ActivationDecision {
     /// The start offset of the open transaction that the controller aborts, if any.
     pub aborted_transaction: Option<i64>,
     pub source: SourceKind,
+    /// The number of bootstrap records among the written records.
     pub bootstrap_records: usize,
     /// The total number of records that the activation writes.
     pub records: usize,

@@ -60,10 +60,10 @@ fn has_unsupported_level(levels: &Levels, rules: &Rules) -> bool {
 
 /// Whether a level was once too new for the release, but all final levels are supported.
 fn was_lowered(levels: &Levels, rules: &Rules) -> bool {
-    let mut last = BTreeMap::new();
-    last.extend(levels.iter().cloned());
+    let mut final_levels = BTreeMap::new();
+    final_levels.extend(levels.iter().cloned());
     has_unsupported_level(levels, rules)
-        && !has_unsupported_level(&last.into_iter().collect(), rules)
+        && !has_unsupported_level(&final_levels.into_iter().collect(), rules)
 }
 
 fn last_committed_voters(logs: &Logs) -> Option<Vec<ReplicaKey>> {
@@ -131,15 +131,15 @@ impl MachineObserver<'_> {
         let mut damage = self.results.disks.damage_of(self.id);
         damage.extend(has_io_error.then_some(Damage::IoError));
         // These two faults report no error, and give the process wrong bytes instead.
-        let has_happened = |effect: FaultEffect| {
+        let has_fired = |effect: FaultEffect| {
             machine
                 .disk()
                 .fired_faults()
                 .iter()
                 .any(|(kind, _)| *kind == effect.name())
         };
-        if has_happened(FaultEffect::IgnoreSync)
-            || (has_io_error && has_happened(FaultEffect::FlipBit(0)))
+        if has_fired(FaultEffect::IgnoreSync)
+            || (has_io_error && has_fired(FaultEffect::FlipBit(0)))
         {
             damage.extend([Damage::Election, Damage::Content]);
         }
@@ -210,7 +210,7 @@ impl MachineObserver<'_> {
             feature == METADATA_VERSION && *level < rules.features.minimum_supported.0
         };
         let segment_bytes = machine.started_config().server().metadata_log.segment_bytes;
-        let all = [
+        let preconditions = [
             (Circumstance::Restart, is_restart),
             (
                 Circumstance::NoPreVote,
@@ -241,7 +241,8 @@ impl MachineObserver<'_> {
                 levels.iter().any(|levels| was_lowered(levels, rules)),
             ),
         ];
-        all.into_iter()
+        preconditions
+            .into_iter()
             .filter_map(|(circumstance, holds)| holds.then_some(circumstance))
             .collect()
     }
@@ -258,7 +259,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Follows the voter sets that are appended to the log.
+    /// Records the voter set in an appended batch, if there is one.
     pub(super) fn track_voters(&mut self, batch: &Batch) {
         let Some(voters) = voters_in(batch) else {
             return;
@@ -275,7 +276,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Detects when the voters with lost directories have been removed.
+    /// Detects when the voters whose directory ids no longer match their disks have been removed from the committed voter set.
     pub(super) fn track_lost_voters(&mut self) {
         let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
         if !history.lost_voters.is_empty()

@@ -1,6 +1,6 @@
 //! Derives what an activation must write to an empty log from the disk, the configuration and the release.
 //!
-//! This repeats `4.4:metadata/…/controller/ActivationRecordsGenerator.java` on purpose: it shares no code with the controller.
+//! This reimplements `4.4:metadata/…/controller/ActivationRecordsGenerator.java` on purpose: it shares no code with the controller.
 
 use disk::path;
 use image::feature_record;
@@ -105,11 +105,11 @@ fn allowed_bootstraps(machine: &Machine) -> Vec<ExpectedBootstrap> {
             default_bootstrap(machine)
         });
     }
-    let complete = |(source, mut records): (SourceKind, Vec<VersionedRecord>)| {
+    let with_extra_records = |(source, mut records): (SourceKind, Vec<VersionedRecord>)| {
         records.extend(extra_records(machine, &records));
         ExpectedBootstrap::new(source, records)
     };
-    sources.into_iter().map(complete).collect()
+    sources.into_iter().map(with_extra_records).collect()
 }
 
 fn reads_zero_checkpoint(rules: &Rules) -> bool {
@@ -140,10 +140,10 @@ fn default_bootstrap(machine: &Machine) -> (SourceKind, Vec<VersionedRecord>) {
     (source, vec![feature_record(METADATA_VERSION, version.0)])
 }
 
-/// The records that the release appends to those of the source.
+/// The records that the release appends to the bootstrap records.
 fn extra_records(machine: &Machine, records: &[VersionedRecord]) -> Vec<VersionedRecord> {
     let level = |name: &str| {
-        let levels = records
+        let last_level = records
             .iter()
             .rev()
             .find_map(|record| match &record.record {
@@ -152,7 +152,7 @@ fn extra_records(machine: &Machine, records: &[VersionedRecord]) -> Vec<Versione
                 }
                 _ => None,
             });
-        levels.unwrap_or(0)
+        last_level.unwrap_or(0)
     };
     let rules = machine.started_rules();
     let config = machine.started_config().server();

@@ -15,7 +15,6 @@ pub struct JournalEntry {
     /// The node; `None` for an event of the whole cluster.
     pub node: Option<NodeId>,
     pub what: JournalEvent,
-    /// The event's details as structured data.
     pub data: EventData,
     /// For an exit: the class of the exception that Kafka would log.
     pub exception: Option<&'static str>,
@@ -38,13 +37,13 @@ pub enum JournalEvent {
     Role(String, i32),
     /// The replica became the leader of an epoch.
     Leads(i32),
-    /// The controller learned that it leads.
+    /// The controller claimed leadership of this epoch.
     Claimed(i32),
-    /// The controller completed its activation.
+    /// The controller completed its activation in this epoch. The text describes what it wrote.
     Active(i32, String),
-    /// The controller wrote a warning.
+    /// The controller or the broker logged a warning.
     Warned(String),
-    /// The controller is not active any more.
+    /// The controller renounced leadership of this epoch.
     Renounced(i32),
     /// The bootstrap records of the activation are committed up to this offset.
     BootstrapCommitted(i64),
@@ -52,16 +51,13 @@ pub enum JournalEvent {
     Broker(NodeId, BrokerState),
     /// A broker without a machine has exited, for this reason.
     BrokerExited(NodeId, String),
-    /// The log was truncated.
     Truncated {
         /// The old end offset.
         from: i64,
         /// The new end offset.
         to: i64,
     },
-    /// A batch was appended to the log.
     Appended(Batch),
-    /// The high watermark moved.
     HighWatermark(i64),
     /// A listener received an event.
     Callback(Listener, Callback),
@@ -74,11 +70,10 @@ pub enum JournalEvent {
     },
     /// A trace event: a message or a disk operation. Present only if tracing is enabled.
     Saw(TraceEvent),
-    /// An invariant was violated.
     Violation(String),
     /// The replica has replaced its log with a snapshot that it has fetched.
     SnapshotLoaded(records::OffsetAndEpoch),
-    /// The process has deleted `bootstrap.checkpoint`, as only some rule sets do.
+    /// The process has deleted `bootstrap.checkpoint`, which only some proposed rule changes do.
     LegacyFileDeleted,
 }
 

@@ -10,7 +10,7 @@ use world::{FileView, Machine};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Listing {
-    /// By name: the base offset, the size, and whether the file is durable.
+    /// For each segment file name: the base offset, the size, and whether the file is durable.
     segments: BTreeMap<String, (Option<i64>, u64, bool)>,
     /// Whether each complete snapshot is durable.
     snapshots: BTreeMap<(OffsetAndEpoch, String), bool>,
@@ -39,12 +39,13 @@ impl Listing {
             .and_then(|since| disk.changed_paths(since))
         else {
             let before = std::mem::replace(self, Listing::of(machine));
-            let new = self
+            let added_snapshots = self
                 .snapshots
                 .keys()
                 .filter(|key| since.is_some() && !before.snapshots.contains_key(key));
             self.new_snapshots = before.new_snapshots;
-            self.new_snapshots.extend(new.map(|(id, _)| *id));
+            self.new_snapshots
+                .extend(added_snapshots.map(|(id, _)| *id));
             return;
         };
         for path in paths {
@@ -155,7 +156,7 @@ mod tests {
                 spec.apply(declaration, &(0..0));
             }
         }
-        let (mut run, mut listing, mut since, mut new) =
+        let (mut run, mut listing, mut since, mut total) =
             (Run::new(spec).unwrap(), Listing::default(), None, 0);
         for command in &commands {
             let Command::Action(action) = command else {
@@ -165,11 +166,11 @@ mod tests {
             run.run_until(Time::from_secs(70), |run| {
                 let machine = run.world().machine(NodeId(1)).unwrap();
                 listing.update(machine, since.replace(machine.disk().operations()));
-                new += listing.take_new_snapshots().len();
+                total += listing.take_new_snapshots().len();
                 assert_eq!(listing, Listing::of(machine));
                 false
             });
         }
-        assert!(new > 50 && listing.first_segment() > 0, "{new}");
+        assert!(total > 50 && listing.first_segment() > 0, "{total}");
     }
 }

@@ -84,7 +84,7 @@ pub struct LogBatches {
 }
 
 impl LogBatches {
-    /// The batches of all segments in the directory of a partition, each up to its first damage.
+    /// The batches of all segments in the directory of a partition, each up to its first corrupt batch.
     pub fn read(disk: &SimDisk, partition_dir: &str) -> Self {
         let mut log = LogBatches::default();
         for file in disk.files_in(partition_dir) {
@@ -95,7 +95,7 @@ impl LogBatches {
         log
     }
 
-    /// Adds the batches of a segment up to its first damage, which is returned. Offsets are not checked.
+    /// Adds the batches of a segment up to the first corrupt one, and returns that error, if any. Offsets are not checked.
     pub fn push_segment(&mut self, file: &FileView<'_>) -> Option<Corrupt> {
         let base = offset_in_name(path::file_name(file.path())).unwrap_or(0);
         read_parts(file, file.path(), 0, base)
@@ -107,14 +107,12 @@ impl LogBatches {
         self.parts.push((self.len(), part));
     }
 
-    /// Appends the batches of `later`.
     pub fn append(&mut self, later: LogBatches) {
         for (_, part) in later.parts {
             self.push(part);
         }
     }
 
-    /// The number of batches.
     pub fn len(&self) -> usize {
         self.parts
             .last()
@@ -165,7 +163,7 @@ impl LogBatches {
         })
     }
 
-    /// The batches that have something other than no-op records.
+    /// The batches that contain any record other than a no-op.
     pub fn without_no_ops(&self) -> impl DoubleEndedIterator<Item = &Batch> {
         self.parts.iter().flat_map(|(_, part)| {
             let shared = part

@@ -1,4 +1,4 @@
-//! [`LogReader`]: follows the metadata log on a disk, and reads only the new parts.
+//! [`LogReader`]: tails the metadata log on a disk, reading only what has changed.
 
 use invariants::SharedBatches;
 use invariants::logs::batch_hash;
@@ -25,7 +25,7 @@ pub struct LogReader {
     batches: usize,
     /// The offset before which the entries are merged, one per segment.
     merged_before: i64,
-    /// The sum of the hashes of the known batches.
+    /// The sum of the hashes of the indexed batches.
     sum: u64,
 }
 
@@ -48,14 +48,13 @@ pub struct LogChecksum {
     sum: u64,
 }
 
-/// A difference between two readings of a log.
+/// A change to the log since the previous read.
 #[derive(Clone, Debug)]
 pub(crate) enum LogChange {
     /// The log begins at this offset.
     Start(i64),
     /// The log was truncated to this offset.
     Truncated(i64),
-    /// These batches were appended.
     Appended(LogPart),
 }
 
@@ -102,16 +101,16 @@ impl LogReader {
         if start_changed {
             changes.push(LogChange::Start(*first));
         }
-        let (mut from, mut position) = match self.entries.last() {
+        let (mut current_segment, mut position) = match self.entries.last() {
             Some(entry) => (entry.segment, entry.position),
             None => (*first, 0),
         };
         for (base, size) in &segments {
-            if *base < from {
+            if *base < current_segment {
                 continue;
             }
-            if *base > from {
-                (from, position) = (*base, 0);
+            if *base > current_segment {
+                (current_segment, position) = (*base, 0);
             }
             if position < *size
                 && let Some(file) = disk.file(&segment_path(dir, *base))
@@ -245,7 +244,7 @@ fn read_all(machine: &Machine) -> LogReader {
     reader
 }
 
-/// The current content of a machine's metadata log.
+/// The checksum of a machine's metadata log.
 pub fn content(machine: &Machine) -> LogChecksum {
     read_all(machine).content()
 }

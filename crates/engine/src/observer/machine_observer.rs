@@ -121,12 +121,12 @@ impl MachineObserver<'_> {
         let disk_changed = operations != state.operations || self.machine.process().is_none();
         let since = std::mem::replace(&mut state.operations, operations);
         // Most changes are durable appends to the log.
-        let appended = since
+        let appended_changes = since
             .filter(|_| {
                 disk_changed && state.checked.is_durable && self.machine.process().is_some()
             })
             .and_then(|since| state.log.read_appended(self.machine.disk(), since));
-        if disk_changed && appended.is_none() {
+        if disk_changed && appended_changes.is_none() {
             self.observe_quorum_state(state);
         }
         if state.role.is_none() {
@@ -139,16 +139,16 @@ impl MachineObserver<'_> {
             self.check_raft_request(state, node);
         }
         self.observe_role(state, node);
-        if let Some(changes) = appended {
+        if let Some(changes) = appended_changes {
             self.log_changed(state, state.log.end_offset(), changes);
             self.check_log_start(state, node);
         } else if disk_changed {
             self.observe_log(state);
             self.check_files(state, node);
         }
-        let fetched = node.fetched_snapshot();
-        if let Some(id) = fetched
-            && state.fetched_snapshot.replace(id) != fetched
+        let fetched_snapshot = node.fetched_snapshot();
+        if let Some(id) = fetched_snapshot
+            && state.fetched_snapshot.replace(id) != fetched_snapshot
         {
             self.record(JournalEvent::SnapshotLoaded(id));
         }
@@ -293,18 +293,18 @@ impl MachineObserver<'_> {
 
     fn observe_role(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         let (epoch, role) = (node.epoch(), node.role());
-        let changed = state.epoch != Some(epoch) || state.role != Some(role);
+        let role_or_epoch_changed = state.epoch != Some(epoch) || state.role != Some(role);
         if state.epoch != Some(epoch) {
             self.check(Observed::Epoch(epoch));
         }
         // If a process crashes while becoming leader, the only evidence is that the node restarts as `Resigned`.
-        if changed && matches!(role, raft::Role::Leader | raft::Role::Resigned) {
+        if role_or_epoch_changed && matches!(role, raft::Role::Leader | raft::Role::Resigned) {
             self.results
                 .history
                 .last_led
                 .insert(self.id, (epoch, self.now));
         }
-        if changed && role == raft::Role::Leader {
+        if role_or_epoch_changed && role == raft::Role::Leader {
             self.record(JournalEvent::Leads(epoch));
             self.check(Observed::Leads(epoch));
             if node.model().is_some() {
@@ -315,7 +315,7 @@ impl MachineObserver<'_> {
             if self.results.leaders.last() != Some(&self.id) {
                 self.results.leaders.push(self.id);
             }
-        } else if changed {
+        } else if role_or_epoch_changed {
             self.record_data(
                 JournalEvent::Role(role.name().to_owned(), epoch),
                 EventData::Role(role),
@@ -325,37 +325,37 @@ impl MachineObserver<'_> {
     }
 
     fn observe_controller(&mut self, state: &mut MachineState, node: NodeView<'_>) {
-        let claimed = node.claim_epoch();
-        if claimed != state.claim_epoch {
-            match (state.claim_epoch, claimed) {
+        let claim_epoch = node.claim_epoch();
+        if claim_epoch != state.claim_epoch {
+            match (state.claim_epoch, claim_epoch) {
                 (_, Some(epoch)) => self.record(JournalEvent::Claimed(epoch)),
                 (Some(epoch), None) => self.record(JournalEvent::Renounced(epoch)),
                 (None, None) => {}
             }
-            state.claim_epoch = claimed;
+            state.claim_epoch = claim_epoch;
         }
         let activations = node.activations();
-        for completed in activations.get(state.activations..).unwrap_or_default() {
+        for activation in activations.get(state.activations..).unwrap_or_default() {
             // After a lost leadership or a fatal fault, `i64::MAX` marks the records as never committed.
             let end_offset = node.next_write_offset();
             let end_offset = end_offset.filter(|_| !self.machine.is_halting());
             let end_offset = end_offset.unwrap_or(i64::MAX);
-            let decision = activation::decision(completed);
+            let decision = activation::decision(activation);
             let (text, source) = (decision.to_string(), decision.source);
             self.record_data(
-                JournalEvent::Active(completed.epoch, text.clone()),
+                JournalEvent::Active(activation.epoch, text.clone()),
                 EventData::Activation(Box::new(decision)),
             );
             self.results.activations.push(ActivationRow {
                 node: self.id,
                 release: node.rules().release,
-                epoch: completed.epoch,
+                epoch: activation.epoch,
                 log_rule: node.rules().controller.empty_log_test.behaviour().sentence,
                 source,
-                bootstrap_records: completed.bootstrap_records,
+                bootstrap_records: activation.bootstrap_records,
                 text,
             });
-            state.bootstrap_end = (completed.bootstrap_records > 0).then_some(end_offset);
+            state.bootstrap_end = (activation.bootstrap_records > 0).then_some(end_offset);
             let log = self.results.invariants.logs().replica(self.id);
             let is_empty = || {
                 log.is_none_or(|log| {
@@ -364,13 +364,13 @@ impl MachineObserver<'_> {
             };
             if source != invariants::SourceKind::None || is_empty() {
                 self.results.bootstraps.on_activation(
-                    (self.id, completed.epoch, end_offset),
+                    (self.id, activation.epoch, end_offset),
                     source,
-                    &completed.records,
+                    &activation.records,
                 );
             }
             let observed =
-                expected_bootstrap::observed_activation(completed, self.machine, end_offset);
+                expected_bootstrap::observed_activation(activation, self.machine, end_offset);
             self.check(Observed::Activated(&observed));
         }
         state.activations = activations.len();

@@ -20,6 +20,7 @@ pub(super) struct MachineState {
     pub(super) role: Option<raft::Role>,
     pub(super) has_contract_violation: bool,
     pub(super) claim_epoch: Option<i32>,
+    /// The numbers of activations and warnings that are already in the journal.
     pub(super) activations: usize,
     pub(super) warnings: usize,
     pub(super) high_watermark: Option<i64>,

@@ -100,7 +100,7 @@ impl Observer {
         self.results.record_exit(now, broker.id(), &exit);
     }
 
-    /// From now on, [`Self::reported_violations`] and the journal also have the exits that scenarios of version 1 do not report.
+    /// Makes [`Self::reported_violations`] and the journal include the exits that version 1 scenarios do not report.
     pub(crate) fn report_all_exits(&mut self) {
         self.results.reports_all_exits = true;
     }
@@ -158,12 +158,10 @@ impl Observer {
         }
     }
 
-    /// All entries of the journal.
     pub fn journal(&self) -> &[JournalEntry] {
         &self.results.journal
     }
 
-    /// The journal at the end of a run.
     pub fn into_journal(self) -> Vec<JournalEntry> {
         self.results.journal
     }
@@ -172,12 +170,12 @@ impl Observer {
         std::mem::replace(&mut self.results.journal, journal)
     }
 
-    /// From now on the journal also has appended batches, high watermarks and callbacks.
+    /// Makes the journal also record appended batches, high watermarks and listener callbacks.
     pub fn keep_progress(&mut self) {
         self.results.keeps_progress = true;
     }
 
-    /// How many processes have crashed at a disk operation.
+    /// The number of processes that crashed at a disk operation.
     pub fn crashes_at_disk(&self) -> u64 {
         self.results.crashes_at_disk
     }
@@ -196,7 +194,7 @@ impl Observer {
         self.results.looping_nodes.iter().copied().collect()
     }
 
-    /// Whether all controllers were formatted with the same levels and users.
+    /// Whether all controllers were formatted with the same feature levels and SCRAM users.
     pub fn is_uniformly_formatted(&self) -> bool {
         self.results.bootstraps.is_uniform()
     }
@@ -205,7 +203,6 @@ impl Observer {
         &mut self.results.bootstraps
     }
 
-    /// The invariants with their violations.
     pub fn invariants(&self) -> &Invariants {
         &self.results.invariants
     }

@@ -9,7 +9,7 @@ use records::{NodeId, ReplicaKey, Uuid};
 pub(super) struct QuorumHistory {
     /// The last epoch that each node led, and the start time of that leadership.
     pub(super) last_led: BTreeMap<NodeId, (i32, Time)>,
-    /// The release line of the first process.
+    /// The release line (minor version of Kafka) of the first process.
     pub(super) first_line: Option<records::feature::Line>,
     /// Every node that has ever been in a voter set.
     pub(super) voters: BTreeSet<NodeId>,

@@ -26,7 +26,7 @@ pub(crate) struct InjectedFaults {
 pub(super) struct Results {
     pub(super) invariants: Invariants,
     pub(super) journal: Vec<JournalEntry>,
-    /// Whether the journal also has the progress of logs and listeners.
+    /// Whether the journal also records appended batches, high watermarks and listener callbacks.
     pub(super) keeps_progress: bool,
     pub(super) activations: Vec<ActivationRow>,
     pub(super) bootstraps: super::bootstraps::Bootstraps,
@@ -45,7 +45,7 @@ pub(super) struct Results {
     pub(super) crashes_at_disk: u64,
     /// The digests of the snapshots that an audit has read.
     pub(super) audited_digests: BTreeSet<u64>,
-    /// Whether the journal has the exits that scenarios of version 1 do not report.
+    /// Whether the journal includes the exits that version 1 scenarios do not report.
     pub(super) reports_all_exits: bool,
 }
 

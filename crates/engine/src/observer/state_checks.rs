@@ -93,14 +93,14 @@ impl MachineObserver<'_> {
         } else {
             0
         };
-        let last = match others_needed.checked_sub(1) {
+        let last_fetch = match others_needed.checked_sub(1) {
             Some(at) => fetch_times.get(at).copied().unwrap_or(since),
             None => now,
         };
         let fetch_timeout_ms = machine.started_config().server().quorum.fetch_timeout_ms;
         self.check(Observed::Leading(Leadership {
             epoch,
-            unheard_for: now.since(last.max(since).max(self.machine.clock_behind_until())),
+            unheard_for: now.since(last_fetch.max(since).max(self.machine.clock_behind_until())),
             limit: Time::from_millis(3 * u64::from(fetch_timeout_ms.unsigned_abs())),
             is_voter,
         }));
@@ -218,7 +218,7 @@ impl MachineObserver<'_> {
         });
     }
 
-    /// Checks whether the high watermark of a leader moved, and which nodes have the committed records.
+    /// If a leader's high watermark moved, reports it with the voters that count toward the majority.
     pub(super) fn check_commit(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         let Some(offset) = node
             .high_watermark()

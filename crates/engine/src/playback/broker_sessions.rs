@@ -6,13 +6,13 @@ use scenario::{Command, Problem, Scenario};
 use super::pitfalls::conditions;
 use crate::run::Run;
 
-/// A warning at the first condition about partitions, if Kafka would fence a broker that this run leaves unfenced.
+/// Returns a warning for the first condition about partitions if Kafka would fence a broker that this run leaves unfenced.
 pub(super) fn session_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
     if !run.spec().brokers.is_empty() {
         return None;
     }
     let statements = scenario.all_statements();
-    let first = statements
+    let first_statement = statements
         .iter()
         .find(|statement| is_about_partitions(&statement.command.value))?;
     let nodes = run.last_processes();
@@ -28,7 +28,7 @@ pub(super) fn session_warning(scenario: &Scenario, run: &Run) -> Option<Problem>
         "sessions expire only in a cluster with `brokers`: broker {} stays unfenced without heartbeats, and keeps its partitions",
         stale_broker.broker_id
     );
-    Some(Problem::new(first.command.span.clone(), message))
+    Some(Problem::new(first_statement.command.span.clone(), message))
 }
 
 fn is_about_partitions(command: &Command) -> bool {

@@ -41,15 +41,15 @@ impl Continuation<'_, '_, '_> {
     }
 }
 
-/// Runs a scenario under a policy, and calls `add` after its first `count` statements. Also returns the commands that it added.
-/// `overlaps` receives the run's overlapping crashes, even on error.
+/// Runs a scenario under a policy, and calls `add_commands` after its first `statement_count` statements. Returns the outcome and the
+/// added commands. `overlaps` receives the run's overlapping crashes, even on error.
 pub fn run_continued(
     scenario: &Scenario,
     (options, policy): (&Options, &Policy),
     load: &mut LoadFiles<'_>,
-    count: usize,
+    statement_count: usize,
     overlaps: &mut CrashOverlaps,
-    mut add: impl FnMut(&mut Continuation<'_, '_, '_>) -> Result<(), Problem>,
+    mut add_commands: impl FnMut(&mut Continuation<'_, '_, '_>) -> Result<(), Problem>,
 ) -> Result<(ScenarioOutcome, Vec<Command>), Problem> {
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
@@ -60,12 +60,12 @@ pub fn run_continued(
         let result = executor.execute(statement);
         overlaps.clone_from(&executor.run.effects.overlaps);
         result?;
-        if journal_starts.len() == count {
+        if journal_starts.len() == statement_count {
             let mut continuation = Continuation {
                 executor: &mut executor,
                 commands: Vec::new(),
             };
-            add(&mut continuation)?;
+            add_commands(&mut continuation)?;
             added = continuation.commands;
         }
         printed.push(executor.agent.take_printed());
@@ -105,10 +105,10 @@ impl PendingChecks {
         let expected = &agent.expected.invariants;
         let masks_later_violations =
             |violation: &Violation| expected.iter().any(|id| id == violation.id);
-        let blocking = agent
+        let blocking_violation = agent
             .violations(&run)
             .find(|(violation, fails)| *fails || masks_later_violations(violation));
-        if let Some((violation, _)) = blocking {
+        if let Some((violation, _)) = blocking_violation {
             let line = end_times.into_iter().find(|(end, _)| *end >= violation.at);
             let message = format!("the scenario itself fails: {violation}");
             return Err(Problem::new(line.map_or(0..0, |(_, span)| span), message)

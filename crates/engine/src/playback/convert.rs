@@ -44,29 +44,31 @@ pub fn convert_scenario(
     let (old_text, old) = convert_to(text, 2, options, refusals, load)?;
     let text = append_until_ready_to_rolls(&old_text)?;
     let (text, new) = convert_to(&text, VERSION, options, refusals, load)?;
-    let failed: Vec<_> = old.unexpected_violations().collect();
-    let added = new
+    let old_violations: Vec<_> = old.unexpected_violations().collect();
+    let added_violations = new
         .unexpected_violations()
-        .filter(|violation| !failed.contains(violation));
-    let added: BTreeSet<&str> = added.map(|violation| violation.id).collect();
+        .filter(|violation| !old_violations.contains(violation));
+    let added_ids: BTreeSet<&str> = added_violations.map(|violation| violation.id).collect();
     // `expect exited` expects a violation of EXIT-1 only from version 3 on.
     let still_fails = |id| {
-        !added.contains(id)
+        !added_ids.contains(id)
             && new
                 .unexpected_violations()
                 .any(|violation| violation.id == id)
     };
     let is_same = new.hash == old.hash
-        && failed_assertions(&new) == failed_assertions(&old)
-        && failed.iter().all(|violation| still_fails(violation.id));
+        && failed_assertion_count(&new) == failed_assertion_count(&old)
+        && old_violations
+            .iter()
+            .all(|violation| still_fails(violation.id));
     Ok(if is_same {
-        with_expected_violations(&text, &added)
+        with_expected_violations(&text, &added_ids)
     } else {
         old_text
     })
 }
 
-fn failed_assertions(outcome: &ScenarioOutcome) -> usize {
+fn failed_assertion_count(outcome: &ScenarioOutcome) -> usize {
     outcome.failures.len() - outcome.judgement.failed_commands().count()
 }
 
@@ -94,7 +96,7 @@ pub fn with_expected_violations(text: &str, invariants: &BTreeSet<&str>) -> Stri
     text
 }
 
-/// Keeps each `roll` of a cluster with brokers from waiting for the ISRs.
+/// Appends `until ready` to each `roll` in a cluster with brokers, so that it does not wait for the ISRs as version 3 would.
 fn append_until_ready_to_rolls(text: &str) -> Result<String, Problem> {
     let (scenario, mut text) = (parse(text)?, text.to_owned());
     let commands = scenario

@@ -12,7 +12,7 @@ use crate::observer::JournalEvent;
 const PREAMBLE: &str =
     "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
 
-fn lines<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
+fn lines_of<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
     let mut lines: Vec<_> = problems
         .into_iter()
         .map(|problem| problem.position(text).line)
@@ -21,10 +21,10 @@ fn lines<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec
     lines
 }
 
-/// Runs `commands` after `PREAMBLE`, and checks which of them fail, counted from 1. `;` separates commands.
+/// Runs `commands` after `PREAMBLE`, and checks the 1-based positions of those that fail. `;` separates commands.
 fn assert_failures(commands: &str, expected: &[usize]) {
     let text = format!("{PREAMBLE}{}\n", commands.replace("; ", "\n"));
-    let all = lines(&text, &outcome(&text).failures);
+    let all = lines_of(&text, &outcome(&text).failures);
     let actual: Vec<_> = all.into_iter().map(|line| line - 5).collect();
     assert_eq!(actual, expected, "{commands}");
 }
@@ -60,7 +60,7 @@ fn an_unknown_condition_does_not_pass() {
     let text = format!("{PREAMBLE}never {offline}\ncrash all\nrun 1s\n");
     let result = outcome(&text);
     assert_eq!(result.verdict(), Verdict::PASSED);
-    assert_eq!(lines(&text, &result.warnings), [6]);
+    assert_eq!(lines_of(&text, &result.warnings), [6]);
 }
 
 #[test]
@@ -78,10 +78,10 @@ fn commands_without_effect_fail_and_in_version_1_warn() {
          with KAFKA-20839\nwhen epoch at-least 7 crash leader\ncrash 2 at truncate of *.log\nrun 2s\n"
     );
     let expected = [6, 7, 8, 9, 10, 11];
-    assert_eq!(lines(&text, &outcome(&text).failures), expected);
+    assert_eq!(lines_of(&text, &outcome(&text).failures), expected);
     let text = text.replace("version 2", "");
     let old = outcome(&text);
-    assert_eq!(lines(&text, &old.warnings), expected);
+    assert_eq!(lines_of(&text, &old.warnings), expected);
     assert!(old.expectations_hold());
 }
 
@@ -150,7 +150,7 @@ fn a_request_that_another_release_refuses_fails() {
                 upgrade-feature metadata.version 4.3-IV0\nrun until answered within 10s\n";
     assert_eq!(outcome(text).verdict(), Verdict::PASSED);
     let older = with_options(text, &on_release(Release::V4_1_2));
-    assert_eq!(lines(text, &older.failures), [6]);
+    assert_eq!(lines_of(text, &older.failures), [6]);
     assert!(older.ineffective[0].is_refusal());
 }
 
@@ -159,7 +159,10 @@ fn a_forced_release_selects_the_storage_tool_from_version_2_on() {
     let old = "controllers 1\nformat 1\nstart 1\nrun until active within 10s\n";
     let source_and_warnings = |text: &str| {
         let result = with_options(text, &on_release(Release::V4_3_1));
-        (result.activations[0].source, lines(text, &result.warnings))
+        (
+            result.activations[0].source,
+            lines_of(text, &result.warnings),
+        )
     };
     assert_eq!(source_and_warnings(old), (SourceKind::Default, vec![2]));
     assert_eq!(
@@ -170,16 +173,19 @@ fn a_forced_release_selects_the_storage_tool_from_version_2_on() {
 
 #[test]
 fn a_timeout_is_not_a_refusal() {
-    let late = "isolate 1; refused create-topic t; run until answered within 60s";
+    let commands = "isolate 1; refused create-topic t; run until answered within 60s";
     assert_failures("refused create-topic t; run until answered within 60s", &[]);
-    let late = late.replace(
+    let commands = commands.replace(
         "create-topic t",
         "alter-config cluster set log.retention.ms 1",
     );
-    assert_failures(&late, &[2]);
-    let plain = late.replace("refused ", "");
-    assert_failures(&plain, &[2]);
-    assert_failures(&format!("{plain}; expect response NOT_CONTROLLER"), &[]);
+    assert_failures(&commands, &[2]);
+    let unprefixed = commands.replace("refused ", "");
+    assert_failures(&unprefixed, &[2]);
+    assert_failures(
+        &format!("{unprefixed}; expect response NOT_CONTROLLER"),
+        &[],
+    );
 }
 
 #[test]
@@ -237,7 +243,7 @@ fn weak_assertions_get_a_warning() {
     ] {
         let text = format!("{PREAMBLE}{}\n", commands.replace("; ", "\n"));
         assert_eq!(
-            lines(&text, &outcome(&text).warnings),
+            lines_of(&text, &outcome(&text).warnings),
             expected,
             "{commands}"
         );
@@ -255,7 +261,7 @@ fn roll_after(commands: &str) -> (Vec<i32>, Vec<usize>) {
     let starts = entries.filter(|entry| matches!(entry.what, JournalEvent::Started(_)));
     (
         starts.map(|entry| entry.node.unwrap().0).collect(),
-        lines(&text, &result.failures),
+        lines_of(&text, &result.failures),
     )
 }
 

@@ -31,7 +31,7 @@ pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;
 pub struct Options {
     /// A release for every process, which overrides the scenario.
     pub release: Option<Release>,
-    /// Known bugs that are added to or removed from every release, after the declarations of the scenario.
+    /// Bug overrides: known bugs that are added to or removed from every release, after the scenario's declarations.
     pub quirks: BugOverrides,
     /// Rules whose behaviour is overridden after the known bugs are applied.
     pub variation: Variation,
@@ -66,7 +66,7 @@ pub fn run(
     run_with_shared_files(scenario, options, load, SharedFiles::default())
 }
 
-/// Like [`run`]. Loaded files that are among `shared` are not checked and decoded again.
+/// Like [`run`], but input files that are already in `shared` are not validated and decoded again.
 pub fn run_with_shared_files(
     scenario: &Scenario,
     options: &Options,
@@ -221,7 +221,7 @@ impl<'l, 's> Executor<'l, 's> {
                 Ok(())
             }
             other => {
-                self.load_named_files(other)?;
+                self.load_input_files(other)?;
                 self.agent.execute(&mut self.run, other, span)?;
                 self.agent.end_step(&mut self.run)
             }
@@ -236,7 +236,7 @@ impl<'l, 's> Executor<'l, 's> {
         if let Declaration::Title(title) = declaration {
             self.agent.title = Some(title.clone());
         }
-        // The declarations before the first action were already used when the world was made.
+        // The declarations before the first action were already applied when the run was created.
         if self.in_preamble {
             // The default release may be used by a later `start` or `format`, or not at all.
             if !matches!(declaration, Declaration::Release(_)) {
@@ -257,7 +257,7 @@ impl<'l, 's> Executor<'l, 's> {
         Ok(())
     }
 
-    pub(super) fn load_named_files(&mut self, command: &Command) -> Result<(), Problem> {
+    pub(super) fn load_input_files(&mut self, command: &Command) -> Result<(), Problem> {
         if let Command::Action(Action::Disk(DiskAction::Load { path, .. })) = command {
             let files = (self.load)(&path.value).map_err(|error| {
                 Problem::new(path.span.clone(), format!("cannot load: {error}"))
@@ -335,7 +335,7 @@ pub(super) fn format_release_warning(scenario: &Scenario, options: &Options) -> 
     let release = options
         .release
         .filter(|release| *release != default && !scenario.requires_effects())?;
-    let names_release =
+    let declares_release =
         |command: &Command| matches!(command, Command::Declaration(Declaration::Release(_)));
     let uses_default_tool = |command: &Command| match command.deferred().unwrap_or(command) {
         Command::Action(Action::Disk(DiskAction::Format(format))) => format.release.is_none(),
@@ -344,7 +344,7 @@ pub(super) fn format_release_warning(scenario: &Scenario, options: &Options) -> 
     let statements = scenario.all_statements().into_iter();
     let first = statements
         .map(|statement| &statement.command)
-        .take_while(|command| !names_release(&command.value))
+        .take_while(|command| !declares_release(&command.value))
         .find(|command| uses_default_tool(&command.value))?;
     let message = format!(
         "{default} formats here, although the processes run {release}; add `with {release}`, or use version 2 or later"

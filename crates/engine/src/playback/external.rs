@@ -112,12 +112,12 @@ impl ExternalRun {
         let bootstrap = self.run.observer().bootstrap_outcome().clone();
         let (mut journal, (mut changes, _)) = (self.run.into_journal(), self.recorder.finish());
         let is_violation = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Violation(_));
-        let dropped: Vec<usize> = (0..journal.len())
+        let violation_indexes: Vec<usize> = (0..journal.len())
             .filter(|at| is_violation(&journal[*at]))
             .collect();
         journal.retain(|entry| !is_violation(entry));
         for change in &mut changes {
-            change.entries -= dropped.partition_point(|at| *at < change.entries);
+            change.entries -= violation_indexes.partition_point(|at| *at < change.entries);
         }
         ScenarioOutcome {
             title: None,

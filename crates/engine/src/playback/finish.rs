@@ -35,7 +35,7 @@ impl ScenarioAgent {
         }
         let unmet = self.requirements.take_unmet();
         if !self.policy.requires_effects {
-            let warned: BTreeSet<usize> = self
+            let warned_positions: BTreeSet<usize> = self
                 .warnings
                 .iter()
                 .map(|warning| warning.span.start)
@@ -43,14 +43,14 @@ impl ScenarioAgent {
             let problems = unmet.iter().map(|command| &command.problem);
             self.warnings.extend(
                 problems
-                    .filter(|problem| !warned.contains(&problem.span.start))
+                    .filter(|problem| !warned_positions.contains(&problem.span.start))
                     .cloned(),
             );
         }
         unmet
     }
 
-    /// Judges the run so far, in which these commands were ineffective.
+    /// Judges the run so far. `ineffective` lists the commands that were refused or had no effect.
     pub(super) fn judge(&self, run: &Run, ineffective: &[IneffectiveCommand]) -> Judgement {
         let violations = run.observer().invariants().violations();
         let mut judgement = Judgement::with_expected_failures(
@@ -115,13 +115,13 @@ impl Executor<'_, '_> {
                 )
             })
             .collect();
-        let exits = agent.exit_warnings(&judgement);
+        let exit_warnings = agent.exit_warnings(&judgement);
         let mut warnings = agent.warnings;
         warnings.extend(format_release_warning(scenario, options));
         warnings.extend(coverage_warnings(scenario, &run));
         warnings.extend(super::pitfalls::bootstrap_warning(scenario, &run));
         judgement.warnings.clone_from(&warnings);
-        warnings.extend(exits);
+        warnings.extend(exit_warnings);
         let recorded = agent.recorder.map(|recorder| recorder.finish());
         let (changes, steps) = recorded.unwrap_or_default();
         let observer = run.observer();

@@ -83,13 +83,13 @@ impl History {
         &self.stops
     }
 
-    /// The run after a stop. Its journal contains only some of the last entries.
+    /// The state of the run after a stop. Its journal contains only the most recent entries.
     ///
     /// # Panics
     ///
     /// If there is no such stop.
     pub fn state(&self, stop: usize) -> Run {
-        let mut state = self.nearest(stop);
+        let mut state = self.nearest_saved_state(stop);
         state.replay_to(&self.stops[stop]);
         state.run
     }
@@ -110,11 +110,11 @@ impl History {
     /// The index of the first stop after `after` at which the condition becomes true, if any.
     pub fn next_where(&self, condition: &Condition, after: usize) -> Option<usize> {
         let mut was_true = self.state(after).holds(condition);
-        let first = self.saved.partition_point(|saved| saved.next <= after);
+        let first = self.saved.partition_point(|saved| saved.next_stop <= after);
         let mut later_states = self.saved[first..].iter().peekable();
-        let mut replay = self.nearest(after);
+        let mut replay = self.nearest_saved_state(after);
         for (number, stop) in self.stops.iter().enumerate().skip(after + 1) {
-            while let Some(state) = later_states.next_if(|state| state.next <= number) {
+            while let Some(state) = later_states.next_if(|state| state.next_stop <= number) {
                 if !state.is_turn {
                     replay.clone_from(state);
                 }
@@ -130,8 +130,8 @@ impl History {
     }
 
     /// The last saved state from which the stop can be reached.
-    fn nearest(&self, stop: usize) -> SavedState<ScenarioAgent> {
-        let saved = self.saved.partition_point(|saved| saved.next <= stop);
+    fn nearest_saved_state(&self, stop: usize) -> SavedState<ScenarioAgent> {
+        let saved = self.saved.partition_point(|saved| saved.next_stop <= stop);
         self.saved[saved - 1].clone()
     }
 }

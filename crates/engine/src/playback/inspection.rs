@@ -50,7 +50,7 @@ pub(super) fn lines(run: &Run, inspection: &Inspection, uses_v2_wording: bool) -
     }
 }
 
-/// The output for each machine, with a headline if there are several.
+/// The output for each machine, with a heading if there are several.
 fn per_machine(run: &Run, nodes: &Nodes, show: impl Fn(&Machine) -> Vec<String>) -> Vec<String> {
     let nodes = run.select_all(nodes);
     let mut lines = Vec::new();
@@ -124,7 +124,7 @@ fn quorum(run: &Run) -> Vec<String> {
 /// The voters and observers according to the running nodes; a single line if all nodes agree.
 fn voters(run: &Run) -> Vec<String> {
     let running: Vec<NodeView<'_>> = run.processes().collect();
-    let mut views: Vec<(String, Vec<String>)> = Vec::new();
+    let mut groups: Vec<(String, Vec<String>)> = Vec::new();
     for node in &running {
         let voters: Vec<NodeId> = node.voters().voter_ids().collect();
         let observers = running.iter().map(|node| node.id());
@@ -135,12 +135,12 @@ fn voters(run: &Run) -> Vec<String> {
             joined(&voters),
             joined(&observers)
         );
-        match views.iter_mut().find(|(other, _)| *other == description) {
+        match groups.iter_mut().find(|(other, _)| *other == description) {
             Some((_, nodes)) => nodes.push(node.id().to_string()),
-            None => views.push((description, vec![node.id().to_string()])),
+            None => groups.push((description, vec![node.id().to_string()])),
         }
     }
-    match views.as_slice() {
+    match groups.as_slice() {
         [(description, _)] => vec![description.clone()],
         several => several
             .iter()

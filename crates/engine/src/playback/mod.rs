@@ -63,5 +63,5 @@ pub use crate::compat::{
 };
 pub use crate::run::Files;
 
-/// The files at each path that a scenario's `load` names.
+/// The files at each path that a scenario's `load` commands refer to.
 pub type InputFiles = std::collections::BTreeMap<String, Files>;

@@ -15,7 +15,7 @@ pub(super) struct NeverAssertion {
     text: String,
     pub(super) span: Span,
     /// The time and the result of the last evaluation.
-    last: (Time, Truth),
+    last_evaluation: (Time, Truth),
     was_known: bool,
     /// The total time for which the condition could not be evaluated, and the latest reason.
     unknown: (Time, &'static str),
@@ -29,7 +29,7 @@ impl NeverAssertion {
             condition,
             text: String::new(),
             span,
-            last: (Time::ZERO, Truth::False),
+            last_evaluation: (Time::ZERO, Truth::False),
             was_known: false,
             unknown: (Time::ZERO, ""),
             pitfall: None,
@@ -43,7 +43,8 @@ impl NeverAssertion {
             self.text = run.format_condition(condition);
         }
         let truth = run.evaluate(condition);
-        if let (since, Truth::Unknown(why)) = std::mem::replace(&mut self.last, (now, truth))
+        if let (since, Truth::Unknown(why)) =
+            std::mem::replace(&mut self.last_evaluation, (now, truth))
             && now > since
         {
             self.unknown = (self.unknown.0 + now.since(since), why);
@@ -64,7 +65,7 @@ impl NeverAssertion {
 
     /// The failure to report at the end of the run, if the condition could never be evaluated.
     pub(super) fn failure(&self) -> Option<String> {
-        match self.last.1 {
+        match self.last_evaluation.1 {
             Truth::Unknown(why) if !self.was_known => {
                 Some(format!("`{}` could never be evaluated: {why}", self.text))
             }

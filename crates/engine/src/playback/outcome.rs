@@ -1,4 +1,4 @@
-//! The result of a scenario.
+//! The results of running a scenario.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ pub struct ScenarioOutcome {
     pub title: Option<String>,
     /// The output of each statement, in the order of `Scenario::statements`.
     pub printed: Vec<Vec<String>>,
-    /// Number of journal entries before each statement, in the same order.
+    /// The journal index at which each statement started, in the same order.
     pub began: Vec<usize>,
     /// Statements whose output differs from the expected one.
     pub mismatches: Vec<Mismatch>,
@@ -31,11 +31,9 @@ pub struct ScenarioOutcome {
     pub ineffective: Vec<super::IneffectiveCommand>,
     /// All violated invariants, expected or not.
     pub violations: Vec<Violation>,
-    /// Ids of the expected violations.
     pub expected_violations: Vec<String>,
     /// The verdict and the result of each check. Violations are not yet attributed to known bugs.
     pub judgement: Judgement,
-    /// All activations in order.
     pub activations: Vec<ActivationRow>,
     /// All events in order.
     pub journal: Vec<JournalEntry>,

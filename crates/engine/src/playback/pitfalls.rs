@@ -14,7 +14,7 @@ use scenario::{
 
 use crate::run::Run;
 
-/// The conditions of a command, also those of a deferred one.
+/// The conditions of a command, including those of the command that it defers.
 pub(super) fn conditions(command: &Command) -> impl Iterator<Item = &Condition> {
     let commands = [Some(command), command.deferred()].into_iter().flatten();
     commands.filter_map(Command::condition)
@@ -32,7 +32,7 @@ pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     run.tolerated_settings().filter(requires_effect).collect()
 }
 
-/// The lines that version 3 refuses, because they lack a quantifier.
+/// Warns of the lines that version 3 rejects because they lack a quantifier (`any of` or `all of`).
 pub(super) fn missing_quantifiers(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let has_group = run.spec().nodes().len() > 1;
     let statements = scenario.all_statements().into_iter().filter(|_| has_group);
@@ -47,9 +47,9 @@ pub(super) fn missing_quantifiers(scenario: &Scenario, run: &Run) -> Vec<Problem
         .collect()
 }
 
-/// The lines whose result is the same in every run.
+/// Warns of the lines whose result is the same in every run.
 pub(super) fn constant_lines(scenario: &Scenario, run: &Run) -> Vec<Problem> {
-    let why = |command: &Command| {
+    let constant_reason = |command: &Command| {
         if matches!(command, Command::Timing(Timing::Repeat(0, _))) {
             return Some("`repeat 0` runs and checks nothing".to_owned());
         }
@@ -64,7 +64,7 @@ pub(super) fn constant_lines(scenario: &Scenario, run: &Run) -> Vec<Problem> {
         .filter_map(|statement| {
             Some(Problem::new(
                 statement.command.span.clone(),
-                why(&statement.command.value)?,
+                constant_reason(&statement.command.value)?,
             ))
         })
         .collect()
@@ -82,12 +82,12 @@ fn is_broker(run: &Run, id: NodeId) -> bool {
         || nodes.any(|node| node.image().cluster().broker(id).is_some())
 }
 
-/// A broker or a config key that is probably misspelt. It may also be an unregistered broker, or the key of a plug-in.
+/// Warns of a broker id or a config key that is probably misspelt, although it may be an unregistered broker or a plug-in's key.
 fn unknown_name(fact: &Fact, run: &Run) -> Option<String> {
     let Fact::Exists(entity, _) = fact.unquantified() else {
         return None;
     };
-    let unknown = match &**entity {
+    let unknown_broker = match &**entity {
         Entity::Partition { leader, isr, .. } => {
             let mut ids = leader.iter().chain(isr.iter().flatten()).copied();
             ids.find(|id| id.0 >= 0 && !is_broker(run, *id))?
@@ -111,7 +111,7 @@ fn unknown_name(fact: &Fact, run: &Run) -> Option<String> {
         }
         _ => return None,
     };
-    Some(format!("the cluster has no broker {unknown}"))
+    Some(format!("the cluster has no broker {unknown_broker}"))
 }
 
 fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
@@ -164,7 +164,7 @@ pub(super) fn weak_assertion(
         .iter()
         .any(|clause| clause.fact == Fact::Writable);
     let message = condition.clauses.iter().find_map(|clause| {
-        trimmed_log(run, &clause.fact).or_else(|| {
+        trimmed_log_warning(run, &clause.fact).or_else(|| {
             if clause.sense == excluded {
                 partial_group_warning(run, &clause.fact)
             } else {
@@ -193,8 +193,8 @@ fn no_quorum_warning(run: &Run, fact: &Fact) -> Option<String> {
     let controller = match fact.unquantified() {
         &Fact::READY | Fact::Active(None) => run.active_process()?,
         Fact::Active(Some(node)) => {
-            let named = run.select(node.value).into_iter();
-            let processes = named.filter_map(|id| run.process(id));
+            let selected = run.select(node.value).into_iter();
+            let processes = selected.filter_map(|id| run.process(id));
             processes.max_by_key(|node| node.claim_epoch())?
         }
         _ => return None,
@@ -208,11 +208,11 @@ fn no_quorum_warning(run: &Run, fact: &Fact) -> Option<String> {
     ))
 }
 
-fn trimmed_log(run: &Run, fact: &Fact) -> Option<String> {
+fn trimmed_log_warning(run: &Run, fact: &Fact) -> Option<String> {
     let Fact::Records(name, count, on) = fact.unquantified() else {
         return None;
     };
-    let id = run.trimmed_log(name, *count, on)?;
+    let id = run.trimmed_node(name, *count, on)?;
     Some(format!(
         "the log of node {id} no longer starts at offset 0, and `records` does not count its snapshot; `topic`, `config`, `acl`, `scram-user` and `feature` ask what exists"
     ))
@@ -226,7 +226,7 @@ pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Proble
             .machines()
             .any(|machine| !machine.rules().release.changes().is_empty());
     let parts = run.observer().bootstrap_outcome().describe_differences();
-    let last = scenario.all_statements().into_iter().rfind(|statement| {
+    let last_format = scenario.all_statements().into_iter().rfind(|statement| {
         matches!(
             statement.command.value,
             Command::Action(Action::Disk(DiskAction::Format(_)))
@@ -238,7 +238,7 @@ pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Proble
     );
     (uses_rule_set && !parts.is_empty()).then(|| {
         Problem::new(
-            last.map_or(0..0, |statement| statement.command.span.clone()),
+            last_format.map_or(0..0, |statement| statement.command.span.clone()),
             message,
         )
     })

@@ -9,7 +9,7 @@ const LOG_MARKER: &str = " warns: Kafka logs ";
 const EXITS: &str = " exits with ";
 const EXITS_AT_STARTUP: &str = " exits at startup";
 /// After each of these markers, the text that follows the next colon is an exception message.
-const BEFORE_DESCRIPTION: [&str; 7] = [
+const EXCEPTION_MESSAGE_MARKERS: [&str; 7] = [
     " thread:",
     EXITS_AT_STARTUP,
     "does not start",
@@ -46,7 +46,7 @@ pub(super) fn normalize(lines: &[String]) -> Vec<String> {
         violations.sort_by_key(|line| line.split(':').next());
     }
     let normalize_line = |line: &&String| {
-        without_description(line)
+        without_error_message(line)
             .split_whitespace()
             .collect::<Vec<_>>()
             .join(" ")
@@ -106,7 +106,7 @@ fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
             .any(|fault| fault.split([' ', ':']).next() == rest.split(':').next())
 }
 
-fn without_description(line: &str) -> &str {
+fn without_error_message(line: &str) -> &str {
     let up_to_colon = |from: usize| line[from..].find(':').map_or(line, |at| &line[..from + at]);
     if line.contains(" responds to `")
         && let Some((_, outcome)) = line.split_once("`: ")
@@ -123,7 +123,7 @@ fn without_description(line: &str) -> &str {
             line
         };
     }
-    BEFORE_DESCRIPTION
+    EXCEPTION_MESSAGE_MARKERS
         .iter()
         .filter_map(|marker| line.find(marker))
         .min()
@@ -141,7 +141,7 @@ pub(super) fn matches_line_by_line(expected: &[String], printed: &[String]) -> b
 mod tests {
     use super::*;
 
-    fn same(model: &str, real: &str) -> bool {
+    fn agree(model: &str, real: &str) -> bool {
         let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
         matches_normalized(&lines(model), &lines(real))
     }
@@ -149,8 +149,8 @@ mod tests {
     #[test]
     fn only_different_listeners_may_be_reordered() {
         let model = "loader      a\ncontroller  a\nloader      b";
-        assert!(same(model, "controller  a\nloader      a\nloader      b"));
-        assert!(!same(model, "loader      b\ncontroller  a\nloader      a"));
+        assert!(agree(model, "controller  a\nloader      a\nloader      b"));
+        assert!(!agree(model, "loader      b\ncontroller  a\nloader      a"));
     }
 
     #[test]
@@ -159,9 +159,10 @@ mod tests {
             format!("node 1 exits with {class}: fatal fault in the {thread} thread: {text}")
         };
         let model = exit("A", "raft", "one");
-        assert!(same(&model, &exit("A", "raft", "another")));
+        assert!(agree(&model, &exit("A", "raft", "another")));
         assert!(
-            !same(&model, &exit("B", "raft", "one")) && !same(&model, &exit("A", "loader", "one"))
+            !agree(&model, &exit("B", "raft", "one"))
+                && !agree(&model, &exit("A", "loader", "one"))
         );
         let race = |second| {
             format!(
@@ -169,12 +170,12 @@ mod tests {
                 exit("B", "loader", "one")
             )
         };
-        assert!(same(&model, &race("A")) && !same(&model, &race("C")));
-        assert!(same(
+        assert!(agree(&model, &race("A")) && !agree(&model, &race("C")));
+        assert!(agree(
             "node 1 exits at startup: one",
             "node 1 exits at startup with B: another"
         ));
-        assert!(!same(
+        assert!(!agree(
             "node 1 exits at startup with A: one",
             "node 1 exits at startup with B: one"
         ));
@@ -182,21 +183,21 @@ mod tests {
 
     #[test]
     fn responses_must_match_in_code_and_body() {
-        let agree = |model, real| {
-            same(
+        let same = |model, real| {
+            agree(
                 &format!("node 1 responds to `x`: {model}"),
                 &format!("node 1 responds to `x`: {real}"),
             )
         };
         assert!(
-            agree("A_B: one", "A_B: another")
-                && agree("A_B", "A_B: one")
-                && agree("NONE", "NONE: NONE")
+            same("A_B: one", "A_B: another")
+                && same("A_B", "A_B: one")
+                && same("NONE", "NONE: NONE")
         );
         assert!(
-            !agree("A_B: one", "A_C: one")
-                && !agree("NONE: one", "NONE: another")
-                && !agree("voters: 1", "voters: 2")
+            !same("A_B: one", "A_C: one")
+                && !same("NONE: one", "NONE: another")
+                && !same("voters: 1", "voters: 2")
         );
     }
 }

@@ -1,6 +1,6 @@
 //! Accepts differences from a transcript if the model also shows them under other schedules.
 //!
-//! Real nodes draw different random numbers, so the same seed gives them a different schedule. Only schedules in which all assertions
+//! Real nodes use different random numbers, so the same seed gives them a different schedule. Only schedules in which all assertions
 //! hold are used, so a scenario that expects a bug is compared with runs that hit it.
 
 use scenario::action::Declaration;
@@ -10,11 +10,12 @@ use super::executor::{LoadFiles, Options, run};
 use super::outcome::{Mismatch, ScenarioOutcome};
 use super::real_output::{normalize, normalize_like};
 
-/// The highest number of schedules that the model runs.
+/// The maximum number of schedules that are tried on the model.
 const MAX_SCHEDULES: u64 = 64;
 
 /// A command whose output differs from the transcript.
 struct Difference {
+    /// The end of the command's span in the scenario text.
     position: usize,
     expected: Vec<String>,
     printed: Vec<String>,
@@ -37,16 +38,16 @@ impl ScenarioOutcome {
             if unexplained.is_empty() {
                 break;
             }
-            let mut other = model.with_schedule(seed);
+            let mut rescheduled = model.with_schedule(seed);
             // Some events need two timers to expire together, which random delays prevent.
             if seed.is_multiple_of(2) {
-                other.lines.retain(|line| !is_random_delays(line));
+                rescheduled.lines.retain(|line| !is_random_delays(line));
             }
-            let outcome = run(&other, &Options::default(), load).ok();
+            let outcome = run(&rescheduled, &Options::default(), load).ok();
             let Some(outcome) = outcome.filter(ScenarioOutcome::expectations_hold) else {
                 continue;
             };
-            for (statement, printed) in other.statements().zip(&outcome.printed) {
+            for (statement, printed) in rescheduled.statements().zip(&outcome.printed) {
                 if let Some(difference) = unexplained
                     .iter_mut()
                     .find(|diff| diff.position == statement.command.span.end)

@@ -16,7 +16,7 @@ use crate::describe::visible;
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::Run;
 
-/// If more bytes than this appear in a file at once, only their number is recorded. Production segments have a gigabyte.
+/// If more bytes than this appear in a file at once, only the size is recorded. Production segments can reach a gigabyte.
 pub const MAX_RECORDED_BYTES: u64 = 1 << 20;
 /// The maximum number of configs, and of SCRAM users, that are recorded for an image.
 const MAX_IMAGE_ENTRIES: usize = 50;
@@ -43,11 +43,10 @@ pub enum StateDelta {
     Removed {
         path: String,
     },
-    /// The output of `image`. There are no lines if no process runs.
+    /// The output of the `image` command; empty if no process is running.
     Image(Vec<String>),
     /// The nodes that the messages of this node cannot reach, because a command cut the links.
     Unreachable(Vec<NodeId>),
-    /// Whether the process is paused.
     Paused(bool),
     /// The events in the controller's queue, and the offsets for which its replies wait.
     Queue(Vec<&'static str>, Vec<i64>),
@@ -58,7 +57,7 @@ pub(super) struct Recorder {
     nodes: BTreeMap<NodeId, RecordedNode>,
     changes: Vec<StateChange>,
     steps: Vec<u64>,
-    /// The length of the journal when the recorder last saw the run.
+    /// The length of the journal at the last observation.
     journal_len: usize,
 }
 
@@ -91,9 +90,9 @@ struct ImageKey {
 impl Recorder {
     pub(super) fn observe(&mut self, run: &Run, point: SavePoint) {
         let journal = run.observer().journal();
-        let new = &journal[self.journal_len.min(journal.len())..];
+        let new_entries = &journal[self.journal_len.min(journal.len())..];
         // Only commands cut links.
-        let has_command = new
+        let has_command = new_entries
             .iter()
             .any(|entry| matches!(entry.what, JournalEvent::Acted(_)));
         for machine in run.machines() {
@@ -107,7 +106,8 @@ impl Recorder {
                 );
                 is_write && entry.node == Some(node)
             };
-            let entries_at_write = self.journal_len + new.iter().position(writes).unwrap_or(0) + 1;
+            let entries_at_write =
+                self.journal_len + new_entries.iter().position(writes).unwrap_or(0) + 1;
             let entries_at_write = entries_at_write.min(journal.len());
             let files = state.update_files(machine, point).into_iter();
             let files = files.map(|what| (entries_at_write, what));
@@ -150,7 +150,7 @@ impl RecordedNode {
             return Vec::new();
         }
         self.operations = disk.operations();
-        let mut changed = Vec::new();
+        let mut deltas = Vec::new();
         let mut before = std::mem::take(&mut self.files);
         for file in disk.files_in(dir).filter(|file| !is_topic_data(file.name)) {
             let (name, size) = (file.name.to_owned(), file.size());
@@ -189,7 +189,7 @@ impl RecordedNode {
             };
             if is_new || !rest.is_empty() || size != old_size {
                 let (path, rest) = (name.clone(), rest.clone());
-                changed.push(StateDelta::File { path, kept, rest });
+                deltas.push(StateDelta::File { path, kept, rest });
             }
             if !rest.is_empty() {
                 parts.push(rest);
@@ -197,8 +197,8 @@ impl RecordedNode {
             self.files.insert(name, RecordedFile { skipped, parts });
         }
         let removed = before.into_keys().map(|path| StateDelta::Removed { path });
-        changed.extend(removed);
-        changed
+        deltas.extend(removed);
+        deltas
     }
 
     fn update_unreachable(&mut self, from: NodeId, run: &Run) -> Option<StateDelta> {

@@ -53,11 +53,11 @@ pub(super) struct Requirements {
     /// The non-default requirements, keyed by the position of the command.
     by_position: BTreeMap<usize, ExpectedOutcome>,
     pub(super) unmet: Vec<IneffectiveCommand>,
-    /// The commands that had to be refused, and were not.
+    /// The commands that were expected to be refused but were not.
     not_refused: Vec<IneffectiveCommand>,
     /// The positions of the requests.
     requests: BTreeSet<usize>,
-    /// The position of the statement that began last.
+    /// The source position of the statement that is being executed.
     pub(super) current: Span,
 }
 
@@ -109,7 +109,7 @@ impl Requirements {
         };
     }
 
-    /// Returns a failure if the command had to be refused, and was not.
+    /// Records a command's result. Returns a failure if the command was expected to be refused but was not.
     pub(super) fn record_effect(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
         match (self.by_position.get(&problem.span.start), effect) {
             (Some(ExpectedOutcome::Refusal), _) if !matches!(effect, Effect::Refused(_)) => {

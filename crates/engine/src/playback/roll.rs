@@ -12,7 +12,7 @@ use super::executor::Executor;
 use crate::run::RollingRestart;
 
 /// How long `roll` waits for each node.
-const ROLL_LIMIT: Time = Time::from_secs(60);
+const ROLL_TIMEOUT: Time = Time::from_secs(60);
 
 impl Executor<'_, '_> {
     /// Restarts the followers, the leader, and then the broker-only nodes. Stops at the first node that does not recover.
@@ -25,12 +25,12 @@ impl Executor<'_, '_> {
     ) -> Result<(), Problem> {
         // Expand groups to ids, so that each node that is down gets reported. Otherwise it would silently keep its old release.
         let selected = self.run.select_all(nodes);
-        let named = if selected.is_empty() {
+        let targets = if selected.is_empty() {
             nodes.clone()
         } else {
             Nodes::from_ids(selected)
         };
-        let ids = self.run.select_running(&named, span);
+        let ids = self.run.select_running(&targets, span);
         self.agent.print_output(&mut self.run);
         let restart = |executor: &mut Self, id| {
             if until.is_none() && !executor.may_stop(id, span)? {
@@ -88,16 +88,17 @@ impl Executor<'_, '_> {
         condition
     }
 
+    /// Waits for a condition. Returns false, and fails the scenario, after a timeout.
     fn wait_in_roll(
         &mut self,
         id: NodeId,
         condition: &Condition,
         span: &Span,
     ) -> Result<bool, Problem> {
-        self.check_time(&Timing::RunFor(ROLL_LIMIT), span)?;
+        self.check_time(&Timing::RunFor(ROLL_TIMEOUT), span)?;
         let Err(message) = self
             .run
-            .wait(condition, ROLL_LIMIT, None, &mut self.agent)?
+            .wait(condition, ROLL_TIMEOUT, None, &mut self.agent)?
         else {
             return Ok(true);
         };

@@ -8,7 +8,7 @@ use crate::run::Run;
 
 /// The number of turns (iterations of the event loop) between two saved states.
 const SAVE_INTERVAL: u64 = 1_000;
-/// Maximum number of states that are kept while time advances. If there are more, every second one is dropped.
+/// Maximum number of periodic states ([`SavePoint::Turn`]) that are kept. If there are more, every second one is dropped.
 const MAX_TURN_STATES: usize = 100;
 
 /// A point at which the debugger can stop: a command, or an event that added journal entries.
@@ -34,7 +34,6 @@ pub(super) enum SavePoint {
     Wait,
     /// After a command that only prints state or checks an assertion.
     Inspection,
-    /// After a command that changed the run.
     Action,
     /// After a change to the run in the middle of a command.
     PartOfAction,
@@ -44,7 +43,7 @@ pub(super) enum SavePoint {
 #[derive(Clone, Debug)]
 pub(super) struct SavedState<S> {
     /// The first stop that can be reached from this state.
-    pub(super) next: usize,
+    pub(super) next_stop: usize,
     pub(super) run: Run,
     pub(super) agent: S,
     /// Whether the event loop alone leads to this state from the previous one.
@@ -78,7 +77,7 @@ impl<S: Clone> StateSaver<S> {
         let journal_len = run.observer().journal().len();
         let has_new_entries = journal_len > self.journal_len;
         let is_stop = has_new_entries || matches!(point, SavePoint::Inspection | SavePoint::Action);
-        let next = self.stops.len();
+        let next_stop = self.stops.len();
         if is_stop {
             self.stops.push(Stop {
                 at: run.now(),
@@ -90,10 +89,10 @@ impl<S: Clone> StateSaver<S> {
             self.journal_len = journal_len;
         }
         let is_turn = point == SavePoint::Turn;
-        let last = self.saved.last().map_or(0, |saved| saved.run.turns());
+        let last_saved_turns = self.saved.last().map_or(0, |saved| saved.run.turns());
         // A state that the event loop can reach from the last saved one is saved only to speed up replay.
         let is_needed = match point {
-            SavePoint::Turn => run.turns() - last >= self.save_interval,
+            SavePoint::Turn => run.turns() - last_saved_turns >= self.save_interval,
             SavePoint::Wait | SavePoint::Inspection => has_new_entries || self.saved.is_empty(),
             SavePoint::Action | SavePoint::PartOfAction => true,
         };
@@ -102,10 +101,10 @@ impl<S: Clone> StateSaver<S> {
         }
         // This state replaces the last one if both have the same next stop and the event loop did not run in between.
         let is_replaced =
-            |saved: &mut SavedState<S>| saved.next == next && !is_turn && !saved.is_turn;
+            |saved: &mut SavedState<S>| saved.next_stop == next_stop && !is_turn && !saved.is_turn;
         self.saved.pop_if(is_replaced);
         self.saved.push(SavedState {
-            next,
+            next_stop,
             run: run.clone_without_journal(),
             agent: agent.clone(),
             is_turn,

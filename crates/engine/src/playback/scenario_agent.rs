@@ -66,7 +66,7 @@ pub(super) struct ScenarioAgent {
     /// Number of journal entries that were already printed.
     printed_entries: usize,
     actions: u64,
-    /// The violation, and the number of events, that end the run before the end of the scenario.
+    /// For a trial, which ends early: the violation that ends it, and its maximum number of events.
     pub(super) trial: Option<(TrialEnd, u64)>,
     /// Saves states of the run, if the caller wants to inspect them later.
     pub(super) saver: Option<Box<StateSaver<ScenarioAgent>>>,
@@ -159,7 +159,7 @@ impl ScenarioAgent {
         Ok(())
     }
 
-    /// Gives the state of the run to the recorder and to the state saver, if there are any.
+    /// Passes the state of the run to the recorder and to the state saver, if there are any.
     pub(super) fn save_state(&mut self, run: &mut Run, point: SavePoint) {
         if let Some(recorder) = &mut self.recorder {
             recorder.observe(run, point);
@@ -255,7 +255,7 @@ impl ScenarioAgent {
         run.world().events() + self.actions
     }
 
-    /// Executes the commands that wait for the end of this step.
+    /// Executes the `after step` commands that are due.
     pub(super) fn end_step(&mut self, run: &mut Run) -> Result<(), Problem> {
         loop {
             let steps = self.steps(run);
@@ -311,11 +311,11 @@ impl ScenarioAgent {
     /// Stops checking the selected `never` assertions, and reports any that could not be evaluated.
     pub(super) fn finish_never_where(&mut self, run: &Run, is_selected: impl Fn(&Span) -> bool) {
         self.check_never(run);
-        let ended: Vec<NeverAssertion> = self
+        let finished: Vec<NeverAssertion> = self
             .never
             .extract_if(.., |never| is_selected(&never.span))
             .collect();
-        for never in ended {
+        for never in finished {
             if let Some(message) = never.failure() {
                 self.fail(run, &never.span, &message);
             }
@@ -422,7 +422,6 @@ impl ScenarioAgent {
         self.take_effects(run);
     }
 
-    /// Prints the new entries of the journal.
     pub(super) fn print_journal(&mut self, run: &Run) {
         let journal = run.observer().journal();
         for entry in journal.iter().skip(self.printed_entries) {

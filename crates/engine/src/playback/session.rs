@@ -24,7 +24,7 @@ pub struct Session<'l, 's> {
     checker: Checker,
     text: String,
     /// The number of ineffective commands before the latest command, and that command's source position.
-    last: (usize, scenario::Span),
+    last_command: (usize, scenario::Span),
 }
 
 impl<'l, 's> Session<'l, 's> {
@@ -49,7 +49,7 @@ impl<'l, 's> Session<'l, 's> {
             executor,
             checker,
             text,
-            last: (0, 0..0),
+            last_command: (0, 0..0),
         })
     }
 
@@ -103,14 +103,14 @@ impl<'l, 's> Session<'l, 's> {
         }
         self.executor.in_preamble = false;
         self.executor.agent.take_effects(&mut self.executor.run);
-        self.last = (
+        self.last_command = (
             self.executor.agent.requirements.unmet.len(),
             statement.command.span.clone(),
         );
         self.executor.execute(statement)
     }
 
-    /// Waits like `run until`, but a timeout is not a failure. Only the elapsed time is recorded in the scenario.
+    /// Waits like `run until`, and returns whether the condition was met. A timeout is not a failure, and is recorded as a plain `run`.
     pub fn poll(&mut self, condition: &Condition, within: Time) -> Result<bool, Problem> {
         let wait = Timing::RunUntil(condition.clone(), within, None);
         let wait = Statement::new(wait.into());
@@ -147,13 +147,14 @@ impl<'l, 's> Session<'l, 's> {
 
     /// Why the last command was refused or had no effect, if that is known already.
     pub fn ineffective(&self) -> Option<&Problem> {
-        let (before, span) = &self.last;
-        let new = self.executor.agent.requirements.unmet.iter().skip(*before);
-        new.map(|unmet| &unmet.problem)
+        let (before, span) = &self.last_command;
+        let new_unmet = self.executor.agent.requirements.unmet.iter().skip(*before);
+        new_unmet
+            .map(|unmet| &unmet.problem)
             .find(|problem| problem.span == *span)
     }
 
-    /// The violations that no `expect violation` names.
+    /// The violations that no `expect violation` line covers.
     pub fn unexpected_violations(&self) -> impl Iterator<Item = &Violation> {
         let violations = self.executor.agent.violations(&self.executor.run);
         violations.filter_map(|(violation, fails)| fails.then_some(violation))
@@ -223,7 +224,6 @@ impl<'l, 's> Session<'l, 's> {
         &self.executor.agent.failures
     }
 
-    /// The violated invariants.
     pub fn violations(&self) -> &[Violation] {
         self.executor.run.observer().invariants().violations()
     }

@@ -136,27 +136,31 @@ fn impossible_commands_are_input_errors() {
 #[test]
 fn a_release_or_a_known_bug_can_be_forced() {
     let text = "controllers 1\nformat 1 with 4.3.1\nstart 1 on 4.3.1\nrun until active within 1s\n";
-    let forced = Options {
+    let forced_release = Options {
         release: Some(Release::V4_4_0),
         ..Options::default()
     };
     assert_eq!(
-        with_options(text, &forced).activations[0].release,
+        with_options(text, &forced_release).activations[0].release,
         Release::V4_4_0
     );
-    assert_eq!(with_options(text, &forced).mismatches, []);
+    assert_eq!(with_options(text, &forced_release).mismatches, []);
     assert_eq!(outcome(text).activations[0].release, Release::V4_3_1);
-    let stale = "controllers 1\nformat 1 with 3.9.2 metadata-version 3.3-IV0\nstart 1 on 4.0.0\n";
-    let fixed = Options {
+    let stale_bootstrap =
+        "controllers 1\nformat 1 with 3.9.2 metadata-version 3.3-IV0\nstart 1 on 4.0.0\n";
+    let without_bug = Options {
         quirks: BugOverrides {
             with: Vec::new(),
             without: vec!["KAFKA-19192".to_owned()],
         },
         ..Options::default()
     };
-    let result = outcome(&format!("{stale}expect exited 1 \"level 4\"\n"));
+    let result = outcome(&format!("{stale_bootstrap}expect exited 1 \"level 4\"\n"));
     assert_eq!(result.failures, []);
-    let result = with_options(&format!("{stale}expect running 1\n"), &fixed);
+    let result = with_options(
+        &format!("{stale_bootstrap}expect running 1\n"),
+        &without_bug,
+    );
     assert_eq!(result.failures, []);
 }
 

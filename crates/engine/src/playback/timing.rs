@@ -34,7 +34,7 @@ impl Executor<'_, '_> {
                 Ok(())
             }
             Timing::At(at, command) => {
-                self.load_named_files(command)?;
+                self.load_input_files(command)?;
                 let now = self.run.now();
                 if *at < now {
                     let why = format!("this time has passed: it is already {now}");
@@ -46,13 +46,13 @@ impl Executor<'_, '_> {
                 Ok(())
             }
             Timing::After(step, command) => {
-                self.load_named_files(command)?;
+                self.load_input_files(command)?;
                 self.agent
                     .defer(Trigger::After((*step).into()), command, span);
                 self.agent.end_step(&mut self.run)
             }
             Timing::When(condition, command) => {
-                self.load_named_files(command)?;
+                self.load_input_files(command)?;
                 let trigger = Trigger::When(condition.clone());
                 self.agent.defer(trigger, command, span);
                 self.agent.fire_triggers(&mut self.run)
@@ -61,8 +61,8 @@ impl Executor<'_, '_> {
             Timing::Restart(nodes, release) => {
                 for id in self.stop(nodes, None, span)? {
                     let machine = self.run.machine(id);
-                    let last = machine.map(|machine| machine.rules().release);
-                    self.start(&Nodes::single(id), release.or(last), span)?;
+                    let last_release = machine.map(|machine| machine.rules().release);
+                    self.start(&Nodes::single(id), release.or(last_release), span)?;
                 }
                 Ok(())
             }
@@ -70,7 +70,7 @@ impl Executor<'_, '_> {
                 let selected = self.run.select_all(nodes);
                 let before = self.agent.requirements.unmet.len();
                 self.stop(nodes, None, span)?;
-                // A node that is down is upgraded by its start alone.
+                // A node that is already down only needs to be started, so its ineffective stop is not reported.
                 let unmet = &mut self.agent.requirements.unmet;
                 let added = unmet.split_off(before).into_iter();
                 unmet.extend(
@@ -110,7 +110,7 @@ impl Executor<'_, '_> {
         Err(Problem::new(span.clone(), message).with_suggestion("docs/limits.md lists the limits"))
     }
 
-    /// Prints a condition that did not hold. The scenario fails, unless the command names an invariant.
+    /// Handles the result of a wait. An unmet condition fails the scenario, unless `else INVARIANT` reports it as a violation instead.
     pub(super) fn finish_wait(
         &mut self,
         result: Result<(), String>,

@@ -15,7 +15,7 @@ use crate::run::Run;
 #[doc(hidden)]
 pub use crate::compat::{finished, finished_with_warnings};
 
-/// Runs a scenario until `invariant`, or else any invariant, is violated, for at most `max_events` events.
+/// Runs a scenario until `invariant` (any invariant if `None`) is violated, for at most `max_events` events.
 ///
 /// # Errors
 ///
@@ -30,7 +30,8 @@ pub fn trial(
     run_partially(scenario, options, (end, max_events), load)
 }
 
-/// Runs a scenario up to the first command that cannot be executed. The flag is true if it ran to the end.
+/// Runs a scenario up to the first command that cannot be executed. Returns the run and whether it completed; `None` if the
+/// scenario is invalid.
 pub fn attempt(
     scenario: &Scenario,
     options: &Options,
@@ -55,7 +56,7 @@ pub fn run_to_end(
     run_to_end_with_warnings(scenario, options, load).map(|(run, _)| run)
 }
 
-/// Like [`run_to_end`], with the warnings of a whole run.
+/// Like [`run_to_end`], but also returns the warnings.
 pub fn run_to_end_with_warnings(
     scenario: &Scenario,
     options: &Options,

@@ -11,7 +11,6 @@ pub enum TrialEnd {
     AnyViolation,
     /// A violation of this invariant. If a reason is given, the violation must be an exit for that reason.
     Violation(&'static str, Option<ExitReason>),
-    /// The trial runs to the end of the scenario.
     EndOfScenario,
     /// A violation of this invariant whose signature has this digest.
     Signature(&'static str, u64),
@@ -30,7 +29,6 @@ impl TrialEnd {
         TrialEnd::Signature(violation.id, digest.value())
     }
 
-    /// Whether this violation ends the trial.
     pub fn matches(self, violation: &Violation) -> bool {
         match self {
             TrialEnd::AnyViolation => true,

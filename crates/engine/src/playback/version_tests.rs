@@ -6,7 +6,7 @@ use super::tests::{no_files, outcome};
 use super::{Options, Refusals, convert_scenario};
 
 const VOTERS: &str = "controllers 1 2 3;format all;start all;run until quiescent within 10s";
-const NONE: [[&str; 0]; 2] = [[], []];
+const NO_PROBLEMS: [[&str; 0]; 2] = [[], []];
 
 fn text(version: u32, commands: &str) -> String {
     format!("version {version};{commands};").replace(';', "\n")
@@ -58,7 +58,10 @@ fn a_setting_without_effect_is_reported() {
         assert_eq!(problems(3, &script(ignored)), failure(ignored));
         assert_eq!(problems(2, &script(ignored)), warning(ignored));
         for version in [2, 3] {
-            assert_eq!(problems(version, &script(&format!("try {ignored}"))), NONE);
+            assert_eq!(
+                problems(version, &script(&format!("try {ignored}"))),
+                NO_PROBLEMS
+            );
         }
     }
     for setting in [
@@ -72,14 +75,14 @@ fn a_setting_without_effect_is_reported() {
         "without KAFKA-20839",
         "with KAFKA-15489",
     ] {
-        assert_eq!(problems(3, &script(setting)), NONE);
+        assert_eq!(problems(3, &script(setting)), NO_PROBLEMS);
     }
     assert_eq!(
         problems(
             3,
             &(script("with KAFKA-20839") + ";run 5s;upgrade 1 to 4.4.0")
         ),
-        NONE
+        NO_PROBLEMS
     );
 }
 
@@ -91,7 +94,7 @@ fn any_of_matches_a_single_node() {
     assert_eq!(crash(2, bare), warning(bare));
     assert_eq!(crash(2, "never down 1 3"), warning("never down 1 3"));
     assert_eq!(crash(3, "never down all"), warning("never down all"));
-    assert_eq!(crash(3, "never down all of controllers"), NONE);
+    assert_eq!(crash(3, "never down all of controllers"), NO_PROBLEMS);
 }
 
 #[test]
@@ -102,14 +105,14 @@ fn a_roll_waits_for_the_isrs() {
     let just_restarted = format!("{separate};restart 13");
     for start in [&separate, &combined, &just_restarted] {
         let commands = format!("{start};{never};roll brokers;expect partitions under-replicated 0");
-        assert_eq!(problems(3, &commands)[0], NONE[0]);
+        assert_eq!(problems(3, &commands)[0], NO_PROBLEMS[0]);
     }
     let roll = format!("{separate};{never};roll brokers");
     assert_eq!(problems(2, &roll), [[never], ["roll brokers"]]);
     assert_eq!(problems(3, &format!("{roll} until ready")), failure(never));
     assert_eq!(
         problems(2, &format!("{roll} until partitions under-replicated 0")),
-        NONE
+        NO_PROBLEMS
     );
 }
 
@@ -121,7 +124,7 @@ fn a_broker_that_stays_down_does_not_block_a_roll() {
             3,
             &format!("{start};stop 13;never partitions offline at-least 1;roll 11 12")
         ),
-        NONE
+        NO_PROBLEMS
     );
 }
 
@@ -141,7 +144,7 @@ fn a_leader_that_cannot_commit_gives_a_warning() {
             assert_eq!(after(line), warning(line));
         }
         assert_eq!(after("expect writable"), failure("expect writable"));
-        assert_eq!(after("expect active and no writable"), NONE);
+        assert_eq!(after("expect active and no writable"), NO_PROBLEMS);
     }
 }
 
@@ -155,7 +158,7 @@ fn a_healthy_cluster_is_writable_after_every_event() {
         let commands = format!(
             "random delays;{VOTERS};never no writable;{fault};set-credential a SCRAM-SHA-256;run 10s"
         );
-        assert_eq!(problems(3, &commands), NONE, "{fault}");
+        assert_eq!(problems(3, &commands), NO_PROBLEMS, "{fault}");
     }
 }
 
@@ -180,7 +183,7 @@ fn the_records_condition_warns_if_retention_may_affect_the_count() {
 }
 
 #[test]
-fn the_disk_of_a_dead_node_bounds_its_committed_records() {
+fn the_disk_of_a_stopped_node_bounds_its_committed_records() {
     let undecidable = "expect records FeatureLevelRecord at-least 1 on 3";
     assert_eq!(
         problems(
@@ -246,7 +249,7 @@ fn a_line_that_cannot_fail_is_reported() {
             3,
             "never config topic t retention.ms;crash brokers;expect no in-isr any of brokers"
         ),
-        NONE
+        NO_PROBLEMS
     );
 }
 

@@ -36,7 +36,7 @@ impl Executor<'_, '_> {
             |why: String| Problem::new(path.span.clone(), format!("cannot be written: {why}"));
         let files = (self.load)(&path.value).map_err(&problem)?;
         let batches = files.iter().map(|(name, bytes)| {
-            records_of(bytes).map_err(|why| problem(format!("batch {name}: {why}")))
+            decode_records(bytes).map_err(|why| problem(format!("batch {name}: {why}")))
         });
         let batches = batches.collect::<Result<Vec<_>, _>>()?;
         let first = self.log_end(active);
@@ -62,6 +62,7 @@ impl Executor<'_, '_> {
         Ok(())
     }
 
+    /// Submits one batch. Returns false if the write fails or times out.
     fn write_batch(
         &mut self,
         active: NodeId,
@@ -104,7 +105,7 @@ impl Executor<'_, '_> {
     }
 }
 
-fn records_of(bytes: &Bytes) -> Result<Vec<VersionedRecord>, String> {
+fn decode_records(bytes: &Bytes) -> Result<Vec<VersionedRecord>, String> {
     let mut records = Vec::new();
     let mut rest: &[u8] = bytes;
     while let Some((length, payload)) = rest.split_first_chunk::<4>() {

@@ -5,6 +5,6 @@ use scenario::Problem;
 pub enum ActionOutput {
     /// Description of the effect.
     Line(String),
-    /// The reason why the action had no effect, with its position in the text.
+    /// The reason why the action had no effect, with its position in the scenario text.
     Warning(Problem),
 }

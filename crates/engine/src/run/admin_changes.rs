@@ -26,14 +26,14 @@ pub(super) fn single_change(admin_request: &AdminRequest) -> Option<(AdminChange
                 return None;
             };
             let name = update.feature.clone();
-            let is_known = ![KRAFT_VERSION, METADATA_VERSION].contains(&&*name);
-            is_known.then_some((AdminChange::SetFeature(name, update.level), *execution))
+            let is_modelled = ![KRAFT_VERSION, METADATA_VERSION].contains(&&*name);
+            is_modelled.then_some((AdminChange::SetFeature(name, update.level), *execution))
         }
         AdminRequest::Controller(ControllerRequest::CreateConfiguredTopics(request)) => {
-            let [new] = request.topics.as_slice() else {
+            let [new_topic] = request.topics.as_slice() else {
                 return None;
             };
-            let change = AdminChange::CreateTopic(new.topic.name.clone());
+            let change = AdminChange::CreateTopic(new_topic.topic.name.clone());
             Some((change, request.execution))
         }
         AdminRequest::Controller(ControllerRequest::AlterConfigs(request)) => {
@@ -87,10 +87,10 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
         AdminRequest::Controller(ControllerRequest::CreateConfiguredTopics(request))
             if request.execution == Execution::Apply =>
         {
-            for new in &request.topics {
-                let name = &new.topic.name;
+            for new_topic in &request.topics {
+                let name = &new_topic.topic.name;
                 changes.push(AdminChange::CreateTopic(name.clone()));
-                changes.extend(new.configs.iter().filter_map(|(key, value)| {
+                changes.extend(new_topic.configs.iter().filter_map(|(key, value)| {
                     Some(AdminChange::SetTopicConfig(
                         name.clone(),
                         key.clone(),

@@ -48,13 +48,13 @@ impl Run {
         let is_stale = self
             .last_processes()
             .any(|other| other.epoch() > process.epoch());
-        let request = request(admin_request)
+        let request = convert_request(admin_request)
             .filter(|request| !(is_stale && *request == model::Request::DescribeQuorum))?;
         Some((request, server))
     }
 }
 
-fn request(admin_request: &AdminRequest) -> Option<model::Request> {
+fn convert_request(admin_request: &AdminRequest) -> Option<model::Request> {
     Some(match admin_request {
         AdminRequest::Raft(Request::AddRaftVoter(add)) => model::Request::AddVoter(
             ReplicaKey::new(NodeId(add.voter_id), add.voter_directory_id),
@@ -75,12 +75,12 @@ fn request(admin_request: &AdminRequest) -> Option<model::Request> {
                 .all(|update| update.upgrade_type == UpgradeType::Upgrade),
             is_dry_run: update.execution == Execution::ValidateOnly,
         },
-        AdminRequest::Controller(request) => return controller_request(request),
+        AdminRequest::Controller(request) => return convert_controller_request(request),
         AdminRequest::Raft(_) | AdminRequest::Features => return None,
     })
 }
 
-fn controller_request(request: &ControllerRequest) -> Option<model::Request> {
+fn convert_controller_request(request: &ControllerRequest) -> Option<model::Request> {
     Some(match request {
         ControllerRequest::UnregisterController(id) => model::Request::UnregisterController(*id),
         ControllerRequest::CreateConfiguredTopics(_) | ControllerRequest::AlterConfigs(_) => {

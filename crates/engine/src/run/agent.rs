@@ -6,7 +6,7 @@ use super::run::Run;
 use super::stopping::{STOP_CHECK_INTERVAL, must_stop};
 
 /// Decides which action comes next while time advances. Examples are the `at` and `when` commands of a scenario, and
-/// the faults of a seed.
+/// the faults of a random run.
 ///
 /// An agent changes the world only with [`Run::perform`]. Each time it is woken, it performs one action. All effects
 /// of this action at the same moment happen before the next action.
@@ -68,24 +68,24 @@ impl Run {
             } else if self.turns.is_multiple_of(STOP_CHECK_INTERVAL) {
                 self.check_stopped(deadline)?;
             }
-            let event = self.world.next_at().unwrap_or(Time::MAX);
-            let action = agent.next_at().unwrap_or(Time::MAX).max(self.now());
-            let broker = self.registered.next_at().max(self.now());
-            if broker < event && broker <= action.min(deadline) {
+            let event_at = self.world.next_at().unwrap_or(Time::MAX);
+            let action_at = agent.next_at().unwrap_or(Time::MAX).max(self.now());
+            let broker_at = self.registered.next_at().max(self.now());
+            if broker_at < event_at && broker_at <= action_at.min(deadline) {
                 self.turns += 1;
-                self.world.advance_to(broker);
+                self.world.advance_to(broker_at);
                 self.poll_registered_broker();
                 agent.touched(self, None)?;
-            } else if event <= action && event <= deadline {
+            } else if event_at <= action_at && event_at <= deadline {
                 self.turns += 1;
                 self.world.step();
                 self.flush_trace();
                 let touched = self.observe_touched();
                 self.detect_busy_loop(touched);
                 agent.touched(self, touched)?;
-            } else if action <= deadline {
+            } else if action_at <= deadline {
                 self.turns += 1;
-                self.world.advance_to(action);
+                self.world.advance_to(action_at);
                 agent.woken(self)?;
             } else {
                 self.world.advance_to(deadline);

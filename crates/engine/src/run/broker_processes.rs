@@ -45,8 +45,8 @@ impl Run {
             );
         };
         let now = self.now();
-        let mut ids = self.world.fork_rng(&format!("broker {id} at {now}"));
-        let ids = [(); 2].map(|()| Uuid::from_bytes(ids.bytes16()));
+        let mut rng = self.world.fork_rng(&format!("broker {id} at {now}"));
+        let ids = [(); 2].map(|()| Uuid::from_bytes(rng.bytes16()));
         let rules = release.map(|release| Arc::new(self.spec.rules(release)));
         let settings = (Arc::new(active.config().clone()), active.rules().features);
         let mut broker = Broker::from_registration(record, rules.clone(), settings, ids, now);
@@ -94,14 +94,14 @@ impl Run {
         let Some(entry) = next.and_then(|(_, id)| all.get_mut(&id)) else {
             return;
         };
-        let (id, process_id) = (entry.broker.id(), entry.broker.incarnation());
+        let (id, incarnation) = (entry.broker.id(), entry.broker.incarnation());
         let mut event = None;
         match entry.broker.poll(now, leader, None, expansions) {
             Ok(requests) => {
                 for (to, number, request) in requests {
                     open_requests.insert(
                         self.world.send_broker_request(to, request),
-                        (id, process_id, number),
+                        (id, incarnation, number),
                     );
                 }
                 let state = entry.broker.state();

@@ -12,7 +12,6 @@ pub struct BugOverrides {
 }
 
 impl BugOverrides {
-    /// Whether no bugs are added or removed.
     pub fn is_empty(&self) -> bool {
         self.with.is_empty() && self.without.is_empty()
     }
@@ -34,12 +33,12 @@ impl BugOverrides {
 
     fn without_all(mut self, releases: &[Release], is_removed: fn(&KnownBug) -> bool) -> Self {
         for bug in KNOWN_BUGS.iter().filter(|bug| is_removed(bug)) {
-            let is_named = self
+            let is_overridden = self
                 .with
                 .iter()
                 .chain(&self.without)
                 .any(|id| Rules::known_bug(id) == Ok(bug.id));
-            if !is_named && releases.iter().any(|release| bug.is_in(*release)) {
+            if !is_overridden && releases.iter().any(|release| bug.is_in(*release)) {
                 self.without.push(bug.id.to_owned());
             }
         }

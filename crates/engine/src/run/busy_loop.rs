@@ -25,17 +25,17 @@ impl Run {
 
     fn check_event_rate(&mut self) {
         let (now, messages) = (self.now(), self.world.messages_sent());
-        let next = EventStats {
+        let fresh_stats = EventStats {
             since: now,
             messages_before: messages,
             busiest: (None, 0),
         };
-        let event_stats = std::mem::replace(&mut self.event_stats, next);
+        let event_stats = std::mem::replace(&mut self.event_stats, fresh_stats);
         // Before an election, Kafka fetches as fast as the network allows, but it waits for each response.
-        let connections =
+        let max_connections =
             2 * self.world.machines().count().pow(2) + self.world.pending_admin_requests() as usize;
         let is_request_response = messages - event_stats.messages_before > EVENTS_PER_CHECK / 4
-            && self.world.messages_in_transit() <= connections;
+            && self.world.messages_in_transit() <= max_connections;
         let (events, elapsed) = (EVENTS_PER_CHECK, now.since(event_stats.since));
         let rate = inspection::EventRate {
             events,

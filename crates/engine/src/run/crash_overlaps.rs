@@ -1,4 +1,4 @@
-//! [`CrashOverlaps`]: injected crashes that coincide with commands that stop processes.
+//! [`CrashOverlaps`]: injected crashes that coincide with commands that need a running process, such as `stop`.
 
 use std::collections::BTreeSet;
 
@@ -6,18 +6,18 @@ use determinism::Time;
 use records::NodeId;
 use world::{DownReason, Machine};
 
-/// Records when injected crashes overlap a scenario's commands, so that a crash search can avoid interfering with them.
+/// Records when a crash injected at a disk operation overlaps a scenario's commands, so that a crash search can account for it.
 #[derive(Clone, Debug, Default)]
 pub struct CrashOverlaps {
     /// The processes that are shutting down, as node id and start count.
     stopping: BTreeSet<(NodeId, u32)>,
-    /// The crashes during a shutdown.
+    /// The node and the time of each crash during a clean shutdown.
     pub in_shutdown: BTreeSet<(NodeId, Time)>,
-    /// Each node and time at which a command needed a running process, but the process had crashed.
+    /// The blocked commands: the node and the time of each command that needed a running process, but found that it had crashed.
     pub missed: BTreeSet<(NodeId, Time)>,
 }
 
-fn has_crashed(machine: &Machine) -> bool {
+fn has_crashed_at_disk(machine: &Machine) -> bool {
     machine
         .down_reason()
         .is_some_and(DownReason::crashed_at_disk)
@@ -25,7 +25,7 @@ fn has_crashed(machine: &Machine) -> bool {
 
 impl CrashOverlaps {
     pub(super) fn on_command(&mut self, machine: &Machine, now: Time) {
-        if has_crashed(machine) {
+        if has_crashed_at_disk(machine) {
             self.missed.insert((machine.id(), now));
         }
     }
@@ -35,7 +35,7 @@ impl CrashOverlaps {
     }
 
     pub(super) fn on_event(&mut self, machine: &Machine, now: Time) {
-        if has_crashed(machine) && self.stopping.remove(&(machine.id(), machine.starts())) {
+        if has_crashed_at_disk(machine) && self.stopping.remove(&(machine.id(), machine.starts())) {
             self.in_shutdown.insert((machine.id(), now));
         }
     }

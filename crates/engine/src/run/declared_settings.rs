@@ -27,7 +27,7 @@ struct Line {
 }
 
 impl Line {
-    /// The key and the value, if the line configures this node.
+    /// The key and the value (`None` for `unset`), if the line configures this node.
     fn property(&self, id: NodeId) -> Option<(&str, Option<&str>)> {
         let (node, key, value) = match &self.declaration {
             Declaration::Set { node, key, value } => (node, key, Some(value.as_str())),
@@ -39,7 +39,7 @@ impl Line {
             .then_some((&key.value, value))
     }
 
-    fn is_about_bug(&self) -> bool {
+    fn is_bug_override(&self) -> bool {
         matches!(
             self.declaration,
             Declaration::With(_) | Declaration::Without(_)
@@ -54,7 +54,7 @@ impl DeclaredSettings {
             declaration,
             Set { .. } | Unset { .. } | With(_) | Without(_)
         ) {
-            // A line in a `repeat` has one entry.
+            // A line that a `repeat` executes several times keeps a single entry.
             let repeated = self
                 .lines
                 .iter()
@@ -113,7 +113,7 @@ impl DeclaredSettings {
         differs: fn(&Rules, &Rules) -> bool,
     ) {
         let mut rules = None;
-        for line in self.lines.iter_mut().filter(|line| line.is_about_bug()) {
+        for line in self.lines.iter_mut().filter(|line| line.is_bug_override()) {
             let before = rules.get_or_insert_with(|| release.rules());
             let changed = match &line.declaration {
                 Declaration::With(bug) => before.with(&bug.value).ok(),

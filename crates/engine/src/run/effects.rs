@@ -49,7 +49,7 @@ pub(super) enum Expectation {
     DiskState(NodeId, u64),
     /// A link impairment, with the number of matching messages before it was set, and whether it only affects brokers.
     Link(Direction, Impairment, u64, bool),
-    /// The index of a rule for messages.
+    /// The index of a network rule that drops or delays messages.
     Rule(usize),
     /// The key of a property of one node.
     Property(NodeId, String),
@@ -152,7 +152,7 @@ impl Effects {
         std::mem::take(&mut self.results)
     }
 
-    /// Resolves the pending effects for which `has_happened` returns a value.
+    /// Resolves pending effects. `has_happened` returns whether an effect occurred, or `None` if it is still pending.
     pub(super) fn resolve(&mut self, mut has_happened: impl FnMut(&Expectation) -> Option<bool>) {
         let mut failed = Vec::new();
         self.pending.retain(|pending| {
@@ -162,10 +162,10 @@ impl Effects {
             failed.extend((result == Some(false)).then(|| pending.clone()));
             result.is_none()
         });
-        let open: BTreeSet<u32> = self.pending.iter().map(|pending| pending.group).collect();
+        let open_groups: BTreeSet<u32> = self.pending.iter().map(|pending| pending.group).collect();
         failed.retain(|pending| {
             self.is_tracked
-                && !open.contains(&pending.group)
+                && !open_groups.contains(&pending.group)
                 && !self.effective.contains(&pending.group)
         });
         self.results
@@ -173,7 +173,7 @@ impl Effects {
                 Expectation::Response(_) => (Effect::Unanswered, pending.no_effect_problem()),
                 _ => (Effect::None, pending.no_effect_problem()),
             }));
-        self.effective.retain(|group| open.contains(group));
+        self.effective.retain(|group| open_groups.contains(group));
     }
 
     /// Records that a process or the storage tool of this release has read the configuration of a node.
@@ -195,9 +195,9 @@ impl Effects {
         });
     }
 
-    /// Records that a start or a format uses the default release, unless `other` overrides it.
-    pub(super) fn choose_release(&mut self, other: Option<Release>) {
-        if other.is_none() {
+    /// Records that a start or a format uses the default release, unless `explicit_release` overrides it.
+    pub(super) fn choose_release(&mut self, explicit_release: Option<Release>) {
+        if explicit_release.is_none() {
             self.resolve(|expected| (*expected == Expectation::DefaultRelease).then_some(true));
         }
     }

@@ -18,7 +18,7 @@ const CRASH_LOOP_WINDOW: Time = Time::from_secs(5);
 
 impl Run {
     /// Waits until a condition holds, but at most for `within`. If it does not hold in time, the result describes the
-    /// actual state, and `invariant` is violated, if one is given.
+    /// actual state, and `invariant` is reported as violated, if set.
     ///
     /// # Errors
     ///
@@ -57,7 +57,7 @@ impl Run {
     }
 
     /// Advances time by `length`, while a condition must hold. If it stops holding, the run ends early, the result
-    /// describes the actual state, and `invariant` is violated, if one is given.
+    /// describes the actual state, and `invariant` is reported as violated, if set.
     ///
     /// # Errors
     ///
@@ -100,7 +100,7 @@ impl Run {
     }
 
     /// Checks whether a condition holds now. If not, the result describes the actual state, and
-    /// `invariant` is violated, if one is given.
+    /// `invariant` is reported as violated, if set.
     pub fn expect(&mut self, condition: &Condition, invariant: Option<&str>) -> Result<(), String> {
         self.observer.mark_checked(invariant);
         if self.holds(condition) {
@@ -180,6 +180,7 @@ impl Run {
         message
     }
 
+    /// The preconditions of known bugs that currently hold for the controller processes.
     fn circumstances_of_processes(&self) -> Vec<Circumstance> {
         let processes = self.processes();
         let circumstances = processes
@@ -205,12 +206,12 @@ impl Run {
             .topics()
             .iter()
             .flat_map(image::parts::topics::TopicImage::partitions);
-        let incomplete: Vec<_> = partitions
+        let under_replicated: Vec<_> = partitions
             .filter(|partition| partition.isr.len() < partition.replicas.len())
             .collect();
         let mut records = self.committed_records();
-        !incomplete.is_empty()
-            && incomplete.iter().all(|partition| {
+        !under_replicated.is_empty()
+            && under_replicated.iter().all(|partition| {
                 partition.isr.is_empty()
                     && partition
                         .eligible_leader_replicas

@@ -64,12 +64,12 @@ const REAL_NODE_PREFIXES: &[&str] = &[
     "unstable.",
 ];
 
-/// Whether this key can change what a node does. `earlier` is the value that it had before, if any.
+/// Whether this key can change what a node does. `previous_value` is `None` if the key was unset.
 pub(super) fn is_modelled(
     spec: &ClusterSpec,
     (node, release): (NodeId, Release),
     key: &str,
-    earlier: Option<&str>,
+    previous_value: Option<&str>,
 ) -> bool {
     let lines = spec.properties_of(node);
     let parse_with = |value: Option<&str>| {
@@ -81,12 +81,12 @@ pub(super) fn is_modelled(
         spec.parse_config(release, lines)
     };
     let value = lines.get(key).map(String::as_str);
-    let (Ok(config), Ok(before)) = (parse_with(value), parse_with(earlier)) else {
+    let (Ok(config), Ok(before)) = (parse_with(value), parse_with(previous_value)) else {
         // The configuration is invalid with the old or the new value, so assume that the key affects startup.
         return true;
     };
-    let checks = |config: &ServerConfig| (exit_causes(config), may_reject(config));
-    if checks(&config) != checks(&before) {
+    let preflight_results = |config: &ServerConfig| (exit_causes(config), may_reject(config));
+    if preflight_results(&config) != preflight_results(&before) {
         return true;
     }
     let is_controller = config.has_role(ProcessRole::Controller);

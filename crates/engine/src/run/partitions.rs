@@ -28,22 +28,24 @@ impl<'a> PartitionStates<'a> {
         PartitionStates { run, node }
     }
 
-    /// Calls `visit` with the topic, the number and the worst state of each partition that lacks a replica or a leader. The brokers in
+    /// Calls `visit` with the topic, the index and the worst state of each partition that lacks a replica or a leader. The brokers in
     /// `down` count as out of sync, even if the controller has not noticed it yet.
     pub fn visit(self, down: &[NodeId], mut visit: impl FnMut(&'a str, i32, PartitionState)) {
         let image = self.node.image();
         for topic in image.topics().iter() {
             for partition in topic.partitions() {
-                let in_sync = partition
+                let in_sync_count = partition
                     .isr
                     .iter()
                     .filter(|id| !down.contains(&NodeId(**id)))
                     .count();
-                let state = if partition.leader < 0 || in_sync == 0 {
+                let state = if partition.leader < 0 || in_sync_count == 0 {
                     PartitionState::Offline
-                } else if in_sync >= partition.replicas.len() {
+                } else if in_sync_count >= partition.replicas.len() {
                     continue;
-                } else if in_sync < self.min_isr(image, topic.name(), NodeId(partition.leader)) {
+                } else if in_sync_count
+                    < self.min_isr(image, topic.name(), NodeId(partition.leader))
+                {
                     PartitionState::UnderMinIsr
                 } else {
                     PartitionState::UnderReplicated

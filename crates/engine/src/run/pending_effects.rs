@@ -10,8 +10,8 @@ use super::effects::{Effect, Expectation, is_bit_flip};
 use crate::observer::ResponseCode;
 
 impl Run {
-    /// Whether the command names this node individually. For a group such as `all`, an effect on any member is enough.
-    pub(super) fn is_named(&self, nodes: &Nodes, id: NodeId) -> bool {
+    /// Whether the command selects this node individually. For a group such as `all`, an effect on any member is enough.
+    pub(super) fn is_explicit(&self, nodes: &Nodes, id: NodeId) -> bool {
         use NodeSelector::{All, Brokers, Controllers, Followers};
         let mut single = nodes
             .0
@@ -20,9 +20,9 @@ impl Run {
         single.any(|selector| self.selector_matches(selector.value, id))
     }
 
-    /// Registers a pending effect on node `id`. A node that is named individually needs an effect of its own.
+    /// Registers a pending effect on node `id`. An individually selected node needs an effect of its own.
     pub(super) fn expect_on(&mut self, nodes: &Nodes, id: NodeId, expected: Expectation) {
-        if self.is_named(nodes, id) {
+        if self.is_explicit(nodes, id) {
             self.effects.group += 1;
         }
         self.effects.expect(expected);
@@ -54,9 +54,9 @@ impl Run {
                 .inspect(|at| armed = &armed[..*at])
                 .is_some()
         };
-        let mut all: Vec<bool> = faults.map(is_armed).collect();
-        all.reverse();
-        all
+        let mut armed_flags: Vec<bool> = faults.map(is_armed).collect();
+        armed_flags.reverse();
+        armed_flags
     }
 
     /// Resolves the pending disk faults of a node. Call it before they are removed from the disk.
@@ -183,9 +183,9 @@ impl Run {
 
     /// Whether an ignored declaration fails the scenario. `with` and `without` are exempt if `--kafka` overrides the release.
     fn must_have_effect(&self, declaration: &Declaration) -> bool {
-        let is_about_bug = matches!(declaration, Declaration::With(_) | Declaration::Without(_));
+        let is_bug_override = matches!(declaration, Declaration::With(_) | Declaration::Without(_));
         self.spec.has_default(VersionDefault::IgnoredSettingsFail)
-            && !(is_about_bug && self.spec.forced.is_some())
+            && !(is_bug_override && self.spec.forced.is_some())
     }
 
     /// The settings that made no difference, and that do not fail the scenario.
@@ -196,7 +196,7 @@ impl Run {
         })
     }
 
-    /// The planned disk faults that have not fired yet, with their positions.
+    /// The armed disk faults that have not fired yet, with their positions in the scenario.
     pub fn unfired_faults(&self) -> Vec<Problem> {
         let unfired_on = |id| {
             let faults = self.effects.pending.iter().filter(

@@ -32,12 +32,12 @@ impl IdPlaceholders {
         }
         let (first, numbered_prefix) = (format!("<{label}>"), format!("<{label}, "));
         let has_label = |name: &String| *name == first || name.starts_with(&numbered_prefix);
-        let before = self
+        let same_label_count = self
             .entries
             .iter()
             .filter(|(_, name)| has_label(name))
             .count();
-        let name = match before {
+        let name = match same_label_count {
             0 => first,
             n => format!("<{label}, {}>", n + 1),
         };

@@ -21,7 +21,6 @@ fn is_read(point: &DiskPoint) -> bool {
 }
 
 impl Run {
-    /// Whether a real node has started in this run.
     pub fn has_real_node(&self) -> bool {
         self.observer
             .invariants()
@@ -78,10 +77,10 @@ impl Run {
         looping_machines.any(is_real) && self.observer.reported_violations().next().is_some()
     }
 
-    fn release_at_start(&self, id: NodeId, named: Option<Release>) -> Release {
+    fn release_at_start(&self, id: NodeId, explicit_release: Option<Release>) -> Release {
         let before = self.machine(id).filter(|machine| machine.starts() > 0);
         self.spec
-            .process_release(named.or(before.map(|machine| machine.rules().release)))
+            .process_release(explicit_release.or(before.map(|machine| machine.rules().release)))
     }
 
     /// The feature of this action that only the model supports; `None` if the action can run on its nodes.
@@ -105,9 +104,11 @@ impl Run {
             {
                 Some("an injected error of the controller")
             }
-            Action::Process(ProcessAction::Start(nodes, named)) => {
+            Action::Process(ProcessAction::Start(nodes, explicit_release)) => {
                 let mut ids = self.select_all(nodes).into_iter();
-                ids.find_map(|id| self.start_needs_model(id, self.release_at_start(id, *named)))
+                ids.find_map(|id| {
+                    self.start_needs_model(id, self.release_at_start(id, *explicit_release))
+                })
             }
             _ => None,
         }
@@ -141,8 +142,8 @@ impl Run {
     /// Binds a release name to these jars for later actions. Fails if the name is already bound to other jars.
     #[doc(hidden)]
     pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
-        let named = Release::parse_jars_name(release.name()).unwrap_or(release.base());
-        let bound_release = self.spec.tool_release(Some(named));
+        let release_name = Release::parse_jars_name(release.name()).unwrap_or(release.base());
+        let bound_release = self.spec.tool_release(Some(release_name));
         if bound_release.runner().is_none() {
             self.spec.bind(release);
         } else if release.runs_on_jars() && bound_release != release {
@@ -193,9 +194,10 @@ impl Run {
             Action::Disk(DiskAction::Format(format)) => {
                 vec![self.spec.tool_release(format.release)]
             }
-            Action::Process(ProcessAction::Start(nodes, named)) => {
+            Action::Process(ProcessAction::Start(nodes, explicit_release)) => {
                 let ids = self.select_all(nodes).into_iter();
-                ids.map(|id| self.release_at_start(id, *named)).collect()
+                ids.map(|id| self.release_at_start(id, *explicit_release))
+                    .collect()
             }
             _ => Vec::new(),
         };

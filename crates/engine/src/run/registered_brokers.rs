@@ -21,7 +21,6 @@ pub struct RegisteredBroker {
 }
 
 impl RegisteredBroker {
-    /// Whether the process is running.
     pub fn is_up(&self) -> bool {
         self.fault.is_none() && !self.broker.is_stopped()
     }
@@ -33,7 +32,9 @@ pub(super) struct RegisteredBrokers {
     /// The open requests by the world's request number: the broker, its incarnation, and its own request number.
     pub(super) open_requests: BTreeMap<u32, (NodeId, Uuid, u32)>,
     pub(super) expansions: IsrExpansions,
+    /// The offset of the last published image.
     pub(super) offset: i64,
+    /// The broker with the earliest deadline, and that deadline.
     pub(super) next: Option<(Time, NodeId)>,
 }
 
@@ -72,18 +73,18 @@ impl RegisteredBrokers {
         }
     }
 
-    /// Delivers a response to the broker that sent the request. Returns false if none of these brokers did.
+    /// Delivers a response to the broker that sent the request. Returns false if none of these brokers sent it.
     pub(super) fn deliver_response(
         &mut self,
         now: Time,
         number: u32,
         response: &AdminResponse,
     ) -> bool {
-        let Some((id, process, number)) = self.open_requests.remove(&number) else {
+        let Some((id, incarnation, number)) = self.open_requests.remove(&number) else {
             return false;
         };
         if let Some(entry) = self.all.get_mut(&id)
-            && entry.broker.incarnation() == process
+            && entry.broker.incarnation() == incarnation
         {
             let outcome = match response {
                 AdminResponse::Controller(outcome) => Some(outcome),

@@ -89,7 +89,6 @@ impl Run {
         self.observe(node);
     }
 
-    /// Sends a request and returns its number.
     pub(super) fn send(&mut self, id: NodeId, admin_request: AdminRequest) -> u32 {
         if !self.spec.is_strict {
             return self.world.send_admin_request(id, admin_request);
@@ -112,7 +111,7 @@ impl Run {
         let active = request
             .filter(|_| is_only_client)
             .and_then(|_| active_controller(&self.world, id));
-        let idle = active.as_ref().and_then(|(node, active)| {
+        let idle_controller = active.as_ref().and_then(|(node, active)| {
             let is_idle = node.next_at(Thread::Controller) > now
                 && active.state.image.hash() == node.image().hash();
             is_idle.then_some(active)
@@ -123,7 +122,7 @@ impl Run {
             &Inspection::Sent {
                 number,
                 request,
-                idle_controller: idle,
+                idle_controller,
             },
         );
         self.world.send_admin_request(id, admin_request)

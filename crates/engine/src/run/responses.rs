@@ -32,7 +32,7 @@ pub(super) fn code(response: &AdminResponse) -> ResponseCode {
     }
 }
 
-/// The first error code of a response that has arrived.
+/// The first error code in a response; `NONE` after a disconnect.
 pub(super) fn error(response: &AdminResponse) -> Errors {
     match response {
         AdminResponse::Disconnected | AdminResponse::Told(_) => Errors::NONE,
@@ -60,18 +60,18 @@ pub(super) fn describe(response: &AdminResponse) -> String {
         AdminResponse::Disconnected => "no answer, the connection is gone".to_owned(),
         AdminResponse::Raft(
             Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed),
-        ) => voter_change(changed),
-        AdminResponse::Raft(Response::DescribeQuorum(quorum)) => quorum_description(quorum),
+        ) => describe_voter_change(changed),
+        AdminResponse::Raft(Response::DescribeQuorum(quorum)) => describe_quorum(quorum),
         AdminResponse::Raft(other) => other.top_level_error().to_string(),
-        AdminResponse::Told(features) => finalized_features(features),
+        AdminResponse::Told(features) => describe_features(features),
         AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => {
-            controller_result(outcome)
+            describe_controller_result(outcome)
         }
     }
 }
 
 /// One line of text with the same facts as `kafka-metadata-quorum describe`.
-fn quorum_description(response: &DescribeQuorumResponse) -> String {
+fn describe_quorum(response: &DescribeQuorumResponse) -> String {
     let Some(quorum) = &response.partition else {
         return response.error_code.to_string();
     };
@@ -99,7 +99,7 @@ fn quorum_description(response: &DescribeQuorumResponse) -> String {
     )
 }
 
-fn finalized_features(features: &FinalizedFeatures) -> String {
+fn describe_features(features: &FinalizedFeatures) -> String {
     let levels = features.levels.iter();
     let levels = joined(levels.map(|(name, level)| format!("{name} {level}")));
     match features.epoch {
@@ -109,7 +109,7 @@ fn finalized_features(features: &FinalizedFeatures) -> String {
     }
 }
 
-fn voter_change(response: &VoterChangeResponse) -> String {
+fn describe_voter_change(response: &VoterChangeResponse) -> String {
     let code = response.error_code;
     match &response.error_message {
         Some(why) => format!("{code}: {why}"),
@@ -117,7 +117,7 @@ fn voter_change(response: &VoterChangeResponse) -> String {
     }
 }
 
-fn controller_result(outcome: &Result<ControllerResponse, RequestError>) -> String {
+fn describe_controller_result(outcome: &Result<ControllerResponse, RequestError>) -> String {
     let describe_error = |error: &RequestError| format!("{}: {error}", error_code(error));
     match outcome {
         Ok(ControllerResponse::Features(results)) => {

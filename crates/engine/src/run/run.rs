@@ -45,9 +45,9 @@ pub struct Run {
     pub(super) observer: Observer,
     pub(super) spec: ClusterSpec,
     pub(super) placeholders: IdPlaceholders,
-    /// The file contents that `copy` kept.
+    /// The file contents saved by `copy`, by name.
     pub(super) copies: BTreeMap<String, Bytes>,
-    /// The disks that `back-up` kept.
+    /// The disks saved by `back-up`, by name.
     pub(super) backups: BTreeMap<String, SimDisk>,
     /// The input files of `load` actions, by path.
     pub(super) input_files: BTreeMap<String, Files>,
@@ -89,7 +89,7 @@ impl Run {
         Ok(run)
     }
 
-    /// Makes a run from a world with existing machines.
+    /// Creates a run from a world with existing machines.
     pub fn with_world(mut world: World, spec: ClusterSpec) -> Self {
         world.set_wire(spec.wire);
         if spec.connection_errors {
@@ -334,7 +334,6 @@ impl Run {
         &mut self.world
     }
 
-    /// The observer with its journal and invariants.
     pub fn observer(&self) -> &Observer {
         &self.observer
     }
@@ -342,20 +341,18 @@ impl Run {
     /// The results of the checks other than violations.
     pub fn remarks(&self) -> Remarks {
         let mut remarks = self.observer.invariants().remarks();
-        let tail = self.world.has_lost_unsynced_tail();
+        let has_lost_tail = self.world.has_lost_unsynced_tail();
         remarks
             .circumstances
-            .extend(tail.then_some(Circumstance::LostUnsyncedTail));
+            .extend(has_lost_tail.then_some(Circumstance::LostUnsyncedTail));
         remarks.driver_failure = self.driver_failure().map(|error| error.to_string());
         remarks
     }
 
-    /// The journal at the end of the run.
     pub fn into_journal(self) -> Vec<JournalEntry> {
         self.observer.into_journal()
     }
 
-    /// The specification of the cluster.
     pub fn spec(&self) -> &ClusterSpec {
         &self.spec
     }
@@ -415,7 +412,7 @@ impl Run {
         digest.value()
     }
 
-    /// Like [`Self::hash`], but it also covers the number of journal entries, and which files are left.
+    /// Like [`Self::hash`], but it also covers the number of journal entries, and the names and sizes of all files.
     pub fn hash_with_files(&self) -> u64 {
         let mut digest = Digest::new();
         digest.write_u64(self.hash());

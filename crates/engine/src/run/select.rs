@@ -98,12 +98,11 @@ impl Run {
         self.processes().filter(follows).map(NodeView::id).min()
     }
 
-    /// The internals of the current leader; `None` also if it is a real node.
+    /// The internals of the current leader; `None` if there is none, or if it runs Kafka's jars instead of the model.
     pub fn leading_node(&self) -> Option<&node::Node> {
         self.leading_process()?.model()
     }
 
-    /// The process of the current leader.
     pub fn leading_process(&self) -> Option<NodeView<'_>> {
         let nodes = self.processes();
         let leading = nodes.filter(|node| node.leader_and_epoch().leader == Some(node.id()));
@@ -112,8 +111,8 @@ impl Run {
 
     fn old_leader(&self) -> Option<NodeId> {
         let current_leader = self.leader();
-        let mut before = self.observer.leaders().iter().rev().copied();
-        before.find(|id| Some(*id) != current_leader)
+        let mut past_leaders = self.observer.leaders().iter().rev().copied();
+        past_leaders.find(|id| Some(*id) != current_leader)
     }
 
     /// The node with the active controller of the highest epoch.
@@ -127,7 +126,7 @@ impl Run {
             .is_some_and(|machine| machine.has_role(role))
     }
 
-    /// The internals of the [active](Self::active) controller; `None` also if it is a real node.
+    /// The internals of the [active](Self::active) controller; `None` if there is none, or if it runs Kafka's jars.
     pub fn active_node(&self) -> Option<&node::Node> {
         self.active_process()?.model()
     }
@@ -144,7 +143,6 @@ impl Run {
         offsets.max().unwrap_or(0)
     }
 
-    /// Whether a node has a running process.
     pub fn is_up(&self, id: NodeId) -> bool {
         self.process(id).is_some()
     }

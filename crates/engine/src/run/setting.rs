@@ -1,4 +1,4 @@
-//! [`ClusterSpec`]: collects declarations, and makes configurations and rules from them.
+//! [`ClusterSpec`]: collects declarations, and derives node configurations and release rules from them.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -35,14 +35,14 @@ pub struct ClusterSpec {
     pub controllers: Vec<NodeId>,
     /// Controllers that are not voters.
     pub observers: Vec<NodeId>,
-    /// The nodes with the broker role, combined ones too. If there is none, no broker runs.
+    /// The nodes with the broker role, including combined nodes. If it is empty, no broker runs.
     pub brokers: Vec<NodeId>,
     pub quorum: QuorumKind,
     /// The initial time of every node's clock, in ms since 1970.
     pub clock_ms: i64,
     /// Whether each message has its own random delay.
     pub delays: Delays,
-    /// Number of records in a batch of a transaction, if transactions have several batches.
+    /// If set, transactions are split into batches of this many records.
     pub small_appends: Option<u32>,
     /// Whether messages are encoded and decoded.
     pub wire: Wire,
@@ -61,8 +61,8 @@ pub struct ClusterSpec {
     release: Release,
     /// A release for all processes, which overrides the scenario.
     pub(super) forced: Option<Release>,
-    /// The declared jars. Each replaces the modelled release of the same name in later commands.
-    jars: Vec<Release>,
+    /// The declared releases that run on Kafka's jars. Each replaces the modelled release of the same name in later commands.
+    jar_releases: Vec<Release>,
     /// The known bugs that declarations add or remove, in order.
     declared_bugs: Vec<(BugChange, String)>,
     forced_bugs: BugOverrides,
@@ -91,10 +91,8 @@ pub(crate) enum Echo {
     Verbatim,
 }
 
-/// The delays of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delays {
-    /// All messages have the same delay.
     Fixed,
     /// Each message gets a random delay, derived from the seed.
     Random,
@@ -129,7 +127,7 @@ impl Default for ClusterSpec {
             format_seed: None,
             release: Release::V4_4_0,
             forced: None,
-            jars: Vec::new(),
+            jar_releases: Vec::new(),
             declared_bugs: Vec::new(),
             forced_bugs: BugOverrides::default(),
             changes: Vec::new(),
@@ -140,7 +138,7 @@ impl Default for ClusterSpec {
 }
 
 impl ClusterSpec {
-    /// Uses this release for every process, even if an action names another one.
+    /// Uses this release for every process, even if an action specifies another one.
     pub fn force_release(&mut self, release: Release) {
         self.bind(release);
         self.forced = Some(release);
@@ -148,7 +146,7 @@ impl ClusterSpec {
 
     /// Binds a release name to these jars for later commands.
     pub(super) fn bind(&mut self, release: Release) {
-        self.jars.extend(release.runner().map(|_| release));
+        self.jar_releases.extend(release.runner().map(|_| release));
     }
 
     pub(crate) fn set_default_release(&mut self, release: Release) {
@@ -255,18 +253,21 @@ impl ClusterSpec {
             && !self.observers.contains(&node)
     }
 
-    /// The release of a tool. `named` is the release in the command, if there is one.
-    pub fn tool_release(&self, named: Option<Release>) -> Release {
-        self.resolve_jars(named.unwrap_or(self.release))
+    /// The release of the storage tool. `explicit_release` is the release in the command, if there is one.
+    pub fn tool_release(&self, explicit_release: Option<Release>) -> Release {
+        self.resolve_jars(explicit_release.unwrap_or(self.release))
     }
 
     /// The release of a process: the forced release, or else the release in the command, or else the default.
-    pub fn process_release(&self, named: Option<Release>) -> Release {
-        self.resolve_jars(self.forced.or(named).unwrap_or(self.release))
+    pub fn process_release(&self, explicit_release: Option<Release>) -> Release {
+        self.resolve_jars(self.forced.or(explicit_release).unwrap_or(self.release))
     }
 
     fn resolve_jars(&self, release: Release) -> Release {
-        let mut jars = self.jars.iter().filter(|_| release.runner().is_none());
+        let mut jars = self
+            .jar_releases
+            .iter()
+            .filter(|_| release.runner().is_none());
         jars.find(|build| build.name() == release.name())
             .copied()
             .unwrap_or(release)
@@ -420,10 +421,10 @@ impl ClusterSpec {
 
     /// The span of the declaration with the longest key that the error mentions, or else of the last declaration.
     fn error_span(&self, node: NodeId, error: &str) -> Span {
-        let named = self.declared_properties(node);
-        let named = named.filter(|property| error.contains(&property.key));
+        let declared = self.declared_properties(node);
+        let mentioned = declared.filter(|property| error.contains(&property.key));
         // If several keys have the same length, the last one is used.
-        let culprit = named.max_by_key(|property| property.key.len());
+        let culprit = mentioned.max_by_key(|property| property.key.len());
         culprit.map_or(self.span.clone(), |property| property.span.clone())
     }
 

@@ -3,16 +3,16 @@
 use disk::{Disk, SharedFiles};
 use world::{Machine, World};
 
-/// Gives each disk the shared files of all disks, and returns them.
+/// Merges the shared files of all disks into one pool, adds it to each disk, and returns it.
 pub(super) fn pool(world: &mut World) -> SharedFiles {
-    let mut all = SharedFiles::default();
+    let mut pool = SharedFiles::default();
     for machine in world.machines() {
-        all.extend(&machine.disk().shared_files());
+        pool.extend(&machine.disk().shared_files());
     }
     for id in world.machines().map(Machine::id).collect::<Vec<_>>() {
         if let Some(disk) = world.disk_mut(id) {
-            disk.add_shared_files(&all);
+            disk.add_shared_files(&pool);
         }
     }
-    all
+    pool
 }

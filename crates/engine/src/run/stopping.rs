@@ -27,7 +27,7 @@ impl Drop for Restore {
     }
 }
 
-/// Whether [`until_stopped`] ends the run. Within [`determinism::unless_stopped`], a stop unwinds instead.
+/// Whether [`until_stopped`] ends the run. Inside [`determinism::unless_stopped`], a stop unwinds the stack instead.
 pub(super) fn must_stop() -> bool {
     determinism::unwind_if_stopped();
     SHOULD_STOP.get()()

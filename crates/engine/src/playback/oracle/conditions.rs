@@ -163,7 +163,6 @@ struct Comparison {
     /// Samples with `no` and `and`.
     compounds: Vec<(String, Condition)>,
     coverage: BTreeSet<(&'static str, Value)>,
-    /// The first disagreement of each template.
     mismatches: BTreeMap<&'static str, String>,
 }
 
@@ -302,14 +301,14 @@ impl Watcher<'_> {
                 if run.world().pending_admin_requests() > 0 && self.requests.contains(request) => {}
             Command::Action(Action::Client(request)) => {
                 self.requests.push(request.clone());
-                let (open, entries) = (
+                let (pending_count, entries) = (
                     run.world().pending_admin_requests(),
                     run.observer().journal().len(),
                 );
                 self.last_request = Some((request.to_string(), entries));
                 self.agent.execute(run, command, span)?;
                 self.last_request
-                    .take_if(|_| run.world().pending_admin_requests() == open);
+                    .take_if(|_| run.world().pending_admin_requests() == pending_count);
             }
             Command::Action(_) => self.agent.execute(run, command, span)?,
             // Other commands are skipped, because they could advance time without a comparison.
@@ -339,7 +338,7 @@ impl Agent for Watcher<'_> {
     }
 }
 
-/// Returns the highest value of each `never`.
+/// Runs one generated scenario, and returns the highest value that each of its `never` conditions reached.
 fn run_seed(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
     let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
     lines.extend(
@@ -396,18 +395,18 @@ fn every_condition_has_its_documented_value() {
     let never: BTreeSet<Value> = (0..40)
         .flat_map(|seed| run_seed(&mut comparison, seed))
         .collect();
-    let known = TWO_VALUED
+    let two_valued_cases = TWO_VALUED
         .iter()
         .chain(THREE_VALUED)
         .flat_map(|template| [(*template, Some(false)), (*template, Some(true))]);
-    let documented = known.chain(THREE_VALUED.iter().map(|template| (*template, None)));
-    let missed: Vec<_> = documented
+    let documented = two_valued_cases.chain(THREE_VALUED.iter().map(|template| (*template, None)));
+    let uncovered_cases: Vec<_> = documented
         .filter(|case| !comparison.coverage.contains(case))
         .collect();
     let mismatches = comparison.mismatches;
     assert!(
-        mismatches.is_empty() && missed.is_empty(),
-        "{mismatches:#?}\nnot reached: {missed:?}"
+        mismatches.is_empty() && uncovered_cases.is_empty(),
+        "{mismatches:#?}\nnot reached: {uncovered_cases:?}"
     );
     assert_eq!(never, BTreeSet::from([None, Some(false), Some(true)]));
 }

@@ -54,7 +54,7 @@ pub(super) fn is_in_transaction(machine: &Machine) -> bool {
     records(machine, i64::MAX).iter().rev().find_map(marker) == Some(true)
 }
 
-pub(super) fn partitions(image: &MetadataImage, state: PartitionState) -> i64 {
+pub(super) fn count_partitions(image: &MetadataImage, state: PartitionState) -> i64 {
     let mut count = 0;
     for topic in image.topics().iter() {
         let min = image.configs().get(2, topic.name(), "min.insync.replicas");
@@ -110,8 +110,8 @@ pub(super) fn is_in_isrs(image: &MetadataImage, NodeId(id): NodeId) -> bool {
 /// Whether the entity exists; `None` if that is unknown. Scans the image instead of using its indexes.
 pub(super) fn has_entity(image: &MetadataImage, entity: &Entity) -> Option<bool> {
     let partitions_of = |name: &str| {
-        let named = image.topics().iter().find(|topic| topic.name() == name);
-        named.map(|topic| topic.partitions().collect::<Vec<_>>())
+        let matching_topic = image.topics().iter().find(|topic| topic.name() == name);
+        matching_topic.map(|topic| topic.partitions().collect::<Vec<_>>())
     };
     Some(match entity {
         Entity::Topic { name, partitions } => partitions_of(name).is_some_and(|all| {

@@ -13,8 +13,8 @@ use scenario::condition::{Condition, Count, Fact, OnNode, Polarity, Quantifier};
 use world::{DownReason, Machine};
 
 use super::contents::{
-    batches, count_matches, feature_level, has_entity, is_in_isrs, is_in_transaction, loaded_image,
-    log_end, partitions, records,
+    batches, count_matches, count_partitions, feature_level, has_entity, is_in_isrs,
+    is_in_transaction, loaded_image, log_end, records,
 };
 use crate::observer::{ActivationRow, EventData, JournalEvent};
 use crate::run::Run;
@@ -138,7 +138,7 @@ impl<'a> Reference<'a> {
             Fact::Fenced(nodes) => self.each(nodes, |machine| self.fenced(machine)),
             Fact::Partitions(state, count) => Some(count_matches(
                 *count,
-                partitions(self.loaded_image()?, *state),
+                count_partitions(self.loaded_image()?, *state),
             )),
             &Fact::REQUESTS_COMPLETED => Some(self.run.world().pending_admin_requests() == 0),
             Fact::Response(code) => Some(self.response()? == code),
@@ -245,7 +245,7 @@ impl<'a> Reference<'a> {
 
     pub(super) fn select(&self, selector: NodeSelector) -> Vec<&'a Machine> {
         let leader = self.leader().map(Node::id);
-        let only = match selector {
+        let single_id = match selector {
             NodeSelector::Number(id) => Some(id),
             NodeSelector::Leader => leader,
             NodeSelector::Active => self.active().map(Node::id),
@@ -281,7 +281,7 @@ impl<'a> Reference<'a> {
                     && machine.node().is_some()
                     && Some(machine.id()) != leader
             }
-            _ => Some(machine.id()) == only,
+            _ => Some(machine.id()) == single_id,
         };
         self.run.world().machines().filter(is_selected).collect()
     }
@@ -362,14 +362,14 @@ impl<'a> Reference<'a> {
                 .features()
                 .metadata_version()
                 .map(|version| version.0);
-            let named = |name: &String| {
+            let level_of = |name: &String| {
                 scenario::feature_level(
                     "metadata.version",
                     &scenario::Spanned::unspanned(name.clone()),
                 )
                 .ok()
             };
-            Some(level.is_some() && expected.is_none_or(|name| named(name) == level))
+            Some(level.is_some() && expected.is_none_or(|name| level_of(name) == level))
         })
     }
 
@@ -380,12 +380,12 @@ impl<'a> Reference<'a> {
                 .map_or(Some(i64::MAX), |node| node.replica().high_watermark());
             let all = records(machine, end?);
             let kinds = all.iter().map(MetadataRecord::kind);
-            let named = kinds
+            let total = kinds
                 .filter(|kind| kind.name() == name || kind.type_name() == name)
                 .count() as i64;
-            // Any prefix of a dead node's log can be the committed one.
-            let least = if machine.node().is_some() { named } else { 0 };
-            let values = (least..=named).map(|number| count_matches(count, number));
+            // Any prefix of a stopped node's log can be the committed one.
+            let min = if machine.node().is_some() { total } else { 0 };
+            let values = (min..=total).map(|number| count_matches(count, number));
             values
                 .clone()
                 .min()

@@ -151,8 +151,8 @@ fn expand(rng: &mut Rng, entry: &str) -> String {
 
 /// The lines of one entry from each list. Consecutive numbers cover every entry.
 pub(super) fn round_robin_lines(rng: &mut Rng, number: usize) -> Vec<String> {
-    let [other, fault] = [COMMANDS, FAULTS].map(|list| list[number % list.len()]);
-    let lines = expand(rng, &format!("{other};run 200ms;{fault};run T"));
+    let [command, fault] = [COMMANDS, FAULTS].map(|list| list[number % list.len()]);
+    let lines = expand(rng, &format!("{command};run 200ms;{fault};run T"));
     lines.split(';').map(str::to_owned).collect()
 }
 
@@ -163,7 +163,7 @@ pub(super) const ROUND_ROBIN_COUNT: usize = if COMMANDS.len() > FAULTS.len() {
 };
 
 /// A random scenario: the header with its declarations, and the lines of the body.
-pub(super) fn scenario(rng: &mut Rng, entries: usize) -> (String, Vec<String>) {
+pub(super) fn scenario(rng: &mut Rng, entry_count: usize) -> (String, Vec<String>) {
     let (is_dynamic, has_brokers) = (rng.chance(1, 2), rng.chance(1, 2));
     let header = [
         (true, &*format!("version 2;seed {};controllers 1 2 3", rng.below(1000))),
@@ -205,7 +205,7 @@ pub(super) fn scenario(rng: &mut Rng, entries: usize) -> (String, Vec<String>) {
             "create-topic a;run 200ms;set-topic-config a min.insync.replicas 2".to_owned()
         }),
     );
-    for _ in 0..entries {
+    for _ in 0..entry_count {
         let list = if rng.chance(1, 2) { FAULTS } else { COMMANDS };
         let entry = format!(
             "{}{}",

@@ -138,7 +138,7 @@ fn changes_state(command: &Command) -> bool {
     }
 }
 
-/// Why the manual allows a command to go unreported although the run is the same without it.
+/// Why the manual lets the command at line `at` go unreported although the run is the same without it; `None` if it must be reported.
 fn exemption(
     command: &Command,
     at: usize,
@@ -213,20 +213,23 @@ fn a_command_that_changes_nothing_is_reported() {
             if line.starts_with("run ") || *line == no_op_line() {
                 continue;
             }
-            let (command, mut others) = (parse_command(line).unwrap(), lines.clone());
-            others[at] = no_op_line();
+            let (command, mut reduced_lines) = (parse_command(line).unwrap(), lines.clone());
+            reduced_lines[at] = no_op_line();
             // A later command can undo a change of the state, so all states count and not only the last.
             let is_same = |reduced: &Observations| {
                 let inner = command.deferred().unwrap_or(&command);
                 reduced.hash == original.hash
                     && (!changes_state(inner) || reduced.states == original.states)
             };
-            let verdict = match run_lines(&header, &others, false).ok().filter(is_same) {
+            let verdict = match run_lines(&header, &reduced_lines, false)
+                .ok()
+                .filter(is_same)
+            {
                 None => Some("changed"),
                 Some(_) if original.reported.contains(&at) => Some("reported"),
                 Some(_) => {
-                    let [original, reduced] =
-                        [&lines, &others].map(|lines| run_lines(&header, lines, true).unwrap());
+                    let [original, reduced] = [&lines, &reduced_lines]
+                        .map(|lines| run_lines(&header, lines, true).unwrap());
                     exemption(&command, at, &original, &reduced)
                 }
             };

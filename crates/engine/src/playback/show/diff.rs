@@ -21,22 +21,24 @@ const IGNORED_SUFFIXES: [&str; 7] = [
 /// The differences between the logs and the files of two nodes.
 pub(crate) fn diff(a: &Machine, b: &Machine) -> Vec<String> {
     let (first, second) = (batches(a), batches(b));
-    let common = first
+    let common_prefix = first
         .iter()
         .zip(&second)
         .take_while(|(first, second)| first.bytes() == second.bytes());
-    let common = common.count();
-    let mut lines = vec![match common {
-        _ if common == first.len() && common == second.len() => "the same log".to_owned(),
+    let common_count = common_prefix.count();
+    let mut lines = vec![match common_count {
+        _ if common_count == first.len() && common_count == second.len() => {
+            "the same log".to_owned()
+        }
         0 => "nothing of the logs is the same".to_owned(),
         _ => format!(
             "the same log up to offset {}",
-            first[common - 1].last_offset()
+            first[common_count - 1].last_offset()
         ),
     }];
-    lines.extend(unique_records(a, &first[common..]));
-    lines.extend(unique_records(b, &second[common..]));
-    lines.extend(files(a, b));
+    lines.extend(unique_records(a, &first[common_count..]));
+    lines.extend(unique_records(b, &second[common_count..]));
+    lines.extend(diff_files(a, b));
     lines
 }
 
@@ -54,7 +56,7 @@ fn unique_records(machine: &Machine, batches: &[Batch]) -> Vec<String> {
     lines
 }
 
-fn files(a: &Machine, b: &Machine) -> Vec<String> {
+fn diff_files(a: &Machine, b: &Machine) -> Vec<String> {
     let names = |machine: &Machine| -> BTreeSet<String> {
         let files = machine.disk().files_in(machine.metadata_dir());
         files

@@ -3,14 +3,17 @@ use world::Machine;
 use crate::describe;
 use crate::playback::table::Table;
 
-/// Suffixes of files that every start creates again from the log.
-const INDEXES: [&str; 3] = [".index", ".timeindex", ".txnindex"];
+/// The suffixes of index files, which are rebuilt from the log at every start.
+const INDEX_SUFFIXES: [&str; 3] = [".index", ".timeindex", ".txnindex"];
 
 /// The files in the metadata log directory, with a description of their content.
 pub(crate) fn files(machine: &Machine) -> Vec<String> {
     let mut table = Table::default();
     for file in machine.disk().files_in(machine.metadata_dir()) {
-        if INDEXES.iter().any(|suffix| file.name.ends_with(suffix)) {
+        if INDEX_SUFFIXES
+            .iter()
+            .any(|suffix| file.name.ends_with(suffix))
+        {
             continue;
         }
         let text = describe::file(file.name, &file.content());

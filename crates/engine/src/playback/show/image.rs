@@ -29,15 +29,15 @@ pub(crate) fn abridged_image(node: NodeView<'_>, max: usize) -> Vec<String> {
     }
     let mut voters: Vec<i32> = node.voters().voter_ids().map(|id| id.0).collect();
     voters.sort_unstable();
-    table.row(["voters".to_owned(), list(&voters)]);
+    table.row(["voters".to_owned(), format_ids(&voters)]);
     let cluster = image.cluster();
     let controllers: Vec<i32> = cluster
         .controllers()
         .map(|controller| controller.controller_id)
         .collect();
-    table.row(["controllers".to_owned(), list(&controllers)]);
+    table.row(["controllers".to_owned(), format_ids(&controllers)]);
     let brokers: Vec<i32> = cluster.brokers().map(|broker| broker.broker_id).collect();
-    table.row(["brokers".to_owned(), list(&brokers)]);
+    table.row(["brokers".to_owned(), format_ids(&brokers)]);
     let (mut configs, mut users) = (image.configs().iter(), image.scram().iter());
     for (kind, resource, key, value) in configs.by_ref().take(max) {
         let value = describe::config_value(key, value);
@@ -73,7 +73,7 @@ pub(crate) fn registrations(node: NodeView<'_>) -> Vec<String> {
     lines
 }
 
-fn list(ids: &[i32]) -> String {
+fn format_ids(ids: &[i32]) -> String {
     if ids.is_empty() {
         "none".to_owned()
     } else {

@@ -18,12 +18,12 @@ pub(crate) fn log(machine: &Machine, from: i64) -> Vec<String> {
     let mut table = Table::new(&["offset>", "epoch>", "batch", "record"]);
     let mut in_no_ops = false;
     for batch in &batches {
-        let no_ops = is_no_op(batch);
-        if no_ops && in_no_ops {
+        let has_only_no_ops = is_no_op(batch);
+        if has_only_no_ops && in_no_ops {
             continue;
         }
-        in_no_ops = no_ops;
-        if no_ops {
+        in_no_ops = has_only_no_ops;
+        if has_only_no_ops {
             table.row(["…", "", "", "no-op records"]);
             continue;
         }

@@ -33,8 +33,8 @@ impl Run {
         })
     }
 
-    /// Whether a known bug in metadata deltas made the loader's image differ from the controller's. SNAP-3 reports that, and the images
-    /// never converge.
+    /// Whether a known bug in metadata deltas made the loader's image differ from the controller's. The invariant SNAP-3 reports that,
+    /// and the images never converge.
     fn has_wrong_delta(&self, node: NodeView<'_>) -> bool {
         let (rules, local, loaded) = (&node.rules().safeguards, node.newest_image(), node.image());
         let differs = !rules.deletion_clears_new_configs.is_present()
@@ -51,15 +51,15 @@ impl Run {
 
     /// Why a node has not caught up with the leader; `None` if it has.
     fn lag_of(&self, node: NodeView<'_>, leader: NodeView<'_>) -> Option<&'static str> {
-        let current = leader.leader_and_epoch();
+        let leader_and_epoch = leader.leader_and_epoch();
         let Some(committed) = node
             .high_watermark()
-            .filter(|_| node.leader_and_epoch() == current)
+            .filter(|_| node.leader_and_epoch() == leader_and_epoch)
         else {
             return Some("it does not follow the leader");
         };
         let image_loader = node.loader()?;
-        if image_loader.leader != current {
+        if image_loader.leader != leader_and_epoch {
             return Some("its listeners do not know the leader");
         }
         if image_loader.offset + 1 < committed || image_loader.is_catching_up {
@@ -101,8 +101,8 @@ fn registration_lag(node: NodeView<'_>) -> Option<&'static str> {
     else {
         return Some("it is not registered");
     };
-    let mut local = node.config().endpoints().iter();
-    let endpoints_match = local.all(|(_, at)| {
+    let mut configured_endpoints = node.config().endpoints().iter();
+    let endpoints_match = configured_endpoints.all(|(_, at)| {
         registration
             .end_points
             .iter()

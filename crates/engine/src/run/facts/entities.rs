@@ -56,15 +56,15 @@ impl Run {
         };
         in_image(self.active_process(), reason, |image, reason| {
             let mut topics = image.topics().iter();
-            let lacking = topics
+            let out_of_sync_partition = topics
                 .find_map(|topic| Some((topic.name(), topic.partitions().find(lacks_broker)?)));
-            reason.describe(|| match lacking {
+            reason.describe(|| match out_of_sync_partition {
                 Some((topic, partition)) => {
                     format!("it is not in the ISR of {topic}-{}", partition.partition_id)
                 }
                 None => "it is in all its ISRs".to_owned(),
             });
-            lacking.is_none().into()
+            out_of_sync_partition.is_none().into()
         })
     }
 }
@@ -108,7 +108,7 @@ fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Explanation<'_>
             })
         }
         Entity::Acl(expected) => {
-            let equal = image.acls().iter().find(|acl| {
+            let matching_acl = image.acls().iter().find(|acl| {
                 acl.resource_type == expected.resource_type
                     && acl.resource_name == expected.resource_name
                     && acl.pattern_type == expected.pattern_type
@@ -117,7 +117,7 @@ fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Explanation<'_>
                     && acl.operation == expected.operation
                     && acl.permission_type == expected.permission_type
             });
-            equal.inspect(|_| reason.set("it exists")).is_some()
+            matching_acl.inspect(|_| reason.set("it exists")).is_some()
         }
         Entity::ScramUser {
             name,
@@ -164,7 +164,7 @@ fn describe_config(key: &str, value: &str) -> String {
 }
 
 impl Run {
-    /// Names the parts in which the images of two nodes differ; `None` if there are none, or if a node is down.
+    /// Lists the parts in which the images of two nodes differ; `None` if there are none, or if a node is down.
     pub(super) fn image_difference(first: &Machine, second: &Machine) -> Option<String> {
         let (a, b) = (first.process()?.image(), second.process()?.image());
         let parts = [

@@ -25,7 +25,7 @@ fn high_watermark(machine: &Machine) -> Result<i64, Truth> {
     node.high_watermark().ok_or(NO_HIGH_WATERMARK)
 }
 
-/// Whether the last marker of a transaction in this batch begins one; `None` if it has no marker.
+/// Whether the last transaction marker in this batch is a `BeginTransactionRecord`; `None` if the batch has no marker.
 fn begins_transaction(batch: &Batch) -> Option<bool> {
     let data = (!batch.is_control())
         .then(|| records(batch))
@@ -54,7 +54,7 @@ fn count_records(machine: &Machine, name: &str, end: i64) -> i64 {
 }
 
 impl Run {
-    /// Checks a number on each of the given nodes, or on the leader by default.
+    /// Checks a number on each selected node, or on the leader by default.
     fn check_count_on(
         &self,
         (label, count): (&str, Count),
@@ -119,7 +119,7 @@ impl Run {
     }
 
     /// A node whose log prefix was deleted, if the deleted records could change the result of the `records` condition.
-    pub(crate) fn trimmed_log(&self, name: &str, count: Count, on: &OnNode) -> Option<NodeId> {
+    pub(crate) fn trimmed_node(&self, name: &str, count: Count, on: &OnNode) -> Option<NodeId> {
         let threshold = match count {
             Count::AtLeast(min) => min,
             Count::Exactly(max) | Count::AtMost(max) => max.saturating_add(1),

@@ -12,7 +12,7 @@ use crate::observer::ActivationRow;
 use crate::run::Run;
 
 impl Run {
-    /// Checks the given nodes, or else all running nodes. A dead process has no image.
+    /// Checks the selected nodes, or all running nodes if there is no selector. The result is unknown for a node that is down.
     pub(super) fn on_each(
         &self,
         on: &OnNode,
@@ -81,7 +81,7 @@ impl Run {
         })
     }
 
-    /// The last activation on the given nodes, or on any node.
+    /// The last activation on the selected nodes, or on any node if there is no selector.
     fn last_activation(&self, on: &OnNode) -> Result<&ActivationRow, Truth> {
         let mut rows = self.observer.activations().iter();
         let last = rows.rfind(|row| {

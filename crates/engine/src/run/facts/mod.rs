@@ -59,7 +59,6 @@ impl Explanation<'_> {
 }
 
 impl Run {
-    /// Whether a condition is true now.
     pub fn holds(&self, condition: &Condition) -> bool {
         let mut clauses = condition.clauses.iter();
         clauses.all(|clause| self.clause(clause, &mut Explanation::Discard) == Truth::True)
@@ -227,7 +226,7 @@ impl Run {
         unanswered == 0
     }
 
-    /// Whether this node, or any node, has a certain role.
+    /// Whether all selected nodes satisfy `has_role`, or any node if there is no selector.
     fn check_role(
         &self,
         on: Option<&Spanned<NodeSelector>>,
@@ -365,7 +364,7 @@ fn all<T>(
     truth
 }
 
-/// Like `all`, but `reason` also names the node.
+/// Like `all`, but `reason` is prefixed with the node's id.
 fn all_nodes<'a>(
     machines: impl Iterator<Item = &'a Machine>,
     reason: &mut Explanation<'_>,

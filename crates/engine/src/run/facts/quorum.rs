@@ -40,8 +40,8 @@ impl Run {
         let current = leader.map(|node| (node.id(), node.epoch()));
         let wording = reason.wording();
         reason.describe(|| match current {
-            Some((new, now)) => {
-                format!("node {id} led epoch {epoch}, and now node {new} leads epoch {now}")
+            Some((current_id, current_epoch)) => {
+                format!("node {id} led epoch {epoch}, and now node {current_id} leads epoch {current_epoch}")
             }
             None => format!(
                 "node {id} led epoch {epoch}, and now {}",
@@ -176,10 +176,10 @@ impl Run {
             reason.phrase(Phrase::NoneInRole("active"));
             return false;
         };
-        let waits = |node: &NodeView<'_>| {
+        let is_joining = |node: &NodeView<'_>| {
             node.registration_state() == RegistrationState::Pending || node.waits_to_join()
         };
-        if let Some(node) = self.processes().find(waits) {
+        if let Some(node) = self.processes().find(is_joining) {
             reason.describe(|| format!("node {} is not registered yet", node.id()));
             return false;
         }

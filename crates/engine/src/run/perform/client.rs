@@ -58,14 +58,14 @@ impl Run {
         ) {
             return self.send_requests(action, span);
         }
-        let before = self.open_requests.keys().next_back().copied();
+        let last_open_number = self.open_requests.keys().next_back().copied();
         self.last_request = None;
         self.send_requests(action, span)?;
         let sent = self
             .open_requests
             .keys()
             .rev()
-            .take_while(|number| Some(**number) > before);
+            .take_while(|number| Some(**number) > last_open_number);
         let expected = if *action == ClientAction::INJECT_EXCEPTION {
             Expectation::Error
         } else {
@@ -194,8 +194,11 @@ impl Run {
         let Some(id) = self.select_one(node, span) else {
             return Ok(None);
         };
-        let named = directory.map(|text| self.parse_directory_id(text));
-        let Some(directory) = named.transpose()?.or_else(|| self.directory_of(leader, id)) else {
+        let explicit_id = directory.map(|text| self.parse_directory_id(text));
+        let Some(directory) = explicit_id
+            .transpose()?
+            .or_else(|| self.directory_of(leader, id))
+        else {
             self.warn(span, format!("node {id} has no directory id"));
             return Ok(None);
         };
@@ -284,13 +287,13 @@ impl Run {
                 cordoned_log_dirs: None,
             })
         } else {
-            let mut ids = self.world.fork_rng(&format!("broker {broker}"));
+            let mut rng = self.world.fork_rng(&format!("broker {broker}"));
             ControllerRequest::RegisterBroker(BrokerRegistration {
                 broker_id: broker,
-                incarnation_id: Uuid::from_bytes(ids.bytes16()),
+                incarnation_id: Uuid::from_bytes(rng.bytes16()),
                 endpoints: broker_endpoints(broker),
                 features: broker_features(node.rules(), UnstableFeatureVersions::Disabled),
-                log_dirs: vec![Uuid::from_bytes(ids.bytes16())],
+                log_dirs: vec![Uuid::from_bytes(rng.bytes16())],
                 previous_epoch: None,
             })
         };
@@ -381,10 +384,10 @@ fn requested_levels(
     change: action::UpgradeType,
 ) -> Result<Vec<(String, i16)>, Problem> {
     // A custom Kafka build can map a version name to a different level than the published releases.
-    let named = table
+    let level_by_name = table
         .metadata_version_named(&level.value)
         .map(|info| info.version.0);
-    let level = named.unwrap_or(feature_level(feature, level)?);
+    let level = level_by_name.unwrap_or(feature_level(feature, level)?);
     if feature != RELEASE_VERSION {
         return Ok(vec![(feature.to_owned(), level)]);
     }

@@ -59,7 +59,7 @@ impl Run {
                 self.load(node.value, path, into.as_deref(), span)
             }
             DiskAction::Copy { file, name } => {
-                let content = self.content(file)?;
+                let content = self.read_file(file)?;
                 self.copies.insert(name.value.clone(), content);
                 Ok(())
             }
@@ -69,12 +69,12 @@ impl Run {
             }
             DiskAction::Remove(file) => self.remove(file, span),
             DiskAction::Truncate { file, keep } => {
-                let content = self.content(file)?;
+                let content = self.read_file(file)?;
                 let kept = truncate(&content, *keep, file)?;
                 self.edit_file(file, span, |disk, path| disk.put(path, kept))
             }
             DiskAction::Corrupt { file, byte } => {
-                let mut content = self.content(file)?.to_vec();
+                let mut content = self.read_file(file)?.to_vec();
                 let size = content.len();
                 let at = usize::try_from(*byte).ok();
                 let Some(target) = at.and_then(|at| content.get_mut(at)) else {
@@ -197,7 +197,7 @@ impl Run {
         }
     }
 
-    fn owner(&self, file: &Spanned<FileRef>) -> Result<NodeId, Problem> {
+    fn node_of_file(&self, file: &Spanned<FileRef>) -> Result<NodeId, Problem> {
         let selector = file.value.node;
         let first = self.select(selector).first().copied();
         first.ok_or_else(|| Problem::new(file.span.clone(), format!("no node is `{selector}` now")))
@@ -209,8 +209,8 @@ impl Run {
         path::join(dir, &file.value.path)
     }
 
-    fn content(&self, file: &Spanned<FileRef>) -> Result<Bytes, Problem> {
-        let id = self.owner(file)?;
+    fn read_file(&self, file: &Spanned<FileRef>) -> Result<Bytes, Problem> {
+        let id = self.node_of_file(file)?;
         let machine = self.machine(id);
         let content = machine.and_then(|machine| machine.disk().peek(&self.path_of(id, file)));
         content.ok_or_else(|| {
@@ -219,9 +219,10 @@ impl Run {
                 existing.flat_map(|machine| machine.disk().files_in(machine.metadata_dir()));
             let problem = Problem::new(file.span.clone(), format!("{} does not exist", file.value));
             match nearest(&file.value.path, existing.map(|file| file.name)) {
-                Some(near) => {
-                    problem.with_suggestion(format!("did you mean `{}:{near}`?", file.value.node))
-                }
+                Some(similar_name) => problem.with_suggestion(format!(
+                    "did you mean `{}:{similar_name}`?",
+                    file.value.node
+                )),
                 None => problem,
             }
         })
@@ -233,7 +234,7 @@ impl Run {
         span: &Span,
         change: impl FnOnce(&mut SimDisk, &str),
     ) -> Result<(), Problem> {
-        let id = self.owner(file)?;
+        let id = self.node_of_file(file)?;
         self.ensure_down(id, span)?;
         let (path, before) = (self.path_of(id, file), self.disk_of(id));
         if let Some(disk) = self.world.disk_mut(id) {
@@ -244,20 +245,20 @@ impl Run {
     }
 
     fn remove(&mut self, file: &Spanned<FileRef>, span: &Span) -> Result<(), Problem> {
-        let id = self.owner(file)?;
+        let id = self.node_of_file(file)?;
         self.ensure_down(id, span)?;
         let (path, before) = (self.path_of(id, file), self.disk_of(id));
         let Some(disk) = self.world.disk_mut(id) else {
             return Ok(());
         };
-        let is_empty = disk.files_in(&path).next().is_none();
-        if disk.peek(&path).is_none() && is_empty {
+        let has_no_children = disk.files_in(&path).next().is_none();
+        if disk.peek(&path).is_none() && has_no_children {
             self.warn(span, format!("{} does not exist", file.value));
             return Ok(());
         }
         // The last process may have crashed at a disk operation.
         disk.recover();
-        let result = if is_empty {
+        let result = if has_no_children {
             disk::Disk::remove(disk, &path)
         } else {
             disk::Disk::remove_dir(disk, &path)
@@ -294,8 +295,8 @@ impl Run {
         disk.add_shared_files(&self.shared);
         let mut count = 0;
         for (name, content) in &files {
-            if let Some(inside) = name.strip_prefix(prefix.as_str()) {
-                disk.put(&path::join(&dir, inside), content.clone());
+            if let Some(relative_path) = name.strip_prefix(prefix.as_str()) {
+                disk.put(&path::join(&dir, relative_path), content.clone());
                 count += 1;
             }
         }

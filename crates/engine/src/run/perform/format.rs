@@ -34,7 +34,7 @@ impl Run {
         let mut has_tried = false;
         for id in self.select_or_warn(&format.nodes, span) {
             self.ensure_down(id, span)?;
-            let mut request = self.request(format);
+            let mut request = self.format_request(format);
             // Brokers ignore the quorum option, so that `format all initial-controllers` formats them too.
             let is_controller = self.has_role(id, config::ProcessRole::Controller);
             if !is_controller {
@@ -63,7 +63,7 @@ impl Run {
             let before = disk.clone();
             let result = tool.run(disk);
             let (message, effect) = (result.to_string(), result.effect());
-            let (written, outcome) = match result {
+            let (formatted_version, outcome) = match result {
                 ToolResult::Formatted(version) => (Some(version.version), Some(Ok(()))),
                 ToolResult::Refused(why) => (None, Some(Err(why)).filter(|_| was_empty)),
                 ToolResult::AlreadyFormatted | ToolResult::Failed(_) => (None, None),
@@ -76,14 +76,14 @@ impl Run {
                 None => DiskChange::Edited,
             };
             self.report_disk_change(id, before, change);
-            if let Some(version) = written.filter(|_| is_controller) {
+            if let Some(version) = formatted_version.filter(|_| is_controller) {
                 self.report_format(id, format, version, &rules);
             }
             if is_controller {
                 self.check_format(id, format, &rules, outcome);
             }
             has_tried |= effect != Effect::None;
-            if effect != Effect::None || self.is_named(&format.nodes, id) {
+            if effect != Effect::None || self.is_explicit(&format.nodes, id) {
                 self.effects
                     .record(effect, || format!("node {id}: {message}"));
             }
@@ -104,7 +104,7 @@ impl Run {
         }
     }
 
-    fn request(&self, format: &Format) -> FormatRequest {
+    fn format_request(&self, format: &Format) -> FormatRequest {
         FormatRequest {
             quorum: match format.voters {
                 None => QuorumFlag::None,
@@ -120,7 +120,11 @@ impl Run {
                 .iter()
                 .map(|(name, level)| format!("{name}={level}"))
                 .collect(),
-            scram: format.scram.iter().map(|user| credential(user)).collect(),
+            scram: format
+                .scram
+                .iter()
+                .map(|user| scram_argument(user))
+                .collect(),
             already_formatted: match format.formatted {
                 Some(ReformatPolicy::IgnoreFormatted) => AlreadyFormatted::Skipped,
                 Some(ReformatPolicy::Again) | None => AlreadyFormatted::Refused,
@@ -168,6 +172,6 @@ impl Run {
     }
 }
 
-fn credential(user: &str) -> String {
+fn scram_argument(user: &str) -> String {
     format!("SCRAM-SHA-256=[name={user},password={user}-secret]")
 }

@@ -68,7 +68,7 @@ impl Run {
         version: MetadataVersion,
         rules: &Rules,
     ) {
-        let given_voters = match format.voters {
+        let requested_voters = match format.voters {
             Some(FormatVoters::InitialControllers) => self.spec.controllers.clone(),
             Some(FormatVoters::Standalone) => vec![id],
             Some(FormatVoters::NoInitialControllers) | None => Vec::new(),
@@ -110,7 +110,7 @@ impl Run {
             .on_format(id, if is_legacy { &legacy } else { &checkpoint });
         let records = [legacy, checkpoint].concat();
         let disk = FormattedDisk {
-            given_voters: &given_voters,
+            given_voters: &requested_voters,
             voters: voters.as_ref(),
             levels: &levels,
             records: &records,

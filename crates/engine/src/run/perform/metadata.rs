@@ -25,7 +25,7 @@ pub(super) fn broker_endpoints(broker: NodeId) -> Vec<Endpoint> {
     }]
 }
 
-fn ids(brokers: &[NodeId]) -> Vec<i32> {
+fn raw_ids(brokers: &[NodeId]) -> Vec<i32> {
     brokers.iter().map(|id| id.0).collect()
 }
 
@@ -64,7 +64,7 @@ impl Run {
                 broker,
                 directories,
                 incarnation,
-            } => self.registration(node, image, (broker, directories, incarnation)),
+            } => self.registration_request(node, image, (broker, directories, incarnation)),
             MetadataRequest::Heartbeat {
                 broker,
                 wish: requested_state,
@@ -110,7 +110,7 @@ impl Run {
         })
     }
 
-    fn registration(
+    fn registration_request(
         &self,
         node: NodeView<'_>,
         image: &MetadataImage,
@@ -208,7 +208,7 @@ fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
                 replication_factor: replication_factor.unwrap_or(-1),
             });
             topic.assignments = (0..)
-                .zip(assignments.iter().map(|replicas| ids(replicas)))
+                .zip(assignments.iter().map(|replicas| raw_ids(replicas)))
                 .collect();
             topic.configs = configs
                 .into_iter()
@@ -222,8 +222,12 @@ fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
             assignments,
             execution,
         } => {
-            let assignments = (!assignments.is_empty())
-                .then(|| assignments.iter().map(|replicas| ids(replicas)).collect());
+            let assignments = (!assignments.is_empty()).then(|| {
+                assignments
+                    .iter()
+                    .map(|replicas| raw_ids(replicas))
+                    .collect()
+            });
             ControllerRequest::CreatePartitions(CreatePartitions::new(
                 vec![NewPartitions::new(topic, count, assignments)],
                 execution,
@@ -246,7 +250,7 @@ fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
                 .map_or(ReplicationFactorChange::Allowed, |(_, factor)| *factor),
             topics: vec![(
                 topic,
-                vec![(partition, target.map(|(replicas, _)| ids(&replicas)))],
+                vec![(partition, target.map(|(replicas, _)| raw_ids(&replicas)))],
             )],
         }),
         MetadataRequest::ElectLeader {

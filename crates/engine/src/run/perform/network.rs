@@ -212,7 +212,7 @@ impl Run {
         self.select_or_warn(&Nodes(vec![node.clone()]), span)
     }
 
-    /// The directions of a link between two nodes, which can be given by their roles.
+    /// The directions of a link between two nodes, which may be selected by role.
     fn directions(&mut self, link: &LinkEnds, span: &Span) -> Vec<Direction> {
         let from = self.select_side(&link.from, span);
         let to = self.select_side(&link.to, span);
@@ -232,8 +232,8 @@ impl Run {
     fn warn_if_down(&mut self, id: NodeId, span: &Span) {
         let machine = self.machine(id);
         // A node that never ran may be started later, so there is no warning.
-        let ran = machine.is_some_and(|machine| machine.starts() > 0);
-        if ran && !self.is_up(id) {
+        let has_started = machine.is_some_and(|machine| machine.starts() > 0);
+        if has_started && !self.is_up(id) {
             self.push_warning(
                 span,
                 format!("node {id} is down, so this has no effect now"),
@@ -292,7 +292,7 @@ impl Run {
         let is_registration = kind == MessageKind::ControllerRegistrationRequest;
         let kind = match kind {
             MessageKind::Any => None,
-            named => Some(named.name()),
+            kind => Some(kind.name()),
         };
         let (after, count) = match which {
             MessageRange::All => (0, u64::MAX),

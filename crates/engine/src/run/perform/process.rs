@@ -132,7 +132,7 @@ impl Run {
         self.machine(id).is_some_and(Machine::is_paused)
     }
 
-    /// The selected nodes. If no node has the given role, this adds a warning.
+    /// The selected nodes. Warns about each selector that matches no node.
     pub(super) fn select_or_warn(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
         for selector in &nodes.0 {
             if self.select(selector.value).is_empty() {
@@ -160,23 +160,23 @@ impl Run {
         nodes: &Nodes,
         span: &Span,
         is_unaffected: impl Fn(&Run, NodeId) -> bool,
-        (why, printed): (&str, PrintWarning),
+        (why, print_warning): (&str, PrintWarning),
     ) -> Vec<NodeId> {
         let selected = self.select_or_warn(nodes, span);
         self.effects.span = span.clone();
         self.report_unaffected(nodes, &selected, &is_unaffected, why);
-        let (unaffected, others): (Vec<_>, Vec<_>) = selected
+        let (unaffected, affected): (Vec<_>, Vec<_>) = selected
             .into_iter()
             .partition(|id| is_unaffected(self, *id));
         for id in unaffected {
-            if printed == PrintWarning::InVersion1 {
+            if print_warning == PrintWarning::InVersion1 {
                 self.push_warning(span, format!("node {id} {why}"));
             }
         }
-        others
+        affected
     }
 
-    /// Reports each unaffected node that the command names explicitly, or all selected nodes if none is affected.
+    /// Reports each unaffected node that the command selects individually, or all selected nodes if none is affected.
     pub(super) fn report_unaffected(
         &mut self,
         nodes: &Nodes,
@@ -186,20 +186,20 @@ impl Run {
     ) {
         let none_affected = selected.iter().all(|id| is_unaffected(self, *id));
         for &id in selected {
-            if is_unaffected(self, id) && (none_affected || self.is_named(nodes, id)) {
+            if is_unaffected(self, id) && (none_affected || self.is_explicit(nodes, id)) {
                 self.effects
                     .record(Effect::None, || format!("node {id} {why}"));
             }
         }
     }
 
-    /// Starts a process with the given release, or else with the release that ran there before.
+    /// Starts a process with `release`, or else with the node's previous release, or else with the default.
     fn start(&mut self, id: NodeId, release: Option<Release>) {
         let machine = self.machine(id);
-        let before = machine.filter(|machine| machine.starts() > 0);
-        let before = before.map(|machine| machine.rules().release);
-        self.effects.choose_release(release.or(before));
-        let release = self.spec.process_release(release.or(before));
+        let started_machine = machine.filter(|machine| machine.starts() > 0);
+        let previous_release = started_machine.map(|machine| machine.rules().release);
+        self.effects.choose_release(release.or(previous_release));
+        let release = self.spec.process_release(release.or(previous_release));
         let rules = self.spec.rules(release);
         self.world.set_rules(id, rules);
         // Attach the shared files again, because the disk may have been replaced.

@@ -19,13 +19,12 @@ use world::{EPOCH_MS, SimDisk};
 use crate::observer::data_records;
 use crate::run::effects::{Effect, Refusal};
 
-/// One call of the tool.
 pub(super) struct Tool<'a> {
     pub(super) rules: &'a Rules,
     pub(super) config: &'a ServerConfig,
     pub(super) request: &'a FormatRequest,
     pub(super) rng: Rng,
-    /// The id that the model gives the first directory.
+    /// The id for the first directory; `None` generates a random one.
     pub(super) directory: Option<Uuid>,
 }
 
@@ -58,7 +57,7 @@ impl Tool<'_> {
         let before = (disk.operations(), disk.errors());
         let outputs = driver.format(&format, disk);
         outputs
-            .and_then(|outputs| self.real_result(&outputs, disk, before))
+            .and_then(|outputs| self.interpret_real_output(&outputs, disk, before))
             .unwrap_or_else(|error| {
                 let why = error.to_string();
                 driver.fail(error);
@@ -81,7 +80,7 @@ impl Tool<'_> {
         }
     }
 
-    fn real_result(
+    fn interpret_real_output(
         &self,
         outputs: &[Output],
         disk: &SimDisk,

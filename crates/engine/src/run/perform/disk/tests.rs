@@ -3,7 +3,7 @@ use scenario::action::NodeSelector;
 
 use super::*;
 
-fn name() -> Spanned<FileRef> {
+fn file_ref() -> Spanned<FileRef> {
     Spanned::unspanned(FileRef {
         node: NodeSelector::Number(NodeId(1)),
         path: "x.log".to_owned(),
@@ -34,19 +34,19 @@ fn file() -> Bytes {
 }
 
 fn truncated(keep: TruncateTo) -> Result<Vec<Batch>, String> {
-    let kept = truncate(&file(), keep, &name()).map_err(|problem| problem.message)?;
+    let kept = truncate(&file(), keep, &file_ref()).map_err(|problem| problem.message)?;
     Ok(read_batches("", &kept, 0).map(Result::unwrap).collect())
 }
 
-fn counts(keep: TruncateTo) -> Vec<i32> {
+fn record_counts(keep: TruncateTo) -> Vec<i32> {
     truncated(keep).unwrap().iter().map(Batch::count).collect()
 }
 
 #[test]
 fn truncates_to_whole_batches() {
-    assert_eq!(counts(TruncateTo::Batches(0)), [] as [i32; 0]);
-    assert_eq!(counts(TruncateTo::Batches(1)), [1]);
-    assert_eq!(counts(TruncateTo::Batches(3)), [1, 2, 3]);
+    assert_eq!(record_counts(TruncateTo::Batches(0)), [] as [i32; 0]);
+    assert_eq!(record_counts(TruncateTo::Batches(1)), [1]);
+    assert_eq!(record_counts(TruncateTo::Batches(3)), [1, 2, 3]);
     let error = truncated(TruncateTo::Batches(4)).unwrap_err();
     assert!(error.ends_with("has only 3 batches"), "{error}");
 }
@@ -54,8 +54,8 @@ fn truncates_to_whole_batches() {
 #[test]
 fn the_first_records_of_the_next_batch_become_a_batch() {
     let keep = |batches, records| TruncateTo::Records { batches, records };
-    assert_eq!(counts(keep(2, 2)), [1, 2, 2]);
-    assert_eq!(counts(keep(2, 3)), [1, 2, 3]);
+    assert_eq!(record_counts(keep(2, 2)), [1, 2, 2]);
+    assert_eq!(record_counts(keep(2, 3)), [1, 2, 3]);
     let last = truncated(keep(2, 2)).unwrap().pop().unwrap();
     assert_eq!(
         (last.base_offset(), last.leader_epoch(), last.is_control()),
@@ -85,8 +85,8 @@ fn keeps_only_control_batches() {
 fn truncates_to_at_most_the_file_size() {
     let size = file().len() as u64;
     for bytes in [0, 5, size] {
-        let kept = truncate(&file(), TruncateTo::Bytes(bytes), &name()).unwrap();
+        let kept = truncate(&file(), TruncateTo::Bytes(bytes), &file_ref()).unwrap();
         assert_eq!(kept, file().slice(..bytes as usize));
     }
-    assert!(truncate(&file(), TruncateTo::Bytes(size + 1), &name()).is_err());
+    assert!(truncate(&file(), TruncateTo::Bytes(size + 1), &file_ref()).is_err());
 }
