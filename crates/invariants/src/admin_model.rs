@@ -153,7 +153,7 @@ pub enum Response {
         high_watermark: i64,
         voters: BTreeSet<NodeId>,
     },
-    /// The connection was lost.
+    /// The connection was lost before a response arrived.
     Missing,
 }
 

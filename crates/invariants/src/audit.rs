@@ -1,5 +1,5 @@
-//! Audits: the expensive part of SNAP-3, which runs only on request. An audit compares all metadata with the reference model, and loads
-//! snapshots with other releases.
+//! Audits: the expensive, on-demand part of the invariant SNAP-3 (images and snapshots match the log). An audit compares all metadata
+//! with the reference model, and loads snapshots with other releases.
 
 use image::{Delta, Dialect, MetadataImage};
 use records::build::{Build, Schemas};

@@ -19,7 +19,7 @@ pub struct BootstrapAsFormatted {
     bootstrapped_at: Option<i64>,
     /// The epochs in which an activation wrote bootstrap records without a transaction, each with the number of records.
     atomic_writes: Vec<(i32, usize)>,
-    /// The records that the activation of each epoch had to write.
+    /// The expected bootstrap records of each epoch's activation.
     expected: BTreeMap<i32, ExpectedBootstrap>,
 }
 
@@ -136,8 +136,8 @@ impl BootstrapAsFormatted {
     ) -> Result<(), Breach> {
         match &record.record {
             MetadataRecord::BeginTransaction(begin) => {
-                let bootstrap = begin.name.as_deref() == Some(TRANSACTION_NAME);
-                self.open_transaction = bootstrap.then_some((epoch, offset));
+                let is_bootstrap = begin.name.as_deref() == Some(TRANSACTION_NAME);
+                self.open_transaction = is_bootstrap.then_some((epoch, offset));
                 self.transaction_records.clear();
                 Ok(())
             }
@@ -146,9 +146,9 @@ impl BootstrapAsFormatted {
                 Ok(())
             }
             MetadataRecord::EndTransaction(_) => match self.open_transaction.take() {
-                Some((began_in, began)) => {
-                    self.mark_bootstrapped(began)?;
-                    self.check_records(began_in, &self.transaction_records)
+                Some((start_epoch, start_offset)) => {
+                    self.mark_bootstrapped(start_offset)?;
+                    self.check_records(start_epoch, &self.transaction_records)
                 }
                 None => Ok(()),
             },

@@ -52,7 +52,7 @@ type SupportedFeatures = Vec<(&'static str, VersionRange)>;
 /// Checks BRK-2. The supported levels come from the release of a broker process, and not from its registration.
 #[derive(Clone, Debug, Default)]
 pub(super) struct BrokerFeatures {
-    processes: BTreeMap<Uuid, (Release, SupportedFeatures)>,
+    support_by_incarnation: BTreeMap<Uuid, (Release, SupportedFeatures)>,
     last_checked_hash: u64,
 }
 
@@ -70,11 +70,12 @@ impl Checker for BrokerFeatures {
                 let supported = rules
                     .features
                     .supported_features(UnstableFeatureVersions::Enabled);
-                self.processes
+                self.support_by_incarnation
                     .insert(incarnation, (rules.release, supported));
             }
             Observed::Image(view)
-                if !self.processes.is_empty() && self.last_checked_hash != view.hash =>
+                if !self.support_by_incarnation.is_empty()
+                    && self.last_checked_hash != view.hash =>
             {
                 self.last_checked_hash = view.hash;
                 let features = view.image.features();
@@ -83,7 +84,8 @@ impl Checker for BrokerFeatures {
                     .map(|version| (METADATA_VERSION, version.0));
                 let brokers = view.image.cluster().brokers();
                 for broker in brokers.filter(|broker| !broker.fenced) {
-                    let Some((release, supported)) = self.processes.get(&broker.incarnation_id)
+                    let Some((release, supported)) =
+                        self.support_by_incarnation.get(&broker.incarnation_id)
                     else {
                         continue;
                     };

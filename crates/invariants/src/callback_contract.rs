@@ -66,10 +66,11 @@ mod tests {
             epoch: 2,
             end_offset: 9,
         });
-        let idle = Observed::Contract(ContractViolation::LeaderWithoutController { epoch: 2 });
+        let leader_without_controller =
+            Observed::Contract(ContractViolation::LeaderWithoutController { epoch: 2 });
         Harness::<CallbackContract<1>>::default().reject(1, gap);
         Harness::<CallbackContract<2>>::default().reject(1, load);
-        Harness::<CallbackContract<3>>::default().reject(1, idle);
+        Harness::<CallbackContract<3>>::default().reject(1, leader_without_controller);
         Harness::<CallbackContract<1>>::default().accept(1, load);
     }
 }

@@ -22,7 +22,7 @@ pub struct CheckQuorum {
     removed_voters: BTreeSet<NodeId>,
 }
 
-/// The number of consecutive overdue observations that is a violation. There is at most one observation per [`CHECK_INTERVAL_MS`].
+/// This many consecutive overdue observations are a violation. There is at most one observation per [`CHECK_INTERVAL_MS`].
 const MAX_OVERDUE_OBSERVATIONS: u32 = 4;
 /// The time between two observations of a leader.
 pub const CHECK_INTERVAL_MS: u64 = 500;

@@ -35,7 +35,6 @@ pub struct Invariants {
     strict: Option<Box<StrictCheckers>>,
     pedantic: Option<PedanticChecks>,
     pub(crate) reports: Reports,
-    /// The nodes that have started at least once.
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
 }
@@ -189,7 +188,6 @@ impl Invariants {
         self.reports.remarks.skipped.insert(skip);
     }
 
-    /// Whether [`Self::skip`] has recorded `skip`.
     pub fn has_skipped(&self, skip: Skip) -> bool {
         self.reports.remarks.skipped.contains(&skip)
     }
@@ -277,7 +275,7 @@ impl Invariants {
         self.violations().iter().chain(&self.reports.remarks.exits)
     }
 
-    /// How many requests to the controller LIN-3 has checked, and how many a strict run has sent.
+    /// The number of controller requests that LIN-3 has checked, and the number that were sent. Both are 0 unless the run is strict.
     pub fn effect_check_counts(&self) -> (u64, u64) {
         self.checkers.history().effect_check_counts()
     }
@@ -296,7 +294,7 @@ impl Invariants {
         let before = self.violations().len();
         self.track_disk_replacement(observation);
         let first_new = self.logs.observe(observation);
-        let (old, new) = self.logs.committed().split_at(first_new);
+        let (old_batches, new_batches) = self.logs.committed().split_at(first_new);
         let node = observation.node;
         let mut report =
             |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
@@ -316,19 +314,19 @@ impl Invariants {
         };
         notify(observation);
         let mut has_ineffective_upgrade = false;
-        for batch in new {
-            has_ineffective_upgrade |= is_ineffective_kraft_upgrade(batch, old);
+        for batch in new_batches {
+            has_ineffective_upgrade |= is_ineffective_kraft_upgrade(batch, old_batches);
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
         }
         if Build::all().next().is_some() {
-            let committed = new.iter().map(Observed::Committed);
+            let committed = new_batches.iter().map(Observed::Committed);
             let skips = committed
                 .chain([observation.what])
                 .flat_map(crate::unknown_records::skips);
             self.reports.remarks.skipped.extend(skips);
         }
-        if new.iter().any(disables_elr) {
+        if new_batches.iter().any(disables_elr) {
             self.begin_circumstance(now, Circumstance::DisabledElr);
         }
         if clears_elr_after_deletion(self.logs.committed(), first_new) {
@@ -340,7 +338,7 @@ impl Invariants {
         self.reports.violations.len() - before
     }
 
-    /// Has the effect of an [`Observed::Appended`] for each of the batches. Returns the number of new violations.
+    /// Equivalent to one [`Observed::Appended`] per batch. Returns the number of new violations.
     pub fn observe_shared(&mut self, now: Time, node: NodeId, batches: &SharedBatches) -> usize {
         // A custom invariant may need any batch, so each one is reported.
         if !self.custom.is_empty() {
@@ -371,7 +369,7 @@ impl Invariants {
         self.reports.violations.len() - before
     }
 
-    /// Whether any invariant can look at the records of an [`Observed::CheckpointContent`].
+    /// Whether any invariant needs the records of an [`Observed::CheckpointContent`].
     pub fn needs_checkpoint_records(&self) -> bool {
         !self.custom.is_empty() || self.logs.begins_at_zero()
     }
@@ -439,7 +437,7 @@ impl Invariants {
         &self.reports.violations
     }
 
-    /// The logs according to the observations.
+    /// The replica logs, as reconstructed from the observations.
     pub fn logs(&self) -> &Logs {
         &self.logs
     }

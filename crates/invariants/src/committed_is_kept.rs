@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn truncation_below_the_high_watermark() {
+    fn truncation_below_the_high_watermark_is_a_violation() {
         two_replicas().accept(1, Observed::Truncated(2));
         two_replicas().reject(1, Observed::Truncated(1));
     }

@@ -1,4 +1,4 @@
-/// The value of a config for the text of a violation, which must not reveal a secret.
+/// Returns a config's value for a violation message, or `(redacted)` if it may be a secret.
 pub(crate) fn redact_if_secret<'a>(key: &str, value: &'a str) -> &'a str {
     if releases::may_be_secret(key) {
         "(redacted)"

@@ -68,7 +68,7 @@ fn decode_records(batch: &Batch) -> impl Iterator<Item = VersionedRecord> {
     values.map_while(|value| Schemas::Declared.decode(&value).ok())
 }
 
-/// The custom Kafka builds that may have introduced this record's version.
+/// The custom Kafka builds (user-supplied jars) that may have introduced this record's version.
 pub(crate) fn introducing_builds(record: &VersionedRecord) -> impl Iterator<Item = &'static Build> {
     let kind = record.record.kind();
     // A version that no release's schema declares can come from any build, because Kafka does not reject undeclared versions.

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn an_image_that_differs_from_the_replay() {
+    fn an_image_that_differs_from_the_replay_is_rejected() {
         let rules = Release::V4_0_2.rules();
         let correct_image = &image_of(&[metadata_version(20)]);
         let wrong_image = &image_of(&[metadata_version(21)]);
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_that_lacks_a_record() {
+    fn a_snapshot_that_lacks_a_record_is_rejected() {
         let id = OffsetAndEpoch::new(4, 1);
         let observe = |records: &[VersionedRecord]| {
             let voters = None;
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn an_image_from_inside_a_transaction() {
+    fn an_image_from_inside_a_transaction_is_rejected() {
         let rules = Release::V4_0_2.rules();
         let image = image_of(&[no_op()]);
         let view = |offset| ObservedImage {

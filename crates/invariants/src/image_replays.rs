@@ -84,7 +84,6 @@ impl ImageReplays {
         self.difference.as_deref()
     }
 
-    /// Whether a delegation token was replayed.
     pub(super) fn has_token_records(&self) -> bool {
         self.by_release
             .values()
@@ -162,9 +161,10 @@ impl ImageReplays {
         };
         let search = || {
             let (mut replay, dialect) = (ImageReplay::default(), Dialect::from_rules(view.rules));
-            let batches = committed.partition_point(|batch| batch.base_offset() <= view.offset);
-            let shared = ranges.partition_point(|range| range.first().base_offset() <= view.offset);
-            replay.catch_up(&committed[..batches], &ranges[..shared], &dialect);
+            let batch_count = committed.partition_point(|batch| batch.base_offset() <= view.offset);
+            let range_count =
+                ranges.partition_point(|range| range.first().base_offset() <= view.offset);
+            replay.catch_up(&committed[..batch_count], &ranges[..range_count], &dialect);
             record_difference(&replay.image, view.image, &dialect)
                 .filter(|_| replay.image.hash() == hash)
         };

@@ -77,7 +77,6 @@ pub enum Inspection<'a> {
     },
     /// An audit of all metadata of a process.
     AuditedImage(ObservedImage<'a>),
-    /// An audit of a snapshot.
     AuditedSnapshot {
         end: i64,
         /// The encoded metadata records.
@@ -105,7 +104,7 @@ pub struct Exit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Damage {
-    /// An operation of the current process has failed, or has given a wrong result.
+    /// An operation of the current process has failed, or has returned a wrong result.
     IoError,
     /// `meta.properties` was changed or removed, or the storage tool has refused to write it.
     Identity,

@@ -27,7 +27,6 @@ pub trait Invariant {
 pub struct Context<'a> {
     /// The logs of all replicas, after the event.
     pub(crate) logs: &'a Logs,
-    /// The node on which the event occurred.
     pub(crate) node: NodeId,
     pub(crate) coverage: &'a mut Coverage,
 }
@@ -91,7 +90,7 @@ pub trait CustomInvariant: Invariant + fmt::Debug + Send + Sync {
         self.copied()
     }
 
-    /// The former name of [`Self::clone_box`]. It remains the required method for backward compatibility.
+    /// An alias of [`Self::clone_box`]. For backward compatibility, this is the required method.
     #[doc(hidden)]
     fn copied(&self) -> Box<dyn CustomInvariant>;
 }

@@ -25,7 +25,7 @@ pub enum Circumstance {
     NoPreVote,
     /// A restarted process is a candidate in the epoch of its last record.
     OldVote,
-    /// The node has lost the disk on which it had run.
+    /// The node's disk was reformatted after the node had run.
     Reformat,
     /// A replica that has just responded to `BeginQuorumEpoch` was removed from the voters.
     Removal,
@@ -47,7 +47,7 @@ pub enum Circumstance {
     OlderThanTool,
     /// A power loss destroyed unsynced records that a process had found in its log at startup.
     LostUnsyncedTail,
-    /// A node that leads or has led the epoch of the process, or a later one, is not among the voters in its files.
+    /// A leader of the process's epoch, or of a later one, is not in the voter set that the process has on disk.
     LeaderOutsideVoters,
     /// The run has used more than one minor version of Kafka.
     MixedReleases,
@@ -84,7 +84,6 @@ pub struct KnownFailure {
 /// Replicas disagree about the metadata.
 const DIVERGED_METADATA: &[Symptom] =
     &[ImageDiffers, ReplayDiffers, SnapshotDiffers, FeaturesDiffer];
-/// Committed records are lost.
 const LOST_RECORDS: &[Symptom] = &[
     CommittedTruncated,
     CommittedMissing,
@@ -317,9 +316,10 @@ pub(crate) fn is_ineffective_kraft_upgrade(
         MetadataRecord::FeatureLevel(level) => level.name == KRAFT_VERSION,
         _ => false,
     };
-    let sets_version = |batch: &CommittedBatch| batch.metadata().iter().any(sets_metadata_version);
+    let has_metadata_version =
+        |batch: &CommittedBatch| batch.metadata().iter().any(sets_metadata_version);
     batch.metadata().iter().any(sets_kraft_version)
-        && (!sets_version(batch) || earlier.iter().any(sets_version))
+        && (!has_metadata_version(batch) || earlier.iter().any(has_metadata_version))
 }
 
 pub(crate) fn disables_elr(batch: &CommittedBatch) -> bool {

@@ -105,7 +105,7 @@ const ENTITY_BUGS: [(&str, &str, &str); 3] = [
     ),
 ];
 
-/// The likely causes that only real nodes have.
+/// The names of the bugs that occur only on real Kafka nodes, because the model does not have them.
 pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
     ENTITY_BUGS
         .into_iter()

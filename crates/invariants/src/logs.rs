@@ -31,7 +31,6 @@ pub struct Logs {
     committed: Vec<CommittedBatch>,
     /// The committed parts of long imported logs. The batches that checkers must see individually are in `committed` too.
     committed_ranges: Vec<SharedBatches>,
-    /// The epochs of the pruned no-op records.
     pruned_epochs: OffsetMap<i32>,
     pruned_before: i64,
     committed_end: i64,
@@ -54,7 +53,6 @@ impl Logs {
         &self.committed
     }
 
-    /// The committed batch that contains `offset`.
     pub fn committed_at(&self, offset: i64) -> Option<&Batch> {
         match batches_from(&self.committed, offset).first() {
             Some(next) if next.base_offset() <= offset => Some(next),
@@ -149,16 +147,19 @@ impl Logs {
                     return first_new;
                 }
                 let is_old = |entry: &StoredBatch| entry.batch.base_offset() < self.committed_end;
-                let new = log.entries[partition_point_near_end(&log.entries, is_old)..].iter();
-                for entry in new.take_while(|entry| entry.batch.last_offset() < offset) {
+                let new_entries =
+                    log.entries[partition_point_near_end(&log.entries, is_old)..].iter();
+                for entry in new_entries.take_while(|entry| entry.batch.last_offset() < offset) {
                     let batch = CommittedBatch::new(entry.batch.clone(), self.committed.last());
                     self.committed.push(batch);
                 }
                 for range in &log.ranges {
-                    if let Some(new) = batches_within(&range.batches, self.committed_end..offset) {
-                        self.committed.extend(new.significant());
+                    if let Some(new_range) =
+                        batches_within(&range.batches, self.committed_end..offset)
+                    {
+                        self.committed.extend(new_range.significant());
                         self.committed[first_new..].sort_by_key(|batch| batch.base_offset());
-                        self.committed_ranges.push(new);
+                        self.committed_ranges.push(new_range);
                     }
                 }
                 self.committed_end = self.committed_end.max(offset);

@@ -29,8 +29,8 @@ impl Checker for MajorityHolds {
                 .is_some_and(|log| log.end_offset() >= offset)
         };
         // `at_home` lists the voters whose disks still have the directory id from the voter set.
-        let current_voters = voters.at_home;
-        let replica_count = current_voters.iter().filter(has_offset).count();
+        let intact_voters = voters.at_home;
+        let replica_count = intact_voters.iter().filter(has_offset).count();
         if replica_count > voters.count / 2 {
             return Ok(());
         }

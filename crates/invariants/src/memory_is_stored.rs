@@ -21,11 +21,11 @@ impl Checker for MemoryIsStored {
             return Ok(());
         };
         cx.coverage.mark();
-        difference(&memory, &files).map_or(Ok(()), Err)
+        find_difference(&memory, &files).map_or(Ok(()), Err)
     }
 }
 
-fn difference(memory: &ElectionState, files: &ElectionState) -> Option<Breach> {
+fn find_difference(memory: &ElectionState, files: &ElectionState) -> Option<Breach> {
     if memory.epoch != files.epoch {
         let (epoch, stored) = (memory.epoch, files.epoch);
         return Some(Breach::EpochNotStored { epoch, stored });
@@ -65,7 +65,7 @@ mod tests {
     use crate::testing::Harness;
 
     #[test]
-    fn each_difference_is_found() {
+    fn each_difference_between_memory_and_disk_is_a_violation() {
         let directory = Uuid::from_bytes([3; 16]);
         let memory = ElectionState {
             epoch: 4,

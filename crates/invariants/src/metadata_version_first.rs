@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn an_aborted_transaction_sets_nothing() {
+    fn an_aborted_transaction_does_not_set_the_version() {
         let (mut harness, outcome) = commit(&[&[begin(), metadata_version(20), abort()]]);
         assert_eq!(outcome, Ok(()));
         assert!(harness.observe(1, Observed::HighWatermark(3)).is_ok());

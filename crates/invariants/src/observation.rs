@@ -23,7 +23,6 @@ use crate::config_value::redact_if_secret;
 #[derive(Clone, Copy, Debug)]
 pub struct Observation<'a> {
     pub node: NodeId,
-    /// The event that occurred.
     pub what: Observed<'a>,
 }
 
@@ -44,13 +43,11 @@ pub enum Observed<'a> {
     },
     /// The replica became the leader of this epoch.
     Leads(i32),
-    /// A batch was appended to the log.
     Appended(&'a Batch),
     /// The log was truncated to this end offset.
     Truncated(i64),
     /// The log now begins at this offset.
     LogStart(i64),
-    /// The high watermark changed.
     HighWatermark(i64),
     /// A high watermark covers this batch for the first time. Batches are reported in offset order.
     Committed(&'a CommittedBatch),
@@ -62,7 +59,6 @@ pub enum Observed<'a> {
     RecordsFromZeroCheckpoint,
     /// The high watermark of a leader changed.
     Commits {
-        /// The new high watermark.
         offset: i64,
         /// The current voter set of the leader.
         voters: Voters<'a>,
@@ -76,7 +72,7 @@ pub enum Observed<'a> {
     },
     /// A periodic report on a leader.
     Leading(Leadership),
-    /// A process received a raft request in this version for the first time.
+    /// A process received this version of a raft request for the first time.
     Request {
         api: ApiKey,
         version: i16,
@@ -104,7 +100,10 @@ pub enum Observed<'a> {
         server: &'a Server,
     },
     /// In a strict run, the response to a [`Self::Requested`] request arrived.
-    Responded { number: u32, response: &'a Response },
+    Responded {
+        number: u32,
+        response: &'a Response,
+    },
     /// A client received the finalized features from a node.
     ToldFeatures {
         /// The finalized features epoch, which is a log offset; `None` if the node has not loaded metadata.
@@ -112,7 +111,6 @@ pub enum Observed<'a> {
         /// The levels without kraft.version.
         levels: &'a BTreeMap<String, i16>,
     },
-    /// The storage tool has formatted the disk.
     Formatted(FormattedDisk<'a>),
     /// A process continued although this data was written but not durable.
     NotDurable(&'static str),
@@ -145,7 +143,6 @@ pub enum Observed<'a> {
     },
     /// The metadata on which a broker acts have changed.
     BrokerImage(ObservedImage<'a>),
-    /// The contract of a listener was violated.
     Contract(ContractViolation),
 }
 
@@ -162,11 +159,10 @@ pub struct ElectionState {
 /// The state of a leader's contact with its voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leadership {
-    /// The epoch in which the replica leads.
     pub epoch: i32,
-    /// The time since a majority has fetched, the leader included if it is a voter.
+    /// The time since a majority of the voters last fetched. The leader counts toward the majority if it is a voter.
     pub unheard_for: Time,
-    /// The longest time after which the leader must resign.
+    /// The maximum value of `unheard_for`, after which the leader must resign.
     pub limit: Time,
     pub is_voter: bool,
 }
@@ -195,7 +191,7 @@ pub enum AdminChange {
     DeleteTopic(String),
     /// The name of the topic, the key and the new value.
     SetTopicConfig(String, String, String),
-    /// The name of the topic and the key of a list, which gains or loses items.
+    /// An `APPEND` or `SUBTRACT` on a list config: the name of the topic, and the key.
     EditTopicConfig(String, String),
 }
 
@@ -256,7 +252,7 @@ pub enum SnapshotContent {
 #[derive(Clone, Copy, Debug)]
 pub struct Voters<'a> {
     pub count: usize,
-    /// The voters whose machines have the directory id from the voter set. In a static quorum these are all voters.
+    /// The intact voters: those whose disks still have the directory id from the voter set. In a static quorum, these are all voters.
     pub at_home: &'a [NodeId],
 }
 
@@ -284,7 +280,6 @@ pub struct ObservedImage<'a> {
 pub struct ObservedActivation {
     /// The epoch in which the controller became active.
     pub epoch: i32,
-    /// The source of the bootstrap records.
     pub source: SourceKind,
     /// The records that the node's disk and release prescribe. There are several alternatives if the disk is ambiguous.
     pub expected: Vec<ExpectedBootstrap>,
@@ -305,7 +300,6 @@ pub struct ExpectedBootstrap {
 }
 
 impl ExpectedBootstrap {
-    /// Expects these records from this source.
     pub fn new(source: SourceKind, records: Vec<VersionedRecord>) -> Self {
         ExpectedBootstrap { source, records }
     }

@@ -17,7 +17,6 @@ impl<T: Copy + PartialEq> OffsetMap<T> {
         }
     }
 
-    /// The value at `offset`, if one was set.
     pub(super) fn at(&self, offset: i64) -> Option<T> {
         let (run, value) = self.0.get(partition_point_near_end(&self.0, |(run, _)| {
             run.end <= offset

@@ -12,7 +12,6 @@ use super::{Breach, Checker, Context, Observed};
 /// majorities overlap. Rewriting the same members with new endpoints is always allowed.
 #[derive(Clone, Debug, Default)]
 pub struct OneVoterChange {
-    /// The epoch in which each node leads.
     leader_epochs: BTreeMap<NodeId, i32>,
     /// The voter sets in the logs of the nodes, in order: the last offset of the batch, and the members.
     voter_history: BTreeMap<NodeId, Vec<(i64, Members)>>,
@@ -94,7 +93,7 @@ mod tests {
 
     #[test]
     fn voter_sets_are_not_compared_across_a_snapshot() {
-        let after = |event: Option<Observed<'_>>| {
+        let change_voters_after = |event: Option<Observed<'_>>| {
             let mut harness = Harness::<OneVoterChange>::default();
             harness.append(1, &voters(0, 1, &[1, 2, 3]));
             if let Some(event) = event {
@@ -103,8 +102,8 @@ mod tests {
             harness.accept(1, Observed::Leads(3));
             harness.observe(1, Observed::Appended(&voters(9, 3, &[1])))
         };
-        assert!(after(None).is_err());
-        assert_eq!(after(Some(Observed::LogStart(9))), Ok(()));
+        assert!(change_voters_after(None).is_err());
+        assert_eq!(change_voters_after(Some(Observed::LogStart(9))), Ok(()));
     }
 
     #[test]
@@ -114,16 +113,16 @@ mod tests {
         harness.append(1, &voters(0, 3, &[1, 2]));
         harness.append(2, &voters(0, 3, &[1, 2]));
         harness.accept(2, Observed::Appended(&voters(1, 3, &[1, 2, 3]))); // a follower only replicates
-        let mut other = Harness::<OneVoterChange>::default();
-        other.accept(1, Observed::Leads(3));
-        other.append(1, &voters(0, 3, &[1, 2]));
-        other.accept(1, Observed::HighWatermark(1));
-        other.append(1, &voters(1, 3, &[1, 2, 3]));
+        let mut committed = Harness::<OneVoterChange>::default();
+        committed.accept(1, Observed::Leads(3));
+        committed.append(1, &voters(0, 3, &[1, 2]));
+        committed.accept(1, Observed::HighWatermark(1));
+        committed.append(1, &voters(1, 3, &[1, 2, 3]));
         harness.reject(1, Observed::Appended(&voters(1, 3, &[1, 2, 3])));
-        other.reject(1, Observed::Appended(&voters(2, 3, &[4]))); // three changes at once
-        let mut same = Harness::<OneVoterChange>::default();
-        same.accept(1, Observed::Leads(3));
-        same.append(1, &voters(0, 3, &[1]));
-        same.accept(1, Observed::Appended(&voters(1, 3, &[1]))); // no change
+        committed.reject(1, Observed::Appended(&voters(2, 3, &[4]))); // three changes at once
+        let mut unchanged = Harness::<OneVoterChange>::default();
+        unchanged.accept(1, Observed::Leads(3));
+        unchanged.append(1, &voters(0, 3, &[1]));
+        unchanged.accept(1, Observed::Appended(&voters(1, 3, &[1]))); // no change
     }
 }

@@ -95,16 +95,16 @@ impl Partitions {
             .retain(|id| !unfenced_after.contains(id));
         self.tolerated_states += self.replaced_brokers.len();
         unfenced_after.extend(&self.replaced_brokers);
-        let fenced: Vec<&i32> = unfenced_before.difference(&unfenced_after).collect();
+        let newly_fenced: Vec<&i32> = unfenced_before.difference(&unfenced_after).collect();
         for topic in after.topics().iter() {
             let old_topic = before.topics().by_id(topic.id());
             // An unchanged topic is the same allocation in both images.
-            if fenced.is_empty() && old_topic.is_some_and(|old| std::ptr::eq(old, topic)) {
+            if newly_fenced.is_empty() && old_topic.is_some_and(|old| std::ptr::eq(old, topic)) {
                 continue;
             }
             for new in topic.partitions() {
                 let old = old_topic.and_then(|topic| topic.partition(new.partition_id));
-                if old == Some(new) && !fenced.iter().any(|id| new.isr.contains(id)) {
+                if old == Some(new) && !newly_fenced.iter().any(|id| new.isr.contains(id)) {
                     continue;
                 }
                 coverage.mark();
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn each_wrong_state_is_found() {
+    fn each_invalid_partition_state_is_reported() {
         let error =
             |leader, isr: &[i32]| state_error(&partition(leader, isr, (0, 0)), &[1, 2, 4].into());
         assert_eq!((error(1, &[1, 2]), error(-1, &[3])), (None, None));
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn each_wrong_change_is_found() {
+    fn each_invalid_partition_change_is_reported() {
         let error = |leader, isr: &[i32], epochs| {
             change_error(
                 &partition(1, &[1, 2], (5, 7)),

@@ -25,7 +25,7 @@ struct Process {
     /// The time of the last event, and whether raft was spinning after it.
     last_event: (Time, bool),
     excess_spin: Time,
-    /// The last epoch whose leader has told this process of its resignation.
+    /// The last epoch whose leader sent this process an `EndQuorumEpoch` request.
     resigned_epoch: Option<i32>,
     /// The image after the last event.
     image: MetadataImage,

@@ -34,7 +34,6 @@ struct Entry {
 }
 
 impl PlainState {
-    /// The state after these records of a snapshot.
     pub(crate) fn from_records(records: &[VersionedRecord]) -> Self {
         let mut state = PlainState::default();
         for record in records {
@@ -175,8 +174,7 @@ pub(super) struct PlainHistory {
     /// The states, each with the offset of the record that led to it; `None` if it is not kept.
     states: Vec<(i64, Option<PlainState>)>,
     current: PlainState,
-    /// The state before the open transaction.
-    previous: Option<PlainState>,
+    pre_transaction: Option<PlainState>,
     /// The offset after the last replayed batch.
     next_offset: i64,
 }
@@ -197,18 +195,20 @@ impl PlainHistory {
         }
     }
 
-    /// Returns whether the record leads to a new state.
+    /// Applies a record. Returns whether it produces a new visible state, which a no-op or a record in an open transaction does not.
     fn replay(&mut self, record: &MetadataRecord) -> bool {
         match record {
             MetadataRecord::NoOp(_) => return false,
-            MetadataRecord::BeginTransaction(_) => self.previous = Some(self.current.clone()),
-            MetadataRecord::EndTransaction(_) => self.previous = None,
+            MetadataRecord::BeginTransaction(_) => {
+                self.pre_transaction = Some(self.current.clone())
+            }
+            MetadataRecord::EndTransaction(_) => self.pre_transaction = None,
             MetadataRecord::AbortTransaction(_) => {
-                self.current = self.previous.take().unwrap_or_default();
+                self.current = self.pre_transaction.take().unwrap_or_default();
             }
             record => self.current.apply(record),
         }
-        self.previous.is_none()
+        self.pre_transaction.is_none()
     }
 
     /// The index of the state after the record at `offset`. Records of an open transaction have no effect.

@@ -20,7 +20,7 @@ pub struct Remarks {
     pub skipped: BTreeSet<Skip>,
     /// For each violated invariant, the time of its latest new symptom.
     pub last_symptom: BTreeMap<&'static str, Time>,
-    /// The ids of the invariants that have compared something. A custom invariant counts once it has received an observation.
+    /// The ids of the invariants that made at least one comparison. A custom invariant counts once it has received an observation.
     pub checked: BTreeSet<&'static str>,
     /// Whether the [strict properties](crate::StrictProperty) were switched on.
     pub is_strict: bool,
@@ -82,7 +82,6 @@ macro_rules! skips {
             /// All variants, in declaration order.
             pub const ALL: &[Skip] = &[$(Skip::$variant,)*];
 
-            /// Why the check does not apply.
             pub fn reason(self) -> &'static str {
                 match self {
                     $(Skip::$variant => $reason,)*

@@ -1,4 +1,4 @@
-//! [`ReplicaLog`]: the log of one replica according to the observations.
+//! [`ReplicaLog`]: the log of one replica, reconstructed from the observations.
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};

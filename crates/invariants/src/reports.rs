@@ -60,8 +60,8 @@ impl Reports {
             // With real Kafka nodes, keep one violation per signature, so that an accepted failure cannot hide a different one.
             if self.remarks.skipped.contains(&Skip::RealNode) {
                 let new_violation = Violation::new(at, node, definition, breach);
-                let mut other = self.violations.iter().chain(&self.remarks.exits);
-                if other
+                let mut reported = self.violations.iter().chain(&self.remarks.exits);
+                if reported
                     .all(|other| other.id != id || signature(other) != signature(&new_violation))
                 {
                     self.remarks.exits.push(new_violation);
@@ -111,28 +111,28 @@ impl Reports {
             });
             return None;
         }
-        let new = &last.violation;
+        let violation = &last.violation;
         let has_reason = |other: &Violation| other.breach.exit_reason() == Some(exit.reason);
         let is_repeated = earlier.iter().any(|other| {
             other.justification.is_none()
-                && other.violation.node == new.node
+                && other.violation.node == violation.node
                 && has_reason(&other.violation)
                 && without_restart(&other.circumstances).eq(without_restart(&last.circumstances))
         });
         let can_be_hashed = !self.unhashed_nodes.contains(&node) && !is_unhashed(exit);
         let is_journaled =
-            if can_be_hashed && self.violations.iter().all(|other| other.id != new.id) {
-                self.violations.push(new.clone());
+            if can_be_hashed && self.violations.iter().all(|other| other.id != violation.id) {
+                self.violations.push(violation.clone());
                 true
             } else if is_repeated {
                 return None;
             } else {
                 let is_first = !self.remarks.exits.iter().any(has_reason);
-                self.remarks.exits.push(new.clone());
+                self.remarks.exits.push(violation.clone());
                 is_first && !can_be_hashed
             };
-        self.remarks.last_symptom.insert(new.id, new.at);
-        is_journaled.then(|| new.clone())
+        self.remarks.last_symptom.insert(violation.id, violation.at);
+        is_journaled.then(|| violation.clone())
     }
 }
 

@@ -109,7 +109,7 @@ fn check_response(
 }
 
 #[test]
-fn the_code_and_the_result_must_both_be_right() {
+fn the_error_code_and_the_committed_state_must_both_match_the_model() {
     let upgrade = |level| Request::UpdateFeatures {
         levels: [(METADATA_VERSION.to_owned(), level)].into(),
         is_upgrade: true,

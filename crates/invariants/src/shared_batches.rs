@@ -101,7 +101,7 @@ fn changes_context(record: &VersionedRecord) -> bool {
 }
 
 impl SharedBatches {
-    /// Decodes the file of these batches, unless that was done before.
+    /// Wraps a range. The summary of its file is computed on first use and cached.
     pub fn new(range: BatchRange) -> Self {
         let file = range.whole_file();
         let summary = file.memo().get_or_compute((), || Summary::from_file(&file));
@@ -169,7 +169,7 @@ impl SharedBatches {
         Some(ours.batch(equal_count.checked_sub(1)?).next_offset())
     }
 
-    /// The batches that have something other than no-op records.
+    /// The batches that contain any record other than a no-op.
     pub fn without_no_ops(&self) -> impl DoubleEndedIterator<Item = &Batch> {
         self.batches_in(&self.summary.without_no_ops, 0)
     }

@@ -78,7 +78,7 @@ impl Checker for SingleLeader {
     }
 }
 
-/// Compares a granted vote with the vote that the replica remembers for its epoch.
+/// Compares a granted vote with the vote that the replica has recorded for its epoch.
 fn check_grant(
     node: NodeId,
     request: &HandledRequest,
@@ -106,7 +106,7 @@ mod tests {
     use crate::testing::Harness;
 
     #[test]
-    fn a_second_vote_is_granted_without_being_stored() {
+    fn granting_a_second_vote_without_storing_it_is_a_violation() {
         let (node, first, second) = (NodeId(1), NodeId(2), NodeId(3));
         let check = |candidate, is_granted| {
             let mut request = HandledRequest::new(raft::message::ApiKey::Vote);
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn two_leaders_of_an_epoch() {
+    fn two_leaders_in_one_epoch_are_a_violation() {
         let mut harness = Harness::<SingleLeader>::default();
         harness.accept(1, Observed::Leads(3));
         harness.accept(2, Observed::Leads(4));
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn two_votes_in_an_epoch() {
+    fn two_votes_in_one_epoch_are_a_violation() {
         let vote = |epoch, node| Observed::Election {
             epoch,
             voted: Some(NodeId(node)),

@@ -15,7 +15,7 @@ pub enum StrictProperty {
 }
 
 impl StrictProperty {
-    /// The first nine of [`Self::all`]. The length is part of the public type, so the array cannot grow.
+    /// The first nine properties of [`Self::all`]. The length is part of the public type, so the array cannot grow.
     pub const ALL: [Self; 9] = [
         Self::MemoryMatchesLog,
         Self::NoExit,

@@ -12,7 +12,6 @@ pub(super) fn metadata_version(level: i16) -> VersionedRecord {
     VersionedRecord::new(0, record)
 }
 
-/// Replays `records` into an empty image.
 pub(super) fn replay(records: &[VersionedRecord], dialect: &Dialect) -> MetadataImage {
     let mut image = MetadataImage::default();
     for record in records {

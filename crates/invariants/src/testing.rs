@@ -1,4 +1,4 @@
-//! Makes batches and observations for the tests of the invariants.
+//! Builds batches and observations for the tests of the invariants.
 
 use raft_log::batch::{Batch, BatchBuilder};
 use records::NodeId;

@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_voter_set_without_kraft_version() {
+    fn a_voter_set_at_kraft_version_0_is_rejected() {
         let mut harness = Harness::<VersionsAllowed>::default();
         harness.append(1, &voters(0, 1, &[1]));
         harness.reject(1, Observed::HighWatermark(1));

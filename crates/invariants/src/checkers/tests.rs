@@ -59,7 +59,7 @@ fn every_invariant_has_a_unique_id_a_description_and_a_source() {
 }
 
 #[test]
-fn a_check_counts_only_after_it_has_compared_something() {
+fn an_invariant_counts_as_checked_only_after_a_comparison() {
     let mut invariants = Invariants::strict();
     assert_eq!(invariants.remarks().checked, [].into());
     let log_start = |start| {

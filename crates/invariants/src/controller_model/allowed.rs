@@ -25,7 +25,7 @@ type Codes = &'static [Errors];
 type Configs = BTreeMap<String, String>;
 
 const SUCCESS: Codes = &[Errors::NONE];
-const MAX_TOPIC_NAME: usize = 249;
+const MAX_TOPIC_NAME_LENGTH: usize = 249;
 pub(super) const MAX_NEW_PARTITIONS: i32 = 10_000;
 
 fn supports(supported: &SupportedFeatures, feature: &str, level: i16) -> bool {
@@ -36,7 +36,7 @@ fn supports(supported: &SupportedFeatures, feature: &str, level: i16) -> bool {
 
 fn is_valid_topic_name(name: &str) -> bool {
     let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
-    (1..=MAX_TOPIC_NAME).contains(&name.len())
+    (1..=MAX_TOPIC_NAME_LENGTH).contains(&name.len())
         && name.bytes().all(is_legal)
         && ![".", ".."].contains(&name)
 }
@@ -400,12 +400,13 @@ impl State {
             };
             let is_consistent = match name.as_str() {
                 METADATA_VERSION => {
-                    let mut skipped = table
+                    let mut downgraded_versions = table
                         .metadata_versions
                         .iter()
                         .filter(|info| (level + 1..=current).contains(&info.version.0));
                     level >= table.minimum_bootstrap.0
-                        && skipped.all(|info| info.changes_metadata != MetadataChange::Changed)
+                        && downgraded_versions
+                            .all(|info| info.changes_metadata != MetadataChange::Changed)
                 }
                 KRAFT_VERSION => level >= current,
                 _ if rules.controller.feature_updates == FeatureUpdates::EachForItself => true,

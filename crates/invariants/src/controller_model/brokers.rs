@@ -47,7 +47,7 @@ impl<'a> RequestHandler<'a> {
             .ok_or(ErrorCode::StaleBrokerEpoch.into())
     }
 
-    /// Removes a broker from the ISR, or makes it leader again, in each affected partition.
+    /// Applies `options` to each affected partition, which removes a broker from the ISR or lets it become leader again.
     fn update_partitions(
         &mut self,
         options: ChangeOptions,
@@ -194,7 +194,7 @@ impl<'a> RequestHandler<'a> {
             || (min_offset >= shutdown_offsets.start && is_granted)
     }
 
-    /// The states before and after a heartbeat.
+    /// The broker's states before and after a heartbeat.
     fn transition(&self, request: &BrokerHeartbeat, broker: &Broker) -> (State, State) {
         let id = request.broker_id.0;
         let is_leader = self

@@ -124,30 +124,32 @@ impl RequestHandler<'_> {
         let belongs_to_resource = |(resource_type, resource_name, _): &(i8, String, String)| {
             *resource_type == *kind as i8 && resource_name == name
         };
-        let old: Configs = self
+        let old_configs: Configs = self
             .before
             .configs
             .iter()
             .filter(|(config_key, _)| belongs_to_resource(config_key))
             .map(|(config_key, value)| (config_key.2.clone(), value.clone()))
             .collect();
-        let mut new = old.clone();
+        let mut new_configs = old_configs.clone();
         for change in changes {
-            match new_value(change, old.get(&change.name).map(String::as_str))? {
-                Some(value) => new.insert(change.name.clone(), value),
-                None => new.remove(&change.name),
+            match new_value(change, old_configs.get(&change.name).map(String::as_str))? {
+                Some(value) => new_configs.insert(change.name.clone(), value),
+                None => new_configs.remove(&change.name),
             };
         }
         require(
-            new.values().all(|value| i16::try_from(value.len()).is_ok()),
+            new_configs
+                .values()
+                .all(|value| i16::try_from(value.len()).is_ok()),
             NotModelled,
         )?;
         if is_topic {
             self.before
-                .check_config_update(name, &new, self.exchange.config.release)?;
+                .check_config_update(name, &new_configs, self.exchange.config.release)?;
         }
         let writes_min_isr = if is_topic {
-            old.get(MIN_ISR) != new.get(MIN_ISR)
+            old_configs.get(MIN_ISR) != new_configs.get(MIN_ISR)
         } else {
             by_key.contains_key(MIN_ISR)
         };
@@ -158,7 +160,8 @@ impl RequestHandler<'_> {
             .configs
             .retain(|config_key, _| !belongs_to_resource(config_key));
         self.after.configs.extend(
-            new.into_iter()
+            new_configs
+                .into_iter()
                 .map(|(key, value)| ((*kind as i8, name.clone(), key), value)),
         );
         Ok(Response::Done)

@@ -33,7 +33,7 @@ impl ControllerState {
     }
 }
 
-/// A request during which the controller did nothing else, and its response.
+/// A request and its response. The controller did no other work between the two.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Exchange<'a> {

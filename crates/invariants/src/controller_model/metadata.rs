@@ -35,7 +35,7 @@ pub(super) struct Broker {
     pub(super) in_controlled_shutdown: bool,
     pub(super) directories: BTreeSet<Uuid>,
     pub(super) cordoned: Option<BTreeSet<Uuid>>,
-    /// Name, host and port.
+    /// The listener name, host and port of each endpoint.
     pub(super) endpoints: BTreeSet<(String, String, u16)>,
     pub(super) features: BTreeMap<String, (i16, i16)>,
 }
@@ -56,7 +56,7 @@ pub(super) struct Partition {
     pub(super) epoch: i32,
 }
 
-/// The codes of the resource type, the pattern type, the operation and the permission; the name, the principal and the host.
+/// An ACL as `([resource type, pattern type, operation, permission], [resource name, principal, host])`.
 pub(super) type Acl = ([i8; 4], [String; 3]);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -212,7 +212,7 @@ fn differing_key<'a, K: Ord, V: PartialEq>(
 }
 
 impl Metadata {
-    /// The content of an image, with all its topics or with `only_topics`.
+    /// Converts an image. If `only_topics` is set, all other topics are omitted.
     pub(super) fn from_image(image: &MetadataImage, only_topics: Option<&BTreeSet<&str>>) -> Self {
         let mut metadata = Metadata {
             next_producer_id: image.producer_ids().next_producer_id().unwrap_or(0),
@@ -228,11 +228,11 @@ impl Metadata {
                 image.configs().iter().collect(),
             ),
             Some(names) => {
-                let others = image
+                let non_topic_resources = image
                     .configs()
                     .non_topic_resources()
                     .map(|(kind, name)| (*kind, &**name));
-                let resources = others.chain(names.iter().map(|name| (TOPIC, *name)));
+                let resources = non_topic_resources.chain(names.iter().map(|name| (TOPIC, *name)));
                 let configs = resources.flat_map(|(kind, name)| {
                     image
                         .configs()

@@ -62,7 +62,7 @@ impl Sessions {
         )
     }
 
-    /// Compares an exchange with the model. `command` names the request in a breach.
+    /// Compares an exchange with the model. `command` identifies the request in the text of a violation.
     pub fn check(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
         if exchange.config.release < OLDEST_RELEASE {
             return Verdict::NotModelled;

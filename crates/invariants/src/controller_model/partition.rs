@@ -170,7 +170,7 @@ impl RequestHandler<'_> {
         }
     }
 
-    /// The leader, and whether it may lack committed data.
+    /// Returns the new leader, or `NO_LEADER`, and whether the election is unclean.
     fn choose_leader(
         &self,
         old: &Partition,

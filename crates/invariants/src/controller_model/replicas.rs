@@ -63,7 +63,7 @@ impl<'a> RequestHandler<'a> {
         let (topic, indexes) = single_item(&request.partitions)?;
         let old = self.partition(topic, *single_item(indexes)?)?;
         let is_preferred = request.kind == ElectionKind::Preferred;
-        let (is_needed, unavailable) = if is_preferred {
+        let (is_needed, unavailable_error) = if is_preferred {
             (
                 old.replicas.first() != Some(&old.leader),
                 ErrorCode::PreferredLeaderNotAvailable,
@@ -81,7 +81,7 @@ impl<'a> RequestHandler<'a> {
             ..ChangeOptions::default()
         };
         let new = self.resolve_change(topic, old, old.clone(), options)?;
-        require(new != *old, unavailable)?;
+        require(new != *old, unavailable_error)?;
         Ok(self.store(topic, indexes[0], new))
     }
 

@@ -15,6 +15,7 @@ use super::metadata::{Acl, Credential};
 use super::response::ModelError::NotModelled;
 use super::response::{Outcome, Response, acl_fields, require, single_item};
 
+// Kafka's codes: `ANY` in every ACL filter field, `PatternType.MATCH`, `ResourceType.CLUSTER` and `PatternType.PREFIXED`.
 const ANY: i8 = 1;
 const MATCH: i8 = 2;
 const CLUSTER: i8 = 4;
@@ -114,20 +115,20 @@ impl RequestHandler<'_> {
             .map(|()| Response::Done);
         }
         require(request.deletions.is_empty(), NotModelled)?;
-        let new = single_item(&request.upsertions)?;
+        let upsertion = single_item(&request.upsertions)?;
         require(
-            !new.user.is_empty() && (4096..=16_384).contains(&new.iterations),
+            !upsertion.user.is_empty() && (4096..=16_384).contains(&upsertion.iterations),
             ErrorCode::UnacceptableCredential,
         )?;
-        let length = if new.mechanism == 1 { 32 } else { 64 };
+        let key_length = if upsertion.mechanism == 1 { 32 } else { 64 };
         let credential = Credential {
-            iterations: new.iterations,
-            salt: new.salt.to_vec(),
-            key_lengths: [length; 2],
+            iterations: upsertion.iterations,
+            salt: upsertion.salt.to_vec(),
+            key_lengths: [key_length; 2],
         };
         self.after
             .credentials
-            .insert((new.user.clone(), new.mechanism), credential);
+            .insert((upsertion.user.clone(), upsertion.mechanism), credential);
         Ok(Response::Done)
     }
 

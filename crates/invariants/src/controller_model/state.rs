@@ -14,7 +14,7 @@ use records::{NodeId, ReplicaKey, Uuid};
 use super::metadata::{self, Acl, Broker, Credential, Metadata, Partition};
 use crate::observation::AdminChange;
 
-/// The value of `leader` in a change that keeps the leader.
+/// The value of `leader` in a `PartitionChangeRecord` that keeps the leader.
 const SAME_LEADER: i32 = -2;
 
 pub(super) type SupportedFeatures = BTreeMap<String, VersionRange>;
@@ -294,17 +294,17 @@ pub(crate) struct Replay {
     /// The state including the records of the open transaction.
     pub(crate) state: State,
     /// The state before the open transaction.
-    before: Option<Box<State>>,
+    pre_transaction: Option<Box<State>>,
 }
 
 impl Replay {
     pub(crate) fn is_in_transaction(&self) -> bool {
-        self.before.is_some()
+        self.pre_transaction.is_some()
     }
 
     /// The state without the records of the open transaction.
     pub(crate) fn stable(&self) -> &State {
-        self.before.as_deref().unwrap_or(&self.state)
+        self.pre_transaction.as_deref().unwrap_or(&self.state)
     }
 
     /// Calls [`State::apply_change`] and, if `tracks_all_records` is set, [`State::apply_other_record`].
@@ -314,11 +314,13 @@ impl Replay {
         tracks_all_records: bool,
     ) -> Option<AdminChange> {
         match record {
-            MetadataRecord::BeginTransaction(_) => self.before = Some(Box::new(self.state.clone())),
-            MetadataRecord::EndTransaction(_) => self.before = None,
+            MetadataRecord::BeginTransaction(_) => {
+                self.pre_transaction = Some(Box::new(self.state.clone()))
+            }
+            MetadataRecord::EndTransaction(_) => self.pre_transaction = None,
             MetadataRecord::AbortTransaction(_) => {
                 // Control records are not part of a transaction.
-                if let Some(before) = self.before.take() {
+                if let Some(before) = self.pre_transaction.take() {
                     self.state = State {
                         kraft_version: self.state.kraft_version,
                         voters: self.state.voters.take(),

@@ -57,7 +57,7 @@ fn find_breach(
 }
 
 #[test]
-fn the_response_and_the_effect_must_both_be_right() {
+fn the_response_and_the_effect_must_both_match_the_model() {
     let request = ControllerRequest::CreateAcls(vec![Acl::new(
         (2, "a".into(), 3),
         ("User:b".into(), "*".into(), 3, 3),

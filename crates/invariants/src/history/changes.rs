@@ -31,7 +31,7 @@ struct PendingRequest {
     was_in_effect: bool,
 }
 
-/// Whether the committed state is already as requested. A voter change counts as in effect if no voter set is committed.
+/// Whether the committed state already reflects the change. A voter change counts as in effect if no voter set is committed.
 fn is_in_effect(change: &AdminChange, (state, image): CommittedMetadata<'_>) -> bool {
     let voters = state.voters.as_ref();
     match change {

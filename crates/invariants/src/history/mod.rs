@@ -63,7 +63,7 @@ impl History {
             .chain((self.effect_check_counts().0 > 0).then_some(StrictProperty::EffectsMatch))
     }
 
-    /// How many requests to the controller LIN-3 has checked, and how many there were.
+    /// The number of controller requests that LIN-3 has checked, and the number that were sent.
     pub(crate) fn effect_check_counts(&self) -> (u64, u64) {
         let strict = self.strict.as_ref();
         strict.map_or((0, 0), |checks| {

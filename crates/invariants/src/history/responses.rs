@@ -137,7 +137,7 @@ impl Responses {
         Ok(())
     }
 
-    /// Follows the requests whose responses are not modelled, but whose records affect other requests.
+    /// Tracks the requests whose responses are not modelled, but whose records affect other requests.
     #[inline]
     pub(super) fn inspect(&mut self, event: &Inspection<'_>) {
         match *event {
@@ -227,11 +227,11 @@ impl Responses {
             offsets_at_request,
         };
         pending.add_candidate_state(model.stable());
-        if let Some(stale) = pending
+        if let Some(deposed_state) = pending
             .leader_epoch
             .and_then(|epoch| self.final_states.get(&epoch))
         {
-            pending.add_candidate_state(stale);
+            pending.add_candidate_state(deposed_state);
         }
         self.pending.insert(number, pending);
     }
@@ -278,7 +278,7 @@ impl Responses {
                 voters,
             } => {
                 let (committed, voters_offset) = pending.offsets_at_request;
-                let is_logged = |(offset, set): &(i64, BTreeSet<NodeId>)| {
+                let is_in_log = |(offset, set): &(i64, BTreeSet<NodeId>)| {
                     Some(*offset) >= voters_offset && set == voters
                 };
                 let is_configured = voters_offset.is_none()
@@ -287,7 +287,7 @@ impl Responses {
                 *leader == pending.server.id
                     && (*high_watermark == -1
                         || (committed..=logs.committed_end()).contains(high_watermark))
-                    && (is_configured || self.voter_sets.iter().any(is_logged))
+                    && (is_configured || self.voter_sets.iter().any(is_in_log))
             }
         };
         self.coverage

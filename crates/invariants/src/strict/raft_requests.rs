@@ -53,7 +53,7 @@ impl Checker for RequestsAreValidated {
         // A voter repeats a stored vote without looking at the logs again, and its own log may have grown since.
         let is_repeated =
             voted.is_some() && voted == request.candidate && request.epoch == Some(epoch);
-        let last = cx
+        let log_end = cx
             .logs
             .replica(cx.node)
             .filter(|_| request.is_granted && !is_repeated)
@@ -65,7 +65,7 @@ impl Checker for RequestsAreValidated {
             key: ReplicaKey::new(cx.node, node.directory_id()),
             epoch,
             is_leader: was_leader,
-            log_end: last,
+            log_end,
         };
         cx.coverage.mark();
         check(request, receiver)
@@ -105,7 +105,7 @@ fn check(request: &HandledRequest, receiver: Receiver) -> Result<(), Breach> {
     Err(Breach::RequestNotRefused { api, found, reason })
 }
 
-/// The error that the request must get, and why.
+/// The error that the request must get, and the reason; `None` if it passes validation.
 fn expected_error(request: &HandledRequest, receiver: Receiver) -> Option<(Errors, &'static str)> {
     let is_between_voters = matches!(
         request.api,

@@ -11,7 +11,7 @@ use crate::replica_log::ReplicaLog;
 use crate::{Breach, Checker, Context, Coverage, Observed};
 
 /// The number of inspection [`PERIOD`]s after which cleaning is overdue. Raft cleans its log once a minute.
-const PERIODS_UNTIL_CLEANED: u64 = 130;
+const MAX_CLEANING_PERIODS: u64 = 130;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SnapshotsAreUsed(BTreeMap<NodeId, ReaderState>);
@@ -135,9 +135,9 @@ impl WriterState {
         let max_bytes = settings.max_record_bytes_between_snapshots.unsigned_abs();
         let max_ms = settings.max_snapshot_interval_ms.unsigned_abs();
         let millis = periods * PERIOD.as_millis();
-        let may_be_late = max_ms > 0 && millis > 2 * max_ms;
+        let is_past_interval = max_ms > 0 && millis > 2 * max_ms;
         if node.next_at(Thread::Snapshots) != Time::MAX
-            || (!may_be_late && files.bytes <= 2 * max_bytes)
+            || (!is_past_interval && files.bytes <= 2 * max_bytes)
         {
             return Ok(());
         }
@@ -153,7 +153,7 @@ impl WriterState {
             .peek()
             .is_some_and(|batch| batch.last_offset() > previous);
         let bytes: u64 = new_batches.map(|batch| batch.size() as u64).sum();
-        if bytes > 2 * max_bytes || (may_be_late && has_new_records) {
+        if bytes > 2 * max_bytes || (is_past_interval && has_new_records) {
             return Err(Breach::SnapshotOverdue { bytes, millis });
         }
         Ok(())
@@ -170,7 +170,7 @@ impl WriterState {
             (id, unchanged_entry.map_or(0, |(_, periods)| periods + 1))
         });
         match self.pending_deletion {
-            Some((id, PERIODS_UNTIL_CLEANED)) => Err(Breach::CleaningOverdue { end: id.offset }),
+            Some((id, MAX_CLEANING_PERIODS)) => Err(Breach::CleaningOverdue { end: id.offset }),
             _ => Ok(()),
         }
     }
