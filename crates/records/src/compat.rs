@@ -1,14 +1,15 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
 use crate::DecodeError;
-use crate::feature::{FeatureTable, Line};
+pub use crate::feature::ReleaseLine as Line;
+use crate::feature::{FeatureTable, ReleaseLine};
 use crate::metadata::VersionedRecord;
 use crate::wire::{Layout, Path};
 use determinism::deprecated_aliases;
 #[doc(hidden)]
-impl Line {
+impl ReleaseLine {
     #[deprecated = "use `is_at_least`"]
-    pub const fn is_since(self, first: Line) -> bool {
+    pub const fn is_since(self, first: ReleaseLine) -> bool {
         self.is_at_least(first)
     }
 }
@@ -38,6 +39,6 @@ impl Path<'_> {
 #[doc(hidden)]
 impl FeatureTable {
     deprecated_aliases! {
-        of => for_line(line: Line) -> &'static FeatureTable;
+        of => for_line(line: ReleaseLine) -> &'static FeatureTable;
     }
 }

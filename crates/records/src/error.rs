@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// Invalid bytes. Positions count from the first byte that was given to the decoder.
+/// Invalid bytes. Positions count from the first byte of the decoder's input.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// The bytes end inside a value.
@@ -56,7 +56,7 @@ fn preview_note(frame_version: u32) -> &'static str {
 }
 
 impl DecodeError {
-    /// Position of the first wrong byte, counted from the first byte that was given to the decoder.
+    /// Position of the first invalid byte, counted from the first byte of the decoder's input.
     pub fn position(&self) -> usize {
         match self {
             DecodeError::UnexpectedEnd { position, .. }

@@ -3,7 +3,7 @@
 //!
 //! This crate does not cover batches, files and disks (`raft-log`), the effect of a record on the state of a cluster
 //! (`image`), or differences in behaviour between releases (`releases`). It contains only the schemas and tables of
-//! each *line*, which is a minor release with all its patch releases.
+//! each *release line*, which is a minor release with all its patch releases.
 //!
 //! In reading order:
 //!

@@ -22,7 +22,7 @@ pub trait Visitor {
     /// Begins a struct. The record itself is also a struct.
     fn begin_struct(&mut self);
     fn end_struct(&mut self);
-    /// Names the field to which the next value belongs.
+    /// Announces the field to which the next value belongs.
     fn field(&mut self, name: &'static str, secrecy: Secrecy);
     /// Begins an array of `len` values.
     fn begin_array(&mut self, len: usize);
@@ -32,7 +32,6 @@ pub trait Visitor {
     fn boolean(&mut self, value: bool);
     /// An integer of any width.
     fn integer(&mut self, value: i64);
-    /// A floating point number.
     fn float(&mut self, value: f64);
     fn string(&mut self, value: &str);
     /// Bytes; Kafka's JSON contains them in base64.

@@ -50,7 +50,7 @@ fn field_index(fields: &[(String, Shape)], expected: &FieldSchema) -> Option<usi
 }
 
 impl Shape {
-    /// The first field of a known record that this shape lacks, or has with another type.
+    /// The first field of a known record that is missing from this shape or has another type; `None` if all match.
     pub fn missing_field(&self, kind: RecordKind, version: i16) -> Option<&'static str> {
         self.mismatch(kind.name(), FieldKind::Struct(kind.schema()), version)
     }

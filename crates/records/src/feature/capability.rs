@@ -1,6 +1,7 @@
-//! The capabilities that each metadata.version enables in each Kafka release line.
+//! The capabilities that each metadata.version enables in each Kafka release line (minor version).
 
-use super::{Line, MetadataVersion};
+use super::MetadataVersion;
+use super::ReleaseLine::{self, V3_8, V3_9, V4_0, V4_3, V4_4};
 
 /// Something that a controller or broker may do only from a certain metadata.version on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -53,7 +54,7 @@ impl Capability {
     /// The first metadata.version with this capability on `line`; `None` if the line does not have it.
     ///
     /// Source: `…:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java` of each branch.
-    pub(super) const fn since(self, line: Line) -> Option<MetadataVersion> {
+    pub(super) const fn since(self, line: ReleaseLine) -> Option<MetadataVersion> {
         Some(MetadataVersion(match self {
             Capability::NoOpRecord => 5,
             Capability::BrokerRegistrationChangeRecord => 6,
@@ -65,13 +66,13 @@ impl Capability {
             Capability::DelegationTokens => 14,
             Capability::ControllerRegistration => 15,
             Capability::DirectoryAssignment => 17,
-            Capability::ElrRecords if line.is_at_least(Line::V4_0) => 23,
-            Capability::ElrRecords if line.is_at_least(Line::V3_9) => 22,
-            Capability::ElrRecords if line.is_at_least(Line::V3_8) => 21,
+            Capability::ElrRecords if line.is_at_least(V4_0) => 23,
+            Capability::ElrRecords if line.is_at_least(V3_9) => 22,
+            Capability::ElrRecords if line.is_at_least(V3_8) => 21,
             Capability::ElrRecords => 20,
-            Capability::CordonedLogDirs if line.is_at_least(Line::V4_3) => 30,
-            Capability::CidrAcl if line.is_at_least(Line::V4_4) => 32,
-            Capability::ControllerUnregistration if line.is_at_least(Line::V4_4) => 33,
+            Capability::CordonedLogDirs if line.is_at_least(V4_3) => 30,
+            Capability::CidrAcl if line.is_at_least(V4_4) => 32,
+            Capability::ControllerUnregistration if line.is_at_least(V4_4) => 33,
             Capability::CordonedLogDirs
             | Capability::CidrAcl
             | Capability::ControllerUnregistration => return None,

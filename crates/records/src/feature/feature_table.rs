@@ -1,15 +1,15 @@
-//! [`FeatureTable`]: the features that a release line supports.
+//! [`FeatureTable`]: the features that a release line (a minor release with its patches) supports.
 
 use determinism::java::{HashTable, hash_string};
 
-use super::{Capability, Line, METADATA_VERSION, MetadataVersion, MetadataVersionInfo};
+use super::{Capability, METADATA_VERSION, MetadataVersion, MetadataVersionInfo, ReleaseLine};
 
 /// The features of one release line. All patch releases of a line share this table.
 ///
 /// The unstable `metadata.version` levels of Kafka 3.7 to 3.9 were each redefined by the next minor release.
 #[derive(Debug, PartialEq, Eq)]
 pub struct FeatureTable {
-    pub line: Line,
+    pub line: ReleaseLine,
     /// Levels of `metadata.version` in ascending order, without gaps.
     pub metadata_versions: &'static [MetadataVersionInfo],
     /// Highest level that can be finalized while unstable feature versions are disabled.
@@ -79,7 +79,7 @@ impl Feature {
         self.levels.first().map_or(0, |level| level.level)
     }
 
-    /// The level with this number.
+    /// Looks up a level by its number.
     pub fn level(&self, level: i16) -> Option<&FeatureLevel> {
         self.levels
             .iter()
@@ -95,7 +95,7 @@ impl Feature {
 }
 
 impl FeatureTable {
-    /// The description of a level of `metadata.version`; `None` if this line does not have it.
+    /// The description of a level of `metadata.version`; `None` if this release line does not have it.
     pub fn metadata_version(
         &self,
         version: MetadataVersion,
@@ -105,7 +105,7 @@ impl FeatureTable {
             .find(|info| info.version == version)
     }
 
-    /// Resolves a name given by an operator. `text` is the name of a level, such as `3.9-IV0`, or a release, such
+    /// Resolves a user-supplied version; `None` if it is unknown. `text` is the name of a level, such as `3.9-IV0`, or a release, such
     /// as `3.9` or `3.9.1`. A release means its newest production level. The name may be that of an unstable level.
     ///
     /// Source: `4.4:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java`,
@@ -151,7 +151,7 @@ impl FeatureTable {
             .map(move |feature| (feature.name, feature.default_level(version)))
     }
 
-    /// The features that a controller of this line advertises when it registers: each feature with a supported level of at
+    /// The features that a controller of this release line advertises when it registers: each feature with a supported level of at
     /// least 1. They are in the iteration order of a Java `HashMap` with an initial capacity of 1.
     ///
     /// Source: `4.4:metadata/src/main/java/org/apache/kafka/controller/QuorumFeatures.java`, which is the same on all

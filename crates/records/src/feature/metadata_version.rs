@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-/// A level of the feature `metadata.version`. A number has the same meaning in every line, except for the
-/// unstable levels up to 3.9 (see [`FeatureTable`](super::FeatureTable)). Each line defines which levels exist, and
+/// A level of the feature `metadata.version`. A number has the same meaning in every release line, except for the
+/// unstable levels up to 3.9 (see [`FeatureTable`](super::FeatureTable)). Each release line defines which levels exist, and
 /// their names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MetadataVersion(pub i16);
@@ -14,7 +14,7 @@ impl fmt::Display for MetadataVersion {
     }
 }
 
-/// The description of a level of `metadata.version` in one line.
+/// The description of a level of `metadata.version` in one release line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MetadataVersionInfo {
     pub version: MetadataVersion,

@@ -1,4 +1,4 @@
-//! The data of [`FeatureTable`], one table per Kafka release line.
+//! The data of [`FeatureTable`], one table per Kafka release line (minor version).
 //!
 //! Source: `…:server-common/src/main/java/org/apache/kafka/server/common/{MetadataVersion,Feature,*Version}.java` of
 //! each branch. The patch releases of a line differ in only one point: in 3.9.0, 3.9.1, 4.0.0, 4.0.1 and 4.1.0, level 1
@@ -8,13 +8,14 @@
 use super::feature_table::{Feature, FeatureLevel, FeatureTable};
 use super::metadata_version::MetadataChange::{self, Changed};
 use super::{
-    ELIGIBLE_LEADER_REPLICAS_VERSION, GROUP_VERSION, KRAFT_VERSION, Line, METADATA_VERSION,
-    MetadataVersion, MetadataVersionInfo, SHARE_VERSION, STREAMS_VERSION, TRANSACTION_VERSION,
+    ELIGIBLE_LEADER_REPLICAS_VERSION, GROUP_VERSION, KRAFT_VERSION, METADATA_VERSION,
+    MetadataVersion, MetadataVersionInfo, ReleaseLine, SHARE_VERSION, STREAMS_VERSION,
+    TRANSACTION_VERSION,
 };
 
 impl FeatureTable {
-    /// The features of this line's releases.
-    pub fn for_line(line: Line) -> &'static FeatureTable {
+    /// Returns the feature table of a release line.
+    pub fn for_line(line: ReleaseLine) -> &'static FeatureTable {
         [&V3_7, &V3_8, &V3_9, &V4_0, &V4_1, &V4_2, &V4_3, &V4_4][line as usize]
     }
 }
@@ -37,7 +38,7 @@ const fn mv(
 
 const UNCHANGED: MetadataChange = MetadataChange::None;
 
-/// Every level since 3.0-IV1, as the newest line describes it.
+/// Every level since 3.0-IV1, as the newest release line defines it.
 const LEVELS: [MetadataVersionInfo; 34] = [
     mv(1, "3.0-IV1", Changed, 12, 7),
     mv(2, "3.1-IV0", UNCHANGED, 13, 7),
@@ -86,7 +87,7 @@ const fn levels<const N: usize>(first: i16) -> [MetadataVersionInfo; N] {
     result
 }
 
-/// `levels` with one level replaced, for a line in which that level was still unstable.
+/// `levels` with one level replaced, for a release line in which that level was still unstable.
 const fn with_level<const N: usize>(
     levels: [MetadataVersionInfo; N],
     level: MetadataVersionInfo,
@@ -119,32 +120,32 @@ const fn feature(
 
 /// Lowest level of `metadata.version` in 3.9; 4.0 raised it.
 const MINIMUM_3_9: i16 = 1;
-const MINIMUM_4: i16 = 7;
+const MINIMUM_4_0: i16 = 7;
 
 static KRAFT_LEVELS: [FeatureLevel; 2] = [
-    level(0, "KRAFT_VERSION_0", MINIMUM_4),
+    level(0, "KRAFT_VERSION_0", MINIMUM_4_0),
     level(1, "KRAFT_VERSION_1", 21),
 ];
 static TRANSACTION_LEVELS: [FeatureLevel; 3] = [
-    level(0, "TV_0", MINIMUM_4),
+    level(0, "TV_0", MINIMUM_4_0),
     level(1, "TV_1", 24),
     level(2, "TV_2", 24),
 ];
-static GROUP_LEVELS: [FeatureLevel; 2] = [level(0, "GV_0", MINIMUM_4), level(1, "GV_1", 22)];
+static GROUP_LEVELS: [FeatureLevel; 2] = [level(0, "GV_0", MINIMUM_4_0), level(1, "GV_1", 22)];
 static ELR_LEVELS: [FeatureLevel; 2] = [
-    level(0, "ELRV_0", MINIMUM_4),
+    level(0, "ELRV_0", MINIMUM_4_0),
     FeatureLevel {
         dependencies: &[(METADATA_VERSION, 23)],
         ..level(1, "ELRV_1", 26)
     },
 ];
-static SHARE_LEVELS: [FeatureLevel; 2] = [level(0, "SV_0", MINIMUM_4), level(1, "SV_1", 28)];
+static SHARE_LEVELS: [FeatureLevel; 2] = [level(0, "SV_0", MINIMUM_4_0), level(1, "SV_1", 28)];
 static SHARE_LEVELS_4_4: [FeatureLevel; 3] = [
-    level(0, "SV_0", MINIMUM_4),
+    level(0, "SV_0", MINIMUM_4_0),
     level(1, "SV_1", 28),
     level(2, "SV_2", 31),
 ];
-static STREAMS_LEVELS: [FeatureLevel; 2] = [level(0, "SV_0", MINIMUM_4), level(1, "SV_1", 29)];
+static STREAMS_LEVELS: [FeatureLevel; 2] = [level(0, "SV_0", MINIMUM_4_0), level(1, "SV_1", 29)];
 
 const KRAFT: Feature = feature(KRAFT_VERSION, 1, &KRAFT_LEVELS);
 const TRANSACTION: Feature = feature(TRANSACTION_VERSION, 2, &TRANSACTION_LEVELS);
@@ -154,7 +155,7 @@ const SHARE: Feature = feature(SHARE_VERSION, 1, &SHARE_LEVELS);
 const STREAMS: Feature = feature(STREAMS_VERSION, 1, &STREAMS_LEVELS);
 
 static V3_7: FeatureTable = FeatureTable {
-    line: Line::V3_7,
+    line: ReleaseLine::V3_7,
     metadata_versions: &with_level(levels::<20>(1), mv(20, "3.8-IV0", Changed, 16, 8)),
     latest_production: MetadataVersion(19),
     latest_testing: MetadataVersion(20),
@@ -164,7 +165,7 @@ static V3_7: FeatureTable = FeatureTable {
 };
 
 static V3_8: FeatureTable = FeatureTable {
-    line: Line::V3_8,
+    line: ReleaseLine::V3_8,
     metadata_versions: &with_level(levels::<21>(1), mv(21, "3.9-IV0", Changed, 16, 8)),
     latest_production: MetadataVersion(20),
     latest_testing: MetadataVersion(21),
@@ -174,7 +175,7 @@ static V3_8: FeatureTable = FeatureTable {
 };
 
 static V3_9: FeatureTable = FeatureTable {
-    line: Line::V3_9,
+    line: ReleaseLine::V3_9,
     metadata_versions: &with_level(
         with_level(levels::<23>(1), mv(22, "4.0-IV0", Changed, 17, 9)),
         mv(23, "4.0-IV1", UNCHANGED, 17, 9),
@@ -206,7 +207,7 @@ static FEATURES_3_9: [Feature; 2] = [
 ];
 
 static V4_0: FeatureTable = FeatureTable {
-    line: Line::V4_0,
+    line: ReleaseLine::V4_0,
     metadata_versions: &levels::<20>(7),
     latest_production: MetadataVersion(25),
     latest_testing: MetadataVersion(26),
@@ -216,7 +217,7 @@ static V4_0: FeatureTable = FeatureTable {
 };
 
 static V4_1: FeatureTable = FeatureTable {
-    line: Line::V4_1,
+    line: ReleaseLine::V4_1,
     metadata_versions: &with_level(levels::<23>(7), mv(29, "4.2-IV1", UNCHANGED, 18, 10)),
     latest_production: MetadataVersion(27),
     latest_testing: MetadataVersion(29),
@@ -233,7 +234,7 @@ static V4_1: FeatureTable = FeatureTable {
 };
 
 static V4_2: FeatureTable = FeatureTable {
-    line: Line::V4_2,
+    line: ReleaseLine::V4_2,
     metadata_versions: &with_level(levels::<24>(7), mv(30, "4.3-IV0", UNCHANGED, 18, 11)),
     latest_production: MetadataVersion(29),
     latest_testing: MetadataVersion(30),
@@ -244,7 +245,7 @@ static V4_2: FeatureTable = FeatureTable {
 static FEATURES_4_2: [Feature; 6] = [KRAFT, TRANSACTION, GROUP, ELR, SHARE, STREAMS];
 
 static V4_3: FeatureTable = FeatureTable {
-    line: Line::V4_3,
+    line: ReleaseLine::V4_3,
     metadata_versions: &levels::<25>(7),
     latest_production: MetadataVersion(30),
     latest_testing: MetadataVersion(31),
@@ -254,7 +255,7 @@ static V4_3: FeatureTable = FeatureTable {
 };
 
 static V4_4: FeatureTable = FeatureTable {
-    line: Line::V4_4,
+    line: ReleaseLine::V4_4,
     metadata_versions: &levels::<28>(7),
     latest_production: MetadataVersion(33),
     latest_testing: MetadataVersion(34),

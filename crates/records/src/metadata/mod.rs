@@ -3,7 +3,7 @@
 //! * [`VersionedRecord`] is the content of a data record: a version and a [`MetadataRecord`], encoded to bytes.
 //! * [`MetadataRecord`] and [`RecordKind`] list the types.
 //! * `controller`, `broker`, `topic`, `config`, `security` describe their fields.
-//! * `versions` lists which versions each release line can read, and which one it writes.
+//! * `versions` lists which versions each minor release can read, and which one it writes.
 
 mod broker;
 mod config;

@@ -7,12 +7,12 @@ use super::{Layout, Path, Reader, TaggedWriter};
 use crate::error::{DecodeError, EncodeError};
 use crate::visit::Visitor;
 
-/// The next field of the schema; `message!` goes through fields and schema in parallel.
+/// The next field of the schema; `message!` iterates over the struct's fields and the schema in lockstep.
 pub fn next_field(schema: &mut std::slice::Iter<'static, FieldSchema>) -> &'static FieldSchema {
     schema.next().expect("a schema has one entry per field")
 }
 
-/// Minimum number of bytes of an untagged field.
+/// The minimum encoded size of a field; 0 if it is tagged or not in the version.
 pub fn field_size<T: Wire>(schema: &FieldSchema, layout: Layout) -> usize {
     if schema.tag.is_none() && schema.is_in(layout.version) {
         T::min_size(layout)

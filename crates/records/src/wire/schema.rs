@@ -32,7 +32,7 @@ pub enum FieldKind {
 pub enum Exposure {
     Public,
     Secret,
-    /// Hidden from visitors, because callers show it beside the fields. An example is the version of a control record.
+    /// Hidden from visitors, because callers display the value separately. An example is the version of a control record.
     Beside,
 }
 

@@ -133,8 +133,8 @@ fn write_entry(out: &mut Vec<u8>, (tag, content): (u32, &[u8])) {
     out.extend_from_slice(content);
 }
 
-/// Reads the tagged fields of one struct, if the encoding has them. `read_known` reads the content of a tag that the
-/// schema defines, and returns whether it did so.
+/// Reads the tagged fields of one struct, if the encoding has them. `read_known(tag, position, content)` decodes a field of the schema, and
+/// returns `false` for an unknown tag.
 pub fn read_tagged(
     path: &Path<'_>,
     encoding: Encoding,

@@ -33,9 +33,8 @@ pub trait Wire: Sized + PartialEq {
     ) -> Result<(), EncodeError>;
     /// Reads a value and advances the reader.
     fn read(path: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError>;
-    /// Passes the value to the visitor.
     fn visit(&self, layout: Layout, visitor: &mut dyn Visitor);
-    /// Reduces the value to the content that a version can represent, as if it were written and read again.
+    /// Resets the nested fields that a version lacks, as a round trip through that version would.
     fn reduce(&mut self, _: i16) -> Result<(), EncodeError> {
         Ok(())
     }
@@ -88,9 +87,8 @@ pub trait Described: Sized {
         layout: Layout,
         reader: &mut Reader<'_>,
     ) -> Result<Self, DecodeError>;
-    /// Passes the fields to the visitor.
     fn visit_fields(&self, layout: Layout, visitor: &mut dyn Visitor);
-    /// Reduces the fields to the content that a version can represent, as if they were written and read again.
+    /// Resets the fields that `version` lacks, as a round trip through that version would.
     fn reduce(&mut self, version: i16) -> Result<(), EncodeError>;
     /// Calls the callback for the structs among the fields, then for this struct.
     fn each_struct(&mut self, path: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>);

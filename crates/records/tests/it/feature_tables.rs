@@ -39,7 +39,7 @@ fn entry(row: &Row, level_column: &str) -> (&'static FeatureTable, &'static Meta
 #[test]
 fn metadata_versions_match_every_row() {
     let rows = fact_table("metadata_versions.tsv");
-    let level_count: usize = records::feature::Line::ALL
+    let level_count: usize = records::feature::ReleaseLine::ALL
         .map(|line| FeatureTable::for_line(line).metadata_versions.len())
         .iter()
         .sum();
@@ -137,14 +137,17 @@ fn check_activation(table: &FeatureTable, version: MetadataVersion, row: &Row) {
         _ => "no",
     };
     assert_eq!(min_isr, row["min_isr_config_written_at_activation"]);
-    let zk = transactions && table.line <= records::feature::Line::V3_9;
-    assert_eq!(row["zk_state_record_at_activation"].starts_with("yes"), zk);
+    let writes_zk_state = transactions && table.line <= records::feature::ReleaseLine::V3_9;
+    assert_eq!(
+        row["zk_state_record_at_activation"].starts_with("yes"),
+        writes_zk_state
+    );
 }
 
 #[test]
 fn limits_match_every_row() {
     let rows = fact_table("metadata_version_limits.tsv");
-    assert_eq!(rows.len(), records::feature::Line::ALL.len());
+    assert_eq!(rows.len(), records::feature::ReleaseLine::ALL.len());
     for row in &rows {
         let table = FeatureTable::for_line(line(&row["branch"]));
         for (column, version) in [
@@ -275,7 +278,7 @@ fn defaults_match_every_row() {
 
 #[test]
 fn version_names_resolve_as_in_the_tool() {
-    use records::feature::Line::{V3_9, V4_0, V4_1, V4_4};
+    use records::feature::ReleaseLine::{V3_9, V4_0, V4_1, V4_4};
     let level = |line, text| {
         FeatureTable::for_line(line)
             .metadata_version_named(text)
@@ -299,7 +302,7 @@ fn version_names_resolve_as_in_the_tool() {
     assert_eq!(level(V4_1, "4.1"), Some(27));
 }
 
-/// Compares the tables with the registrations of real controllers in the recorded logs, for all lines except 4.0.
+/// Compares the tables with the registrations of real controllers in the recorded logs. The 4.0 case has no recording.
 #[test]
 fn supported_features_match_recorded_registrations() {
     let registered = |branch: &str, unstable| -> Vec<(&str, i16, i16)> {

@@ -60,7 +60,7 @@ fn voters() -> VotersRecord {
 }
 
 #[test]
-fn bootstrap_records() {
+fn bootstrap_records_match_kafkas_bytes() {
     let bytes = hex("01 0c 00 11 6d657461646174612e76657273696f6e 0015 00");
     assert_eq!(bytes.len(), 23);
     let name = "metadata.version".into();
@@ -86,7 +86,7 @@ fn bootstrap_records() {
 }
 
 #[test]
-fn control_records_of_checkpoints() {
+fn snapshot_control_records_match_kafkas_bytes() {
     assert_control_record(
         "00000003",
         "0000 0000000000000000 00",
@@ -119,7 +119,7 @@ fn control_records_of_checkpoints() {
 }
 
 #[test]
-fn leader_changes_in_both_versions() {
+fn leader_changes_round_trip_in_both_versions() {
     let voter = |voter_directory_id| LeaderChangeVoter {
         voter_id: 1,
         voter_directory_id,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use records::control::ControlKind;
-use records::feature::{FeatureTable, Line, MetadataVersion};
+use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
 use records::metadata::{RecordKind, record_version_for, valid_versions};
 use records::{FieldKind, StructSchema};
 
@@ -54,7 +54,7 @@ fn metadata_record_schemas_match_every_row() {
         assert_eq!(kind.api_key().to_string(), row["api_key"]);
         assert_eq!(row["flexible"], "0+", "{}", kind.name());
         assert_eq!(RecordKind::from_api_key(kind.api_key()), Some(kind));
-        for line in Line::ALL {
+        for line in ReleaseLine::ALL {
             let valid = match valid_versions(line, kind) {
                 None => "-".to_owned(),
                 Some((low, high)) if low == high => low.to_string(),
@@ -97,7 +97,7 @@ fn metadata_record_schemas_match_every_row() {
                 "-"
             };
             assert_eq!(tagged, row["tagged"], "{}.{}", kind.name(), field.path);
-            for line in Line::ALL {
+            for line in ReleaseLine::ALL {
                 let is_present =
                     valid_versions(line, *kind).is_some_and(|(_, high)| field.schema.since <= high);
                 let valid = if is_present {
@@ -120,14 +120,14 @@ fn metadata_record_schemas_match_every_row() {
 #[test]
 fn type_names_are_upper_snake_case() {
     for kind in RecordKind::ALL {
-        let mut capitals = String::new();
+        let mut upper_snake_case = String::new();
         for character in kind.name().chars() {
-            if character.is_ascii_uppercase() && !capitals.is_empty() {
-                capitals.push('_');
+            if character.is_ascii_uppercase() && !upper_snake_case.is_empty() {
+                upper_snake_case.push('_');
             }
-            capitals.push(character.to_ascii_uppercase());
+            upper_snake_case.push(character.to_ascii_uppercase());
         }
-        assert_eq!(kind.type_name(), capitals);
+        assert_eq!(kind.type_name(), upper_snake_case);
     }
 }
 
@@ -176,9 +176,9 @@ fn control_record_schemas_match_every_row() {
     }
 }
 
-/// The level with this name on `line`, or else on the newest line that has it.
-fn level(line: Line, name: &str) -> i16 {
-    let lines = std::iter::once(line).chain(Line::ALL.into_iter().rev());
+/// The level with this name on `line`, or else on the newest release line that has it.
+fn level(line: ReleaseLine, name: &str) -> i16 {
+    let lines = std::iter::once(line).chain(ReleaseLine::ALL.into_iter().rev());
     let mut levels =
         lines.filter_map(|line| FeatureTable::for_line(line).metadata_version_named(name));
     levels
@@ -189,10 +189,10 @@ fn level(line: Line, name: &str) -> i16 {
 }
 
 /// Expands a row of `metadata_record_versions.tsv` into one expected version per release line and level.
-fn add_expected_versions(row: &Row, expected: &mut BTreeMap<(Line, i16, RecordKind), i16>) {
+fn add_expected_versions(row: &Row, expected: &mut BTreeMap<(ReleaseLine, i16, RecordKind), i16>) {
     let kind = kind_named(&row["record"]);
-    let lines: Vec<Line> = match row["branches"].as_str() {
-        "all" => Line::ALL.to_vec(),
+    let lines: Vec<ReleaseLine> = match row["branches"].as_str() {
+        "all" => ReleaseLine::ALL.to_vec(),
         list => list.split(',').map(line).collect(),
     };
     let version: i16 = row["version_written"].parse().expect("a number");
@@ -239,7 +239,7 @@ fn written_versions_match_every_row() {
         let key = (line(&row["branch"]), level, RecordKind::RegisterBroker);
         assert_eq!(*expected.entry(key).or_insert(version), version, "{key:?}");
     }
-    for line in Line::ALL {
+    for line in ReleaseLine::ALL {
         for info in FeatureTable::for_line(line).metadata_versions {
             for &kind in RecordKind::ALL {
                 assert_eq!(

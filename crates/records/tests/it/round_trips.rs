@@ -1,5 +1,5 @@
 //! Encodes and decodes every record in every version. A separate encoder makes random values from the schema alone,
-//! and the codec must return the same bytes. Truncated bytes must be refused, and damaged bytes must never cause a
+//! and the codec must return the same bytes. Truncated bytes must be refused, and corrupt bytes must never cause a
 //! panic.
 
 use std::collections::BTreeMap;
@@ -68,7 +68,7 @@ fn kind_bytes(kind: FieldKind, version: i16) -> BoxedStrategy<Vec<u8>> {
 /// Bytes of a struct with up to two unknown tagged fields.
 fn struct_bytes(schema: &'static StructSchema, version: i16) -> BoxedStrategy<Vec<u8>> {
     let present = |field: &&FieldSchema| field.since <= version;
-    let plain: Vec<_> = schema
+    let untagged: Vec<_> = schema
         .fields
         .iter()
         .filter(present)
@@ -91,11 +91,11 @@ fn struct_bytes(schema: &'static StructSchema, version: i16) -> BoxedStrategy<Ve
         })
         .collect();
     let unknown = proptest::collection::btree_map(100..40_000_usize, vec(any::<u8>(), 0..5), 0..3);
-    (plain, tagged, unknown)
-        .prop_map(|(plain, tagged, unknown)| {
+    (untagged, tagged, unknown)
+        .prop_map(|(untagged, tagged, unknown)| {
             let mut tags: BTreeMap<usize, Vec<u8>> = unknown;
             tags.extend(tagged.into_iter().flatten());
-            let mut out = plain.concat();
+            let mut out = untagged.concat();
             out.extend(uvarint(tags.len()));
             for (tag, content) in tags {
                 out.extend(uvarint(tag));
@@ -153,7 +153,7 @@ fn default_bytes(field: &FieldSchema) -> Vec<u8> {
 /// Every kind in every version of any Kafka release, and in the next higher version.
 fn kinds_and_versions() -> Vec<(RecordKind, i16)> {
     let newest = |kind| {
-        records::feature::Line::ALL
+        records::feature::ReleaseLine::ALL
             .iter()
             .filter_map(|line| valid_versions(*line, kind))
             .map(|(_, high)| high)

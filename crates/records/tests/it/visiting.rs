@@ -111,7 +111,7 @@ fn credentials_are_secret() {
 
 #[test]
 fn only_config_and_scram_records_hold_secrets() {
-    let holders: Vec<&str> = RecordKind::ALL
+    let records_with_secrets: Vec<&str> = RecordKind::ALL
         .iter()
         .filter(|kind| {
             kind.schema()
@@ -121,7 +121,10 @@ fn only_config_and_scram_records_hold_secrets() {
         })
         .map(|kind| kind.name())
         .collect();
-    assert_eq!(holders, ["ConfigRecord", "UserScramCredentialRecord"]);
+    assert_eq!(
+        records_with_secrets,
+        ["ConfigRecord", "UserScramCredentialRecord"]
+    );
 }
 
 #[test]
@@ -158,7 +161,7 @@ fn unknown_tags_must_ascend_and_stay_unknown() {
 }
 
 #[test]
-fn encoding_errors_name_their_cause() {
+fn encoding_errors_report_their_cause() {
     let mut out = Vec::new();
     let topic = metadata::TopicRecord {
         name: "x".repeat(32_768),

@@ -1,4 +1,5 @@
-//! Shared helpers for the tests of this crate: fact tables, and records as text.
+//! Shared helpers for the tests of this crate: reading fact tables (TSV files of data extracted from Kafka's releases), and printing
+//! records.
 #![allow(clippy::disallowed_methods, reason = "the tests use real files")]
 
 use std::collections::BTreeMap;
@@ -7,7 +8,7 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use records::visit::{Secrecy, Visitor};
 use records::{FieldKind, FieldSchema, StructSchema, Uuid};
 
@@ -42,7 +43,7 @@ pub(crate) fn fact_table(file: &str) -> Vec<Row> {
 }
 
 /// Parses the `branch` column of a fact table as a release line.
-pub(crate) fn line(branch: &str) -> Line {
+pub(crate) fn line(branch: &str) -> ReleaseLine {
     branch.parse().expect("fact tables name known lines")
 }
 
