@@ -1,6 +1,6 @@
 //! Differences between releases in the requests about ACLs, credentials, quotas and new partitions.
 
-use records::feature::Line;
+use records::feature::ReleaseLine;
 
 use crate::Release;
 pub use crate::rpc::controller_api_versions;
@@ -38,14 +38,14 @@ impl AdminRules {
     pub fn of(release: Release) -> Self {
         let (release, line) = (release.base(), release.rule_set().line());
         AdminRules {
-            highest_operation: value_at(line, 14, &[(Line::V4_1, 15)]),
+            highest_operation: value_at(line, 14, &[(ReleaseLine::V4_1, 15)]),
             checks_principal: release >= Release::V3_9_1,
-            checks_host: line >= Line::V4_4,
-            inserts_before_replay: line < Line::V4_1,
+            checks_host: line >= ReleaseLine::V4_4,
+            inserts_before_replay: line < ReleaseLine::V4_1,
             refuses_large_deletion: release >= Release::V3_9_2 && release != Release::V4_0_0,
             limits_new_topics: release >= Release::V3_9_1,
             limits_new_partitions: release > Release::V4_3_1,
-            ids_have_no_dash: line >= Line::V4_4,
+            ids_have_no_dash: line >= ReleaseLine::V4_4,
         }
     }
 }

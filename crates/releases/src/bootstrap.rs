@@ -14,7 +14,7 @@ behaviours! {
     }
     /// When a server checks that the release knows the metadata.version level in `bootstrap.checkpoint`.
     LegacyFileLevel {
-        /// At its start, even if the file will never be used.
+        /// At startup, even if the file will never be used.
         CheckedAtStart,
         /// When an activation uses the file.
         CheckedAtActivation,
@@ -23,8 +23,8 @@ behaviours! {
     LegacyControlRecords {
         /// Leader change, snapshot header and snapshot footer. The server exits at startup if there is any other.
         WithoutVoters,
-        /// Leader change, snapshot header and footer, kraft.version and voters. A zero checkpoint with this file name can
-        /// therefore be read.
+        /// Leader change, snapshot header and footer, kraft.version and voters. A zero checkpoint that was renamed to
+        /// `bootstrap.checkpoint` can therefore be read.
         AlsoVoters,
     }
     /// How the controller uses the metadata records of the zero checkpoint.
@@ -33,10 +33,10 @@ behaviours! {
         CommittedState,
         /// The controller ignores them, and closes the snapshot without reading it.
         Discarded,
-        /// If there is at least one, they replace the bootstrap records that were read at the start.
+        /// If there is at least one, they replace the bootstrap records that were read at startup.
         ReplacesSource,
-        /// They are the bootstrap records. The legacy file is used only if the zero checkpoint has none. If both have
-        /// some, the controller writes a warning.
+        /// They are the bootstrap records. The legacy file is used only if the zero checkpoint has none. If both have records, the
+        /// controller logs a warning.
         IsBootstrap,
     }
     /// Which file is used if both have bootstrap records (state 4 of KIP-1170).
@@ -56,7 +56,7 @@ behaviours! {
         Formatter,
         /// The node does, once it has loaded a committed metadata.version, and thus knows that the bootstrap is committed.
         AfterCommit,
-        /// The node does, once it has loaded a snapshot other than the zero checkpoint: at a start, or from the leader.
+        /// The node does, once it has loaded a snapshot other than the zero checkpoint: at startup, or from the leader.
         AfterSnapshot,
     }
     /// What a controller does if neither its log nor a file has bootstrap records.

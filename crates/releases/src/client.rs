@@ -1,6 +1,6 @@
 //! Differences between release lines (minor versions, such as 4.1) in the controller's requests and responses.
 
-use records::feature::Line;
+use records::feature::ReleaseLine::{self, V3_8, V3_9, V4_0, V4_1, V4_2, V4_3, V4_4};
 
 use crate::rule::value_at;
 
@@ -10,7 +10,7 @@ pub use crate::compat::{ClientForms, FeatureTableForm};
 /// The request and response formats of one release line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClientFormats {
-    /// The highest error code that the line knows (`clients/…/common/protocol/Errors.java`).
+    /// The highest error code that the release line knows (`clients/…/common/protocol/Errors.java`).
     pub highest_error_code: i16,
     /// How `ALTER_PARTITION` identifies topics.
     pub alter_partition_topics: TopicNaming,
@@ -34,9 +34,9 @@ pub enum TopicNaming {
 /// Whether a reassignment request can forbid a change of the replication factor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FixedReplicationFactor {
-    /// The request has no such field.
+    /// Unsupported: the request has no `allowReplicationFactorChange` field.
     Unknown,
-    /// The request has such a field.
+    /// Supported: the request has this field.
     Known,
 }
 
@@ -58,35 +58,35 @@ pub enum FeatureTableFormat {
 }
 
 impl ClientFormats {
-    /// The formats of `line`.
-    pub fn of(line: Line) -> ClientFormats {
+    /// Returns the formats of a release line.
+    pub fn of(line: ReleaseLine) -> ClientFormats {
         ClientFormats {
             highest_error_code: value_at(
                 line,
                 119,
                 &[
-                    (Line::V3_8, 120),
-                    (Line::V3_9, 127),
-                    (Line::V4_0, 129),
-                    (Line::V4_1, 133),
-                    (Line::V4_4, 136),
+                    (V3_8, 120),
+                    (V3_9, 127),
+                    (V4_0, 129),
+                    (V4_1, 133),
+                    (V4_4, 136),
                 ],
             ),
             alter_partition_topics: value_at(
                 line,
                 TopicNaming::ByName,
-                &[(Line::V4_0, TopicNaming::ById)],
+                &[(V4_0, TopicNaming::ById)],
             ),
             fixed_replication_factor: value_at(
                 line,
                 FixedReplicationFactor::Unknown,
-                &[(Line::V4_1, FixedReplicationFactor::Known)],
+                &[(V4_1, FixedReplicationFactor::Known)],
             ),
-            broker_replies: value_at(line, ReplyText::Class, &[(Line::V4_2, ReplyText::Record)]),
+            broker_replies: value_at(line, ReplyText::Class, &[(V4_2, ReplyText::Record)]),
             feature_table: value_at(
                 line,
                 FeatureTableFormat::Tabs,
-                &[(Line::V4_3, FeatureTableFormat::Columns)],
+                &[(V4_3, FeatureTableFormat::Columns)],
             ),
         }
     }

@@ -1,4 +1,4 @@
-//! How a release reads `server.properties`.
+//! Rules (behaviours that vary by release) for parsing and validating `server.properties`.
 
 use crate::rule::{behaviours, rules};
 
@@ -10,7 +10,7 @@ behaviours! {
         AtItsVoterAddress,
         /// The host name of its machine.
         AtMachineName,
-        /// `0.0.0.0` if it listens at this address, or else the host name of its machine.
+        /// `0.0.0.0` if it is bound to that address, or else the host name of its machine.
         AsBound,
     }
     /// Whether `process.roles` can be missing, for a server that uses `ZooKeeper`.
@@ -29,9 +29,9 @@ behaviours! {
     }
     /// How `controller.listener.names` is read.
     ControllerListenerNames {
-        /// The value is split at commas. Blanks around items, and empty items between commas, stay.
+        /// The value is split at commas. Whitespace around items and empty items between commas are kept.
         CutAtCommas,
-        /// The value is a list, and blanks around its items are removed.
+        /// The value is a list, and whitespace around its items is removed.
         List,
     }
     /// What happens if a listener has two security protocols, with names that differ only in upper and lower case.
@@ -48,7 +48,7 @@ behaviours! {
         /// Only `PROTOCOL://`.
         Protocol,
     }
-    /// Whether the listener between brokers can be a controller listener, on a node without the broker role.
+    /// Whether the inter-broker listener can be a controller listener, on a node without the broker role.
     InterBrokerListenerOfController {
         /// Yes.
         Any,
@@ -62,7 +62,7 @@ behaviours! {
         /// No. The configuration is refused; this is a bug.
         Refused,
     }
-    /// How a node can find the controllers, and be found.
+    /// How nodes discover the addresses of the controllers.
     QuorumAddresses {
         /// Only with `controller.quorum.voters`. A controller listener cannot be advertised, and a node without the
         /// broker role cannot have `advertised.listeners`.
@@ -71,7 +71,7 @@ behaviours! {
         /// (KIP-853).
         Advertised,
     }
-    /// Whether tiered storage works with several log directories.
+    /// How many log directories a node with tiered storage can have.
     TieredLogDirs {
         /// One. A configuration with several is refused.
         One,
@@ -101,7 +101,7 @@ rules! {
         /// What can precede the address of a voter or a bootstrap server?
         host_prefix: HostPrefix = AnyText, since V4_0 Protocol;
             "clients/src/main/java/org/apache/kafka/common/utils/Utils.java";
-        /// Can the listener between brokers be a controller listener, on a node without the broker role?
+        /// Can the inter-broker listener be a controller listener, on a node without the broker role?
         inter_broker_listener_of_controller: InterBrokerListenerOfController = Any,
             since V4_0 NoControllerListener;
             "core/src/main/scala/kafka/server/KafkaConfig.scala";

@@ -1,4 +1,4 @@
-//! Differences between releases in the behaviour of the quorum controller.
+//! Rules (behaviours that vary by release) of the quorum controller. An activation is Kafka's step of becoming the active controller.
 
 use crate::rule::{behaviours, rules};
 
@@ -21,7 +21,7 @@ behaviours! {
         /// They count, although the activation then aborts the transaction; this is a bug.
         Counted,
     }
-    /// What a controller that loses the leadership within a transaction of several batches keeps of it.
+    /// How much of a multi-batch transaction a controller keeps if it loses leadership before the transaction is committed.
     TransactionAfterLeadership {
         /// The committed part.
         AsCommitted,
@@ -39,17 +39,16 @@ behaviours! {
     }
     /// Whether an activation writes the state of the `ZooKeeper` migration.
     ZkStateRecord {
-        /// Yes, in the bootstrap transaction, if there is one.
+        /// Yes, inside the bootstrap transaction if there is one.
         InTransaction,
         /// No.
         Never,
     }
     /// Whether an activation checks and reports the `ZooKeeper` migration.
     ZkMigration {
-        /// The activation does. `zookeeper.metadata.migration.enable` and the state record decide about refusals, log messages
-        /// and the pre-migration mode.
+        /// Yes. `zookeeper.metadata.migration.enable` and the state record determine errors, log messages and the pre-migration mode.
         Supported,
-        /// The activation does not: migrations do not exist any more.
+        /// No. Support for migrations was removed.
         Gone,
     }
     /// Whether an activation writes `min.insync.replicas` for the whole cluster.
@@ -70,7 +69,7 @@ behaviours! {
     PeriodicTasks {
         /// In separate deferred events. A failure is handled like the failure of any other event.
         DeferredEvents,
-        /// With a task manager. A failed task is counted and repeated, and the controller stays active.
+        /// With a task manager. A failed task is counted and retried, and the controller stays active.
         TaskManager,
     }
     /// What happens if an update changes several features and one of them is refused.

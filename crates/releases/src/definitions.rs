@@ -26,7 +26,7 @@ pub struct Definitions {
 
 pub(crate) const DEFINITIONS: &str = include_str!("../data/definitions.tsv");
 
-/// The definition of one key.
+/// The definition of one key, like Kafka's `ConfigDef.ConfigKey`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Definition {
     pub key: &'static str,
@@ -69,7 +69,7 @@ pub enum Default {
 pub enum Validator {
     /// All values of the type.
     Any,
-    /// An integer in `min..=max`, or equal to `also`.
+    /// An integer in `min..=max`, or equal to the special value `also`.
     Whole {
         min: i64,
         max: i64,
@@ -81,15 +81,15 @@ pub enum Validator {
         max: f64,
     },
     NonEmpty,
-    /// One of these words.
+    /// One of these strings.
     OneOf(Vec<&'static str>),
-    /// One of these words, in upper or lower case.
+    /// One of these strings, ignoring case.
     OneOfAnyCase(Vec<&'static str>),
-    /// A list of these words.
+    /// A list whose items are among these strings.
     ListOf(Vec<&'static str>),
     /// A list without empty items. Duplicates are ignored.
     Distinct {
-        /// The allowed words; empty for any word.
+        /// The allowed items; empty if any item is allowed.
         words: Vec<&'static str>,
         /// Whether the list must have at least one item.
         needs_item: bool,
@@ -112,7 +112,7 @@ pub struct Relation {
     pub right: &'static str,
 }
 
-/// The relation between two values.
+/// The operator of a [`Relation`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Comparison {
     AtLeast,
@@ -156,7 +156,7 @@ impl Definitions {
         self.rows.iter()
     }
 
-    /// The keys that cannot be missing, with their positions.
+    /// The required keys, each with its position in Kafka's validation order.
     pub fn required(&self) -> impl Iterator<Item = (usize, &Definition)> {
         let required = self.required.iter();
         required.map(|index| (*index, &self.rows[*index]))
@@ -210,8 +210,7 @@ fn index_of(by_key: &[(usize, &str, usize)], key: &str) -> Option<usize> {
     position.ok().map(|at| by_key[at].2)
 }
 
-/// The rows of a table that apply to `release`, without their last column. That column contains the releases:
-/// `SINCE..UNTIL`.
+/// The rows of a TSV table that apply to `release`, without their last column, which is the release range `SINCE..UNTIL`.
 pub(crate) fn rows(
     table: &'static str,
     release: Release,
@@ -270,7 +269,7 @@ fn parse_definition(columns: &[&'static str]) -> Definition {
 }
 
 fn parse_validator(kind: ValueKind, text: &'static str) -> Validator {
-    let words = |list: &'static str| list.split(',').filter(|word| !word.is_empty()).collect();
+    let items = |list: &'static str| list.split(',').filter(|word| !word.is_empty()).collect();
     match text {
         "-" | "nonnull" => return Validator::Any,
         "nonempty" => return Validator::NonEmpty,
@@ -280,11 +279,11 @@ fn parse_validator(kind: ValueKind, text: &'static str) -> Validator {
         _ => {}
     }
     match text.split_once(':') {
-        Some(("in", list)) => Validator::OneOf(words(list)),
-        Some(("any-case", list)) => Validator::OneOfAnyCase(words(list)),
-        Some(("list", list)) => Validator::ListOf(words(list)),
+        Some(("in", list)) => Validator::OneOf(items(list)),
+        Some(("any-case", list)) => Validator::OneOfAnyCase(items(list)),
+        Some(("list", list)) => Validator::ListOf(items(list)),
         Some((distinct, list)) => Validator::Distinct {
-            words: words(list),
+            words: items(list),
             needs_item: distinct.contains("nonempty"),
         },
         None => parse_range(kind, text),
@@ -313,7 +312,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_release_has_its_keys() {
+    fn each_release_has_the_expected_number_of_keys() {
         let counts = Release::ALL.map(|release| Definitions::of(release).iter().count());
         assert_eq!(
             counts,

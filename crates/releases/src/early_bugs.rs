@@ -10,12 +10,12 @@ impl KnownBug {
     }
 }
 
-/// A bug that disables one of the [`crate::safeguards`].
+/// Declares a bug that disables one of the [`crate::safeguards`]: a step or check that Kafka's fix added.
 macro_rules! missing_safeguard {
     ($id:literal, $safeguard:ident, $summary:literal, $source:literal) => {
         missing_safeguard!($id, $safeguard, $summary, $source, "")
     };
-    // `$suffix` is appended to the scenario's file name. A `-planted` scenario is the variant with the bug injected.
+    // `$suffix` is appended to the scenario's file name. A The suffix `-planted` marks the scenario that injects the bug.
     ($id:literal, $safeguard:ident, $summary:literal, $source:literal, $suffix:literal) => {
         KnownBug {
             id: $id,
@@ -62,7 +62,7 @@ pub(crate) const EARLY_BUGS: &[KnownBug] = &[
     missing_safeguard!(
         "KAFKA-14104",
         snapshot_checksums_verified,
-        "The checksums of a snapshot are not verified. A controller loads a damaged value as if it were \
+        "The checksums of a snapshot are not verified. A controller loads a corrupt value as if it were \
          committed.",
         "fixed in 3.3: raft/src/main/java/org/apache/kafka/raft/internals/RecordsIterator.java"
     ),
@@ -111,7 +111,7 @@ pub(crate) const EARLY_BUGS: &[KnownBug] = &[
         "KAFKA-14894",
         snapshot_replaces_image,
         "When the metadata loader loads a snapshot, it keeps the old metadata that the snapshot does \
-         not contain. Deleted metadata exists again on this node.",
+         not contain. Deleted metadata reappears on this node.",
         "fixed in 3.5: metadata/src/main/java/org/apache/kafka/image/loader/MetadataLoader.java"
     ),
     missing_safeguard!(
@@ -136,7 +136,7 @@ pub(crate) const EARLY_BUGS: &[KnownBug] = &[
     missing_safeguard!(
         "KAFKA-15345",
         leads_after_epoch_start,
-        "When a replica leads a quorum with an empty log, its controller learns this before a record \
+        "When a replica leads a quorum with an empty log, its controller is notified before a record \
          of the epoch is committed.",
         "fixed in 3.6: raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java"
     ),
@@ -177,7 +177,7 @@ pub(crate) const EARLY_BUGS: &[KnownBug] = &[
     missing_safeguard!(
         "KAFKA-17030",
         unattached_voter_fetches,
-        "A voter without a leader does not ask for one. A removed voter that does not know of its \
+        "A voter without a leader does not fetch to discover one. A removed voter that does not know of its \
          removal therefore starts elections again and again.",
         "fixed in 3.9.1: raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         "-planted"
@@ -228,8 +228,8 @@ pub(crate) const EARLY_BUGS: &[KnownBug] = &[
     missing_safeguard!(
         "KAFKA-17794",
         quorum_flag_is_required,
-        "`kafka-storage format` accepts a controller for which neither the configuration nor an \
-         option names voters. Such controllers never elect a leader.",
+        "`kafka-storage format` accepts a controller for which neither the configuration nor an option specifies voters. Such \
+         controllers never elect a leader.",
         "fixed in 3.9.0: core/src/main/scala/kafka/tools/StorageTool.scala"
     ),
     missing_safeguard!(

@@ -27,8 +27,8 @@ pub(crate) const FOUND_BUGS: &[KnownBug] = &[
         id: "MISSING-EPOCHS",
         affects: &Release::ALL,
         field: "safeguards.epochs_are_complete",
-        summary: "If a controller is killed while it deletes old snapshots, it may forget in which epochs the beginning of its log \
-                  was written. As a leader, it then does not notice that the log of a follower has other records there.",
+        summary: "If a controller is killed while it deletes old snapshots, it may lose the leader epochs of the beginning of its \
+            log. As a leader, it then does not notice that the log of a follower has other records there.",
         source: "storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java (maybeIncrementLogStartOffset, \
                  the constructor); real controllers of 4.4.0 do so: docs/findings/missing-epochs.md",
         scenario: Some("simulations/museum/MISSING-EPOCHS.scenario"),
@@ -38,8 +38,8 @@ pub(crate) const FOUND_BUGS: &[KnownBug] = &[
         id: "OWN-VOTE-OF-NO-VOTER",
         affects: &Release::ALL,
         field: "raft.own_vote_at_start",
-        summary: "A controller that voted for itself, and does not find itself among the voters of its log, does not start in this \
-                  epoch.",
+        summary: "A controller that voted for itself, and does not find itself among the voters of its log, fails to start while that \
+            vote is stored.",
         source: "raft/src/main/java/org/apache/kafka/raft/QuorumState.java (initialize); Kafka does so: \
                  tests/findings/removed-voter-voted-for-itself",
         scenario: Some("simulations/findings/removed-voter-voted-for-itself.scenario"),

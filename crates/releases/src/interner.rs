@@ -16,8 +16,8 @@ impl<T: Ord> Interner<T> {
         if let Some(existing) = values.get(&value) {
             return existing;
         }
-        let new: &'static T = Box::leak(Box::new(value));
-        values.insert(new);
-        new
+        let leaked: &'static T = Box::leak(Box::new(value));
+        values.insert(leaked);
+        leaked
     }
 }

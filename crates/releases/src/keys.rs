@@ -15,8 +15,8 @@ pub use crate::compat::{may_name, of_listener};
 /// (`4.4:metadata/…/metadata/authorizer/StandardAuthorizer.java`).
 const AUTHORIZER_KEYS: [&str; 2] = ["allow.everyone.if.no.acl.found", "super.users"];
 
-/// All keys of `server.properties` that at least one release defines, in ascending order. The value says whether a
-/// release defines the key as a password.
+/// All keys of `server.properties` that at least one release defines, in ascending order. The map's value is true if any release defines
+/// the key as a password.
 fn defined_keys() -> &'static BTreeMap<&'static str, bool> {
     static KEYS: OnceLock<BTreeMap<&'static str, bool>> = OnceLock::new();
     KEYS.get_or_init(|| {
@@ -89,15 +89,15 @@ pub fn may_print_key(key: &str, file_has_secret: bool) -> bool {
     is_known_key(key) || (!file_has_secret && key.contains('.') && key.chars().all(is_key_char))
 }
 
-/// The first release that no longer defines `key`, if an earlier one did and `release` does not.
+/// The release that removed `key`; `None` if `release` still defines it, or if no earlier release did.
 pub fn removed_in(key: &str, release: Release) -> Option<Release> {
-    let older = Release::ALL.into_iter().filter(|older| *older <= release);
-    let last = older
+    let up_to_release = Release::ALL.into_iter().filter(|older| *older <= release);
+    let last_with_key = up_to_release
         .rev()
         .find(|older| Definitions::of(*older).get(key).is_some())?;
     Release::ALL
         .into_iter()
-        .find(|next| last < *next && *next <= release)
+        .find(|next| last_with_key < *next && *next <= release)
 }
 
 /// The setting that replaces a removed key (`4.4:docs/getting-started/upgrade.md`).

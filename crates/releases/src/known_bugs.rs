@@ -25,7 +25,7 @@ pub const KNOWN_BUGS: &[KnownBug] = &{
 
 /// There is no known bug with this name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", self.text())]
+#[error("{}", self.message())]
 pub struct UnknownBug {
     /// The name that the user entered.
     pub given: String,
@@ -40,7 +40,7 @@ impl UnknownBug {
             .then_some("this build has no mutants; build kraftsim with the feature `mutants`")
     }
 
-    fn text(&self) -> String {
+    fn message(&self) -> String {
         if self.given.contains('+')
             && let Err(error) = self.given.parse::<Release>()
         {
@@ -104,10 +104,10 @@ impl KnownBug {
 
     /// Whether `release` has the bug without it being injected.
     pub fn is_in(&self, release: Release) -> bool {
-        let replaces = |change: &RuleChange| {
+        let overrides_bug = |change: &RuleChange| {
             change.targets(self.field) && !change.is_active_in(&release.base().rules())
         };
-        self.affects.contains(&release.base()) && !release.changes().iter().any(replaces)
+        self.affects.contains(&release.base()) && !release.changes().iter().any(overrides_bug)
     }
 }
 
@@ -135,7 +135,7 @@ impl Rules {
         Self::without_bugs(release).with_bugs(bugs)
     }
 
-    /// The rules of the same release with its patches and these known bugs. A known bug overrules a patch.
+    /// Rebuilds the rules from the release's [`PATCHES`] and these known bugs. A known bug takes precedence over a patch.
     fn with_bugs(&self, active_bugs: BTreeMap<&'static str, &'static KnownBug>) -> Self {
         let mut rules = self.rebuild_with_bugs(active_bugs);
         for patch in PATCHES
@@ -174,7 +174,7 @@ impl Rules {
     }
 
     /// The same rules with an additional known bug, mutant or [`RuleChange`]. If it is already active, nothing changes.
-    /// If `bug` names a custom release with the same base release, all of its rule changes are added.
+    /// If `bug` is the name of a custom release with the same base release, all of its rule changes are added.
     pub fn with(&self, bug: &str) -> Result<Self, UnknownBug> {
         self.with_enabled(bug, true)
     }
@@ -210,7 +210,7 @@ impl Rules {
         Ok(self.with_bugs(rules.active_bugs))
     }
 
-    /// The id of a known bug, a mutant or a change that [`Self::with`] accepts.
+    /// Returns the canonical id for `name`: a known bug, a mutant or a rule change, as [`Self::with`] accepts them.
     pub fn known_bug(name: &str) -> Result<&'static str, UnknownBug> {
         if let Ok(change) = name.parse::<RuleChange>() {
             return Ok(change.id());

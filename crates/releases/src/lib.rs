@@ -1,8 +1,8 @@
 //! The differences between releases as data: [`Release`] -> [`Rules`], and known bugs.
 //!
-//! Every field of [`Rules`] is a small enum of the behaviours that Kafka has had. The code that follows a rule matches on it
-//! at one place. A [`KnownBug`] sets one field to its buggy behaviour, in the releases that have
-//! the bug and in those to which it is added. No other crate compares releases.
+//! Every field of [`Rules`] is a small enum of the behaviours that Kafka has had. The code that follows a rule matches on it in one place.
+//! A [`KnownBug`] sets one field to its buggy behaviour, in the releases that have the bug and in those to which it is added. No other
+//! crate compares releases.
 //!
 //! This crate only describes the rules. Other crates implement them.
 //!

@@ -1,4 +1,4 @@
-//! Rules for the callbacks of listeners.
+//! Rules (behaviours that vary by release) for the callbacks of `RaftClient.Listener`. The zero checkpoint is the snapshot at offset 0.
 
 use crate::rule::{behaviours, rules};
 
@@ -31,9 +31,9 @@ behaviours! {
         /// All batches, including control batches.
         All,
     }
-    /// What a listener can rely on when it is told that its replica leads.
+    /// The guarantee that a listener has when it is notified that its replica is the leader.
     LeaderPromise {
-        /// The listener has read the log, unless the replica has already resigned. Every restart of a leader shows this exception
+        /// The listener has read the log, unless the replica has already resigned. This exception occurs at every restart of a leader
         /// (KAFKA-17333), so it is not a violation of the contract in these releases.
         UnlessResigned,
         /// The listener has read the log up to the start of the epoch.
@@ -58,7 +58,7 @@ rules! {
         /// Which batches of a snapshot does a listener read?
         snapshot_batches: SnapshotBatches = WithRecords, since V3_8 All;
             "3.7:raft/src/main/java/org/apache/kafka/snapshot/RecordsSnapshotReader.java";
-        /// What can a listener rely on when it is told that its replica leads?
+        /// What can a listener rely on when it is notified that its replica is the leader?
         leader_promise: LeaderPromise = UnlessResigned, since V3_9 CaughtUp;
             "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
     }

@@ -1,4 +1,4 @@
-//! Rules for loading metadata in brokers and controllers.
+//! Rules (behaviours that vary by release) for loading metadata. The zero checkpoint is the snapshot at offset 0.
 
 use crate::rule::{behaviours, rules};
 
@@ -10,14 +10,14 @@ behaviours! {
         /// The loader closes it and ignores its content.
         Ignored,
     }
-    /// When the loader forgets the records of an aborted transaction.
+    /// When the loader discards the records of an aborted transaction.
     AbortedRecords {
-        /// When it reads the end of the transaction.
+        /// When it reads the abort record.
         ForgottenAtAbort,
-        /// At the end of the callback, if no other record comes before it. Otherwise it publishes them; this is a bug.
+        /// At the end of the callback, if no other record follows the abort. Otherwise it publishes them; this is a bug.
         ForgottenAtFlush,
     }
-    /// When the loader counts a record as seen. Before that, it publishes nothing.
+    /// When the loader sets Kafka's `hasSeenRecord` flag. Before that, it publishes nothing.
     RecordSeen {
         /// After any reset of the image, even by an empty snapshot.
         AnyImageReset,
@@ -38,18 +38,18 @@ behaviours! {
         /// When the snapshot begins to be written.
         ResetWhenStarted,
     }
-    /// What happens if an image without metadata.version should be published.
+    /// What happens if an image to be published has no metadata.version.
     MissingMetadataVersion {
         /// It is published, and a default replaces the missing version.
         Published,
         /// It is an error.
         Fault,
     }
-    /// What a node tells its clients about the finalized features before it knows any metadata.
+    /// The finalized features that a node reports to clients before it has loaded any metadata.
     UnknownFeatures {
-        /// That it does not know them.
+        /// It reports the finalized features as unknown.
         SaidUnknown,
-        /// That the metadata.version is the oldest one of the release; this is a bug.
+        /// It reports the release's oldest metadata.version as finalized; this is a bug.
         CalledOldest,
     }
     /// What happens if a broker registers a listener without a name.
@@ -74,7 +74,7 @@ rules! {
         /// How does the loader handle the zero checkpoint?
         zero_checkpoint: ZeroCheckpointLoad = LikeAnySnapshot, since V4_3 Ignored;
             "metadata/src/main/java/org/apache/kafka/image/loader/MetadataLoader.java";
-        /// When does the loader forget the records of an aborted transaction?
+        /// When does the loader discard the records of an aborted transaction?
         aborted_records: AbortedRecords = ForgottenAtAbort;
             "metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java";
         /// When does the loader count a record as seen?
@@ -86,10 +86,10 @@ rules! {
         /// When are the snapshot counters reset?
         snapshot_counters: SnapshotCounters = ResetWhenScheduled, since V4_0 ResetWhenStarted;
             "metadata/src/main/java/org/apache/kafka/image/publisher/SnapshotGenerator.java";
-        /// What happens if an image without metadata.version should be published?
+        /// What happens if an image to be published has no metadata.version?
         missing_metadata_version: MissingMetadataVersion = Published, since V4_0 Fault;
             "metadata/src/main/java/org/apache/kafka/image/loader/MetadataLoader.java";
-        /// What does a node tell its clients about the features before it knows them?
+        /// Which finalized features does a node report before it has loaded any metadata?
         unknown_features: UnknownFeatures = SaidUnknown;
             "metadata/src/main/java/org/apache/kafka/metadata/publisher/FeaturesPublisher.java";
         /// What happens if a broker registers a listener without a name?

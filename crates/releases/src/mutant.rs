@@ -1,4 +1,4 @@
-//! Injected bugs, which Kafka never had. They test the invariants: a random run with one of them must fail.
+//! Mutants: artificial bugs, which Kafka never had. They test the invariants: a random run with one of them must fail.
 //!
 //! No release has a mutant. `--with MUTANT-…`, or `with MUTANT-…` in a scenario, injects one into every release.
 //! [`mutant!`](crate::mutant!) guards the buggy code.
@@ -105,14 +105,12 @@ macro_rules! mutants {
                 }
             }
 
-            /// Description of the bug.
             pub fn summary(self) -> &'static str {
                 match self {
                     $($(Mutant::$variant => $summary,)*)*
                 }
             }
 
-            /// The category of the mutant.
             pub fn category(self) -> MutantCategory {
                 match self {
                     $($(Mutant::$variant => MutantCategory::$category,)*)*
@@ -131,13 +129,13 @@ mutants! {
         CandidacyNotStored "CANDIDACY-NOT-STORED" in "raft/src/transition.rs":
             "A candidate does not write its new epoch and its own vote to quorum-state.";
         LeadershipNotStored "LEADERSHIP-NOT-STORED" in "raft/src/replica/role_changes.rs":
-            "A new leader does not write to quorum-state that it leads.";
+            "A new leader does not record its leadership in quorum-state.";
         LeaderNotStored "LEADER-NOT-STORED" in "raft/src/transition.rs":
             "A follower does not write its leader to quorum-state.";
         FirstRoleNotStored "FIRST-ROLE-NOT-STORED" in "raft/src/replica/open.rs":
-            "A process does not write the epoch of its first role to quorum-state.";
+            "A process does not write its initial election state to quorum-state.";
         ElectionForgotten "ELECTION-FORGOTTEN" in "raft/src/stored_election.rs":
-            "A process ignores quorum-state at its start, and begins with the last epoch of its log.";
+            "A process ignores quorum-state at startup, and begins with the last epoch of its log.";
     }
     Transactions {
         LoaderShowsOpenTransaction "LOADER-SHOWS-OPEN-TRANSACTION" in "image/src/loader/batch_loader.rs":
@@ -149,33 +147,33 @@ mutants! {
         OpenTransactionGoesOn "OPEN-TRANSACTION-GOES-ON" in "quorum-controller/src/activation.rs":
             "A new active controller continues the transaction that its predecessor left open.";
         OpenBootstrapCounts "OPEN-BOOTSTRAP-COUNTS" in "quorum-controller/src/controller/mod.rs":
-            "A log that ends within the bootstrap transaction counts as not empty.";
+            "A log that ends within the bootstrap transaction counts as non-empty.";
         BootstrapWithoutEnd "BOOTSTRAP-WITHOUT-END" in "quorum-controller/src/activation.rs":
-            "The bootstrap transaction has no end.";
+            "The bootstrap transaction has no end-transaction record.";
         BootstrapWithoutTransaction "BOOTSTRAP-WITHOUT-TRANSACTION" in "quorum-controller/src/activation.rs":
             "The bootstrap records are appended in parts, but without a transaction.";
     }
     PowerLoss {
         TornEndStays "TORN-END-STAYS" in "raft-log/src/log/open.rs":
-            "At its start, a process ignores a torn batch at the end of the log, but leaves it in the file.";
+            "At startup, a process ignores a torn batch at the end of the log, but leaves it in the file.";
         LeaderDoesNotSync "LEADER-DOES-NOT-SYNC" in "raft/src/replica/append.rs":
             "A leader does not sync the batches that it appends.";
         FollowerDoesNotSync "FOLLOWER-DOES-NOT-SYNC" in "raft/src/replica/fetch.rs":
             "A follower does not sync the batches that it fetches.";
         VoteWrittenInPlace "VOTE-WRITTEN-IN-PLACE" in "raft/src/stored_election.rs":
-            "quorum-state is overwritten, and neither replaced nor synced.";
+            "quorum-state is overwritten in place, without an atomic rename or a sync.";
         CheckpointNameNotSynced "CHECKPOINT-NAME-NOT-SYNCED" in "raft-log/src/checkpoint/raw_writer.rs":
-            "The directory is not synced after a snapshot got its final name.";
+            "The directory is not synced after a snapshot is renamed to its final name.";
     }
     Checkpoints {
         CheckpointWithNewestVoters "CHECKPOINT-WITH-NEWEST-VOTERS" in "raft/src/replica/snapshot.rs":
-            "A snapshot contains the newest voter set, not the one of its end offset.";
+            "A snapshot contains the newest voter set, not the voter set at its end offset.";
         LastFeatureNotInCheckpoint "LAST-FEATURE-NOT-IN-CHECKPOINT" in "node/src/snapshots.rs":
             "A snapshot lacks the last finalized feature.";
         CheckpointWithoutVoters "CHECKPOINT-WITHOUT-VOTERS" in "raft/src/replica/snapshot.rs":
             "A snapshot contains no voter set.";
         CheckpointOfThisEpoch "CHECKPOINT-OF-THIS-EPOCH" in "raft/src/replica/snapshot.rs":
-            "The id of a snapshot has the current epoch, not the one of its last record.";
+            "The id of a snapshot has the current epoch, not the epoch of its last record.";
         CheckpointAgain "CHECKPOINT-AGAIN" in "raft/src/replica/listeners.rs":
             "A leader gives its controller a snapshot that the controller does not need.";
         StartSegmentDeleted "START-SEGMENT-DELETED" in "raft-log/src/log/snapshots.rs":
@@ -183,7 +181,7 @@ mutants! {
         PieceFromTheStart "PIECE-FROM-THE-START" in "raft/src/replica/fetch_snapshot.rs":
             "A leader responds to every FetchSnapshot request with the first bytes of the snapshot.";
         DownloadEndsEarly "DOWNLOAD-ENDS-EARLY" in "raft/src/replica/fetch_snapshot.rs":
-            "A follower uses a snapshot after the first chunk.";
+            "A follower treats a snapshot as complete after fetching its first chunk.";
         LogStartsTooLate "LOG-STARTS-TOO-LATE" in "raft-log/src/log/snapshots.rs":
             "Cleaning moves the start of the log to the high watermark, not to the snapshot.";
         CheckpointDeletedEarly "CHECKPOINT-DELETED-EARLY" in "raft-log/src/log/snapshots.rs":
@@ -199,27 +197,27 @@ mutants! {
         RemovalCalledFailed "REMOVAL-CALLED-FAILED" in "raft/src/replica/voter_changes.rs":
             "A leader removes a voter, and responds that there is no such voter.";
         DryRunIsWritten "DRY-RUN-IS-WRITTEN" in "quorum-controller/src/feature_control.rs":
-            "The controller writes the records of a feature update that should only be checked.";
+            "The controller writes the records of a validate-only feature update.";
         UpdateIsNotWritten "UPDATE-IS-NOT-WRITTEN" in "quorum-controller/src/feature_control.rs":
             "The controller confirms a feature update without writing it.";
         NewTopicCalledFailed "NEW-TOPIC-CALLED-FAILED" in "quorum-controller/src/topic_control.rs":
-            "The controller creates a topic, and responds that this failed.";
+            "The controller creates a topic, but responds with an error.";
         FeaturesToldEarly "FEATURES-TOLD-EARLY" in "node/src/view.rs":
-            "An active controller tells its clients features that are not committed.";
+            "An active controller reports uncommitted feature levels to clients.";
         UnknownFeaturesAreGuessed "UNKNOWN-FEATURES-ARE-GUESSED" in "node/src/metadata.rs":
-            "A node that knows no metadata tells its clients the newest metadata.version.";
+            "A node that has loaded no metadata reports the newest metadata.version to clients.";
         FeaturesStayUnknown "FEATURES-STAY-UNKNOWN" in "node/src/metadata.rs":
-            "A node that has loaded the metadata tells its clients that it does not know the features.";
+            "A node that has loaded the metadata still reports the finalized features as unknown.";
     }
     Resignation {
         CheckQuorumCountsObservers "CHECK-QUORUM-COUNTS-OBSERVERS" in "raft/src/role/leader.rs":
-            "A leader stays if enough replicas fetch, even if they are not voters.";
+            "A leader does not resign if enough replicas fetch, even if they are not voters.";
         CheckQuorumCountsOne "CHECK-QUORUM-COUNTS-ONE" in "raft/src/role/leader.rs":
-            "A leader stays if one other voter fetches, even if it is not a majority.";
+            "A leader does not resign if one other voter fetches, even without a majority.";
         CheckQuorumIsSlow "CHECK-QUORUM-IS-SLOW" in "raft/src/role/leader.rs":
-            "A leader without a majority resigns ten times too late.";
+            "A leader without a majority resigns only after ten times the check-quorum timeout.";
         CheckQuorumCountsRequests "CHECK-QUORUM-COUNTS-REQUESTS" in "raft/src/replica/poll_leader.rs":
-            "A leader stays as long as it sends requests to the voters.";
+            "A leader does not resign as long as it sends requests to the voters.";
         ResignationIgnored "RESIGNATION-IGNORED" in "raft/src/replica/append.rs":
             "Raft continues to lead after the controller asked it to resign.";
         RemovedLeaderStays "REMOVED-LEADER-STAYS" in "raft/src/replica/voter_changes.rs":
@@ -235,7 +233,7 @@ mutants! {
         OnePreVoteIsEnough "ONE-PRE-VOTE-IS-ENOUGH" in "raft/src/replica/vote.rs":
             "A replica becomes a candidate after the first granted pre-vote.";
         PreVoteRaisesEpoch "PRE-VOTE-RAISES-EPOCH" in "raft/src/replica/poll_roles.rs":
-            "A replica asks for pre-votes in the next epoch, which the others then join.";
+            "A replica asks for pre-votes in the next epoch, which raises the epoch of the other replicas.";
     }
     Images {
         DisabledFeatureStays "DISABLED-FEATURE-STAYS" in "image/src/parts/features.rs":
@@ -251,17 +249,17 @@ mutants! {
     }
     Quorum {
         VoterVotesTwice "VOTER-VOTES-TWICE" in "raft/src/replica/vote.rs":
-            "A voter grants its vote to every candidate with a good log, although it has voted in this epoch.";
+            "A voter grants its vote to every candidate with an up-to-date log, although it has already voted in this epoch.";
         ShortLogGetsVotes "SHORT-LOG-GETS-VOTES" in "raft/src/replica/vote.rs":
             "A voter also votes for a candidate whose log is behind its own.";
         CommittedWithoutMajority "COMMITTED-WITHOUT-MAJORITY" in "raft/src/role/leader.rs":
-            "A leader treats records as committed that one voter less than a majority has.";
+            "A leader commits records when it is still one acknowledgement short of a majority.";
         FollowerCommitsAll "FOLLOWER-COMMITS-ALL" in "raft/src/replica/fetch.rs":
             "A follower treats its whole log as committed.";
         DivergingLogStays "DIVERGING-LOG-STAYS" in "raft/src/replica/fetch.rs":
-            "A follower does not truncate its log where it differs from the log of the leader.";
+            "A follower does not truncate its log where it diverges from the leader's log.";
         TwoVoterChanges "TWO-VOTER-CHANGES" in "raft/src/replica/voter_changes.rs":
-            "A leader changes the voters although their last change is not committed.";
+            "A leader starts a voter change although the previous one is not committed.";
         ZeroCheckpointIgnored "ZERO-CHECKPOINT-IGNORED" in "quorum-controller/src/controller/listener_events.rs":
             "A controller ignores the bootstrap records of the zero checkpoint.";
         MinIsrNotWritten "MIN-ISR-NOT-WRITTEN" in "quorum-controller/src/activation.rs":
@@ -269,17 +267,17 @@ mutants! {
         BootstrapLacksARecord "BOOTSTRAP-LACKS-A-RECORD" in "quorum-controller/src/activation.rs":
             "An activation does not write the last bootstrap record.";
         MetadataVersionIsLast "METADATA-VERSION-IS-LAST" in "quorum-controller/src/activation.rs":
-            "An activation writes the bootstrap records in the opposite order.";
+            "An activation writes the bootstrap records in reverse order.";
         DivergenceOverlooked "DIVERGENCE-OVERLOOKED" in "raft-log/src/log/read.rs":
-            "A leader does not notice that the log of a follower differs from its own, if it is not longer.";
+            "A leader detects a follower's divergence only if the follower's log is longer than its own.";
         LastBatchWrittenAgain "LAST-BATCH-WRITTEN-AGAIN" in "raft/src/replica/open.rs":
-            "A leader that restarts writes its last batch again, with the same offset and epoch, but another time.";
+            "A leader that restarts writes its last batch again, with the same offset and epoch, but a different timestamp.";
         RequestVersionTooNew "REQUEST-VERSION-TOO-NEW" in "node/src/inputs.rs":
-            "Two nodes use the version of a request that comes after the newest one that both support.";
+            "A request uses a version one higher than the newest that sender and receiver both support.";
         EpochsNotNoted "EPOCHS-NOT-NOTED" in "raft-log/src/log/append.rs":
             "A log does not record where a new epoch starts.";
         LeaderToldEarly "LEADER-TOLD-EARLY" in "raft/src/replica/listeners.rs":
-            "A controller learns that it leads before it has read the log.";
+            "A controller is notified of its leadership before it has caught up with the log.";
         VotersWithoutVersion "VOTERS-WITHOUT-VERSION" in "raft/src/replica/upgrade.rs":
             "An upgrade of kraft.version writes the voters, but not the version.";
         FormatLosesAVoter "FORMAT-LOSES-A-VOTER" in "storage-tool/src/plan.rs":
@@ -297,13 +295,13 @@ mutants! {
         HeartbeatNotRepeated "HEARTBEAT-NOT-REPEATED" in "node/src/broker/lifecycle.rs":
             "A broker sends no further heartbeat after one has failed.";
         FencedBrokerLeads "FENCED-BROKER-LEADS" in "quorum-controller/src/replication_control.rs":
-            "A controller fences a broker, and leaves it in its ISRs and its leaderships.";
+            "A controller fences a broker, but does not remove it from ISRs or move its leaderships.";
         UpgradeWithoutMinIsr "UPGRADE-WITHOUT-MIN-ISR" in "quorum-controller/src/config_control.rs":
             "An upgrade that enables eligible leader replicas does not write min.insync.replicas.";
     }
     Upgrades {
         OldFetchRefused "OLD-FETCH-REFUSED" in "raft/src/replica/fetch.rs":
-            "A leader that knows directory ids refuses the versions of Fetch that have none.";
+            "A leader that supports directory ids rejects the older Fetch versions without them.";
         QuorumStateTooNew "QUORUM-STATE-TOO-NEW" in "raft/src/stored_election.rs":
             "A release that supports kraft.version 1 writes version 1 of quorum-state in a static quorum too.";
         VersionWithoutVoters "VERSION-WITHOUT-VOTERS" in "raft/src/replica/upgrade.rs":
@@ -311,11 +309,11 @@ mutants! {
         SnapshotAtFirstVersion "SNAPSHOT-AT-FIRST-VERSION" in "node/src/snapshots.rs":
             "A process writes every snapshot at the first metadata.version that it loaded.";
         VersionChangeDropsUsers "VERSION-CHANGE-DROPS-USERS" in "image/src/loader/batch_loader.rs":
-            "The metadata loader does not carry SCRAM credentials over a change of metadata.version.";
+            "The metadata loader drops all SCRAM credentials when metadata.version changes.";
         DisabledFeatureReturns "DISABLED-FEATURE-RETURNS" in "quorum-controller/src/activation.rs":
-            "An activation takes a disabled feature for a missing one, and writes its bootstrap record again.";
+            "An activation mistakes a disabled feature for a missing one, and writes its bootstrap record again.";
         LossyDowngradeAllowed "LOSSY-DOWNGRADE-ALLOWED" in "quorum-controller/src/feature_control.rs":
-            "The check whether a downgrade of metadata.version loses metadata leaves out the current level.";
+            "The check for a lossy metadata.version downgrade skips the current level.";
         UpgradeResetsMinIsr "UPGRADE-RESETS-MIN-ISR" in "quorum-controller/src/config_control.rs":
             "An upgrade that enables eligible leader replicas overwrites the cluster's min.insync.replicas with the static value.";
         RegistrationKeepsFeatures "REGISTRATION-KEEPS-FEATURES" in "quorum-controller/src/cluster_control.rs":
@@ -325,7 +323,7 @@ mutants! {
     }
 }
 
-/// The injected mutants of a process.
+/// The injected mutants of a process, as a bit set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Mutants(u128);
 

@@ -1,4 +1,4 @@
-//! Parses release names and rule changes, and rejects combinations of rules that the model cannot run.
+//! Parses release names and rule changes. A rule is a Kafka behaviour that varies by release, and a rule change overrides one.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -15,7 +15,7 @@ pub enum RuleError {
         "`{0}` is not RULE=BEHAVIOUR, as in both_files=LegacyFile; `kraftsim explain activation` lists the rules of activation"
     )]
     Syntax(String),
-    /// `choices` are rules of one component, beginning with the most similar name.
+    /// `choices` are suggestions: the rule with the most similar name, followed by other rules of its component.
     #[error("there is no rule `{given}`: did you mean {}? Among the rules of its component are {}; \
          `kraftsim explain` lists all rules", choices[0], choices.join(", "))]
     UnknownRule { given: String, choices: Vec<String> },
@@ -29,7 +29,7 @@ pub enum RuleError {
     },
     #[error("{0} and {1} contradict each other: keep one of them")]
     Twice(RuleChange, RuleChange),
-    /// The change also requires one of `choices`.
+    /// The change is incompatible with the rules of `base`, unless one of `choices` is applied too.
     #[error(
         "{change} cannot run on {base}, because {reason}: choose {}", choices.join(" or ")
     )]
@@ -228,11 +228,12 @@ mod tests {
                     let mut others = rules
                         .rows()
                         .into_iter()
-                        .filter(|new| !before.contains(new) && new.as_change() != change);
+                        .filter(|after| !before.contains(after) && after.as_change() != change);
                     let coupled = ["legacy_file_deletion", "bootstrap_file"];
                     assert!(
                         others
-                            .all(|new| coupled.contains(&new.name) && coupled.contains(&row.name)),
+                            .all(|other| coupled.contains(&other.name)
+                                && coupled.contains(&row.name)),
                         "{custom}"
                     );
                     assert_eq!(
@@ -269,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn the_formatter_deletes_the_legacy_file_if_the_rule_names_it() {
+    fn the_deletion_rule_also_updates_the_bootstrap_file_rule() {
         let file = |name: &str| {
             let release: Release = name.parse().unwrap();
             release.rules().storage.bootstrap_file

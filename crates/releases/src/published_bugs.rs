@@ -165,8 +165,7 @@ pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
         id: "KAFKA-19964",
         affects: between(Release::V3_7_2, Release::V4_3_2),
         field: "loader.unknown_features",
-        summary: "Before a node knows any metadata, it tells its clients that the metadata.version is the oldest \
-                  one of its release.",
+        summary: "Before a node has loaded any metadata, it reports the oldest metadata.version of its release to clients.",
         source: "fixed in 4.4.0: \
                  metadata/src/main/java/org/apache/kafka/metadata/publisher/FeaturesPublisher.java",
         scenario: Some("simulations/museum/KAFKA-19964.scenario"),
@@ -232,7 +231,7 @@ pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
         id: "KAFKA-20914",
         affects: &Release::ALL,
         field: "safeguards.deposed_leader_ends_fetches",
-        summary: "A leader that becomes unattached leaves the waiting fetches until they expire, so its followers learn of the new \
+        summary: "A leader that becomes unattached leaves pending fetches unanswered until they expire, so its followers learn of the new \
                   epoch up to 500 ms late.",
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         scenario: Some("simulations/museum/KAFKA-20914.scenario"),
@@ -242,7 +241,7 @@ pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
         id: "KAFKA-21252",
         affects: &Release::ALL,
         field: "safeguards.factor_is_of_partition_zero",
-        summary: "If the partitions of a topic differ in their number of replicas, new ones get that of an arbitrary partition.",
+        summary: "If the partitions of a topic differ in their number of replicas, new ones copy the count of an arbitrary partition.",
         source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
         scenario: Some("simulations/museum/KAFKA-21252.scenario"),
         apply: |rules| rules.safeguards.factor_is_of_partition_zero = Safeguard::Missing,
@@ -271,7 +270,7 @@ pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
         affects: &Release::ALL,
         field: "safeguards.config_bytes_are_limited",
         summary: "The controller resigns if an append makes a config value too long for a record. The fix counts characters, so \
-                  later releases still resign on other text than ASCII.",
+                  later releases still resign on non-ASCII text.",
         source: "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java",
         scenario: Some("simulations/museum/KAFKA-18907.scenario"),
         apply: |rules| rules.safeguards.config_bytes_are_limited = Safeguard::Missing,
@@ -280,7 +279,7 @@ pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
         id: "KAFKA-20532",
         affects: &Release::ALL,
         field: "safeguards.config_values_are_trimmed",
-        summary: "A topic's min.insync.replicas with a blank passes the validation. The controller then resigns at every change of \
+        summary: "A topic's min.insync.replicas with a space passes the validation. The controller then resigns at every change of \
                   the topic's partitions.",
         source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
         scenario: Some("simulations/museum/KAFKA-20532.scenario"),

@@ -1,4 +1,4 @@
-//! Rules for elections and replication.
+//! Rules (behaviours that vary by release) for raft's elections and replication. The zero checkpoint is the snapshot at offset 0.
 
 use crate::rule::{behaviours, rules};
 
@@ -15,7 +15,7 @@ behaviours! {
     }
     /// How the only voter of a quorum becomes leader.
     SingleVoterStart {
-        /// The voter becomes a candidate at its start, in any previous role, and leader through its own vote. If its
+        /// The voter becomes a candidate at startup, whatever its previous role, and leader through its own vote. If its
         /// previous role was candidate, it is already leader at this point, which causes an error.
         CandidateAtStart,
         /// The voter becomes leader before its first poll, through its own pre-vote and vote. If its previous role was
@@ -66,8 +66,7 @@ behaviours! {
     }
     /// When a follower learns about a new high watermark.
     HighWatermarkPropagation {
-        /// With the response to its next fetch. The leader can delay this response for the maximum waiting time of a
-        /// fetch.
+        /// With the response to its next fetch. The leader can delay this response for up to the fetch's maximum wait time.
         WithNextData,
         /// A fetch contains the high watermark that the follower knows. The leader responds as soon as there is a
         /// newer one (KIP-1166).
@@ -110,8 +109,7 @@ behaviours! {
     }
     /// The backoff time of a candidate after a lost election.
     ElectionBackoff {
-        /// A random multiple of 50 ms, which grows with every lost election up to the configured maximum, plus a
-        /// random part of 50 ms.
+        /// A random multiple of 50 ms, which grows with every lost election up to the configured maximum, plus up to 50 ms of jitter.
         Jittered,
         /// A random multiple of 100 ms, up to the configured maximum. After a few elections it is always the maximum;
         /// this is a bug.
@@ -140,7 +138,7 @@ behaviours! {
         /// The leader counts itself; this is a bug.
         Counted,
     }
-    /// Whether a replica still remembers its vote in an epoch when it knows the leader of the epoch.
+    /// Whether a replica keeps its vote for an epoch after it learns who leads that epoch.
     VoteMemory {
         /// No. It also removes the vote from `quorum-state`.
         ForgottenWithLeader,
@@ -163,22 +161,22 @@ behaviours! {
     }
     /// When a voter sends its endpoints and its kraft.version range to the leader.
     UpdateVoter {
-        /// After every three fetch timeouts, if its entry in the voter set is out of date.
+        /// Once every three fetch timeout periods, if its entry in the voter set is out of date.
         WhenOutOfDate,
-        /// After every fetch timeout. With kraft.version 1, only if its entry is out of date; with kraft.version 0,
+        /// Once per fetch timeout period. With kraft.version 1, only if its entry is out of date; with kraft.version 0,
         /// once to every leader.
         AlsoToEveryLeader,
     }
     /// Whether a replica uses the address of the leader in a response to `UPDATE_RAFT_VOTER`.
     UpdateVoterLeaderAddress {
-        /// Never, because it looks for the address only if the response contains none; this is a bug.
+        /// Never, because an inverted condition reads the address only if the response contains none; this is a bug.
         WhenAbsent,
         /// Whenever the response contains an address.
         WhenPresent,
     }
     /// Where a replica continues to look for voters and kraft.version after its log was truncated.
     VotersAfterTruncation {
-        /// At the point of the truncation.
+        /// At the truncation offset.
         ReadFromTheCut,
         /// At the old end of the log. It never sees the records that are written before this point; this is a bug.
         ReadFromTheOldEnd,
@@ -201,16 +199,16 @@ behaviours! {
     }
     /// What an observer does if it received nothing from the leader during a fetch timeout.
     ObserverFetchTimeout {
-        /// The observer asks only the bootstrap servers.
+        /// The observer fetches only from the bootstrap servers.
         AsksBootstrapServers,
         /// The observer continues to fetch from the leader, or from the bootstrap servers while the leader does not respond.
         NoChange,
     }
-    /// Whether a follower that is a voter wakes up at the end of the period for voter updates.
+    /// Whether the `UPDATE_RAFT_VOTER` timer counts towards the poll timeout of a voting follower, and so wakes it up.
     VoterUpdateWakeup {
         /// Yes.
         Counted,
-        /// No. It notices the end of the period when something else wakes it.
+        /// No. It notices the expired timer when something else wakes it.
         NotCounted,
     }
     /// The iteration order of a Kafka set.
@@ -228,7 +226,7 @@ behaviours! {
         /// From its address, its id, and whether it is fenced.
         WithFencing,
     }
-    /// Which node a follower asks after the period for voter updates ended without an update.
+    /// The node from which a follower fetches if its `UPDATE_RAFT_VOTER` timer has expired, but there is nothing to update.
     UpdateVoterIdle {
         /// From the leader, even if another request is in flight or in backoff.
         FetchesFromLeader,
@@ -240,7 +238,7 @@ behaviours! {
         /// The replica takes its voters from them.
         Followed,
         /// The process exits. Kafka 3.7 cannot read them. Kafka 3.8 reads them, but its RPCs lack the directory ids
-        /// for such a quorum; kraftsim does not model what follows from this.
+        /// for such a quorum; kraftsim does not model the consequences.
         Unsupported,
     }
     /// The order in which a replica sends a request to several voters.
@@ -260,17 +258,17 @@ behaviours! {
         /// For all nodes together. An observer has at most one fetch in flight.
         Shared,
     }
-    /// What a replica does if a request or a response names a candidate or a leader that is not among its voters.
+    /// What a replica does if a request or a response refers to a candidate or a leader that is not among its voters.
     UnknownVoter {
-        /// The replica responds to a request with `INCONSISTENT_VOTER_SET`, as an observer always does. If a response names such a
+        /// The replica responds to a request with `INCONSISTENT_VOTER_SET`, as an observer always does. If a response reports such a
         /// leader, the process exits.
         Inconsistent,
-        /// The replica can vote for such a candidate. It takes only the epoch of such a leader.
+        /// The replica can vote for such a candidate. It adopts the epoch of such a leader, but does not follow it.
         LeaderIgnored,
         /// The replica can vote for such a candidate, and follows such a leader at the address in the message.
         Accepted,
     }
-    /// How `quorum-state` is checked at the start.
+    /// How `quorum-state` is validated at startup.
     StoredElection {
         /// The file's voters must be those of the configuration, and its version must be 0. A file that is not JSON is deleted.
         SameVoters,
@@ -279,11 +277,11 @@ behaviours! {
         /// The file only has to be readable.
         Readable,
     }
-    /// When a leader appends its batches, and how many may wait.
+    /// When a leader drains its batch accumulator into the log, and how many batches may be queued.
     BatchDrain {
-        /// After the linger time or a control batch. Any number of batches may wait. A poll that appends does not wait for a message.
+        /// After the linger time or a control batch. Any number of batches may be queued. A poll that appends does not wait for a message.
         AfterLinger,
-        /// After the linger time or a control batch, or as soon as a batch is full. At most ten batches may wait.
+        /// After the linger time or a control batch, or as soon as a batch is full. At most ten batches may be queued.
         WhenComplete,
     }
     /// What happens if a listener appends no records.
@@ -300,7 +298,7 @@ behaviours! {
         /// A batch begins, and takes a buffer from the pool.
         TakesBuffer,
     }
-    /// How long a follower waits if a resigned leader does not name it as a successor.
+    /// A follower's election backoff if it is not among the preferred successors of a resigned leader.
     UnnamedSuccessor {
         /// The follower does not wait.
         StandsAtOnce,
@@ -316,7 +314,7 @@ behaviours! {
     }
     /// What happens if the connection of a `FETCH_SNAPSHOT` request fails.
     LostFetchSnapshot {
-        /// The network channel cannot make the error response, so the request runs into its timeout.
+        /// The network channel cannot build the error response, so the request times out.
         TimesOut,
         /// The request fails at once.
         Fails,
@@ -326,7 +324,7 @@ behaviours! {
 rules! {
     /// Rules of raft.
     RaftRules, "raft" {
-        /// What does a replica do first when it stands for election?
+        /// What does a replica do first when it starts an election?
         pre_vote: PreVote = Absent, since V4_0 Asked;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// How does the only voter become leader?
@@ -398,7 +396,7 @@ rules! {
         /// From which node does a follower fetch if a voter update is due, but there is nothing to update?
         update_voter_idle: UpdateVoterIdle = FetchesFromLeader, since V4_1 FetchesFromBestNode;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does a follower wake up when the period for voter updates ends?
+        /// Does a follower wake up when its `UPDATE_RAFT_VOTER` timer expires?
         voter_update_wakeup: VoterUpdateWakeup = NotCounted, since V3_9 Counted, since V4_2 NotCounted;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Where does a replica continue to look for voters after its log was truncated?
@@ -437,7 +435,7 @@ rules! {
         /// What does a replica do with a candidate or a leader that is not among its voters?
         unknown_voter: UnknownVoter = Inconsistent, since V3_8 LeaderIgnored, since V3_9 Accepted;
             "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// How is `quorum-state` checked at the start?
+        /// How is `quorum-state` validated at startup?
         stored_election: StoredElection = SameVoters, since V3_8 LeaderIsVoter, since V3_9 Readable;
             "3.7:raft/src/main/java/org/apache/kafka/raft/QuorumState.java";
         /// When does a leader append its batches?
@@ -449,7 +447,7 @@ rules! {
         /// What happens if no records are appended to a snapshot?
         empty_snapshot_append: EmptySnapshotAppend = Ignored, since V3_9 TakesBuffer;
             "3.8:raft/src/main/java/org/apache/kafka/snapshot/RecordsSnapshotWriter.java";
-        /// How long does a follower wait to stand for election if a resigned leader does not name it as a successor?
+        /// How long does a follower back off if it is not among the preferred successors of a resigned leader?
         unnamed_successor: UnnamedSuccessor = StandsAtOnce, since V3_9 WaitsLongest;
             "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does a leader offer the zero checkpoint to a replica with an empty log?

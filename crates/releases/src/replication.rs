@@ -1,4 +1,4 @@
-//! Rules for the active controller's work on brokers, topics and partitions.
+//! Rules (behaviours that vary by release) for how the active controller manages brokers, topics and partitions.
 
 use crate::rule::{behaviours, rules};
 
@@ -29,7 +29,7 @@ behaviours! {
         /// count as lost. If not, the broker leaves the in-sync replicas as if it had been fenced.
         ByShutdown,
     }
-    /// The allowed names of nodes with their own configuration.
+    /// The allowed resource names of per-node dynamic configs.
     ConfiguredNodeNames {
         /// Any name.
         Any,
@@ -45,7 +45,7 @@ behaviours! {
     }
     /// What happens to eligible leader replicas when replicas are assigned to log directories.
     EligibleLeadersAtAssignment {
-        /// They are cleared, because this change does not take into account that they are enabled.
+        /// They are cleared, because this code path ignores that ELR is enabled.
         Cleared,
         /// They are kept.
         Kept,
@@ -97,7 +97,7 @@ behaviours! {
         /// Registered brokers, registered controllers, and the controllers in `controller.quorum.voters`.
         RegisteredControllersToo,
     }
-    /// A reassignment to a broker whose log directories are all cordoned.
+    /// Whether a partition may be reassigned to a broker whose log directories are all cordoned.
     CordonedAssignment {
         /// Yes.
         Accepted,
@@ -113,10 +113,10 @@ behaviours! {
     }
     /// How a controller handles the registration of a broker.
     BrokerRegistration {
-        /// Every registration gets a new epoch. Of the features that the broker names, the finalized ones are checked. The broker's
+        /// Every registration gets a new epoch. Of the features that the broker lists, the finalized ones are checked. The broker's
         /// partitions do not change.
         NamedFinalizedFeatures,
-        /// Every registration gets a new epoch. All features that the broker names are checked.
+        /// Every registration gets a new epoch. All features that the broker lists are checked.
         NamedFeatures,
         /// A process that registers again keeps its epoch. All finalized features are checked.
         FinalizedFeatures,
@@ -125,12 +125,12 @@ behaviours! {
     UncleanElections {
         /// It has none. Only an operator can start an unclean election.
         OnRequest,
-        /// The controller elects a replica that is not in sync, at a change of the partition or in a periodic task.
+        /// The controller elects a replica that is not in sync, when the partition changes or in a periodic task.
         Configurable,
     }
     /// When a partition gets a new leader epoch because its ISR shrinks, if the metadata.version requires this.
     IsrShrinkEpoch {
-        /// Whenever a replica should leave the ISR, even the last one, which stays in it.
+        /// Whenever a replica's removal from the ISR is requested, even for the last replica, which is not removed.
         WhenWanted,
         /// When the record contains a smaller ISR.
         WhenWritten,
@@ -179,7 +179,7 @@ rules! {
         configurable_nodes: ConfigurableNodes = BrokersAndVoters,
             since V4_3 RegisteredControllersToo;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
-        /// Which names can nodes have in the configurations of the log?
+        /// Which resource names can a per-node config have in the metadata log?
         configured_node_names: ConfiguredNodeNames = Any, since V4_0 NodeIds;
             "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
         /// May a partition be reassigned to a broker whose log directories are all cordoned?

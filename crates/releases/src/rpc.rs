@@ -2,17 +2,17 @@
 
 use std::ops::RangeInclusive;
 
-use records::feature::Line;
+use records::feature::ReleaseLine::{self, V3_9, V4_0, V4_1, V4_3, V4_4};
 
 use crate::raft::RaftApiVersions;
 use crate::rule::value_at;
 
-/// An API, with its version range for each variant of [`RaftApiVersions`]. Versions that a release marks as unstable
-/// are not included.
+/// An API, with its range of stable versions for each variant of [`RaftApiVersions`].
 struct Row {
     api_key: i16,
     /// The version range before KIP-853; `None` if the API did not exist then.
     static_voters: Option<(i16, i16)>,
+    /// The ranges of the other variants, in order of declaration.
     ranges: [(i16, i16); 5],
 }
 
@@ -65,7 +65,7 @@ impl RaftApiVersions {
         Some(min..=max)
     }
 
-    /// The versions of an API that at least one release supports.
+    /// The versions of `api_key` that at least one release supports; `None` if the API is not in the table.
     pub fn versions_of_any(api_key: i16) -> Option<RangeInclusive<i16>> {
         let row = ROWS.iter().find(|row| row.api_key == api_key)?;
         let min = row.ranges.iter().map(|range| range.0).min()?;
@@ -74,29 +74,29 @@ impl RaftApiVersions {
     }
 }
 
-/// The versions of a controller RPC that a release line serves; `None` if it lacks the RPC.
+/// The versions of a controller RPC that a release line (minor version) serves; `None` if it lacks the RPC.
 #[expect(clippy::match_same_arms, reason = "a row for each RPC")]
-pub fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {
+pub fn controller_api_versions(line: ReleaseLine, api_key: i16) -> Option<RangeInclusive<i16>> {
     Some(match api_key {
-        19 => value_at(line, 0, &[(Line::V4_0, 2)])..=7, // CreateTopics
-        20 => value_at(line, 0, &[(Line::V4_0, 1)])..=6, // DeleteTopics
-        30 | 31 => value_at(line, 0, &[(Line::V4_0, 1)])..=3, // CreateAcls, DeleteAcls
-        37 => 0..=3,                                     // CreatePartitions
-        43 => 0..=2,                                     // ElectLeaders
-        44 => 0..=1,                                     // IncrementalAlterConfigs
-        45 => 0..=value_at(line, 0, &[(Line::V4_1, 1)]), // AlterPartitionReassignments
-        49 => 0..=1,                                     // AlterClientQuotas
-        51 => 0..=0,                                     // AlterUserScramCredentials
-        56 => value_at(line, 0, &[(Line::V4_0, 2)])..=3, // AlterPartition
-        57 => 0..=value_at(line, 1, &[(Line::V4_0, 2)]), // UpdateFeatures
-        58 => 0..=0,                                     // Envelope
-        60 => 0..=value_at(line, 1, &[(Line::V4_0, 2)]), // DescribeCluster
-        62 => 0..=value_at(line, 3, &[(Line::V3_9, 4)]), // BrokerRegistration
-        63 => 0..=value_at(line, 1, &[(Line::V4_3, 2)]), // BrokerHeartbeat
-        64 => 0..=0,                                     // UnregisterBroker
-        67 => 0..=0,                                     // AllocateProducerIds
-        73 => 0..=0,                                     // AssignReplicasToDirs
-        94 if line >= Line::V4_4 => 0..=0,               // UnregisterController
+        19 => value_at(line, 0, &[(V4_0, 2)])..=7, // CreateTopics
+        20 => value_at(line, 0, &[(V4_0, 1)])..=6, // DeleteTopics
+        30 | 31 => value_at(line, 0, &[(V4_0, 1)])..=3, // CreateAcls, DeleteAcls
+        37 => 0..=3,                               // CreatePartitions
+        43 => 0..=2,                               // ElectLeaders
+        44 => 0..=1,                               // IncrementalAlterConfigs
+        45 => 0..=value_at(line, 0, &[(V4_1, 1)]), // AlterPartitionReassignments
+        49 => 0..=1,                               // AlterClientQuotas
+        51 => 0..=0,                               // AlterUserScramCredentials
+        56 => value_at(line, 0, &[(V4_0, 2)])..=3, // AlterPartition
+        57 => 0..=value_at(line, 1, &[(V4_0, 2)]), // UpdateFeatures
+        58 => 0..=0,                               // Envelope
+        60 => 0..=value_at(line, 1, &[(V4_0, 2)]), // DescribeCluster
+        62 => 0..=value_at(line, 3, &[(V3_9, 4)]), // BrokerRegistration
+        63 => 0..=value_at(line, 1, &[(V4_3, 2)]), // BrokerHeartbeat
+        64 => 0..=0,                               // UnregisterBroker
+        67 => 0..=0,                               // AllocateProducerIds
+        73 => 0..=0,                               // AssignReplicasToDirs
+        94 if line >= V4_4 => 0..=0,               // UnregisterController
         _ => return None,
     })
 }

@@ -15,7 +15,7 @@ pub trait Behaviours: Copy + 'static {
     const ALL: &'static [Behaviour];
     /// The entry of [`Self::ALL`] for this value.
     fn behaviour(self) -> &'static Behaviour;
-    /// Another behaviour, if there is one. Consecutive values of `choice` cycle through the other behaviours.
+    /// A different behaviour, or `self` if there is only one. Consecutive values of `choice` cycle through the other behaviours.
     #[must_use]
     fn other(self, choice: u64) -> Self;
 }
@@ -23,7 +23,7 @@ pub trait Behaviours: Copy + 'static {
 /// One rule of a rule set, for printing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RuleRow {
-    /// The crate or component that follows the rule, such as `controller`.
+    /// The component that implements the rule, such as `controller`.
     pub room: &'static str,
     /// Name of the field, such as `empty_log_test`.
     pub name: &'static str,
@@ -37,8 +37,7 @@ pub struct RuleRow {
     pub behaviours: &'static [Behaviour],
 }
 
-/// The value that applies at `release`: that of the last change up to this release, or else the oldest. Changes are
-/// in ascending order.
+/// The value of the last entry of `changes` at or before `release`, or else `oldest`. `changes` must be in ascending order.
 pub(crate) fn value_at<R: Copy + PartialOrd, T: Copy>(
     release: R,
     oldest: T,
@@ -115,7 +114,7 @@ macro_rules! rules {
                 } )+
             }
 
-            /// Applies a change, if it is about a rule of this component.
+            /// Applies `change` if it targets a rule of this component.
             pub(crate) fn apply(&mut self, change: $crate::RuleChange) {
                 use $crate::rule::Behaviours as _;
                 $( if (change.room, change.name) == ($component, stringify!($field)) {

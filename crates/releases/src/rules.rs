@@ -35,7 +35,7 @@ pub struct Rules {
     pub(crate) active_bugs: BTreeMap<&'static str, &'static KnownBug>,
     /// The changes of a custom release that [`Self::without`] has switched off.
     pub(crate) suspended: Vec<RuleChange>,
-    /// Injected bugs, which no release has.
+    /// Artificial bugs, which no release has.
     pub mutants: Mutants,
     /// How long a leader may delay the response to a fetch, in ms. It is 500 except in Kafka's tests
     /// (`4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
@@ -43,7 +43,7 @@ pub struct Rules {
 }
 
 impl Rules {
-    /// The rules of the release's rule set, without any known bug or patch.
+    /// The rules of the release's minor version, without known bugs or patch-release differences.
     pub(crate) fn without_bugs(release: Release) -> Self {
         let rule_set = release.rule_set();
         Rules {
@@ -80,7 +80,7 @@ impl Rules {
         rules
     }
 
-    /// Applies the changes of a custom release. An injected bug overrules them.
+    /// Applies the changes of a custom release. An injected bug takes precedence over them.
     pub(crate) fn apply_changes(&mut self) {
         let mut changes = self.release.changes().to_vec();
         changes.retain(|change| {

@@ -27,7 +27,7 @@ rules! {
         /// Is the file of a snapshot synced before it gets its final name?
         snapshots_synced: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/snapshot/FileRawSnapshotWriter.java";
-        /// Does a replica that resigned stop telling its listeners that it leads?
+        /// Does a replica that resigned stop reporting itself as the leader to its listeners?
         resigned_leader_is_silent: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does a listener learn that its replica leads only after it read the first record of the epoch?
@@ -51,10 +51,10 @@ rules! {
         /// Does the controller check all features of an update before raft upgrades kraft.version?
         update_is_checked_first: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java";
-        /// Does a controller that clears the ELRs of a topic also take them out of its index by broker?
+        /// Does a controller that clears the ELRs of a topic also remove them from its per-broker index?
         cleared_elr_leaves_index: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
-        /// Does a deleted partition leave the controller's index by log directory even if its ISR is empty?
+        /// Is a deleted partition removed from the controller's per-directory index even if its ISR is empty?
         deleted_partition_leaves_index: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
         /// Does a snapshot contain the ELRs that partitions still have after the feature was disabled?
@@ -63,7 +63,7 @@ rules! {
         /// Does a broker that was never unfenced register again if another registration has replaced its own?
         replaced_broker_registers_again: Safeguard = Present;
             "server/src/main/java/org/apache/kafka/server/BrokerLifecycleManager.java";
-        /// Does a replica that voted check that it is a voter before it stands for election?
+        /// Does a replica that voted check that it is a voter before it becomes a candidate?
         only_voters_stand: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does a leader accept a fetch offset that is lower than the previous one?
@@ -87,7 +87,7 @@ rules! {
         /// Does a controller that is not a voter sync the records that it fetched?
         observer_controller_syncs: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does the activation of a controller run before the requests that already wait?
+        /// Does the activation of a controller run before the requests that are already queued?
         activation_is_first: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
         /// Does the controller leave its offsets unchanged when raft's own records are committed?
@@ -96,7 +96,7 @@ rules! {
         /// Does raft resign when the active controller renounces?
         raft_resigns_too: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
-        /// Does a controller repeat its registration after a timeout?
+        /// Does a controller retry its registration after a timeout?
         registration_is_retried: Safeguard = Present;
             "core/src/main/scala/kafka/server/ControllerRegistrationManager.scala; 4.4:server/src/main/java/org/apache/kafka/controller/ControllerRegistrationManager.java";
         /// Does the metadata loader wait for a record before it publishes its first image?
@@ -123,10 +123,10 @@ rules! {
         /// Does a standby controller exit if it cannot apply a committed record?
         standby_ends_at_bad_record: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
-        /// Do the bytes since the last snapshot still count after a controller renounced?
+        /// Does the count of bytes since the last snapshot survive when a controller renounces?
         snapshot_bytes_survive_renounce: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
-        /// Does the controller accept the offsets that raft gives to its records?
+        /// Does the controller accept the offsets that raft assigns to its records?
         offsets_come_from_raft: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
         /// Does raft's time continue when the wall clock is set back?
@@ -135,7 +135,7 @@ rules! {
         /// After a fetch timeout, does an observer with auto-join (since 4.2) look for the leader before it asks to join again?
         joins_only_a_live_leader: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does a replica sync the log that it finds at its start?
+        /// Does a replica sync the log that it finds at startup?
         log_is_synced_at_start: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Can a server start without `controller.quorum.voters`?
@@ -144,13 +144,13 @@ rules! {
         /// Does `kafka-storage format` write the SCRAM credentials?
         scram_is_written: Safeguard = Present;
             "core/src/main/scala/kafka/tools/StorageTool.scala";
-        /// Does `kafka-storage format` obey `--feature`?
+        /// Does `kafka-storage format` honour `--feature`?
         features_are_written: Safeguard = Present;
             "core/src/main/scala/kafka/tools/StorageTool.scala";
         /// Does `kafka-storage format` refuse a controller with neither static voters nor an option for a dynamic quorum?
         quorum_flag_is_required: Safeguard = Present;
             "core/src/main/scala/kafka/tools/StorageTool.scala";
-        /// Does a delta that deletes a topic also drop the configs that the same delta gave it?
+        /// Does a delta that deletes a topic also drop the configs that the same delta set on it?
         deletion_clears_new_configs: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/image/ConfigurationsDelta.java";
         /// Does a delta that deletes a SCRAM user keep the users that it adds?
@@ -168,7 +168,7 @@ rules! {
         /// Do new partitions get the replication factor of partition 0?
         factor_is_of_partition_zero: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
-        /// Does an observer that finds no leader wait between its fetches?
+        /// Does an observer that finds no leader back off between its fetches?
         observer_ignores_expired_timer: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does a controller validate min.insync.replicas of a broker or of the cluster?
@@ -177,7 +177,7 @@ rules! {
         /// Does the controller refuse a config value of more than 32,767 bytes?
         config_bytes_are_limited: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
-        /// Does the controller ignore blanks around a config value, as its validation does?
+        /// Does the controller ignore whitespace around a config value, as its validation does?
         config_values_are_trimmed: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
         /// Does a write of exactly 10,000 records end without an empty append?

@@ -1,4 +1,4 @@
-//! Rules for the storage tool.
+//! Rules (behaviours that vary by release) for `kafka-storage`. The zero checkpoint is the snapshot at offset 0.
 
 use crate::rule::{behaviours, rules};
 
@@ -18,16 +18,16 @@ behaviours! {
     /// The metadata.version if neither `--release-version` nor `--feature metadata.version` is given.
     DefaultReleaseVersion {
         /// `inter.broker.protocol.version` if it is set, or else the newest production version. If unstable features
-        /// are enabled, it is the newest version of all.
+        /// are enabled, it is the newest unstable version.
         InterBrokerProtocolOrNewest,
-        /// The newest production version. If unstable features are enabled, it is the newest version of all.
+        /// The newest production version. If unstable features are enabled, it is the newest unstable version.
         Newest,
-        /// `inter.broker.protocol.version` if it is set, or else the newest production version. `--feature` overrules it.
+        /// `inter.broker.protocol.version` if it is set, or else the newest production version. `--feature` overrides it.
         InterBrokerProtocolOrProduction,
     }
     /// What happens if the tool does not know the `--release-version`.
     UnknownReleaseVersion {
-        /// The tool fails with an exception that contains the value, and in 4.0 and 4.1 also the range.
+        /// The tool fails with an exception that contains the value, and in 4.0 and 4.1 also the supported range.
         Unexpected,
         /// The tool refuses the version, and lists the supported ones. A version that is not stable also counts as unknown.
         RefusedWithList,

@@ -1,7 +1,7 @@
 //! [`SupportedConfigs`]: the dynamic configs that a release keeps when it replays the metadata log.
 
-use records::feature::Line;
-use records::feature::Line::{V4_2, V4_3, V4_4};
+use records::feature::ReleaseLine;
+use records::feature::ReleaseLine::{V4_2, V4_3, V4_4};
 
 use crate::Release;
 use crate::topic_configs::TopicConfig;
@@ -15,9 +15,9 @@ const GROUP: i8 = 32;
 /// `4.4:server/…/server/metrics/ClientMetricsConfigs.java`.
 const CLIENT_METRICS_CONFIGS: [&str; 3] = ["interval.ms", "match", "metrics"];
 
-/// Each group config, with the first release line that defines it, counting from 4.2, where filtering began
+/// Each group config, with the first minor release that defines it. Older configs list 4.2, the first release that filters configs
 /// (`group-coordinator/…/coordinator/group/GroupConfig.java` of 4.2, 4.3 and 4.4).
-const GROUP_CONFIGS: &[(&str, Line)] = &[
+const GROUP_CONFIGS: &[(&str, ReleaseLine)] = &[
     ("consumer.assignment.interval.ms", V4_3),
     ("consumer.assignor.offload.enable", V4_3),
     ("consumer.heartbeat.interval.ms", V4_2),
@@ -56,13 +56,13 @@ pub enum SupportedConfigs {
     /// All records.
     All,
     /// All broker configs, and the other configs that this release line defines for their resource type.
-    DefinedBy(Line),
+    DefinedBy(ReleaseLine),
     /// Like `DefinedBy`, for a patch release with backported topic configs.
     DefinedByRelease(Release),
 }
 
 impl SupportedConfigs {
-    /// The filter of a release.
+    /// Returns the config filter that `release` applies.
     pub fn of(release: Release) -> Self {
         static ALL: [std::sync::OnceLock<SupportedConfigs>; Release::ALL.len()] =
             [const { std::sync::OnceLock::new() }; Release::ALL.len()];
@@ -80,7 +80,7 @@ impl SupportedConfigs {
         }
     }
 
-    /// Whether a record for this type of resource and this config is replayed.
+    /// Whether a record for the config `name` of this resource type is replayed.
     pub fn contains(self, resource_type: i8, name: &str) -> bool {
         let line = match self {
             SupportedConfigs::All => return true,

@@ -3,8 +3,8 @@
 //! the classes of 3.9.2, 4.0.2, 4.1.2, 4.3.1 and 4.4.0.
 
 use ConfigKind::{Boolean, ListOf, Number, NumberOr, OneOf, Ratio, Text, ThrottledReplicas};
-use records::feature::Line;
-use records::feature::Line::{V3_7, V3_8, V3_9, V4_0, V4_1, V4_4};
+use records::feature::ReleaseLine;
+use records::feature::ReleaseLine::{V3_7, V3_8, V3_9, V4_0, V4_1, V4_4};
 
 use crate::Release;
 
@@ -15,16 +15,16 @@ pub struct TopicConfig {
     pub kind: ConfigKind,
     /// The default value; `None` if there is none.
     pub default: Option<&'static str>,
-    /// The corresponding configurations of a node. The first one that is set applies.
+    /// The broker configs that supply the default. The first one that is set applies.
     pub synonyms: &'static [Synonym],
     pub visibility: Visibility,
-    since: Line,
-    until: Line,
+    since: ReleaseLine,
+    until: ReleaseLine,
     /// Patch releases of earlier lines to which the config was backported.
     backports: &'static [Release],
 }
 
-/// The node configuration that corresponds to a topic configuration.
+/// A broker config that supplies the default of a topic config.
 #[derive(Clone, Copy, Debug)]
 pub struct Synonym {
     pub name: &'static str,
@@ -43,9 +43,9 @@ pub enum ConfigKind {
     NumberOr(i64, i64, i64),
     /// A decimal number from 0 to 1.
     Ratio,
-    /// One of these words.
+    /// One of these strings.
     OneOf(&'static [&'static str]),
-    /// Any of these words, separated by commas.
+    /// Any of these strings, separated by commas.
     ListOf(&'static [&'static str]),
     /// Pairs of partition and broker, separated by commas, or `*`.
     ThrottledReplicas,
@@ -66,8 +66,8 @@ impl TopicConfig {
         TOPIC_CONFIGS.iter()
     }
 
-    /// The configurations of topics in all releases of a line, sorted by name.
-    pub fn of(line: Line) -> impl Iterator<Item = &'static TopicConfig> {
+    /// The topic configs that every patch release of `line` has, sorted by name.
+    pub fn of(line: ReleaseLine) -> impl Iterator<Item = &'static TopicConfig> {
         TOPIC_CONFIGS
             .iter()
             .filter(move |config| config.is_in(line))
@@ -82,12 +82,12 @@ impl TopicConfig {
         TOPIC_CONFIGS.iter().filter(is_defined)
     }
 
-    /// The configuration with this name in a release.
+    /// Looks up a topic config of `release`, including backported ones.
     pub fn named_in(release: Release, name: &str) -> Option<&'static TopicConfig> {
         Self::of_release(release).find(|config| config.name == name)
     }
 
-    fn is_in(&self, line: Line) -> bool {
+    fn is_in(&self, line: ReleaseLine) -> bool {
         self.since <= line && line <= self.until
     }
 
@@ -96,17 +96,17 @@ impl TopicConfig {
         self
     }
 
-    /// The configuration with this name.
-    pub fn named(line: Line, name: &str) -> Option<&'static TopicConfig> {
+    /// Looks up a topic config of `line`, ignoring backports.
+    pub fn named(line: ReleaseLine, name: &str) -> Option<&'static TopicConfig> {
         Self::of(line).find(|config| config.name == name)
     }
 
-    const fn since(mut self, line: Line) -> Self {
+    const fn since(mut self, line: ReleaseLine) -> Self {
         self.since = line;
         self
     }
 
-    const fn until(mut self, line: Line) -> Self {
+    const fn until(mut self, line: ReleaseLine) -> Self {
         self.until = line;
         self
     }
@@ -217,7 +217,7 @@ mod tests {
 
     #[test]
     fn names_are_sorted_and_unique_in_each_release_line() {
-        for line in Line::ALL {
+        for line in ReleaseLine::ALL {
             let names: Vec<_> = TopicConfig::of(line).map(|config| config.name).collect();
             assert!(
                 names.is_sorted_by(|left, right| left < right),
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn configs_differ_between_lines() {
+    fn configs_differ_between_release_lines() {
         let default = |line| {
             TopicConfig::named(line, "message.timestamp.after.max.ms")
                 .unwrap()

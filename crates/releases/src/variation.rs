@@ -12,7 +12,7 @@ pub use crate::compat::RuleInForce;
 pub enum ActiveRule {
     /// The component, the rule's name, and the name of its current behaviour.
     Rule([&'static str; 3]),
-    /// The id of an active known bug.
+    /// A known bug that is active, by its id.
     Quirk(&'static str),
 }
 
@@ -22,12 +22,12 @@ impl fmt::Display for ActiveRule {
             ActiveRule::Rule([component, name, behaviour]) => {
                 write!(f, "{component}.{name} = {behaviour}")
             }
-            ActiveRule::Quirk(id) => f.write_str(id),
+            ActiveRule::Quirk(bug_id) => f.write_str(bug_id),
         }
     }
 }
 
-/// Rules that get another behaviour, and known bugs that are removed. The default changes nothing.
+/// A set of rules to switch to another behaviour, and of known bugs to disable. The default changes nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Variation {
     pub varied: Vec<ActiveRule>,
@@ -60,8 +60,8 @@ impl Rules {
         let mut active = self.active_rules();
         active.retain(|rule| variation.varied.contains(rule));
         for rule in &active {
-            if let ActiveRule::Quirk(id) = rule {
-                *self = self.without(id).expect("an active bug is known");
+            if let ActiveRule::Quirk(bug_id) = rule {
+                *self = self.without(bug_id).expect("an active bug is known");
             }
         }
         let is_varied = &|rule| active.contains(&ActiveRule::Rule(rule));

@@ -1,13 +1,13 @@
-//! Compares the versions of RPCs with the facts that were read from the released jars.
+//! Compares the versions of RPCs with the table that was extracted from the released jars.
 
 use releases::RuleSet;
 use releases::raft::RaftApiVersions;
 
-const FACTS: &str = include_str!("../../../tests/facts/kraft_rpcs.tsv");
+const RPC_TABLE: &str = include_str!("../../../tests/facts/kraft_rpcs.tsv");
 
 #[test]
 fn rpc_versions_match_the_jars() {
-    let header: Vec<&str> = FACTS
+    let header: Vec<&str> = RPC_TABLE
         .lines()
         .next()
         .expect("a header")
@@ -18,7 +18,7 @@ fn rpc_versions_match_the_jars() {
         index.unwrap_or_else(|| panic!("no column {name}"))
     };
     let mut comparisons = 0;
-    for line in FACTS.lines().filter(|line| line.starts_with("api\t")) {
+    for line in RPC_TABLE.lines().filter(|line| line.starts_with("api\t")) {
         let values: Vec<&str> = line.split('\t').collect();
         let api_key: i16 = values[column("api_key")].parse().expect("a number");
         if RaftApiVersions::versions_of_any(api_key).is_none() {
@@ -34,14 +34,14 @@ fn rpc_versions_match_the_jars() {
                 .into_iter()
                 .find(|release| release.rule_set() == rule_set)
                 .expect("every rule set has a release");
-            let line = release.published().rule_set();
+            let release_line = release.published().rule_set();
             let supported = release.rules().raft.api_versions.versions(api_key);
             let range = match supported.map(std::ops::RangeInclusive::into_inner) {
                 None => "-".to_owned(),
                 Some((first, last)) if first == last => first.to_string(),
                 Some((first, last)) => format!("{first}-{last}"),
             };
-            let expected = values[column(&format!("valid_{line}"))];
+            let expected = values[column(&format!("valid_{release_line}"))];
             assert_eq!(range, expected, "{} on {release}", values[column("api")]);
             comparisons += 1;
         }

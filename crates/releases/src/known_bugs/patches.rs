@@ -1,4 +1,4 @@
-//! Rules in which a patch release differs from its release line, and for which there is no [`KnownBug`](super::KnownBug).
+//! Behaviours in which a patch release differs from the rest of its minor release, and for which there is no [`KnownBug`](super::KnownBug).
 
 use crate::raft::EmptyAppend;
 use crate::replication::{CordonedAssignment, LastKnownLeaderNote};

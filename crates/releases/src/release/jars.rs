@@ -11,7 +11,8 @@ use super::runner::{Jars, Runner};
 
 #[doc(hidden)]
 impl Release {
-    /// The release for the `number`th set of jars, named `BASE+jars`, `BASE+jars2`, etc. It must be [bound](Self::bound_to) to run.
+    /// Returns the release for the `number`th set of jars in a scenario, named `BASE+jars`, `BASE+jars2`, etc. It must be
+    /// [bound](Self::bound_to) to run.
     #[must_use]
     pub fn with_jars(self, number: u8) -> Release {
         let name = match number {

@@ -9,7 +9,7 @@ use records::build::Build;
 /// The driver of the jars. It is type-erased, because its trait is defined in a downstream crate.
 pub(super) type Runner = dyn Any + Send + Sync + RefUnwindSafe;
 
-/// The jars of a release. Parsing a release name never sets a runner, so that a scenario file can never choose code to execute.
+/// The jars of a release. Parsing a release name never sets a runner, so that a scenario file cannot choose code to execute.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Jars {
     pub(super) runner: Option<&'static Runner>,
@@ -18,7 +18,7 @@ pub(super) struct Jars {
 }
 
 impl Jars {
-    fn identity(self) -> [Option<usize>; 2] {
+    fn addresses(self) -> [Option<usize>; 2] {
         [
             self.runner.map(|runner| std::ptr::from_ref(runner).addr()),
             self.build.map(|build| std::ptr::from_ref(build).addr()),
@@ -28,7 +28,7 @@ impl Jars {
 
 impl PartialEq for Jars {
     fn eq(&self, other: &Self) -> bool {
-        self.identity() == other.identity()
+        self.addresses() == other.addresses()
     }
 }
 
@@ -36,7 +36,7 @@ impl Eq for Jars {}
 
 impl Ord for Jars {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        self.identity().cmp(&other.identity())
+        self.addresses().cmp(&other.addresses())
     }
 }
 

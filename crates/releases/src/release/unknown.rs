@@ -50,7 +50,7 @@ impl UnknownRelease {
         };
         Some(format!(
             "release `{input}` is not modelled{origin}{}",
-            advice(line)
+            advice_for_line(line)
         ))
     }
 }
@@ -70,7 +70,7 @@ fn confluent_to_kafka(major: u32, minor: u32) -> Option<(u32, u32)> {
 }
 
 /// The advice that ends the error message for an unmodelled release with this `(major, minor)`.
-fn advice(line: (u32, u32)) -> String {
+fn advice_for_line(line: (u32, u32)) -> String {
     let names = Release::ALL.map(Release::name);
     let same_line: Vec<&str> = names
         .into_iter()
@@ -95,8 +95,7 @@ fn advice(line: (u32, u32)) -> String {
     }
 }
 
-/// The name with the smallest edit distance to `input`. If several names have the same distance, the result is the
-/// one with the longest common prefix, and then the last one, which is the newest release.
+/// The name with the smallest edit distance to `input`. Ties go to the longest common prefix, and then to the last (newest) name.
 pub fn nearest<'a>(input: &str, names: impl IntoIterator<Item = &'a str>) -> &'a str {
     let prefix_len = |name: &str| {
         input
@@ -118,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn only_releases_of_the_same_line_are_reported() {
+    fn only_releases_of_the_same_minor_version_are_listed() {
         for (input, line) in [
             ("7.9.0", "3.9"),
             ("cp-7.7.1", "3.7"),
