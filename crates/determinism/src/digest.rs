@@ -16,7 +16,7 @@ impl Digest {
         Digest(0xa076_1d64_78bd_642f)
     }
 
-    /// Adds one word.
+    /// Mixes one word into the hash.
     #[inline]
     pub fn write_u64(&mut self, word: u64) {
         let product = u128::from(self.0 ^ word ^ 0xe703_7ed1_a0b4_28db)
@@ -24,7 +24,7 @@ impl Digest {
         self.0 = (product as u64) ^ ((product >> 64) as u64);
     }
 
-    /// Adds one signed word.
+    /// Mixes one signed word into the hash.
     #[inline]
     pub fn write_i64(&mut self, word: i64) {
         self.write_u64(word as u64);
@@ -80,11 +80,11 @@ mod tests {
     use super::Digest;
 
     fn digest_of(parts: &[&[u8]]) -> u64 {
-        let mut d = Digest::new();
-        for p in parts {
-            d.write_bytes(p);
+        let mut digest = Digest::new();
+        for part in parts {
+            digest.write_bytes(part);
         }
-        d.value()
+        digest.value()
     }
 
     #[test]

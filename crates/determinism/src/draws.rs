@@ -5,7 +5,7 @@ use crate::java::JavaRandom;
 
 /// A stream of random numbers with the interface of `java.util.Random`.
 ///
-/// A test harness can override the next numbers with [`Draws::override_next`], and can read all drawn numbers with
+/// A test harness can override the next numbers with [`Draws::override_next`], and can read all generated numbers with
 /// [`Draws::take_log`].
 #[derive(Clone, Debug)]
 pub struct Draws {
@@ -14,7 +14,7 @@ pub struct Draws {
     log: Option<Vec<Draw>>,
 }
 
-/// One random number that was drawn.
+/// One logged result of [`Draws::next_int`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Draw {
     /// The number is at least 0 and less than `bound`.
@@ -57,12 +57,12 @@ impl Draws {
         self.overrides.drain(..).collect()
     }
 
-    /// Begins to record the drawn numbers.
+    /// Starts logging the results of [`Self::next_int`].
     pub fn enable_log(&mut self) {
         self.log.get_or_insert_with(Vec::new);
     }
 
-    /// The recorded numbers since the last call.
+    /// Removes and returns the numbers that were logged since the last call.
     pub fn take_log(&mut self) -> Vec<Draw> {
         self.log.as_mut().map(std::mem::take).unwrap_or_default()
     }
@@ -96,7 +96,7 @@ impl Draws {
 mod tests {
     use super::Draws;
 
-    /// The numbers that `new java.util.Random(…)` of Java 17 draws with the seeds 42 and 7.
+    /// The numbers that `new java.util.Random(…)` of Java 17 generates with the seeds 42 and 7.
     #[test]
     fn matches_java_util_random() {
         let mut draws = Draws::from_java_seed(42);

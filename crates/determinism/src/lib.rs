@@ -3,10 +3,10 @@
 //! This crate has no Kafka-specific code. It never reads the system clock or the system
 //! random number generator. Every value depends only on the inputs.
 //!
-//! Reading order: [`Time`] (simulated microseconds), [`Rng`] (xoshiro256++ with named streams), [`Draws`] (a stream
-//! of numbers that can be set in advance and read back), [`Digest`] (the hash with which runs are compared), [`java`]
-//! (the iteration orders of Java's collections). [`visible`] escapes unprintable characters; its output is part of
-//! stored transcripts and must not change. [`unless_stopped`] makes a run cancellable.
+//! Reading order: [`Time`] (simulated microseconds), [`Rng`] (xoshiro256++ with named streams), [`Draws`] (random numbers that a test can
+//! override and log), [`Digest`] (the hash with which runs are compared), [`java`] (the iteration orders of Java's collections).
+//! [`visible`] escapes unprintable characters; its output is part of stored transcripts and must not change. [`unless_stopped`] makes a run
+//! cancellable.
 //!
 //! ```
 //! use determinism::{Digest, Rng, Time};

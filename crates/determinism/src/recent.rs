@@ -51,17 +51,17 @@ mod tests {
 
     #[test]
     fn a_result_is_reused_only_for_equal_bytes() {
-        let recent = RecentResults::new();
+        let cache = RecentResults::new();
         assert_eq!(
-            recent.get_or_try_compute(b"a", || Err::<u32, _>(())),
+            cache.get_or_try_compute(b"a", || Err::<u32, _>(())),
             Err(())
         );
-        assert_eq!(recent.get_or_try_compute(b"a", || Ok::<_, ()>(1)), Ok(1));
-        assert_eq!(recent.get_or_try_compute(b"a", || Ok::<_, ()>(2)), Ok(1));
+        assert_eq!(cache.get_or_try_compute(b"a", || Ok::<_, ()>(1)), Ok(1));
+        assert_eq!(cache.get_or_try_compute(b"a", || Ok::<_, ()>(2)), Ok(1));
         // More inputs than slots, so that some inputs collide.
         for number in (0..3 * SLOTS as u32).chain(0..3 * SLOTS as u32) {
             assert_eq!(
-                recent.get_or_try_compute(&number.to_be_bytes(), || Ok::<_, ()>(number)),
+                cache.get_or_try_compute(&number.to_be_bytes(), || Ok::<_, ()>(number)),
                 Ok(number)
             );
         }

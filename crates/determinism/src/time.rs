@@ -49,22 +49,22 @@ impl Time {
         Time(micros)
     }
 
-    /// See [`Self::from_micros`].
+    /// Like [`Self::from_micros`], in milliseconds.
     pub const fn from_millis(millis: u64) -> Self {
         Time(millis.saturating_mul(1_000))
     }
 
-    /// See [`Self::from_micros`].
+    /// Like [`Self::from_micros`], in seconds.
     pub const fn from_secs(secs: u64) -> Self {
         Time(secs.saturating_mul(1_000_000))
     }
 
-    /// Microseconds since the run began.
+    /// The value in microseconds.
     pub const fn as_micros(self) -> u64 {
         self.0
     }
 
-    /// Whole milliseconds since the run began, rounded down like Kafka's `Time.milliseconds()`.
+    /// The value in milliseconds, rounded down like Kafka's `Time.milliseconds()`.
     pub const fn as_millis(self) -> u64 {
         self.0 / 1_000
     }

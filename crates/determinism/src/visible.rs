@@ -2,8 +2,8 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 
 /// Makes text from external input (names, configuration values, strings in records) safe for printing on one line.
-/// Some characters are replaced by an escape such as `\n` or `\u001b`: those that end a line, move the cursor, change
-/// the order of letters, or are invisible.
+/// Some characters are replaced by an escape such as `\n` or `\u001b`: those that end a line, move the cursor, change the text direction,
+/// or are invisible.
 ///
 /// ```
 /// use determinism::visible;

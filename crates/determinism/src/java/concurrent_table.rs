@@ -13,7 +13,7 @@ const MIN_BUCKETS_WITH_TREES: usize = 64;
 #[derive(Clone, Debug)]
 pub struct ConcurrentTable<T> {
     buckets: Vec<Vec<(i32, T)>>,
-    entries: usize,
+    len: usize,
 }
 
 impl<T> Default for ConcurrentTable<T> {
@@ -27,7 +27,7 @@ impl<T> ConcurrentTable<T> {
     pub fn new() -> Self {
         ConcurrentTable {
             buckets: empty_buckets(DEFAULT_BUCKETS),
-            entries: 0,
+            len: 0,
         }
     }
 
@@ -35,16 +35,16 @@ impl<T> ConcurrentTable<T> {
     pub fn insert(&mut self, hash: i32, item: T) {
         let slot = bucket(hash, self.buckets.len());
         self.buckets[slot].push((hash, item));
-        self.entries += 1;
-        let buckets = self.buckets.len();
-        if self.buckets[slot].len() > MAX_BUCKET_LEN && buckets < MIN_BUCKETS_WITH_TREES {
+        self.len += 1;
+        let bucket_count = self.buckets.len();
+        if self.buckets[slot].len() > MAX_BUCKET_LEN && bucket_count < MIN_BUCKETS_WITH_TREES {
             // `tryPresize(2n)` reserves space for 3n + 1 entries.
-            let min_threshold = (buckets * 3 + 1).next_power_of_two();
+            let min_threshold = (bucket_count * 3 + 1).next_power_of_two();
             while self.buckets.len() * 3 / 4 < min_threshold {
                 self.double();
             }
         }
-        while self.entries * 4 >= self.buckets.len() * 3 {
+        while self.len * 4 >= self.buckets.len() * 3 {
             self.double();
         }
     }
@@ -54,7 +54,7 @@ impl<T> ConcurrentTable<T> {
         for bucket in &mut self.buckets {
             bucket.retain(|(_, item)| keep(item));
         }
-        self.entries = self.buckets.iter().map(Vec::len).sum();
+        self.len = self.buckets.iter().map(Vec::len).sum();
     }
 
     /// The entries in the iteration order of the table.
@@ -74,25 +74,25 @@ impl<T> ConcurrentTable<T> {
         let half = self.buckets.len();
         let mut doubled = empty_buckets(half * 2);
         for entries in std::mem::take(&mut self.buckets) {
-            let Some((last, _)) = entries.last() else {
+            let Some((last_hash, _)) = entries.last() else {
                 continue;
             };
-            let last = bucket(*last, half * 2);
+            let last_bucket = bucket(*last_hash, half * 2);
             let last_other_index = entries
                 .iter()
-                .rposition(|(hash, _)| bucket(*hash, half * 2) != last);
+                .rposition(|(hash, _)| bucket(*hash, half * 2) != last_bucket);
             let last_run_start = last_other_index.map_or(0, |index| index + 1);
             let mut entries = entries.into_iter();
             let front: Vec<(i32, T)> = entries.by_ref().take(last_run_start).collect();
             for (hash, item) in front.into_iter().rev() {
                 doubled[bucket(hash, half * 2)].push((hash, item));
             }
-            doubled[last].extend(entries);
+            doubled[last_bucket].extend(entries);
         }
         self.buckets = doubled;
     }
 }
 
-fn empty_buckets<T>(buckets: usize) -> Vec<Vec<(i32, T)>> {
-    std::iter::repeat_with(Vec::new).take(buckets).collect()
+fn empty_buckets<T>(count: usize) -> Vec<Vec<(i32, T)>> {
+    std::iter::repeat_with(Vec::new).take(count).collect()
 }

@@ -81,7 +81,7 @@ impl HashTable {
             return self.grown_to_fit(items.len());
         }
         let mut table = self;
-        let mut counts = table.count(&[], &hash);
+        let mut counts = table.bucket_sizes(&[], &hash);
         for (index, item) in items.iter().enumerate() {
             let count = &mut counts[bucket(hash(item), table.buckets)];
             *count += 1;
@@ -92,14 +92,13 @@ impl HashTable {
             grown = grown.grown_to_fit(index + 1);
             if grown != table {
                 table = grown;
-                counts = table.count(&items[..=index], &hash);
+                counts = table.bucket_sizes(&items[..=index], &hash);
             }
         }
         table
     }
 
-    /// The number of items in each bucket.
-    fn count<T>(self, items: &[T], hash: impl Fn(&T) -> i32) -> Vec<usize> {
+    fn bucket_sizes<T>(self, items: &[T], hash: impl Fn(&T) -> i32) -> Vec<usize> {
         let mut counts = vec![0; self.buckets];
         for item in items {
             counts[bucket(hash(item), self.buckets)] += 1;

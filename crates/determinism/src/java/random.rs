@@ -21,13 +21,13 @@ impl JavaRandom {
 
     pub(crate) fn next_int(&mut self, bound: i32) -> i32 {
         let mut bits = self.next(31);
-        let largest = bound - 1;
-        if bound & largest == 0 {
+        let max_value = bound - 1;
+        if bound & max_value == 0 {
             return ((i64::from(bound) * i64::from(bits)) >> 31) as i32;
         }
         loop {
             let value = bits % bound;
-            if bits.wrapping_sub(value).wrapping_add(largest) >= 0 {
+            if bits.wrapping_sub(value).wrapping_add(max_value) >= 0 {
                 return value;
             }
             bits = self.next(31);
@@ -36,15 +36,15 @@ impl JavaRandom {
 
     pub(crate) fn next_int_between(&mut self, origin: i32, bound: i32) -> i32 {
         let span = bound - origin;
-        let largest = span - 1;
+        let max_value = span - 1;
         let mut word = self.next(32);
-        if span & largest == 0 {
-            return (word & largest) + origin;
+        if span & max_value == 0 {
+            return (word & max_value) + origin;
         }
         loop {
             let bits = (word as u32 >> 1) as i32;
             let value = bits % span;
-            if bits.wrapping_add(largest).wrapping_sub(value) >= 0 {
+            if bits.wrapping_add(max_value).wrapping_sub(value) >= 0 {
                 return value + origin;
             }
             word = self.next(32);
