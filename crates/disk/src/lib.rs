@@ -1,9 +1,8 @@
 //! The file system of a controller: the [`Disk`] trait, with implementations in memory and on the real disk.
 //!
-//! This crate is independent of Kafka's file formats. The simulator has its own disk, which implements the same trait and has the faults
-//! that [`DiskState`] and [`NamePattern`] describe.
-//! Paths are text with `/`, as in `server.properties`. A disk does not resolve `..` or links. Operations
-//! are synchronous, as in Kafka, where the raft thread waits for them.
+//! This crate is independent of Kafka's file formats. The simulator has its own implementation, which injects the faults that [`DiskState`]
+//! and [`NamePattern`] describe. Paths are text with `/`, as in `server.properties`. A disk does not resolve `..` or links. Operations are
+//! synchronous, as in Kafka, where the raft thread waits for them.
 //!
 //! Reading order: [`Disk`] (the operations), [`MemDisk`], [`StdDisk`], [`ReadOnlyDisk`] (a wrapper that refuses to
 //! write), [`regular`] (the only module that opens real files for reading), [`tree`] (reads everything below a
@@ -55,7 +54,7 @@ pub enum EntryKind {
 /// Whether a directory entry is a symbolic link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Via {
-    /// The entry is not a link.
+    /// A direct entry, not a link.
     Name,
     /// The entry is a symbolic link, possibly to other links.
     Link,
@@ -153,12 +152,8 @@ impl Operation {
 /// Why a disk operation failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiskError {
-    /// The named file or directory does not exist.
-    NotFound {
-        operation: Operation,
-        /// The missing file or directory.
-        path: String,
-    },
+    /// The file or directory does not exist.
+    NotFound { operation: Operation, path: String },
     /// The file system refused the operation. The disk may be full, access may be denied, or the path may be a
     /// directory.
     Failed {
@@ -197,7 +192,7 @@ impl fmt::Display for DiskError {
 impl std::error::Error for DiskError {}
 
 impl DiskError {
-    /// Replaces the path, so that an error about a parent directory names the file that the caller asked for.
+    /// Replaces the path, so that an error about a parent directory reports the path that the caller passed.
     fn with_path(mut self, new_path: &str) -> DiskError {
         if let DiskError::NotFound { path, .. } | DiskError::Failed { path, .. } = &mut self {
             new_path.clone_into(path);

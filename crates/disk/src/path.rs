@@ -21,7 +21,7 @@ pub enum PathError {
     Empty,
     /// The name begins with `/`.
     Absolute,
-    /// The name contains `..`.
+    /// Path traversal: the name contains a `..` component.
     Upwards,
     /// The name contains a NUL byte, which ends a name in the file system.
     Nul,
@@ -77,7 +77,7 @@ pub fn sanitize_relative(name: &str) -> Result<String, PathError> {
     Ok(clean)
 }
 
-/// The path without double and trailing slashes, and without `./` at the start. A leading slash stays.
+/// Returns the *clean* form of a path: no repeated or trailing slashes, and no `.` components. A leading slash is kept.
 pub fn clean(path: &str) -> String {
     let mut clean = String::with_capacity(path.len());
     if path.starts_with('/') {
@@ -130,7 +130,7 @@ pub fn file_name(path: &str) -> &str {
         .unwrap_or(path)
 }
 
-/// `name` inside `dir`.
+/// Joins `dir` and `name` with a single slash.
 pub fn join(dir: &str, name: &str) -> String {
     if dir.is_empty() || dir.ends_with('/') {
         [dir, name].concat()
@@ -141,12 +141,13 @@ pub fn join(dir: &str, name: &str) -> String {
 
 /// The parent directories of a clean path, from the root down to the path itself.
 pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
-    let ends = path
+    let end_indexes = path
         .char_indices()
         .filter(|(index, character)| *character == '/' && *index > 0)
         .map(|(index, _)| index)
         .chain((path.len() > 1 || !path.starts_with('/')).then_some(path.len()));
-    ends.map(|end| &path[..end])
+    end_indexes
+        .map(|end| &path[..end])
         .filter(|ancestor| !ancestor.is_empty())
 }
 

@@ -61,7 +61,7 @@ impl SharedFiles {
         self.by_address.values().next().map(|file| &file.memo)
     }
 
-    /// The file of which `bytes` is a non-empty slice.
+    /// Locates `bytes` in a shared file; `None` if it is empty or not a slice of one.
     pub fn find(&self, bytes: &[u8]) -> Option<SharedRange<'_>> {
         let address = bytes.as_ptr().addr();
         let (start, file) = self.by_address.range(..=address).next_back()?;

@@ -5,7 +5,7 @@ use determinism::Time;
 /// The fault mode of a simulated disk. A mode stays in effect until another one is set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum DiskState {
-    /// `works`: the disk is healthy.
+    /// Healthy (`works` in scenario files).
     #[default]
     Works,
     /// `full`: creating files and appending fail. A failed append still writes its first half.

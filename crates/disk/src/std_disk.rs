@@ -66,7 +66,7 @@ impl StdDisk {
     }
 }
 
-/// Reads the type of a directory entry. `None` if the entry has disappeared, which can happen in the directory of a
+/// Reads the name and type of a directory entry. `None` if the entry has disappeared, which can happen in the directory of a
 /// running process.
 fn read_entry(entry: &fs::DirEntry) -> io::Result<Option<Entry>> {
     let metadata = match entry.metadata() {

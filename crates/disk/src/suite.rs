@@ -33,13 +33,13 @@ pub const CASES: &[Case] = &[
     ("slashes do not matter", slashes_do_not_matter),
 ];
 
-/// Runs all tests. `make` returns a disk and a directory for each of them; the directory is created first.
+/// Runs all tests. `make_disk` receives a test's name, and returns a disk and a directory to create on it.
 ///
 /// # Panics
 /// Panics if the disk fails a test.
-pub fn run<D: Disk>(mut make: impl FnMut(&str) -> (D, String)) {
+pub fn run<D: Disk>(mut make_disk: impl FnMut(&str) -> (D, String)) {
     for (name, case) in CASES {
-        let (mut disk, root) = make(name);
+        let (mut disk, root) = make_disk(name);
         disk.create_dir_all(&root)
             .expect("the suite's directory can be made");
         case(&mut disk, &root);

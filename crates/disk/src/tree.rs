@@ -1,4 +1,4 @@
-//! Reads everything below a directory, within limits, and names the files that could not be read.
+//! Reads everything below a directory, within limits, and reports the files that could not be read.
 //!
 //! A [`TreeContents`] stores the files, and separately the names of everything that was skipped. Use [`TreeContents::into_complete_files`]
 //! if missing files would lead to wrong conclusions, and [`TreeContents::into_parts`] to report both lists. Archives are read
@@ -41,13 +41,13 @@ impl Default for Budget {
 }
 
 impl Budget {
-    /// Counts another entry.
+    /// Charges one directory entry to the budget.
     pub fn charge_entry(&mut self) -> std::result::Result<(), LimitExceeded> {
         self.entries = self.entries.checked_sub(1).ok_or(LimitExceeded::Entries)?;
         Ok(())
     }
 
-    /// Counts a file of `size` bytes before it is read.
+    /// Charges a file of `size` bytes to the budget, before it is read.
     pub fn charge_file(&mut self, size: u64) -> std::result::Result<(), LimitExceeded> {
         if size > MAX_FILE_BYTES {
             return Err(LimitExceeded::File { size });
@@ -142,7 +142,7 @@ impl Candidate<'_> {
 pub struct ReadFile {
     /// Path below the directory that was read.
     pub path: String,
-    /// Size in bytes in the directory list.
+    /// Size in bytes, according to the directory listing.
     pub size: u64,
     /// The content; `None` if the caller needs only the name.
     pub content: Option<Bytes>,
@@ -212,17 +212,17 @@ impl TreeContents {
         &self.directories
     }
 
-    /// Records a directory of the tree.
+    /// Records a visited directory.
     pub fn add_directory(&mut self, path: impl Into<String>) {
         self.directories.push(path.into());
     }
 
-    /// Records a file of the tree.
+    /// Records a file that was read.
     pub fn add(&mut self, file: ReadFile) {
         self.files.push(file);
     }
 
-    /// Adds an entry that was skipped.
+    /// Records an entry that was skipped, with the reason.
     pub fn add_skipped(&mut self, path: impl Into<String>, reason: impl fmt::Display) {
         self.skipped.push(SkippedEntry {
             path: path.into(),
@@ -231,9 +231,9 @@ impl TreeContents {
     }
 }
 
-/// Reads everything below `root` that the caller needs. Returns an error only if `root` itself cannot be listed.
+/// Reads the entries below `root` that `policy` selects. Returns an error only if `root` itself cannot be listed.
 ///
-/// All files are counted before the first is read. If they exceed the budget together, none is read.
+/// All files are charged to `budget` before the first is read. If their total exceeds it, none is read.
 pub fn read_tree(
     disk: &mut dyn Disk,
     root: &str,
@@ -340,26 +340,26 @@ impl Walk<'_> {
             Ok(content) => content,
             Err(error) => return self.record_error(relative_path, error),
         };
-        let read = content.len() as u64;
+        let read_size = content.len() as u64;
         let final_size = match self.disk.size(&path) {
             Ok(final_size) => final_size,
             Err(error) => return self.record_error(relative_path, error),
         };
         match final_size {
             // If bytes were only appended, the earlier bytes still show the file as it was at one moment.
-            Some(final_size) if listed_size <= read && read <= final_size => {
+            Some(final_size) if listed_size <= read_size && read_size <= final_size => {
                 self.contents.add(ReadFile {
                     path: relative_path,
                     size: listed_size,
                     content: Some(content),
-                    grew_by: final_size - read,
+                    grew_by: final_size - read_size,
                 });
             }
             _ => {
                 let final_size =
                     final_size.map_or("it is gone".to_owned(), |size| size.to_string());
                 let reason = format!(
-                    "it changed while it was read: {listed_size} bytes were listed, {read} read, then {final_size}"
+                    "it changed while it was read: {listed_size} bytes were listed, {read_size} read, then {final_size}"
                 );
                 self.contents.add_skipped(relative_path, reason);
             }

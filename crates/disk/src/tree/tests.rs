@@ -69,7 +69,7 @@ fn exceeded_limits_are_reported() {
     );
 }
 
-/// A disk on which one file changes during the reading, or cannot be read.
+/// A disk on which one file changes while it is being read, or cannot be read.
 struct ChangingDisk {
     inner: MemDisk,
     trigger_path: &'static str,
