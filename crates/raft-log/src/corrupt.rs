@@ -2,12 +2,12 @@
 
 use std::fmt;
 
-/// The kind of damage. It decides how a reader handles the file.
+/// Whether a file is truncated or has invalid content. This decides how a reader handles it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Damage {
     /// The file ends too early, and all bytes before the end are valid. An interrupted write leaves such a file.
     Torn,
-    /// The file contains wrong bytes.
+    /// The file contains invalid bytes.
     Invalid,
 }
 

@@ -124,16 +124,16 @@ impl LeaderEpochs {
 
     /// Removes the epochs that ended before `start_offset`. The epoch that contains `start_offset` then begins there.
     pub fn truncate_from_start(&mut self, start_offset: i64) -> Changed {
-        let started_count = self
+        let count_up_to_start = self
             .entries
             .partition_point(|entry| entry.start_offset <= start_offset);
-        if started_count == 0 {
+        if count_up_to_start == 0 {
             return Changed::No;
         }
         let before = self.entries[0];
-        self.entries.drain(..started_count - 1);
+        self.entries.drain(..count_up_to_start - 1);
         self.entries[0].start_offset = start_offset;
-        Changed::from(started_count > 1 || self.entries[0] != before)
+        Changed::from(count_up_to_start > 1 || self.entries[0] != before)
     }
 
     pub fn clear(&mut self) -> Changed {
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn truncation_at_both_ends() {
+    fn truncation_works_from_both_ends() {
         let mut epochs = LeaderEpochs::from_entries([entry(2, 5), entry(4, 10), entry(7, 20)]);
         assert_eq!(epochs.truncate_from_start(4), Changed::No);
         assert_eq!(epochs.truncate_from_start(12), Changed::Yes);

@@ -1,4 +1,4 @@
-//! `bootstrap.checkpoint`: the bootstrap records in a log directory. The formatting tool writes this file up to 4.3,
+//! `bootstrap.checkpoint`: the bootstrap records in a log directory. `kafka-storage format` writes this file up to 4.3,
 //! and every release reads it.
 
 use bytes::Bytes;
@@ -91,8 +91,8 @@ fn decode_batch(file: &str, position: u64, batch: &Batch) -> Result<LegacyBatch,
 
 /// The content of a file with these records. `clock` is called once for each batch, when the batch begins.
 ///
-/// The content is a header with timestamp 0, the records, and a footer, all with epoch 0. There are no records about
-/// the quorum (4.3:metadata/…/BatchFileWriter.java).
+/// The content is a header with timestamp 0, the records, and a footer, all with epoch 0. There are no kraft.version or voters records
+/// (4.3:metadata/…/BatchFileWriter.java).
 pub fn to_bytes(
     records: &[VersionedRecord],
     mut clock: impl FnMut() -> i64,

@@ -7,7 +7,7 @@ pub struct SafetySteps {
     pub sync_new_names: Step,
     /// `leader-epoch-checkpoint` is synced before it replaces the old file (KAFKA-16541).
     pub sync_epochs: Step,
-    /// A checkpoint is synced before it gets its final name (KAFKA-15312).
+    /// A checkpoint (snapshot) is synced before it gets its final name (KAFKA-15312).
     pub sync_snapshots: Step,
     /// The checksums of a checkpoint are verified when it is read (KAFKA-14104).
     pub verify_snapshots: Step,
@@ -15,7 +15,7 @@ pub struct SafetySteps {
     pub keep_old_segments: Step,
     /// A log that starts after its latest checkpoint is refused (KAFKA-14240).
     pub require_first_snapshot: Step,
-    /// The directory is synced after a checkpoint got its final name.
+    /// The directory is synced after a checkpoint is renamed to its final name.
     pub sync_snapshot_names: Step,
     /// Recovery truncates the invalid tail of a segment.
     pub cut_torn_ends: Step,

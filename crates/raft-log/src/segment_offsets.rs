@@ -16,7 +16,7 @@ pub struct SegmentOffsets {
     pub torn_end: Option<i64>,
     /// The files that [are misnamed](crate::FileKind::is_misnamed), or are not regular files.
     pub misnamed: Vec<String>,
-    /// The segments with trailing bytes after their last complete batch, as `(file name, trailing byte count, is last segment)`.
+    /// Trailing garbage: the segments with bytes after their last complete batch, as `(file name, trailing byte count, is last segment)`.
     pub excess: Vec<(String, u64, bool)>,
     /// Whether offsets are missing before a batch inside a segment, as after a compaction.
     pub skips_offsets: bool,

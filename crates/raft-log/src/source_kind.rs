@@ -5,7 +5,7 @@ use std::fmt;
 pub enum SourceKind {
     /// `bootstrap.checkpoint`
     LegacyFile,
-    /// `00000000000000000000-0000000000.checkpoint`
+    /// The snapshot at offset 0: `00000000000000000000-0000000000.checkpoint`.
     ZeroCheckpoint,
     /// No file: the default metadata.version of the release.
     Default,

@@ -65,8 +65,8 @@ pub(crate) fn padded(number: i64, width: usize) -> String {
     [sign, &"00000000000000000000"[..zeros], &digits].concat()
 }
 
-/// The entries of a checkpoint file, which follow a version and a count (`4.4:server-common/…/CheckpointFile.java`). `parse_entry` gets
-/// the position and the text of a line.
+/// The entries of a text checkpoint file such as `leader-epoch-checkpoint`, which follow a version and a count
+/// (`4.4:server-common/…/CheckpointFile.java`). `parse_entry` gets the position and the text of a line.
 pub(crate) fn checkpoint_entries<T>(
     file: &str,
     bytes: &[u8],

@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn known_values() {
+    fn encodings_match_known_values() {
         let bytes = |value| {
             let mut out = Vec::new();
             write_varint(value, &mut out);

@@ -93,7 +93,7 @@ impl SegmentIndex {
 
     /// The number of batches that end before `offset`.
     pub(super) fn index_at(&self, offset: i64) -> usize {
-        self.count(
+        self.count_leading(
             |chunk| chunk.base_offset <= offset,
             |batch| batch.last_offset() < offset,
         )
@@ -101,14 +101,14 @@ impl SegmentIndex {
 
     /// The number of whole batches in the first `size` bytes.
     pub(super) fn count_within(&self, size: usize) -> usize {
-        self.count(
+        self.count_leading(
             |chunk| chunk.position <= size,
             |batch| self.position_of(batch) + batch.size() <= size,
         )
     }
 
     /// The number of leading batches that satisfy `batch_precedes`. The search is narrowed to one chunk first.
-    fn count(
+    fn count_leading(
         &self,
         chunk_precedes: impl Fn(&Chunk) -> bool,
         batch_precedes: impl Fn(&Batch) -> bool,

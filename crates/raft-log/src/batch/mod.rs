@@ -33,7 +33,7 @@ pub type CorruptBatch = crate::Corrupt;
 pub const BATCH_OVERHEAD: usize = 61;
 /// Size of the offset and the length field in bytes. The length of a batch does not include them.
 pub const LOG_OVERHEAD: usize = 12;
-/// The maximum size of a batch that a raft leader makes (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
+/// The maximum size of a batch that a raft leader creates (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
 pub const MAX_BATCH_SIZE_BYTES: usize = 8 * 1024 * 1024;
 
 // Byte positions of the header fields.

@@ -20,7 +20,7 @@ pub enum Checksum {
 
 /// Reads the batches of a file from byte `from` on, and verifies their checksums.
 ///
-/// The iterator ends at the end of the file. At damaged bytes, it returns one error and ends.
+/// The iterator ends at the end of the file. At corrupt bytes, it returns one error and ends.
 /// [`BatchReader::position`] is then the end of the valid part: every byte before it belongs to a returned batch.
 pub fn read_batches(file: &str, bytes: &Bytes, from: u64) -> BatchReader {
     read_batches_with(file, bytes, from, Checksum::Verify)
@@ -94,7 +94,7 @@ impl BatchReader {
         };
         let magic = rest[MAGIC_AT] as i8;
         let wrong_magic = || invalid(MAGIC_AT, "magic 2", format!("magic {magic}"));
-        // The order of these checks decides whether a damaged end counts as torn or as corrupt. Kafka treats a torn
+        // The order of these checks decides whether an invalid tail counts as torn (an incomplete write) or as corrupt. Kafka treats a torn
         // batch as the end of the file, and a corrupt batch as an error. Only the log reader checks the magic early.
         let size = match usize::try_from(length) {
             Ok(length) if length >= MIN_LENGTH => length + LOG_OVERHEAD,

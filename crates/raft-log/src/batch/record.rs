@@ -225,13 +225,17 @@ impl Records {
                 self.error(at, &expected, length.to_string())
             })?;
         // The first byte contains the attributes, which Kafka ignores.
-        let deltas = body + 1;
-        let (timestamp_delta, varint_size) = read_varlong(&bytes[deltas..end])
-            .ok_or_else(|| self.error(deltas, "a timestamp delta", "no varint"))?;
+        let timestamp_at = body + 1;
+        let (timestamp_delta, varint_size) = read_varlong(&bytes[timestamp_at..end])
+            .ok_or_else(|| self.error(timestamp_at, "a timestamp delta", "no varint"))?;
         if timestamp_delta != 0 && self.rules == RecordRules::Raft {
-            return Err(self.error(deltas, "timestamp delta 0", timestamp_delta.to_string()));
+            return Err(self.error(
+                timestamp_at,
+                "timestamp delta 0",
+                timestamp_delta.to_string(),
+            ));
         }
-        let offset_at = deltas + varint_size;
+        let offset_at = timestamp_at + varint_size;
         let (offset_delta, varint_size) = read_varint(&bytes[offset_at..end])
             .ok_or_else(|| self.error(offset_at, "an offset delta", "no varint"))?;
         let (key, value_at) = self.field(offset_at + varint_size, end, "key")?;

@@ -1,4 +1,4 @@
-//! Names of checkpoint files (4.4:raft/…/snapshot/Snapshots.java).
+//! Names of checkpoint (snapshot) files (4.4:raft/…/snapshot/Snapshots.java).
 
 use records::OffsetAndEpoch;
 

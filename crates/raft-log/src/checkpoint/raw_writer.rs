@@ -1,4 +1,4 @@
-//! Writes a checkpoint file, from the `.part` file to its final name.
+//! Writes a checkpoint (snapshot) file, from the `.part` file to its final name.
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, path};

@@ -1,4 +1,4 @@
-//! [`Checkpoint`]: reads a checkpoint.
+//! [`Checkpoint`]: reads a checkpoint (snapshot) file.
 
 use std::sync::Arc;
 
@@ -105,7 +105,7 @@ impl Checkpoint {
                 .collect()
         };
         let items = shared.cached(&self.bytes, self.checksum, read);
-        // Errors name the file, and the same content can have several names.
+        // Errors contain the file name, and the same content can have several names.
         if items
             .iter()
             .any(|item| item.as_ref().is_err_and(|error| error.file != self.name))

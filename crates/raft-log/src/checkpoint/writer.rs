@@ -1,4 +1,4 @@
-//! [`CheckpointWriter`]: makes the batches of a checkpoint.
+//! [`CheckpointWriter`]: builds the batches of a checkpoint (snapshot).
 
 use records::control::{
     ControlRecord, KRaftVersionRecord, SnapshotFooterRecord, SnapshotHeaderRecord, VotersRecord,
@@ -55,7 +55,7 @@ struct OpenBatch {
     builder: BatchBuilder,
 }
 
-/// Makes the batches of a checkpoint like Kafka's `RecordsSnapshotWriter`: one control batch, data batches of up to 8
+/// Builds the batches of a checkpoint like Kafka's `RecordsSnapshotWriter`: one control batch, data batches of up to 8
 /// MiB, and one control batch with the footer. Each method returns the batches that the caller must write now.
 #[derive(Clone, Debug)]
 pub struct CheckpointWriter {
@@ -81,10 +81,10 @@ impl CheckpointWriter {
             last_contained_log_timestamp,
             ..Default::default()
         };
-        let mut first = vec![ControlRecord::from(header)];
+        let mut first_records = vec![ControlRecord::from(header)];
         if let KRaftRecords::Present { version, voters } = kraft_records {
-            first.push(version.into());
-            first.extend(voters.map(ControlRecord::from));
+            first_records.push(version.into());
+            first_records.extend(voters.map(ControlRecord::from));
         }
         let (epoch, next_offset) = (id.epoch, 0);
         let mut writer = CheckpointWriter {
@@ -95,7 +95,7 @@ impl CheckpointWriter {
             batch_count: 0,
             buffer_steps: Vec::new(),
         };
-        writer.push_control(&first, now_ms)?;
+        writer.push_control(&first_records, now_ms)?;
         Ok(writer)
     }
 

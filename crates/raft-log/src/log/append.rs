@@ -18,7 +18,7 @@ impl MetadataLog {
         epoch: i32,
         now_ms: i64,
     ) -> Result<(), LogAppendError> {
-        let mut next = self.end_offset;
+        let mut next_offset = self.end_offset;
         for batch in batches {
             let (found, base_offset) = (batch.leader_epoch(), batch.base_offset());
             if found != epoch {
@@ -27,13 +27,13 @@ impl MetadataLog {
                     found,
                 });
             }
-            if base_offset != next {
+            if base_offset != next_offset {
                 return Err(LogAppendError::UnexpectedOffset {
-                    expected: next,
+                    expected: next_offset,
                     found: base_offset,
                 });
             }
-            next = batch.next_offset();
+            next_offset = batch.next_offset();
         }
         self.append(disk, batches, now_ms)
     }
@@ -51,17 +51,17 @@ impl MetadataLog {
             .iter()
             .take_while(|batch| batch.leader_epoch() <= epoch)
             .count();
-        let mut next = self.end_offset;
+        let mut next_offset = self.end_offset;
         for batch in &batches[..accepted_count] {
             let found = batch.base_offset();
             // A follower accepts gaps between batches, but not decreasing offsets.
-            if found < next || batch.last_offset() < found {
+            if found < next_offset || batch.last_offset() < found {
                 return Err(LogAppendError::UnexpectedOffset {
-                    expected: next,
+                    expected: next_offset,
                     found,
                 });
             }
-            next = batch.next_offset();
+            next_offset = batch.next_offset();
         }
         self.append(disk, &batches[..accepted_count], now_ms)
     }
@@ -78,11 +78,11 @@ impl MetadataLog {
         self.check_online(Operation::Append)?;
         let mut epochs_changed = Changed::No;
         // An injected bug can skip the update of the leader epoch cache.
-        let cached_batches = match self.config.steps.note_epochs {
+        let epoch_batches = match self.config.steps.note_epochs {
             Step::Done => batches,
             Step::Omitted => &[],
         };
-        for batch in cached_batches {
+        for batch in epoch_batches {
             let changed = self.assign_epoch(batch.leader_epoch(), batch.base_offset())?;
             if changed == Changed::Yes {
                 epochs_changed = Changed::Yes;

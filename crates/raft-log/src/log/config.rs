@@ -2,7 +2,7 @@
 
 use crate::safety_steps::SafetySteps;
 
-/// Settings that decide when segments roll and when old checkpoints are deleted.
+/// Settings that decide when segments roll and when old checkpoints (snapshots) are deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogConfig {
     /// `metadata.log.segment.bytes`

@@ -7,7 +7,7 @@ use crate::file::remove_if_exists;
 /// Suffix of a file that will be removed.
 pub(super) const DELETED_SUFFIX: &str = ".deleted";
 
-/// The files that will be removed, with the time for each of them.
+/// The files that are scheduled for removal, with their deadlines.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Deletions {
     files: Vec<PendingDeletion>,
@@ -55,7 +55,7 @@ impl Deletions {
         }
     }
 
-    /// The time at which the next file must be removed.
+    /// The earliest deadline; `None` if no file is scheduled.
     pub(super) fn next_ms(&self) -> Option<i64> {
         self.files.iter().map(|file| file.due_ms).min()
     }

@@ -64,7 +64,7 @@ impl MetadataLog {
     }
 
     fn complete_swaps(&mut self, disk: &mut dyn Disk, swaps: &[String]) -> Result<(), OpenError> {
-        let (mut from, mut to) = (i64::MAX, i64::MIN);
+        let (mut swap_start, mut swap_end) = (i64::MAX, i64::MIN);
         for name in swaps {
             let target = name.strip_suffix(SWAP_SUFFIX).unwrap_or(name);
             if !is_segment_file(target) {
@@ -72,12 +72,13 @@ impl MetadataLog {
             }
             let base = parse_offset(name)?;
             let content = disk.read(&self.path(name))?;
-            from = from.min(base);
-            to = to.max(next_offset(&content, base).ok_or_else(|| self.short_batch_error(name))?);
+            swap_start = swap_start.min(base);
+            swap_end = swap_end
+                .max(next_offset(&content, base).ok_or_else(|| self.short_batch_error(name))?);
         }
         for name in self.file_names(disk)? {
             let offset = offset_in_name(&name).filter(|_| name.contains('.'));
-            let is_replaced = offset.is_some_and(|offset| (from..to).contains(&offset));
+            let is_replaced = offset.is_some_and(|offset| (swap_start..swap_end).contains(&offset));
             if is_replaced && !name.ends_with(SWAP_SUFFIX) {
                 self.remove(disk, &name)?;
             }

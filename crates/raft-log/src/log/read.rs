@@ -12,7 +12,7 @@ use crate::batch::Batch;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ValidOffsetAndEpoch {
     pub validity: Validity,
-    /// Depending on `validity`: the validated position, the point of divergence, or the id of the checkpoint to fetch.
+    /// Depending on `validity`: the validated position, the point of divergence, or the id of the checkpoint (snapshot) to fetch.
     pub offset_and_epoch: OffsetAndEpoch,
 }
 
@@ -227,10 +227,10 @@ impl MetadataLog {
             }
         }
         let end = self.end_offset_for_epoch(epoch)?;
-        let differs = end.epoch != epoch || end.offset < offset;
+        let diverges = end.epoch != epoch || end.offset < offset;
         let reports_divergence =
             self.config.steps.find_divergence == Step::Done || offset > self.end_offset;
-        if differs && reports_divergence {
+        if diverges && reports_divergence {
             return result(Validity::Diverging, end);
         }
         result(Validity::Valid, OffsetAndEpoch { offset, epoch })

@@ -1,4 +1,4 @@
-//! The checkpoints of the log: creating, reading and deleting them.
+//! Creates, reads and deletes the snapshots of the log. They are also called checkpoints, after their file suffix.
 
 use disk::{Disk, DiskError, Operation};
 use records::OffsetAndEpoch;
@@ -111,7 +111,7 @@ impl MetadataLog {
         }
     }
 
-    /// Reads the file of the latest checkpoint.
+    /// Reads the file of the latest checkpoint; `None` if there is none.
     pub fn latest_snapshot(
         &mut self,
         disk: &mut dyn Disk,
@@ -166,14 +166,14 @@ impl MetadataLog {
             Step::Done => start,
             Step::Omitted => start.max(self.expired_segments_end_offset(now_ms)),
         };
-        let segments = self.advance_log_start(disk, start, now_ms)?;
+        let deleted_segment_count = self.advance_log_start(disk, start, now_ms)?;
         let snapshot_count = self.snapshots.len();
-        let first = match steps.keep_first_snapshot {
+        let first_kept = match steps.keep_first_snapshot {
             Step::Done => id,
             Step::Omitted => OffsetAndEpoch::new(id.offset + 1, id.epoch),
         };
-        self.remove_snapshots_before(disk, first, now_ms)?;
-        Ok(segments > 0 || self.snapshots.len() < snapshot_count)
+        self.remove_snapshots_before(disk, first_kept, now_ms)?;
+        Ok(deleted_segment_count > 0 || self.snapshots.len() < snapshot_count)
     }
 
     /// The offset after the committed segments that the default topic retention would delete (KAFKA-14238). The last

@@ -11,7 +11,7 @@ use super::{MetadataLog, Segment, TruncateError};
 /// Whether the log was truncated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Truncated {
-    /// The log was discarded, and restarts at the checkpoint.
+    /// The log was discarded, and restarts at this checkpoint (snapshot).
     AtSnapshot(OffsetAndEpoch),
     /// The log already contains all records that the checkpoint covers.
     No,

@@ -7,7 +7,7 @@ use super::*;
 #[derive(Clone, Debug)]
 enum Step {
     Append { epoch_bump: i32, count: usize },
-    Truncate { max_records: usize },
+    Truncate { max_end_offset: usize },
     Snapshot { batches_back: usize },
     Clean,
     Reopen,
@@ -16,7 +16,7 @@ enum Step {
 fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         6 => (0..3_i32, 1..4_usize).prop_map(|(epoch_bump, count)| Step::Append { epoch_bump, count }),
-        2 => (0..20_usize).prop_map(|max_records| Step::Truncate { max_records }),
+        2 => (0..20_usize).prop_map(|max_end_offset| Step::Truncate { max_end_offset }),
         2 => (0..5_usize).prop_map(|batches_back| Step::Snapshot { batches_back }),
         1 => Just(Step::Clean),
         2 => Just(Step::Reopen),
@@ -78,9 +78,9 @@ proptest! {
                     model.epochs.resize(model.epochs.len() + count, epoch);
                     model.batch_ends.push(model.epochs.len());
                 }
-                Step::Truncate { max_records } => {
+                Step::Truncate { max_end_offset } => {
                     let committed = fixture.log.high_watermark() as usize;
-                    model.batch_ends.retain(|end| *end <= max_records.max(committed));
+                    model.batch_ends.retain(|end| *end <= max_end_offset.max(committed));
                     let end = model.batch_ends.last().copied().unwrap_or(0).max(committed);
                     model.batch_ends.push(end);
                     model.epochs.truncate(end);
