@@ -10,7 +10,7 @@ pub const MOST_ITEMS: usize = crate::MAX_ITEMS;
 #[deprecated = "use `MAX_PROVIDED_BYTES`"]
 pub const MOST_PROVIDED_BYTES: usize = crate::providers::MAX_PROVIDED_BYTES;
 
-/// Message prefixes after which stored transcripts say "holds" where current messages say "contains".
+/// The message prefixes that are followed by "contains" in current messages, but by "holds" in stored scenario transcripts.
 const LIST_PREFIXES: [&str; 5] = [
     "advertised.listeners",
     "controller.listener.names",

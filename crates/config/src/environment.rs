@@ -47,7 +47,7 @@ fn is_environment(file: &Properties) -> bool {
         && file.iter().any(|(name, _)| name.starts_with(PREFIX))
 }
 
-/// The property that a variable sets in the images of Apache and Confluent.
+/// The property that a variable sets in the Apache and Confluent images; `None` if it is not a property variable.
 pub fn property_name(variable: &str) -> Option<String> {
     let name = variable
         .strip_prefix(PREFIX)

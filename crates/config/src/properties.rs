@@ -59,10 +59,10 @@ impl Properties {
 
     /// Like [`Properties::iter`], with the number of each line.
     pub fn iter_with_line_numbers(&self) -> impl Iterator<Item = (usize, &str, &str)> {
-        let mut next = 1;
+        let mut next_number = 1;
         self.lines.iter().filter_map(move |line| {
-            let number = next;
-            next += line.raw.split(|byte| *byte == b'\n').count() - 1;
+            let number = next_number;
+            next_number += line.raw.split(|byte| *byte == b'\n').count() - 1;
             let (key, value) = line.property.as_ref()?;
             Some((number, key.as_str(), value.as_str()))
         })
@@ -92,7 +92,7 @@ impl Properties {
         self
     }
 
-    /// Sets a value. An existing line is changed, and a new key gets a new line at the end.
+    /// Sets a value, by replacing the key's line or appending a new one.
     pub fn set(&mut self, key: &str, value: &str) {
         let raw = Bytes::from(escape_non_ascii(&format_line(key, value)));
         let property = Some((key.to_owned(), value.to_owned()));
@@ -127,7 +127,7 @@ impl Properties {
     }
 }
 
-/// The same bytes as Kafka's `PropertiesUtils.writePropertiesFile`: an empty comment, a comment with the date, and
+/// Serializes properties to the same bytes as Kafka's `PropertiesUtils.writePropertiesFile`: an empty comment, a comment with the date, and
 /// then the properties in the order of Java 17's hash map. `date` is the text after `#`, such as
 /// `Sat Jan 04 12:00:00 UTC 2026`.
 pub fn store(properties: &[(&str, &str)], date: &str) -> Bytes {

@@ -93,10 +93,10 @@ struct Provider {
 
 enum Lookup {
     Value(String),
-    /// The provider has no value. As in Kafka, the reference stays in the text.
+    /// The provider has no such value. As in Kafka, the reference stays in the text.
     NotFound,
     /// The value is unavailable on this machine, but may exist on the real node.
-    Unknown,
+    Unavailable,
 }
 
 const PROVIDERS: &str = "config.providers";
@@ -110,7 +110,7 @@ pub fn resolve<'a>(
 }
 
 /// Like [`resolve`], for the configuration of another machine: references to plug-in providers and to missing files stay
-/// unchanged too. Also returns the keys whose values may be resolved on that machine.
+/// unchanged too. Also returns the keys with references that only that machine can resolve.
 pub fn resolve_available<'a>(
     lines: impl IntoIterator<Item = (&'a str, &'a str)>,
     sources: &mut dyn Sources,
@@ -131,9 +131,9 @@ fn resolve_with<'a>(
     let mut unresolved = Vec::new();
     let mut sources = LimitedSources { sources, bytes: 0 };
     for (key, value) in &mut lines {
-        let is_known;
-        (*value, is_known) = resolve_value(value, &providers, &mut sources)?;
-        if !is_known {
+        let is_available;
+        (*value, is_available) = resolve_value(value, &providers, &mut sources)?;
+        if !is_available {
             unresolved.push(key.clone());
         }
     }
@@ -207,7 +207,7 @@ fn resolve_value(
     providers: &BTreeMap<String, Provider>,
     sources: &mut LimitedSources,
 ) -> Result<(String, bool), ConfigError> {
-    let (mut result, mut is_known) = (String::new(), true);
+    let (mut result, mut is_available) = (String::new(), true);
     let mut rest = value;
     while let Some(start) = rest.find("${") {
         let (before, from) = rest.split_at(start);
@@ -227,14 +227,14 @@ fn resolve_value(
             Some(provider) => provider.get(path, key, sources)?,
             None => Lookup::NotFound,
         };
-        is_known &= !matches!(lookup, Lookup::Unknown);
+        is_available &= !matches!(lookup, Lookup::Unavailable);
         result.push_str(match &lookup {
             Lookup::Value(value) => value,
-            Lookup::NotFound | Lookup::Unknown => placeholder,
+            Lookup::NotFound | Lookup::Unavailable => placeholder,
         });
     }
     result.push_str(rest);
-    Ok((result, is_known))
+    Ok((result, is_available))
 }
 
 impl Provider {
@@ -252,13 +252,13 @@ impl Provider {
                 }
                 return Ok(sources
                     .variable(key)?
-                    .map_or(Lookup::Unknown, Lookup::Value));
+                    .map_or(Lookup::Unavailable, Lookup::Value));
             }
             let problem = format!("a config provider of variables has no path: {path}");
             return Err(ConfigError::Provider { problem });
         }
         if self.kind == Kind::Plugin {
-            return Ok(Lookup::Unknown);
+            return Ok(Lookup::Unavailable);
         }
         if path.is_empty() || !self.allows(path) {
             return Ok(Lookup::NotFound);
@@ -266,14 +266,14 @@ impl Provider {
         if self.kind == Kind::Directory {
             let content = sources.file(&format!("{path}/{key}"))?;
             let text = content.map(|content| String::from_utf8_lossy(&content).into_owned());
-            return Ok(text.map_or(Lookup::Unknown, Lookup::Value));
+            return Ok(text.map_or(Lookup::Unavailable, Lookup::Value));
         }
         let unreadable = || ConfigError::Provider {
             problem: format!("a config provider cannot read {path}"),
         };
         let content = sources.file(path)?;
         if content.is_none() && self.policy == UnavailablePolicy::KeepReference {
-            return Ok(Lookup::Unknown);
+            return Ok(Lookup::Unavailable);
         }
         let content = content.and_then(|content| String::from_utf8(content).ok());
         // The properties parser reads ISO 8859-1, so non-ASCII characters must be escaped first.
@@ -368,8 +368,8 @@ mod tests {
                 ("config.providers.env.param.allowlist.pattern", pattern),
                 ("x", reference),
             ];
-            let (lines, unknown) = resolve_available(lines, &mut FixedSources).ok()?;
-            Some((lines["x"].clone(), unknown.len()))
+            let (lines, unresolved) = resolve_available(lines, &mut FixedSources).ok()?;
+            Some((lines["x"].clone(), unresolved.len()))
         };
         assert_eq!(
             resolve_with_allowlist("A|I.", "${env:ID}"),

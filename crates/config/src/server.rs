@@ -77,7 +77,7 @@ impl ServerConfig {
         limits::check_log_cleaner(values)?;
         values.check_relations(&["replica."])?;
         let advertised = listeners::parse(values, "advertised.listeners", &protocols, Ports::Any)?;
-        let invariant = "the addresses were validated";
+        let expect_message = "the addresses were validated";
         Ok(ServerConfig {
             release: rules.release,
             node_id,
@@ -86,11 +86,11 @@ impl ServerConfig {
             listeners,
             advertised_listeners: advertised,
             controller_listener_names,
-            quorum_voters: values.voters().expect(invariant),
+            quorum_voters: values.voters().expect(expect_message),
             quorum_bootstrap_servers: match rules.config.quorum_addresses {
                 // 3.8 defines the key, but its servers do not use it.
                 QuorumAddresses::StaticVoters => Vec::new(),
-                QuorumAddresses::Advertised => values.bootstrap_servers().expect(invariant),
+                QuorumAddresses::Advertised => values.bootstrap_servers().expect(expect_message),
             },
             quorum: QuorumSettings::read(values),
             metadata_log: MetadataLogSettings::read(values),
@@ -124,7 +124,7 @@ fn with_id_synonym(lines: &Entries) -> Option<Entries> {
     Some(entries)
 }
 
-/// Reads whether unstable versions are enabled. Kafka 3.8 renamed the key, so each release defines only one of the two.
+/// Reads whether unstable feature versions are enabled. Kafka 3.8 renamed the key, so each release defines only one of the two.
 fn unstable_versions(values: &Values) -> UnstableFeatureVersions {
     let keys = [
         "unstable.feature.versions.enable",

@@ -18,7 +18,7 @@ fn is_same_address(left: &HostAndPort, right: &HostAndPort) -> bool {
             || is_localhost(&left.host) && is_localhost(&right.host))
 }
 
-/// The address that a node advertises or binds, if its listeners name a host.
+/// The controller address that a node advertises or binds; `None` if its listener has no host or no fixed port.
 fn controller_address(config: &ServerConfig) -> Option<HostAndPort> {
     let listeners =
         config.effective_advertised_controller_listeners(UnadvertisedController::AtMachineName);
@@ -78,8 +78,8 @@ pub(super) fn self_connection(sender: &ServerConfig, voter: NodeId) -> Option<Ca
     reaches_itself.then(|| collision(&sender.quorum_voters, sender_address))?
 }
 
-/// `controller.quorum.voters` with each wrong address replaced by the one in that voter's listeners; `None` if this
-/// does not give every voter its own address.
+/// `controller.quorum.voters` with each wrong address replaced by the one in that voter's listeners; `None` if the resulting addresses are
+/// not all distinct.
 pub(super) fn corrected_voters(config: &ServerConfig, nodes: &[ServerConfig]) -> Option<String> {
     let mut voters = config.quorum_voters.clone();
     for (id, address) in &mut voters {

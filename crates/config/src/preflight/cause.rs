@@ -19,7 +19,7 @@ pub enum Effect {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Cause {
-    /// A property names a class of Kafka that this release does not contain.
+    /// A property refers to a Kafka class that this release does not contain.
     #[error("{key} names the class {class}, which {}", describe_missing_class(class, *release))]
     MissingClass {
         key: String,
@@ -111,7 +111,7 @@ pub enum Cause {
         "the listener {listener} is not in early.start.listeners, so it accepts no votes until the authorizer is ready, which needs an election"
     )]
     ListenerStartsLate { listener: String },
-    /// The sender is not a super user. Its principal is `None` if it is unknown and there are no super users at all.
+    /// The sender is not a super user. `principal` is `None` if the sender's principal is unknown, but `super.users` is empty.
     #[error("{}, and the authorizer is not ready before an election, so votes fail whatever \
          the ACLs and allow.everyone.if.no.acl.found say", not_super_user(principal.as_deref()))]
     AuthorizerBlocksVotes { principal: Option<String> },

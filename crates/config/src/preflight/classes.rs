@@ -1,4 +1,4 @@
-//! Lists the Java classes that a server loads because its configuration names them.
+//! Lists the Java classes that a server's configuration makes it load.
 
 use releases::definitions::ValueKind;
 use releases::{Definitions, split_listener_prefix};
@@ -17,11 +17,11 @@ pub(super) fn has_remote_storage(config: &ServerConfig) -> bool {
 
 /// Returns a (key, class name) pair for each class that the server loads.
 pub(super) fn loaded_classes(config: &ServerConfig) -> impl Iterator<Item = (&str, &str)> {
-    let lines = config
+    let properties = config
         .lines
         .iter()
         .filter(|(key, value)| loads_classes(config, key) && !is_unresolved(value));
-    lines.flat_map(|(key, value)| {
+    properties.flat_map(|(key, value)| {
         // Assignors can also have short names.
         let classes =
             items(value, ',').filter(|item| item.contains('.') || !key.ends_with(".assignors"));

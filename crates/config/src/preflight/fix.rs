@@ -38,7 +38,7 @@ impl Fix {
         nodes: &[ServerConfig],
     ) -> Fix {
         let changes = affected.iter().map(|config| {
-            let (key, value) = change(cause, config, nodes)?;
+            let (key, value) = automatic_change(cause, config, nodes)?;
             Some(PropertyChange {
                 node: config.node_id,
                 key: key.to_owned(),
@@ -61,7 +61,7 @@ impl PropertyChange {
 }
 
 /// The key and the new value that fix `cause` on one node; `None` if there is no automatic fix.
-fn change<'a>(
+fn automatic_change<'a>(
     cause: &'a Cause,
     config: &ServerConfig,
     nodes: &[ServerConfig],

@@ -22,7 +22,7 @@ pub enum NotChecked {
     Tls { listener: String },
     /// JAAS files, passwords and identity providers.
     SaslCredentials { listener: String },
-    /// The principal of a controller, or the super users, are not known from the properties.
+    /// The properties do not determine the principal of a node, or the super users.
     ControllerPrincipal,
     /// A controller is addressed at a port on which it does not listen.
     PortMapping { node: NodeId, port: i32 },

@@ -52,11 +52,11 @@ pub fn problems_with(
     nodes: &[(&ServerConfig, &Rules)],
     metadata: Option<&dyn LoadedMetadata>,
 ) -> Vec<Problem> {
-    let configs = nodes
+    let parsed_configs = nodes
         .iter()
         .filter_map(|(config, rules)| config.reparse_with(rules).ok());
-    let mut brokers: Vec<_> = configs.collect();
-    let configs: Vec<_> = brokers
+    let mut brokers: Vec<_> = parsed_configs.collect();
+    let controllers: Vec<_> = brokers
         .iter()
         .filter(|config| config.has_role(ProcessRole::Controller))
         .cloned()
@@ -68,13 +68,13 @@ pub fn problems_with(
             Some((_, affected)) => affected.push(config),
             None => nodes_by_cause.push((cause, vec![config])),
         };
-    for config in &configs {
-        let rejections = configs.iter().filter_map(|sender| {
+    for config in &controllers {
+        let rejections = controllers.iter().filter_map(|sender| {
             let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);
             // A node needs no request for its own vote, but the leader registers through its own listener. If the caller
             // passed only one of several voters, the other voters are assumed to have the same configuration.
             let is_peer = sender.node_id != config.node_id
-                || configs.len() == 1 && config.quorum_voters.len() > 1;
+                || controllers.len() == 1 && config.quorum_voters.len() > 1;
             let startup_rejection = requests::security_rejection(sender, config, port, None);
             let startup_rejection =
                 startup_rejection.filter(|cause| is_peer || !cause.ends_when_metadata_is_loaded());
@@ -83,8 +83,8 @@ pub fn problems_with(
         });
         let causes = exit_causes(config)
             .into_iter()
-            .chain(addresses::collisions(config, &configs))
-            .chain(addresses::missing_voters(config, &configs));
+            .chain(addresses::collisions(config, &controllers))
+            .chain(addresses::missing_voters(config, &controllers));
         for cause in causes.chain(rejections) {
             add(cause, config);
         }
@@ -102,7 +102,7 @@ pub fn problems_with(
         affected.dedup_by_key(|config| config.node_id);
         Problem {
             nodes: affected.iter().map(|config| config.node_id).collect(),
-            fix: Fix::for_cause(&cause, &affected, &configs),
+            fix: Fix::for_cause(&cause, &affected, &controllers),
             cause,
         }
     });

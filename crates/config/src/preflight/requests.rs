@@ -38,7 +38,8 @@ pub fn may_reject(config: &ServerConfig) -> bool {
             .any(|(voter, _)| addresses::self_connection(config, *voter).is_some())
 }
 
-/// Why a request of `sender` to this port of `receiver` fails. `metadata` is `None` until the receiver has caught up.
+/// Why a request from `sender` to `port` of `receiver` fails; `None` if it is accepted. `metadata` is `None` until the receiver has
+/// caught up.
 pub fn rejection(
     sender: &ServerConfig,
     receiver: &ServerConfig,

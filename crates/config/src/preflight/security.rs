@@ -58,12 +58,12 @@ impl<'a> Channel<'a> {
         self.listener.security_protocol.starts_with("SASL")
     }
 
-    /// `listener.name.NAME.KEY`.
+    /// Returns `key` with this listener's prefix: `listener.name.NAME.KEY`.
     pub(super) fn key(self, key: &str) -> String {
         format!("listener.name.{}.{key}", self.listener.name.to_lowercase())
     }
 
-    /// `listener.name.NAME.MECHANISM.KEY`.
+    /// Returns `listener.name.NAME.MECHANISM.KEY`.
     pub(super) fn mechanism_key(self, mechanism: &str, key: &str) -> String {
         self.key(&format!("{}.{key}", mechanism.to_lowercase()))
     }
@@ -73,7 +73,7 @@ impl<'a> Channel<'a> {
         property(self.config, &self.key(key)).or_else(|| property(self.config, key))
     }
 
-    /// A value that Kafka reads only with the prefix of a mechanism.
+    /// The value of `listener.name.NAME.MECHANISM.KEY`. Unlike [`Self::get`], it has no server-wide fallback.
     pub(super) fn mechanism_property(self, mechanism: &str, key: &str) -> Option<&'a str> {
         property(self.config, &self.mechanism_key(mechanism, key))
     }

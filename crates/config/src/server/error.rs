@@ -6,7 +6,7 @@ pub enum ConfigError {
     /// A required property is missing.
     #[error("{key} is missing: it is required")]
     Missing { key: &'static str },
-    /// The key does not accept the value.
+    /// The value is invalid for this key.
     #[error("{key}={found}: expected {expected}")]
     Value {
         key: String,
@@ -27,7 +27,7 @@ pub enum ConfigError {
     /// The list of log directories is empty.
     #[error("log.dirs is empty: name at least one directory in log.dirs or log.dir")]
     NoLogDirectory,
-    /// A listener cannot be read.
+    /// A listener entry is invalid.
     #[error("{key} contains `{found}`: {expected}")]
     Listener {
         key: &'static str,
@@ -43,12 +43,12 @@ pub enum ConfigError {
     /// A config provider cannot return a value.
     #[error("config provider: {problem}")]
     Provider { problem: String },
-    /// The input exceeds a size limit of kraftsim. Kafka might accept it.
+    /// Limit exceeded: the input is too large for kraftsim. Kafka might accept it.
     #[error("{what}, and at most {most} are read")]
     TooMuch {
         /// Description of the input that is too large.
         what: String,
-        /// The limit that was exceeded.
+        /// The maximum that was exceeded.
         most: usize,
     },
     /// Several properties contradict each other.
@@ -67,7 +67,7 @@ pub(super) fn abbreviate(value: &str) -> String {
 }
 
 impl ConfigError {
-    /// `node.id` and `broker.id` are synonyms. Makes the error name the one that the file actually sets.
+    /// `node.id` and `broker.id` are synonyms. Makes the error report the key that the file actually sets.
     pub(super) fn with_configured_id_key(
         mut self,
         lines: &std::collections::BTreeMap<String, String>,

@@ -20,9 +20,9 @@ pub struct Listener {
     pub name: String,
     /// `PLAINTEXT`, `SSL`, `SASL_PLAINTEXT` or `SASL_SSL`.
     pub security_protocol: &'static str,
-    /// Host; `None` if the item has no host, which means that the process listens on all addresses.
+    /// `None` if the item has no host, which means that the process listens on all addresses.
     pub host: Option<String>,
-    /// Port; a process refuses to start if the port is not valid.
+    /// Not range-checked here, because Kafka rejects an invalid port only at startup.
     pub port: i32,
 }
 
@@ -104,9 +104,9 @@ pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protoc
             return Ok(protocols);
         }
     }
-    let mut added = BTreeSet::new();
+    let mut defaulted_names = BTreeSet::new();
     for name in names.into_iter().filter(|name| name != "PLAINTEXT") {
-        if !added.insert(name.clone()) && duplicates == ListenerMapDuplicates::Refused {
+        if !defaulted_names.insert(name.clone()) && duplicates == ListenerMapDuplicates::Refused {
             let expected = "a listener must stand once in it";
             return Err(listener_error("controller.listener.names", &name, expected));
         }

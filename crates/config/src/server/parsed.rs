@@ -48,7 +48,7 @@ pub struct ServerConfig {
     pub inter_broker_protocol_version: Option<String>,
     /// `zookeeper.metadata.migration.enable`. Only releases up to 3.9 use it.
     pub zookeeper_migration: ZookeeperMigration,
-    /// All properties of the file by key, including the default configuration of topics.
+    /// The raw properties of the file by key, including those without a typed field.
     pub lines: BTreeMap<String, String>,
 }
 
@@ -60,13 +60,13 @@ pub enum ZookeeperMigration {
 }
 
 impl ServerConfig {
-    /// The address of a node in `controller.quorum.voters`.
+    /// The address of a node in `controller.quorum.voters`; `None` if it is not listed.
     pub fn quorum_voter(&self, id: NodeId) -> Option<&HostAndPort> {
         let mut voters = self.quorum_voters.iter();
         voters.find_map(|(voter, address)| (*voter == id).then_some(address))
     }
 
-    /// The reason why a process refuses to start, for settings that formatting does not check.
+    /// An error that Kafka reports at startup, but not in `kafka-storage format`; `None` if there is none.
     pub fn startup_error(&self) -> Option<String> {
         let log = &self.metadata_log;
         if log.segment_bytes < log.segment_min_bytes {

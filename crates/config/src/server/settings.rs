@@ -10,20 +10,14 @@ pub enum AutoJoin {
     Enabled,
 }
 
-/// `controller.quorum.*` and the broker heartbeat settings. Every field has the name of its key.
+/// `controller.quorum.*` and the broker heartbeat settings. Each field is named after its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuorumSettings {
-    /// `controller.quorum.election.timeout.ms`
     pub election_timeout_ms: i32,
-    /// `controller.quorum.fetch.timeout.ms`
     pub fetch_timeout_ms: i32,
-    /// `controller.quorum.election.backoff.max.ms`
     pub election_backoff_max_ms: i32,
-    /// `controller.quorum.append.linger.ms`
     pub append_linger_ms: i32,
-    /// `controller.quorum.request.timeout.ms`
     pub request_timeout_ms: i32,
-    /// `controller.quorum.retry.backoff.ms`
     pub retry_backoff_ms: i32,
     /// `controller.quorum.auto.join.enable` (4.2 and later)
     pub auto_join: AutoJoin,
@@ -80,7 +74,7 @@ impl QuorumSettings {
     }
 }
 
-/// `metadata.*`: the log, its snapshots, and the no-op records. Every field has the name of its key.
+/// `metadata.*`: the log, its snapshots, and the no-op records. Each field is named after its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetadataLogSettings {
     /// `metadata.log.segment.bytes`, or the internal override for tests (`internal.metadata.log.segment.bytes`).
@@ -95,7 +89,7 @@ pub struct MetadataLogSettings {
     pub max_retention_ms: i64,
     /// `metadata.log.max.record.bytes.between.snapshots`
     pub max_record_bytes_between_snapshots: i64,
-    /// `metadata.log.max.snapshot.interval.ms`; 0 disables these snapshots.
+    /// `metadata.log.max.snapshot.interval.ms`; 0 disables time-based snapshots.
     pub max_snapshot_interval_ms: i64,
     /// `metadata.max.idle.interval.ms`: the interval between no-op records; 0 disables them.
     pub max_idle_interval_ms: i32,
@@ -130,7 +124,7 @@ pub enum LeaderRebalance {
     Enabled,
 }
 
-/// Settings of a controller for topics. Every field has the name of its key.
+/// Settings of a controller for topics. Each field is named after its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicSettings {
     pub default_replication_factor: i32,

@@ -190,7 +190,7 @@ fn errors_describe_the_invalid_setting() {
 #[test]
 fn validation_differs_between_releases() {
     let lines = |extra_lines: &str| format!("{STATIC_CONFIG}\n{extra_lines}");
-    for (extra_lines, first, last) in [
+    for (extra_lines, first_rejecting, last_rejecting) in [
         (
             "process.roles=controller,controller",
             Release::V3_7_2,
@@ -223,7 +223,7 @@ fn validation_differs_between_releases() {
             let published = release.published();
             assert_eq!(
                 is_rejected,
-                first <= published && published <= last,
+                first_rejecting <= published && published <= last_rejecting,
                 "{release}: {extra_lines}"
             );
         }

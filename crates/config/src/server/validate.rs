@@ -220,7 +220,7 @@ fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
     }
 }
 
-/// No listener may be advertised at 0.0.0.0.
+/// Rejects listeners that would be advertised at 0.0.0.0.
 fn check_routable_listeners(
     config: &ServerConfig,
     rules: &Rules,
@@ -289,7 +289,7 @@ fn check_controller(
             format!(
                 "process.roles contains controller, but node {id} is not in {}={}",
                 quorum::VOTERS,
-                voter_ids(config)
+                format_voter_ids(config)
             ),
             "add the node to controller.quorum.voters, or correct node.id",
         );
@@ -333,11 +333,11 @@ fn check_routable_voters(
         .flatten()
         .any(|listener| is_default_listener(&listener));
     let listener = config.listeners.iter().find(is_default_listener);
-    let needs_voter = unadvertised == UnadvertisedController::AtItsVoterAddress
+    let uses_voter_address = unadvertised == UnadvertisedController::AtItsVoterAddress
         && !is_advertised
         && listener.is_some_and(Listener::binds_all_interfaces);
     let mut voters = config.quorum_voters.iter();
-    if needs_voter && voters.any(|(_, address)| address.host == "0.0.0.0") {
+    if uses_voter_address && voters.any(|(_, address)| address.host == "0.0.0.0") {
         return reject_entry(
             "controller.quorum.voters",
             "0.0.0.0",
@@ -386,7 +386,7 @@ fn check_broker_only(config: &ServerConfig, values: &Values) -> Result<(), Confi
             format!(
                 "process.roles=broker, but node {id} is in {}={}",
                 quorum::VOTERS,
-                voter_ids(config)
+                format_voter_ids(config)
             ),
             "give the broker an id of its own, or add the controller role",
         );
@@ -463,7 +463,7 @@ fn check_broker_listeners(
     Ok(())
 }
 
-fn voter_ids(config: &ServerConfig) -> String {
+fn format_voter_ids(config: &ServerConfig) -> String {
     let voter_ids: Vec<String> = config
         .quorum_voters
         .iter()

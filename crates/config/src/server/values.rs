@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
-use records::feature::{FeatureTable, Line};
+use records::feature::{FeatureTable, ReleaseLine};
 use releases::definitions::{Comparison, Default, Definition, Relation, Validator, ValueKind};
 use releases::{ConfigRules, Definitions};
 
@@ -14,7 +14,7 @@ use crate::parse_java_integer;
 /// Maximum number of comma-separated items in a value.
 pub const MAX_ITEMS: usize = 1000;
 
-/// The lines of a configuration by key. If a key appears several times, the last line applies.
+/// The raw properties of a configuration by key. If a key appears several times, the last line applies.
 pub(crate) type Entries = BTreeMap<String, String>;
 
 /// Typed access to the configured properties, with the release's defaults for the missing ones.
@@ -55,10 +55,10 @@ impl Values<'_> {
     /// Checks that all values are valid and all required keys are present. Returns the error that Kafka would report first.
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         for (key, value) in self.entries {
-            let items = value.split(',').count();
-            if items > MAX_ITEMS && self.definitions.get(key).is_some() {
+            let item_count = value.split(',').count();
+            if item_count > MAX_ITEMS && self.definitions.get(key).is_some() {
                 return Err(ConfigError::TooMuch {
-                    what: format!("{key} contains {items} items"),
+                    what: format!("{key} contains {item_count} items"),
                     most: MAX_ITEMS,
                 });
             }
@@ -128,7 +128,7 @@ impl Values<'_> {
         self.entries.contains_key(key)
     }
 
-    /// The value in the file, or else the default, without surrounding blanks.
+    /// The value in the file, or else the default, trimmed; `None` if there is neither, or if the release lacks the key.
     pub(super) fn text(&self, key: &str) -> Option<&str> {
         if let Some(value) = self.entries.get(key) {
             return self.definitions.get(key).map(|_| trim(value));
@@ -396,12 +396,12 @@ fn is_metadata_version(name: &str) -> bool {
     let segments = if name.starts_with("0.") { 3 } else { 2 };
     let key: Vec<&str> = name.split('.').take(segments).collect();
     let key = key.join(".");
-    let is_before_kraft = BEFORE_KRAFT.iter().any(|(release, versions)| {
-        let versions = (0..*versions).map(|number| format!("{release}-IV{number}"));
+    let is_before_kraft = BEFORE_KRAFT.iter().any(|(release, version_count)| {
+        let versions = (0..*version_count).map(|number| format!("{release}-IV{number}"));
         key == *release || versions.into_iter().any(|version| key == version)
     });
     is_before_kraft
-        || FeatureTable::for_line(Line::V3_9)
+        || FeatureTable::for_line(ReleaseLine::V3_9)
             .metadata_version_named(name)
             .is_some()
 }
