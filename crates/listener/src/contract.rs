@@ -10,7 +10,7 @@ use crate::{Event, LeaderAndEpoch};
 ///
 /// | id | invariant |
 /// |---|---|
-/// | CB-1 | each checkpoint load advances the listener; commits have no gaps; a listener learns that it leads only after passing the epoch's start offset |
+/// | CB-1 | a snapshot load advances the listener; commits have no gaps; leadership is announced only past the epoch's start offset |
 /// | CB-2 | no snapshot or bootstrap load while active |
 /// | CB-3 | within a bounded time, a raft leader's controller becomes active in the same epoch, or raft resigns |
 ///
@@ -19,7 +19,7 @@ use crate::{Event, LeaderAndEpoch};
 #[derive(Clone, Debug)]
 pub struct Contract {
     local: NodeId,
-    /// The offset after the last one that the listener received; `None` before the first event with an offset.
+    /// The listener's next expected offset; `None` before the first event with an offset.
     position: Option<i64>,
     /// Whether the last event with an offset was a load. The next load must then have a higher offset.
     last_event_was_load: bool,
@@ -158,16 +158,16 @@ pub enum ContractViolation {
         expected: i64,
         base_offset: i64,
     },
-    /// CB-1: the checkpoint does not move the listener forward.
+    /// CB-1: loading the snapshot does not advance the listener's position.
     LoadWithoutJump { position: i64, end_offset: i64 },
-    /// CB-1: the listener learned that it leads before it had acknowledged all records up to the start of the epoch.
+    /// CB-1: the listener was notified of its leadership before it had acknowledged all records up to the start of the epoch.
     LedBeforeCaughtUp {
         epoch: i32,
         /// Start offset of the epoch, if raft knew it.
         epoch_start_offset: Option<i64>,
         position: i64,
     },
-    /// CB-2: the listener received a checkpoint while its replica led.
+    /// CB-2: the listener received a snapshot while its replica was the leader.
     LoadWhileActive { epoch: i32, end_offset: i64 },
     /// CB-3: raft leads, but the controller is not active.
     LeaderWithoutController { epoch: i32 },

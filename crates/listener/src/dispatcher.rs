@@ -12,7 +12,7 @@ use crate::{
 
 /// The position of one listener, and the events that it has not received yet.
 ///
-/// Raft queues checkpoints, commits and leader changes. The listener receives events with
+/// Raft queues snapshots, commits and leader changes. The listener receives events with
 /// [`Dispatcher::poll`], and acknowledges a commit with [`Dispatcher::close_reader`].
 ///
 /// Source: `ListenerContext` in `4.4:raft/…/KafkaRaftClient.java`.
@@ -20,7 +20,7 @@ use crate::{
 pub struct Dispatcher {
     /// The offset after the last one that the listener acknowledged; −1 before its first event.
     next_offset: i64,
-    /// Commits that were sent but not acknowledged, oldest first.
+    /// Commits that were queued but not acknowledged, oldest first.
     outstanding: VecDeque<PendingCommit>,
     /// Whether the next expected offset depends on the newest commit in `outstanding`.
     awaits_last_commit: bool,
@@ -30,7 +30,7 @@ pub struct Dispatcher {
     contract: Contract,
 }
 
-/// When a listener reads its events.
+/// Whether a listener reads its events synchronously or asynchronously.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadMode {
     /// The listener reads asynchronously, and then calls [`Dispatcher::close_reader`].
@@ -61,14 +61,13 @@ impl Dispatcher {
         }
     }
 
-    /// Sets when the listener reads its events.
+    /// Sets the read mode. The default is asynchronous.
     #[must_use]
     pub fn with_read_mode(mut self, read_mode: ReadMode) -> Self {
         self.read_mode = read_mode;
         self
     }
 
-    /// When the listener reads its events.
     pub fn read_mode(&self) -> ReadMode {
         self.read_mode
     }
@@ -92,7 +91,7 @@ impl Dispatcher {
         self.next_expected_offset() == Some(Self::STARTING_NEXT_OFFSET)
     }
 
-    /// Sends a checkpoint. The listener then continues at its end offset.
+    /// Queues a snapshot. The listener then continues at its end offset.
     pub fn load(&mut self, rule: ZeroCheckpointCallback, reader: SnapshotReader) {
         self.next_offset = reader.snapshot_id.offset;
         self.awaits_last_commit = false;
@@ -104,12 +103,12 @@ impl Dispatcher {
         self.queue.push_back(event);
     }
 
-    /// Begins at offset 0, for a new listener of a partition without a checkpoint.
+    /// Begins at offset 0, for a new listener of a partition without a snapshot.
     pub fn begin_at_smallest_offset(&mut self) {
         self.next_offset = 0;
     }
 
-    /// Sends committed batches from the log, beginning at `base_offset`.
+    /// Queues committed batches from the log, beginning at `base_offset`.
     pub fn commit_from_log(&mut self, base_offset: i64, batches: Vec<Batch>) {
         self.commit(CommittedBatches {
             base_offset,
@@ -118,7 +117,7 @@ impl Dispatcher {
         });
     }
 
-    /// Sends a committed batch of this leader from memory.
+    /// Queues a committed batch that the local leader still has in memory.
     pub fn commit_from_memory(&mut self, batch: Batch) {
         let committed = CommittedBatches {
             base_offset: batch.base_offset(),

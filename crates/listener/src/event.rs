@@ -13,9 +13,10 @@ pub struct ListenerId(pub usize);
 /// One callback of Kafka's `RaftClient.Listener`. A listener receives events in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// `handleLoadSnapshot`: the listener must discard its state and load this checkpoint.
+    /// `handleLoadSnapshot`: the listener must discard its state and load this snapshot.
     LoadSnapshot(SnapshotReader),
-    /// `handleLoadBootstrap` (4.3+): the zero checkpoint, which `kafka-storage format` writes. Its records are not committed.
+    /// `handleLoadBootstrap` (4.3+): the zero checkpoint, the snapshot at offset 0 that `kafka-storage format` writes. Its records are not
+    /// committed.
     LoadBootstrap(SnapshotReader),
     /// `handleCommit`: these batches are committed. The listener must then call [`crate::RaftClient::close_reader`].
     Commit(CommittedBatches),
@@ -25,7 +26,7 @@ pub enum Event {
     BeginShutdown,
 }
 
-/// A checkpoint (snapshot file) to load. As in Kafka, its content is validated only when the listener reads it.
+/// A snapshot (`.checkpoint` file) to load. As in Kafka, its content is validated only when the listener reads it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotReader {
     /// Exclusive end offset and epoch. The file name contains both.
@@ -36,7 +37,7 @@ pub struct SnapshotReader {
 }
 
 impl SnapshotReader {
-    /// Offset of the last log record that the checkpoint covers; −1 for the zero checkpoint.
+    /// Offset of the last log record that the snapshot covers; −1 for the zero checkpoint.
     pub fn last_contained_log_offset(&self) -> i64 {
         self.snapshot_id.offset - 1
     }

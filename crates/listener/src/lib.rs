@@ -3,9 +3,8 @@
 //! This crate does not know how raft elects and replicates, or what a controller does with its events. It defines the
 //! interface between both, and checks that both follow its contract.
 //!
-//! Reading order: [`Event`] (the callbacks), [`LeaderAndEpoch`], [`Dispatcher`] (chooses the next event for each
-//! listener and release), [`Contract`] (checks a sequence of events against CB-1 to CB-3), [`RaftClient`] (the calls
-//! that a listener can make).
+//! Reading order: [`Event`] (the callbacks), [`LeaderAndEpoch`], [`Dispatcher`] (queues the events of one listener), [`Contract`] (checks a
+//! sequence of events against the contract), [`RaftClient`] (the calls that a listener can make).
 //!
 //! ```
 //! use listener::{Dispatcher, Event, LeaderAndEpoch};

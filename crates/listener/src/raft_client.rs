@@ -42,10 +42,10 @@ pub trait RaftClient {
 
     fn log_end_offset(&self) -> i64;
 
-    /// The high watermark that the local replica knows.
+    /// The high watermark; `None` until the local replica has learned it.
     fn high_watermark(&self) -> Option<i64>;
 
-    /// Id of the newest checkpoint of the local log.
+    /// Id of the latest local snapshot, if any.
     fn latest_snapshot_id(&self) -> Option<OffsetAndEpoch>;
 
     /// The current kraft.version. It includes an upgrade that was accepted but is not committed yet.
@@ -93,7 +93,7 @@ pub enum AppendError {
     UnexpectedBaseOffset { wanted: i64, next: i64 },
     #[error("append without records")]
     NoRecords,
-    /// Too many full batches wait to be written.
+    /// Too many full batches are queued for writing.
     #[error("{waiting} batches wait to be written already, which is the limit")]
     TooManyBatches { waiting: usize },
     /// `RecordBatchTooLargeException`.
