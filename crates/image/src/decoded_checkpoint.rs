@@ -1,4 +1,4 @@
-//! Decodes a checkpoint file once, so that all simulated nodes and Kafka releases that load the file can share the result.
+//! Decodes a checkpoint (snapshot) file once, so that all simulated nodes and Kafka releases that load the file can share the result.
 
 use std::sync::Arc;
 
@@ -25,8 +25,8 @@ pub struct DecodedCheckpoint {
     bulk_delta: Delta,
 }
 
-/// The image of a checkpoint file; `None` if the file is not well-formed, or if the release rejects a record. Images of the
-/// same shared file share their topics and ACLs.
+/// The image of a checkpoint file; `None` if the file is not well-formed, or if the release rejects a record. If `content` is in `shared`,
+/// its images share their topics and ACLs.
 pub fn checkpoint_image(
     shared: &SharedFiles,
     content: &Bytes,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use records::{NodeId, Uuid};
 
-/// A part of the image whose changes are not tracked entry by entry.
+/// A component of the image for which a delta records only that it changed, not which entries did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
     /// Finalized features, and in 3.9 the state of the `ZooKeeper` migration.

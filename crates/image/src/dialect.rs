@@ -1,11 +1,11 @@
-//! The settings that describe how one Kafka release applies metadata records, together called its [`Dialect`].
+//! [`Dialect`]: the release-specific settings that determine how metadata records are applied.
 
 use records::feature::FeatureTable;
 use releases::controller::{KRaftVersionFeatureRecord, ZkMigration};
 use releases::loader::{ElrInSnapshot, UnnamedListeners};
 use releases::{Mutants, Rules, SupportedConfigs};
 
-/// The rules that decide how a record changes an image.
+/// The subset of a release's [`Rules`] that determines how a record changes an image.
 #[derive(Clone, Copy, Debug)]
 pub struct Dialect {
     /// The feature levels that the release knows.
@@ -46,7 +46,7 @@ impl PartialEq for Dialect {
 }
 
 impl Dialect {
-    /// The dialect of a release.
+    /// Extracts the settings from the rules of a release.
     pub fn from_rules(rules: &Rules) -> Self {
         Dialect {
             features: rules.features,

@@ -25,9 +25,9 @@ pub enum ApplyError {
     OtherBrokerEpoch {
         action: &'static str,
         broker: NodeId,
-        /// The epoch in the record.
+        /// The broker epoch in the record.
         given: i64,
-        /// The epoch of the registration.
+        /// The broker epoch of the current registration.
         current: i64,
     },
     #[error("broker {broker} registers a listener without a name")]

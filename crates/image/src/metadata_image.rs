@@ -94,7 +94,7 @@ impl MetadataImage {
             && self.delegation_tokens.is_empty()
     }
 
-    /// The image with which loading a snapshot begins. All entries are removed, except for the values that Kafka's
+    /// Returns the base image onto which a snapshot is loaded. All entries are removed, except for the values that Kafka's
     /// `finishSnapshot` keeps: the metadata.version, the `ZooKeeper` migration state and the next producer id.
     #[must_use]
     pub fn before_snapshot(&self) -> Self {
@@ -208,7 +208,7 @@ impl MetadataImage {
             (Part::Scram, self.scram.is_empty()),
             (Part::DelegationTokens, self.delegation_tokens.is_empty()),
         ];
-        for (part, _) in parts.into_iter().filter(|(_, empty)| !empty) {
+        for (part, _) in parts.into_iter().filter(|(_, is_empty)| !is_empty) {
             delta.touch(part);
         }
         delta

@@ -63,7 +63,7 @@ impl SnapshotRecords {
     }
 
     /// Append time of the last record that the checkpoint covers; known after the first batch. A checkpoint without
-    /// batches has no such timestamp, so Kafka cannot load such a checkpoint.
+    /// batches has no such timestamp, so Kafka cannot load it.
     pub fn last_contained_log_time_ms(&self) -> Option<i64> {
         self.batches
             .header()

@@ -34,7 +34,7 @@ enum Position {
 #[derive(Debug, Default)]
 struct State {
     children: Memo,
-    /// The number of states that descend from the same child of the root.
+    /// The number of states in this state's subtree of the root, limited by [`MAX_STATES`].
     tree_size: Arc<AtomicUsize>,
 }
 

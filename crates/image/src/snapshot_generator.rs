@@ -31,11 +31,11 @@ pub enum SnapshotDecision {
     NotDue,
     /// A snapshot must be written. The caller must then call `writing_started` and `writing_ended`.
     Schedule(SnapshotReason),
-    /// A snapshot is necessary, but the previous one is still being written.
+    /// A snapshot is due, but the previous one is still being written.
     StillWriting(SnapshotReason),
-    /// A snapshot is necessary, but a fault or the shutdown has disabled snapshots.
+    /// A snapshot is due, but a fault or the shutdown has disabled snapshots.
     Disabled(SnapshotReason),
-    /// A snapshot is necessary, but the image ends inside a batch.
+    /// A snapshot is due, but the image ends inside a batch.
     NotBatchAligned(SnapshotReason),
 }
 
@@ -64,7 +64,7 @@ impl SnapshotGenerator {
         }
     }
 
-    /// Counts a publication, and decides whether to write a snapshot of its image.
+    /// Counts the bytes of a newly published image, and decides whether to write a snapshot of it.
     pub fn on_publication(&mut self, now: Time, publication: &Publication) -> SnapshotDecision {
         let Manifest::LogDelta { bytes, .. } = publication.manifest else {
             self.reset(now);

@@ -6,7 +6,7 @@ use records::metadata::{MetadataRecord, RemoveUserScramCredentialRecord, Version
 use releases::loader::{AbortedRecords, RecordSeen};
 use releases::{Mutants, Rules, mutant};
 
-use super::delta_quirks::DeltaQuirks;
+use super::delta_bugs::DeltaBugs;
 use super::fault::{LoadingFault, RecordFault};
 use super::publication::{Manifest, Publication};
 use crate::{Alignment, Delta, Dialect, MetadataImage, Provenance};
@@ -34,7 +34,7 @@ impl TransactionState {
     }
 }
 
-/// Collects changes since the last published image.
+/// Accumulates the changes since the last published image.
 #[derive(Clone, Debug)]
 pub struct BatchLoader {
     record_seen_rule: RecordSeen,
@@ -43,12 +43,12 @@ pub struct BatchLoader {
     image: MetadataImage,
     pending_image: MetadataImage,
     delta: Delta,
-    quirks: DeltaQuirks,
+    delta_bugs: DeltaBugs,
     last_offset: i64,
     last_epoch: i32,
     last_log_time_ms: i64,
     bytes: u64,
-    batches: usize,
+    batch_count: usize,
     transaction: TransactionState,
     has_seen_record: bool,
 }
@@ -63,12 +63,12 @@ impl BatchLoader {
             image: MetadataImage::empty(),
             pending_image: MetadataImage::empty(),
             delta: Delta::default(),
-            quirks: DeltaQuirks::new(&rules.safeguards),
+            delta_bugs: DeltaBugs::new(&rules.safeguards),
             last_offset: Provenance::EMPTY.last_contained_offset,
             last_epoch: Provenance::EMPTY.last_contained_epoch,
             last_log_time_ms: Provenance::EMPTY.last_contained_log_time_ms,
             bytes: 0,
-            batches: 0,
+            batch_count: 0,
             transaction: TransactionState::None,
             has_seen_record: false,
         }
@@ -83,7 +83,7 @@ impl BatchLoader {
         self.transaction
     }
 
-    /// The image to which changes are applied.
+    /// The base of the current delta: the image without the pending changes.
     pub fn image(&self) -> &MetadataImage {
         &self.image
     }
@@ -102,12 +102,12 @@ impl BatchLoader {
             RecordSeen::ImageNotEmpty => !self.image.is_empty(),
         };
         self.delta = Delta::default();
-        self.quirks.clear();
+        self.delta_bugs.clear();
         self.last_offset = provenance.last_contained_offset;
         self.last_epoch = provenance.last_contained_epoch;
         self.last_log_time_ms = provenance.last_contained_log_time_ms;
         self.bytes = 0;
-        self.batches = 0;
+        self.batch_count = 0;
         self.transaction = TransactionState::None;
     }
 
@@ -131,7 +131,8 @@ impl BatchLoader {
             if let Err(reason) = self.replay(record, dialect) {
                 on_fault(LoadingFault::LogRecord { offset, reason })?;
             }
-            if self.transaction == TransactionState::Started && (index > 0 || self.batches > 0) {
+            if self.transaction == TransactionState::Started && (index > 0 || self.batch_count > 0)
+            {
                 let alignment = if index == 0 {
                     Alignment::BatchAligned
                 } else {
@@ -144,7 +145,7 @@ impl BatchLoader {
         }
         self.last_offset = batch.last_offset();
         self.bytes += batch.size() as u64;
-        self.batches += 1;
+        self.batch_count += 1;
         Ok(())
     }
 
@@ -175,7 +176,7 @@ impl BatchLoader {
     fn discard_changes(&mut self) {
         self.pending_image = self.image.clone();
         self.delta = Delta::default();
-        self.quirks.clear();
+        self.delta_bugs.clear();
     }
 
     fn publish_image(
@@ -189,13 +190,13 @@ impl BatchLoader {
             last_contained_log_time_ms: self.last_log_time_ms,
             alignment,
         };
-        self.quirks.finish(&self.image, &mut self.pending_image);
+        self.delta_bugs.finish(&self.image, &mut self.pending_image);
         let publication = Publication {
             image: self.pending_image.clone(),
             provenance,
             delta: std::mem::take(&mut self.delta),
             manifest: Manifest::LogDelta {
-                batches: self.batches,
+                batches: self.batch_count,
                 bytes: self.bytes,
             },
         };
@@ -207,7 +208,7 @@ impl BatchLoader {
     /// Applies one record, and updates the transaction state.
     ///
     /// In Kafka, an abort changes only the transaction state. The records of the transaction remain in the collected changes, and are
-    /// discarded by the next flush if no other record comes before it (`MetadataBatchLoader.replay` and
+    /// discarded by the next flush if no other record follows the abort (`MetadataBatchLoader.replay` and
     /// `maybeFlushBatches`, 3.9 to 4.4).
     fn replay(&mut self, record: &VersionedRecord, dialect: &Dialect) -> Result<(), RecordFault> {
         match &record.record {
@@ -245,7 +246,7 @@ impl BatchLoader {
                 {
                     self.drop_credentials(dialect)?;
                 }
-                Ok(self.quirks.apply(
+                Ok(self.delta_bugs.apply(
                     &self.image,
                     &mut self.pending_image,
                     record,

@@ -5,7 +5,7 @@ use crate::ApplyError;
 /// The effect of a fault of the loader or the controller (`4.4:core/…/server/SharedServer.scala`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultPolicy {
-    /// The process exits. Controllers use this policy.
+    /// Fatal: the process exits. Controllers use this policy.
     EndsProcess,
     /// The fault is logged and the thread continues. The loader of a broker uses this policy.
     Logged,

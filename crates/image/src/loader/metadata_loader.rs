@@ -11,7 +11,7 @@ use releases::loader::{MissingMetadataVersion, ZeroCheckpointLoad};
 use releases::{LoaderRules, Rules, Safeguard, SafeguardRules};
 
 use super::batch_loader::BatchLoader;
-use super::delta_quirks::DeltaQuirks;
+use super::delta_bugs::DeltaBugs;
 use super::fault::{FaultPolicy, LoadingFault};
 use super::publication::{Manifest, Publication};
 use super::replay::{LoadedBatches, LoadedSnapshot};
@@ -51,7 +51,7 @@ pub struct Loader {
     safeguards: SafeguardRules,
     dialect: Dialect,
     queue: VecDeque<(Time, Event)>,
-    batches: BatchLoader,
+    batch_loader: BatchLoader,
     image: MetadataImage,
     provenance: Provenance,
     leader_and_epoch: LeaderAndEpoch,
@@ -60,8 +60,7 @@ pub struct Loader {
     publications: VecDeque<Publication>,
     faults: Vec<LoadingFault>,
     closed: bool,
-    /// The id of the last loaded snapshot.
-    snapshot: Option<records::OffsetAndEpoch>,
+    last_snapshot_id: Option<records::OffsetAndEpoch>,
     cache: ReplayCache,
 }
 
@@ -74,7 +73,7 @@ impl Loader {
             safeguards: rules.safeguards.clone(),
             dialect: Dialect::from_rules(rules),
             queue: VecDeque::new(),
-            batches: BatchLoader::new(rules),
+            batch_loader: BatchLoader::new(rules),
             image: MetadataImage::empty(),
             provenance: Provenance::EMPTY,
             leader_and_epoch: LeaderAndEpoch::UNKNOWN,
@@ -83,7 +82,7 @@ impl Loader {
             publications: VecDeque::new(),
             faults: Vec::new(),
             closed: false,
-            snapshot: None,
+            last_snapshot_id: None,
             cache: ReplayCache::default(),
         }
     }
@@ -125,7 +124,7 @@ impl Loader {
         self.leader_and_epoch
     }
 
-    /// Whether the loader still reads the existing log, and therefore publishes nothing.
+    /// Whether the loader is still catching up to the high watermark, and therefore publishes nothing.
     pub fn is_catching_up(&self) -> bool {
         self.catching_up
     }
@@ -134,7 +133,7 @@ impl Loader {
         &self.faults
     }
 
-    /// The time at which `poll_event` has work.
+    /// The next time at which `poll_event` has work; `None` if it is idle.
     pub fn next_event_at(&self) -> Option<Time> {
         let queued_at = self.queue.front().map(|(at, _)| *at);
         let retry_at = match self.publishers {
@@ -151,7 +150,7 @@ impl Loader {
 
     /// Whether the loader has loaded a snapshot other than the bootstrap checkpoint at offset 0.
     pub fn has_loaded_snapshot(&self) -> bool {
-        self.snapshot.is_some_and(|id| id.offset > 0)
+        self.last_snapshot_id.is_some_and(|id| id.offset > 0)
     }
 
     /// Runs one event. An error is fatal for the process.
@@ -238,9 +237,9 @@ impl Loader {
         {
             // The flush between commits also changes the state, so the key includes whether the batches start a commit.
             let key = (self.cache_key(), rest.len() == commit.len());
-            let load = || LoadedBatches::load(&self.batches, &rest[..count], &self.dialect);
+            let load = || LoadedBatches::load(&self.batch_loader, &rest[..count], &self.dialect);
             let loaded = self.cache.get_or_replay(&bytes, key, load);
-            self.batches = loaded.loader;
+            self.batch_loader = loaded.loader;
             for (has_seen_record, publication) in loaded.publications {
                 self.maybe_publish(now, has_seen_record, publication, raft)?;
             }
@@ -271,7 +270,7 @@ impl Loader {
                 Ok(())
             }
         };
-        let mut batches = self.batches.clone();
+        let mut batch_loader = self.batch_loader.clone();
         let dialect = self.dialect;
         let mut outcome = Ok(());
         for batch in uncached_batches {
@@ -289,17 +288,18 @@ impl Loader {
             let mut publish = |loader: &BatchLoader, publication| {
                 self.maybe_publish(now, loader.has_seen_record(), publication, raft)
             };
-            outcome = batches.load_batch(batch, &records, &dialect, &mut on_fault, &mut publish);
+            outcome =
+                batch_loader.load_batch(batch, &records, &dialect, &mut on_fault, &mut publish);
             if outcome.is_err() {
                 break;
             }
         }
         if outcome.is_ok() {
-            outcome = batches.maybe_flush(&mut |loader, publication| {
+            outcome = batch_loader.maybe_flush(&mut |loader, publication| {
                 self.maybe_publish(now, loader.has_seen_record(), publication, raft)
             });
         }
-        self.batches = batches;
+        self.batch_loader = batch_loader;
         self.faults.extend(logged_faults);
         outcome
     }
@@ -323,7 +323,7 @@ impl Loader {
         } = self.read_snapshot(reader);
         self.faults.extend(logged_faults);
         let log_time_ms = log_time_ms?;
-        DeltaQuirks::new(&self.safeguards).finish_snapshot(&self.image, &mut image);
+        DeltaBugs::new(&self.safeguards).finish_snapshot(&self.image, &mut image);
         // Entries that are not in the snapshot are deleted. They also count as changed.
         delta.brokers.extend(self.image.cluster().brokers.keys());
         delta
@@ -338,9 +338,9 @@ impl Loader {
             last_contained_log_time_ms: log_time_ms,
             alignment: Alignment::BatchAligned,
         };
-        self.batches.reset_to(image.clone(), &provenance);
-        self.snapshot = Some(reader.snapshot_id);
-        let has_seen_record = self.batches.has_seen_record();
+        self.batch_loader.reset_to(image.clone(), &provenance);
+        self.last_snapshot_id = Some(reader.snapshot_id);
+        let has_seen_record = self.batch_loader.has_seen_record();
         let publication = Publication {
             image,
             provenance,
@@ -435,7 +435,7 @@ impl Loader {
         raft: &impl RaftClient,
     ) -> Result<(), LoadingFault> {
         let offset = self.provenance.last_contained_offset;
-        if self.still_catching_up(self.batches.has_seen_record(), offset, raft) {
+        if self.still_catching_up(self.batch_loader.has_seen_record(), offset, raft) {
             self.publishers = PublisherState::Waiting(now + NEW_PUBLISHER_RETRY);
             return Ok(());
         }

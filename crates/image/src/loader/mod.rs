@@ -4,7 +4,7 @@
 //! [`Publication`] (the output for metadata publishers), [`LoadingFault`] (loading errors).
 
 mod batch_loader;
-mod delta_quirks;
+mod delta_bugs;
 mod fault;
 mod metadata_loader;
 mod publication;

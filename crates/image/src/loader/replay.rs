@@ -91,7 +91,7 @@ impl LoadedSnapshot {
     }
 }
 
-/// The result of loading batches up to the first one with a fault.
+/// The result of loading batches. `count` is the number of batches before the first one with a fault.
 #[derive(Clone)]
 pub(super) struct LoadedBatches {
     pub(super) count: usize,

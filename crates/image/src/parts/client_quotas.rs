@@ -17,8 +17,8 @@ pub struct ClientQuotasImage {
 
 fn hash_entry(entity: &Entity, key: &str, value: Float64) -> u64 {
     let mut bytes = Vec::new();
-    for (kind, name) in entity {
-        bytes.extend_from_slice(kind.as_bytes());
+    for (entity_type, name) in entity {
+        bytes.extend_from_slice(entity_type.as_bytes());
         bytes.push(0);
         bytes.push(u8::from(name.is_some()));
         bytes.extend_from_slice(name.as_deref().unwrap_or_default().as_bytes());
@@ -31,7 +31,7 @@ fn hash_entry(entity: &Entity, key: &str, value: Float64) -> u64 {
 }
 
 impl ClientQuotasImage {
-    /// All quotas: entity, key, value.
+    /// All quotas as `(entity, key, value)`.
     pub fn iter(&self) -> impl Iterator<Item = (&Entity, &str, Float64)> {
         self.quotas
             .iter()
@@ -63,8 +63,8 @@ impl ClientQuotasImage {
 
     pub(crate) fn write(&self, out: &mut Vec<VersionedRecord>) {
         for (entity, key, value) in self.iter() {
-            let part = |(kind, name): (&String, &Option<String>)| EntityData {
-                entity_type: kind.clone(),
+            let part = |(entity_type, name): (&String, &Option<String>)| EntityData {
+                entity_type: entity_type.clone(),
                 entity_name: name.clone(),
                 ..Default::default()
             };

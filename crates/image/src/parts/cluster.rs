@@ -211,10 +211,10 @@ impl ClusterImage {
                 current,
             });
         }
-        let mut next = (**current).clone();
-        change(&mut next);
+        let mut updated = (**current).clone();
+        change(&mut updated);
         delta.brokers.insert(id);
-        insert(&mut self.brokers, id, next, hash, HASHED_BROKER_VERSION);
+        insert(&mut self.brokers, id, updated, hash, HASHED_BROKER_VERSION);
         Ok(())
     }
 

@@ -36,7 +36,7 @@ fn hash_entry(resource: &Resource, name: &str, value: &str) -> u64 {
 }
 
 impl ConfigsImage {
-    /// A config of a resource.
+    /// The value of the config `name` on a resource; `None` if it is not set.
     pub fn get(&self, resource_type: i8, resource_name: &str, name: &str) -> Option<&str> {
         let configs = self.resources.get(&(resource_type, resource_name.into()))?;
         configs.get(name).map(AsRef::as_ref)

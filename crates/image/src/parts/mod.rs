@@ -48,7 +48,7 @@ pub(crate) fn remove<K: Ord + Clone, R: RecordBody + Text>(
     Some(old)
 }
 
-/// The entries of either map that the other one lacks, or has with another value.
+/// The added, removed and updated entries. An updated entry appears twice, with its old and its new value.
 fn changed_entries<'a, K: Ord, V: PartialEq>(
     old: &'a imbl::OrdMap<K, V>,
     new: &'a imbl::OrdMap<K, V>,

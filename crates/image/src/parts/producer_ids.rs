@@ -4,7 +4,7 @@ use records::metadata::{ProducerIdsRecord, VersionedRecord};
 
 use crate::{Delta, Part, entry_hash};
 
-/// The first producer id that has not been allocated to a broker.
+/// Holds the first producer id that has not been allocated to a broker.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProducerIdsImage {
     next: Option<i64>,

@@ -102,7 +102,7 @@ fn nothing_is_published_before_the_high_watermark_is_reached() {
         publications[0].manifest,
         Manifest::LogDelta { batches: 1, .. }
     ));
-    assert_eq!(fixture.raft.closed_offsets, [1, 2, 3, 4]);
+    assert_eq!(fixture.raft.acknowledged_offsets, [1, 2, 3, 4]);
 }
 
 #[test]

@@ -15,33 +15,33 @@ use crate::{ApplyError, Delta, Dialect, MetadataImage};
 
 /// The per-delta state that is needed to reproduce the bugs. In all methods, `base` is the image before the delta.
 #[derive(Clone, Debug)]
-pub(super) struct DeltaQuirks {
+pub(super) struct DeltaBugs {
     clears_new_configs: Safeguard,
     keeps_other_users: Safeguard,
     forgets_deleted_topics: Safeguard,
     /// The mechanism and the user of each SCRAM record, in order.
-    users: Vec<(i8, String)>,
+    changed_users: Vec<(i8, String)>,
     /// The topics that were both created and deleted in this delta, and not created again.
     deleted_topics: BTreeSet<String>,
     /// Whether a failed record has corrupted the delta, so that none of its changes apply.
     is_corrupt: bool,
 }
 
-impl DeltaQuirks {
+impl DeltaBugs {
     pub(super) fn new(safeguards: &SafeguardRules) -> Self {
-        DeltaQuirks {
+        DeltaBugs {
             clears_new_configs: safeguards.deletion_clears_new_configs,
             keeps_other_users: safeguards.deletion_keeps_other_users,
             forgets_deleted_topics: safeguards.deleted_topic_leaves_delta,
-            users: Vec::new(),
+            changed_users: Vec::new(),
             deleted_topics: BTreeSet::new(),
             is_corrupt: false,
         }
     }
 
-    /// Begins the next delta.
+    /// Resets the state for the next delta.
     pub(super) fn clear(&mut self) {
-        self.users.clear();
+        self.changed_users.clear();
         self.deleted_topics.clear();
         self.is_corrupt = false;
     }
@@ -57,10 +57,10 @@ impl DeltaQuirks {
     ) -> Result<(), ApplyError> {
         match &record.record {
             MetadataRecord::UserScramCredential(user) => {
-                self.users.push((user.mechanism, user.name.clone()));
+                self.changed_users.push((user.mechanism, user.name.clone()));
             }
             MetadataRecord::RemoveUserScramCredential(user) => {
-                self.users.push((user.mechanism, user.name.clone()));
+                self.changed_users.push((user.mechanism, user.name.clone()));
             }
             MetadataRecord::Topic(topic) => _ = self.deleted_topics.remove(&topic.name),
             MetadataRecord::RemoveTopic(removal) => {
@@ -99,8 +99,8 @@ impl DeltaQuirks {
     pub(super) fn finish(&self, base: &MetadataImage, image: &mut MetadataImage) {
         if self.is_corrupt {
             image.clone_from(base);
-        } else if !self.keeps_other_users.is_present() && !self.users.is_empty() {
-            drop_emptied_mechanisms(base, image, &self.users);
+        } else if !self.keeps_other_users.is_present() && !self.changed_users.is_empty() {
+            drop_emptied_mechanisms(base, image, &self.changed_users);
         }
     }
 
@@ -108,7 +108,7 @@ impl DeltaQuirks {
     pub(super) fn finish_snapshot(mut self, base: &MetadataImage, image: &mut MetadataImage) {
         if !base.scram.is_empty() {
             let users = image.scram.iter().chain(base.scram.iter());
-            self.users
+            self.changed_users
                 .extend(users.map(|user| (user.mechanism, user.name.clone())));
             self.finish(base, image);
         }
