@@ -41,7 +41,7 @@ impl DirectoryScan {
 
     /// Checks that every readable file belongs to this cluster and node, and has its own directory id.
     pub(crate) fn check(&self, cluster_id: &str, node_id: NodeId) -> Result<(), ValidationError> {
-        let mut seen: BTreeMap<Uuid, &str> = BTreeMap::new();
+        let mut directories_by_id: BTreeMap<Uuid, &str> = BTreeMap::new();
         for (directory, meta) in &self.formatted {
             let file = meta_properties_path(directory);
             if let Some(found) = meta
@@ -74,7 +74,8 @@ impl DirectoryScan {
             let problem = if id.is_reserved() {
                 Some("is one of the first hundred, which mean something else".to_owned())
             } else {
-                seen.insert(id, directory)
+                directories_by_id
+                    .insert(id, directory)
                     .map(|other| format!("is that of {other} too: one of them is a copy"))
             };
             if let Some(problem) = problem {

@@ -21,7 +21,7 @@ pub struct DynamicVoter {
 }
 
 impl DynamicVoter {
-    /// Makes a voter. A numeric `host` is converted to the form in which Java prints it.
+    /// Creates a voter. A numeric `host` is converted to the form in which Java prints it.
     pub fn new(id: NodeId, host: &str, port: u16, directory_id: Uuid) -> Self {
         DynamicVoter {
             id,
@@ -36,7 +36,7 @@ impl DynamicVoter {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DynamicVoters(BTreeMap<NodeId, DynamicVoter>);
 
-/// Why a list of voters cannot be read.
+/// Why a list of voters cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DynamicVotersError {
     #[error("no voter given: expected ID@HOST:PORT:DIRECTORY-ID, and more after commas")]
@@ -160,12 +160,12 @@ fn parse_java_ipv4(text: &str) -> Option<Ipv4Addr> {
     let numbers: Option<Vec<u64>> = text.split('.').map(|number| number.parse().ok()).collect();
     let numbers = numbers.filter(|numbers| numbers.len() <= 4)?;
     let (last, octets) = numbers.split_last()?;
-    let bits_left = 32 - 8 * octets.len() as u32;
-    if octets.iter().any(|octet| *octet > 255) || *last >= 1 << bits_left {
+    let last_bits = 32 - 8 * octets.len() as u32;
+    if octets.iter().any(|octet| *octet > 255) || *last >= 1 << last_bits {
         return None;
     }
     let high = octets.iter().fold(0, |high, octet| (high << 8) | octet);
-    u32::try_from((high << bits_left) | last)
+    u32::try_from((high << last_bits) | last)
         .ok()
         .map(Ipv4Addr::from)
 }
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_name_the_problem() {
+    fn errors_describe_the_problem() {
         let problem = |text: &str| text.parse::<DynamicVoters>().unwrap_err().to_string();
         assert!(problem("").contains("no voter given"));
         assert!(problem("1:host:9093:x").contains("no `@`"));

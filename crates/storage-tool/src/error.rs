@@ -13,7 +13,7 @@ pub enum ValidationError {
          formatted; set process.roles to broker, controller or both"
     )]
     NoRoles,
-    /// `metadata.log.dir` exists but is empty. Kafka would format the root of the file system.
+    /// `metadata.log.dir` is set to an empty string. Kafka would format the root of the file system.
     #[error(
         "metadata.log.dir is empty, which kafka-storage takes for the root of the file system: name a directory, or \
          leave the line out"
@@ -84,7 +84,7 @@ pub enum ValidationError {
         /// The allowed levels.
         expected: String,
     },
-    /// The level requires another feature at a certain level.
+    /// The level requires a higher level of another feature.
     #[error("{name}={level} needs {dependency} at level {min_level} or above, which is at {found}")]
     Dependency {
         name: String,
@@ -109,7 +109,7 @@ pub enum ValidationError {
         "the bootstrap records take {found} bytes, but must fit into one batch of {limit}: add fewer credentials"
     )]
     BatchTooLarge {
-        /// Size of this batch in bytes.
+        /// Size of the batch of bootstrap records, in bytes.
         found: usize,
         /// Maximum size in bytes.
         limit: usize,
@@ -131,7 +131,7 @@ pub enum ValidationError {
         expected: String,
         /// The value in the file.
         found: String,
-        /// `cluster` or `node`.
+        /// The kind of id, for the message: `cluster` or `node`.
         owner: &'static str,
     },
     /// The directory id in a `meta.properties` is not valid, or belongs to another directory.

@@ -20,7 +20,7 @@ pub enum FeatureQueryError {
         /// The known versions.
         expected: String,
     },
-    /// The name and level of a feature cannot be read.
+    /// The argument is not of the form `NAME=LEVEL`.
     #[error("{found}: expected NAME=LEVEL with a number of 16 bits, such as group.version=1")]
     Syntax { found: String },
     /// The release does not know this level of metadata.version.
@@ -55,7 +55,7 @@ pub struct VersionMapping {
     pub features: Vec<(&'static str, i16)>,
 }
 
-/// The default levels at `release_version`, or at the newest production version if it is not given.
+/// The default levels at `release_version`, or at the newest production version if it is `None`.
 pub fn version_mapping(
     rules: &Rules,
     release_version: Option<&str>,
@@ -188,9 +188,9 @@ mod tests {
             [1, 2, 1, 0],
             "kraft, transaction, group, eligible.leader.replicas"
         );
-        let old = version_mapping(&rules, Some("3.9.0")).unwrap();
+        let older = version_mapping(&rules, Some("3.9.0")).unwrap();
         assert_eq!(
-            (old.release_version.as_str(), old.metadata_version),
+            (older.release_version.as_str(), older.metadata_version),
             ("3.9.0", MetadataVersion(21))
         );
     }
@@ -233,7 +233,11 @@ mod tests {
                 .to_string()
                 .contains("3.3-IV3")
         );
-        let old = version_mapping(&Release::V3_9_2.rules(), None).unwrap_err();
-        assert!(old.to_string().contains("3.9.2 has no version-mapping"));
+        let unsupported = version_mapping(&Release::V3_9_2.rules(), None).unwrap_err();
+        assert!(
+            unsupported
+                .to_string()
+                .contains("3.9.2 has no version-mapping")
+        );
     }
 }

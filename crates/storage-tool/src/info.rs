@@ -96,9 +96,9 @@ fn to_property_map(meta: &MetaProperties) -> BTreeMap<&'static str, String> {
         MetaPropertiesVersion::V0 => "broker.id",
         MetaPropertiesVersion::V1 => "node.id",
     };
-    let mut keys = BTreeMap::from([("version", meta.version.number().to_string())]);
-    keys.extend(meta.cluster_id.clone().map(|id| ("cluster.id", id)));
-    keys.extend(meta.node_id.map(|id| (id_key, id.to_string())));
-    keys.extend(meta.directory_id.map(|id| ("directory.id", id.to_string())));
-    keys
+    let mut properties = BTreeMap::from([("version", meta.version.number().to_string())]);
+    properties.extend(meta.cluster_id.clone().map(|id| ("cluster.id", id)));
+    properties.extend(meta.node_id.map(|id| (id_key, id.to_string())));
+    properties.extend(meta.directory_id.map(|id| ("directory.id", id.to_string())));
+    properties
 }

@@ -84,7 +84,7 @@ fn kraft_version(
     quorum: &QuorumFlag,
     requested: Option<i16>,
 ) -> Result<i16, ValidationError> {
-    let dynamic = match rules.storage.kraft_version {
+    let is_dynamic = match rules.storage.kraft_version {
         FormatKRaftVersion::WithoutStaticVoters => config.quorum_voters.is_empty(),
         FormatKRaftVersion::WithQuorumFlag => *quorum != QuorumFlag::None,
         FormatKRaftVersion::WithInitialVoters => matches!(
@@ -92,13 +92,13 @@ fn kraft_version(
             QuorumFlag::Standalone | QuorumFlag::InitialControllers(_)
         ),
     };
-    match (requested, dynamic) {
+    match (requested, is_dynamic) {
         (Some(0), true) => Err(ValidationError::DynamicQuorumVersionMismatch),
         (Some(level), false) if level != 0 => {
             Err(ValidationError::StaticQuorumVersionMismatch { level })
         }
         (Some(level), _) => Ok(level),
-        (None, dynamic) => Ok(i16::from(dynamic)),
+        (None, _) => Ok(i16::from(is_dynamic)),
     }
 }
 
@@ -149,7 +149,7 @@ fn check_level(
     Ok(())
 }
 
-/// The dependencies of a feature level.
+/// The dependencies of a feature level, as `(feature name, minimum level)`.
 pub(crate) fn dependencies(
     rules: &Rules,
     feature: &Feature,

@@ -33,7 +33,7 @@ pub enum DirectoryKind {
     Metadata,
     /// The metadata log directory of a voter in a dynamic quorum.
     DynamicVoter,
-    /// The metadata log directory of a node that is not in the given list of voters.
+    /// The metadata log directory of a node that is not among the initial voters.
     DynamicNonVoter,
 }
 
@@ -64,7 +64,7 @@ pub struct PlannedDirectory {
 pub struct FormatPlan {
     /// The initial metadata.version of the cluster.
     pub version: &'static MetadataVersionInfo,
-    /// The first records of the cluster.
+    /// The records that the first active controller appends to the log.
     pub bootstrap_records: Vec<VersionedRecord>,
     /// The directories in the order in which they are written; empty if all are already formatted.
     pub directories: Vec<PlannedDirectory>,
@@ -144,7 +144,7 @@ pub fn plan(
         Safeguard::Missing => &[],
     };
     let requested = levels::parse_requested(features)?;
-    let voters = voters(rules, config, &request.quorum, values)?;
+    let voters = initial_voters(rules, config, &request.quorum, values)?;
     let level = requested.get(METADATA_VERSION).copied();
     let version = version::choose(rules, config, named_version, level)?;
     let levels = levels::effective_levels(rules, config, &request.quorum, version, &requested)?;
@@ -179,7 +179,7 @@ pub fn plan(
         return Err(ValidationError::UnreadableDirectory { problem }.into());
     }
     scan.check_usable()?;
-    let directories = directories(config, request, &scan, voters.as_ref(), values);
+    let directories = plan_directories(config, request, &scan, voters.as_ref(), values);
     let listener_name = &config.controller_listener_names[0];
     Ok(FormatPlan {
         version,
@@ -229,8 +229,7 @@ fn check_log_dirs(
     Ok(())
 }
 
-/// Checks that the bootstrap records of a checkpoint fit into one batch. In the legacy file, each single record
-/// must fit.
+/// Checks that the bootstrap records fit into one batch. In `bootstrap.checkpoint`, only each individual record must fit.
 fn check_size(
     rules: &Rules,
     is_controller: bool,
@@ -262,7 +261,7 @@ fn check_size(
     Ok(())
 }
 
-fn voters(
+fn initial_voters(
     rules: &Rules,
     config: &ServerConfig,
     quorum: &QuorumFlag,
@@ -339,7 +338,7 @@ fn credentials(
 
 /// The unformatted directories with their ids, in the iteration order of Kafka's hash maps. Ids are generated in
 /// ascending order of the paths.
-fn directories(
+fn plan_directories(
     config: &ServerConfig,
     request: &FormatRequest,
     scan: &DirectoryScan,
@@ -375,8 +374,8 @@ fn in_hash_order(
     scan: &DirectoryScan,
 ) -> Vec<PlannedDirectory> {
     let formatted = scan.formatted.iter().map(|(path, _)| path.clone());
-    let new = planned.iter().map(|directory| directory.path.clone());
-    let mut order: Vec<String> = formatted.chain(new).collect();
+    let unformatted = planned.iter().map(|directory| directory.path.clone());
+    let mut order: Vec<String> = formatted.chain(unformatted).collect();
     HashTable::copy_of_map(scan.formatted.len()).sort(&mut order, |path| hash_string(path));
     order.retain(|path| planned.iter().any(|directory| directory.path == *path));
     HashTable::new().sort(&mut order, |path| hash_string(path));

@@ -13,7 +13,7 @@ pub struct FormatRequest {
     pub features: Vec<String>,
     /// All `--add-scram` options, each as `MECHANISM=[…]`.
     pub scram: Vec<String>,
-    /// Whether `--ignore-formatted` is given.
+    /// `Skipped` with `--ignore-formatted`, otherwise `Refused`.
     pub already_formatted: AlreadyFormatted,
 }
 

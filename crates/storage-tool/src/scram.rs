@@ -50,7 +50,7 @@ impl ScramMechanism {
 const CLIENT_KEY: &[u8] = b"Client Key";
 const SERVER_KEY: &[u8] = b"Server Key";
 
-/// The source of the salted password.
+/// A password, either in plain text or already salted.
 #[derive(Clone, PartialEq, Eq)]
 enum Secret {
     Password(String),
@@ -197,8 +197,8 @@ impl ScramArgument {
     }
 }
 
-/// The parts by name. If a name appears several times, the last one applies. Quotation marks around a value are
-/// removed.
+/// Splits comma-separated `name=value` parts into a map. If a name appears several times, the last one applies. Quotation marks around a
+/// value are removed.
 fn split(parts: &str) -> Result<BTreeMap<String, String>, ScramError> {
     let mut values = BTreeMap::new();
     // Java's `split` removes empty parts at the end, but keeps all others.
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_name_the_invalid_part() {
+    fn errors_identify_the_invalid_part() {
         let error = |text: &str| ScramArgument::parse(text).unwrap_err().to_string();
         for (text, expected) in [
             ("SCRAM-SHA-256", "there is no `=`"),

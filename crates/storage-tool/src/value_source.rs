@@ -27,7 +27,7 @@ pub struct SeededValues {
 }
 
 impl SeededValues {
-    /// Uses the random numbers of `rng` and the time `now_ms`.
+    /// Creates a source whose clock always reads `now_ms`.
     pub fn new(rng: Rng, now_ms: i64) -> Self {
         SeededValues { rng, now_ms }
     }
@@ -113,7 +113,7 @@ impl<D: ValueSource> PresetValues<D> {
         self.timestamps_ms.push_back(ms);
     }
 
-    /// The preset ids that no directory used, with their paths.
+    /// The preset ids that no directory used. The path is `None` for an id from [`Self::push_directory_id`].
     pub fn unused_ids(&self) -> impl Iterator<Item = (Option<&str>, Uuid)> {
         let by_path = self
             .ids_by_path

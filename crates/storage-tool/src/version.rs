@@ -16,10 +16,10 @@ pub(crate) fn name_of(table: &'static FeatureTable, version: MetadataVersion) ->
         .map_or("unknown", |info| info.name)
 }
 
-/// A version that was requested by name: the option or key, and the version.
+/// A metadata.version that was requested by name, as `(requesting option or config key, version)`.
 pub(crate) type NamedVersion = (&'static str, &'static MetadataVersionInfo);
 
-/// The version that an option or the configuration requests by name.
+/// The version that `--release-version` or `inter.broker.protocol.version` requests; `None` if neither does.
 pub(crate) fn by_name(
     rules: &Rules,
     config: &ServerConfig,

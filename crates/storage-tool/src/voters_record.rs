@@ -5,8 +5,7 @@ use records::control::{KRaftVersionFeature, Voter, VoterEndpoint, VotersRecord};
 
 use crate::dynamic_voters::DynamicVoters;
 
-/// Makes a record with the voters, in the order of Kafka's hash maps. Every voter has one endpoint, for the first
-/// controller listener.
+/// Builds the record, with the voters in the order of Kafka's hash maps. Each has one endpoint, for the first controller listener.
 pub(crate) fn voters_record(voters: &DynamicVoters, listener_name: &str) -> VotersRecord {
     let mut ordered: Vec<_> = voters.iter().collect();
     HashTable::new().sort(&mut ordered, |voter| voter.id.0);

@@ -70,7 +70,7 @@ impl FormatPlan {
         disk: &mut impl Disk,
         values: &mut impl ValueSource,
     ) -> Result<(), DiskError> {
-        let quorum = match self.kraft_version {
+        let kraft_records = match self.kraft_version {
             0 => KRaftRecords::Absent,
             kraft_version => KRaftRecords::Present {
                 version: KRaftVersionRecord {
@@ -81,17 +81,17 @@ impl FormatPlan {
             },
         };
         let last_contained_log_timestamp = values.now_ms();
-        let partition = path::join(dir, METADATA_LOG_DIR_NAME);
+        let partition_dir = path::join(dir, METADATA_LOG_DIR_NAME);
         let mut file = RawSnapshotWriter::create(
             disk,
-            &partition,
+            &partition_dir,
             BOOTSTRAP_SNAPSHOT_ID,
             values.file_number(),
         )?;
         let mut writer = CheckpointWriter::new(
             BOOTSTRAP_SNAPSHOT_ID,
             last_contained_log_timestamp,
-            quorum,
+            kraft_records,
             values.now_ms(),
         )
         .expect(PLAN_INVARIANT);

@@ -135,7 +135,7 @@ fn formatting_a_directory_is_crash_atomic() {
         let mut reference = MemDisk::new();
         format(&rules, &mut reference, &standalone()).unwrap();
         let expected = finished_files(&mut reference);
-        let mut crashes = 0;
+        let mut crash_count = 0;
         for ops_left in 0.. {
             let mut disk = MemDisk::new();
             let inner = &mut disk;
@@ -163,7 +163,7 @@ fn formatting_a_directory_is_crash_atomic() {
                 break;
             }
             assert_eq!(result, Err(FormatError::Disk(DiskError::Crash)));
-            crashes += 1;
+            crash_count += 1;
             format(&rules, &mut disk, &ignore_formatted()).unwrap();
             assert_eq!(
                 finished_files(&mut disk),
@@ -171,7 +171,7 @@ fn formatting_a_directory_is_crash_atomic() {
                 "{release}, formatted again after {ops_left}"
             );
         }
-        assert!(crashes > 15, "{release}: {crashes} operations");
+        assert!(crash_count > 15, "{release}: {crash_count} operations");
     }
 }
 
