@@ -62,7 +62,7 @@ message! {
     }
 }
 
-/// The error response to a Raft request that does not name exactly the metadata partition (`4.4:raft/…/KafkaRaftClient.java`); `None`
+/// The error response to a Raft request that does not address exactly the metadata partition (`4.4:raft/…/KafkaRaftClient.java`); `None`
 /// for any other request.
 pub(crate) fn wrong_partition_response(
     node: &Node,

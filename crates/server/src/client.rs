@@ -72,7 +72,7 @@ impl Client {
         let Some(id) = payload.request_id() else {
             return;
         };
-        let Some(target) = target(node, to) else {
+        let Some(target) = resolve_target(node, to) else {
             return node.request_failed(now, id, Errors::BROKER_NOT_AVAILABLE);
         };
         let timeout = if target.is_raft {
@@ -137,7 +137,7 @@ impl Client {
             if connection.versions.is_some() {
                 return connection.flush(node, now, conn_id, step);
             }
-        } else if let Some((response, version)) = connection.response(frame) {
+        } else if let Some((response, version)) = connection.decode_response(frame) {
             return step.deliver(
                 node,
                 now,
@@ -170,7 +170,7 @@ impl Client {
     }
 }
 
-fn target(node: &Node, to: &Destination) -> Option<Target> {
+fn resolve_target(node: &Node, to: &Destination) -> Option<Target> {
     match to {
         Destination::Address { address, expected } => Some(Target {
             address: address.clone(),
@@ -227,7 +227,7 @@ impl Connection {
         });
     }
 
-    fn response(&mut self, frame: &Bytes) -> Option<(Payload, i16)> {
+    fn decode_response(&mut self, frame: &Bytes) -> Option<(Payload, i16)> {
         let (api, version, correlation_id) = self.requests.front()?.sent_header?;
         let decoded = Frame::<ResponseHeader>::decode(api, version, frame).ok()?;
         let response = transit::from_wire_message(correlation_id, decoded.message).ok();

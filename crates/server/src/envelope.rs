@@ -110,7 +110,7 @@ pub(crate) fn is_forwardable(api_key: i16) -> bool {
     }
 }
 
-/// Whether the broker must repeat the request at another controller, instead of passing this response on.
+/// Whether the broker must retry the request at another controller, instead of relaying this response.
 pub(crate) fn is_not_controller(response: &Payload) -> bool {
     match response {
         Payload::ControllerReply { outcome, .. } => {

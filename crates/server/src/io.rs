@@ -120,7 +120,7 @@ impl From<records::EncodeError> for Rejection {
 #[non_exhaustive]
 pub struct Traffic {
     pub is_received: bool,
-    /// `None` if the message does not name the other side.
+    /// `None` if the message does not identify the peer.
     pub peer: Option<NodeId>,
     /// The message type as named in scenario files, such as `fetch-request`.
     pub kind: &'static str,
@@ -134,12 +134,12 @@ pub struct Step {
     pub traffic: Vec<Traffic>,
     /// A hash of the outputs, the new state of the node, and the last batch of its log.
     pub hash: u64,
-    /// Set if the node has stopped or failed. The driver then applies the outputs, and exits.
+    /// The termination status, if the node has stopped or failed. The driver then applies the outputs, and exits.
     pub ended: Option<Termination>,
 }
 
 impl Step {
-    /// Gives the node a message that has arrived from a peer, over the connection with this id.
+    /// Delivers to the node a message that arrived from `peer` over the connection `id`.
     pub(crate) fn deliver(
         &mut self,
         node: &mut Node,

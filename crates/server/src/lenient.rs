@@ -6,7 +6,7 @@ use bytes::Bytes;
 use records::wire::{Encoding, Layout, Path, Reader};
 use records::{FieldKind, FieldSchema, StructSchema};
 
-/// The API key, the version and the correlation id.
+/// Size of the header's API key, version and correlation id.
 const PREFIX_BYTES: u64 = 8;
 /// A placeholder, because errors are discarded here: the strict decoder reports a malformed frame.
 const ERROR_PATH: Path<'static> = Path::Root("request");
@@ -35,12 +35,12 @@ pub(crate) fn normalize(frame: &Bytes, schema: &StructSchema, layout: Layout) ->
     }
 }
 
-/// Whether the frame begins with a whole header.
+/// Whether the frame begins with a complete header.
 pub(crate) fn has_header(frame: &Bytes, layout: Layout) -> bool {
     Copier::new(frame, layout).header().is_some()
 }
 
-/// Whether the bytes begin with a whole struct.
+/// Whether the bytes begin with a complete struct.
 pub(crate) fn has_fields(bytes: &[u8], schema: &StructSchema, layout: Layout) -> bool {
     Copier::new(bytes, layout).fields(schema).is_some()
 }
@@ -163,7 +163,7 @@ impl<'a> Copier<'a> {
         Some(())
     }
 
-    /// The number of elements or bytes that follow; 0 for null.
+    /// Copies a length prefix, and returns the number of elements or bytes that follow; 0 for null.
     fn count(&mut self) -> Option<u32> {
         match self.layout.encoding {
             Encoding::Flexible => Some(self.varint()?.saturating_sub(1)),

@@ -41,7 +41,7 @@ impl Mode {
 struct PendingRequest {
     prefix: RequestPrefix,
     envelope: Option<RequestPrefix>,
-    /// The controller request, whose topics and resources the response must repeat.
+    /// The controller request, whose topics and resources the response must echo.
     controller_request: Option<ControllerMessage>,
     peer: Option<NodeId>,
 }
