@@ -1,4 +1,4 @@
-//! The metadata log directory of a live node: Kafka's lock file, and a marker file that records how far live nodes have written the
+//! The metadata log directory of a live node: Kafka's lock file, and a marker file that records how far `kraftsim live` has written the
 //! log. A *foreign* log has records past the marker, which Kafka must have written.
 
 use std::fs::{File, OpenOptions};
@@ -14,7 +14,7 @@ use rustix::fs::{FlockOperation, fcntl_lock};
 use crate::error::LiveError;
 
 pub(crate) const LOCK: &str = ".lock";
-/// The marker file is inside the log's folder, so that both are copied and removed together. Kafka ignores it.
+/// The marker file is inside the partition directory, so that both are copied and removed together. Kafka ignores it.
 const MARKER_FILE: &str = "kraftsim-live";
 
 /// A locked log directory on the real disk. Appending to a segment also updates the marker file.
@@ -35,7 +35,7 @@ fn try_lock(file: &File) -> io::Result<()> {
     })
 }
 
-/// The name of the last segment that is not empty, with its size; `None` if there is none.
+/// The [`log_position`] of the end of the last non-empty segment; `None` if there is none.
 fn log_end(entries: &[Entry]) -> Option<String> {
     entries.iter().rev().find_map(
         |entry| match (FileKind::from_name(&entry.name), entry.kind) {

@@ -1,4 +1,4 @@
-//! Starts a live node and runs its event loop.
+//! Starts a live node (a controller with real sockets, disk and clock) and runs its event loop.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -37,7 +37,7 @@ const MAX_SLEEP: Time = Time::from_secs(3_600);
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Options {
-    /// Listen on and connect to other addresses than loopback.
+    /// Listen on and connect to non-loopback addresses.
     pub allow_remote: bool,
     /// Start on a log that Kafka has written.
     pub allow_foreign_log: bool,
@@ -60,7 +60,7 @@ impl LiveNode {
         } else {
             NetworkPolicy::Loopback
         };
-        let address = network.listener(&config)?;
+        let address = network.validate_listener(&config)?;
         let directory = Directory::open(&config.metadata_log_dir, options.allow_foreign_log)?;
         let runtime = Builder::new_current_thread()
             .enable_all()

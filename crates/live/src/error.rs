@@ -1,4 +1,4 @@
-//! The errors that prevent a live node from starting or continuing.
+//! The errors that prevent a controller of `kraftsim live` from starting or continuing.
 
 use std::io;
 
@@ -38,7 +38,7 @@ pub enum LiveError {
 }
 
 impl LiveError {
-    /// The next step for the user, with the flags of `kraftsim live`.
+    /// A suggested fix for the user. It may mention flags of `kraftsim live`.
     pub fn advice(&self) -> &'static str {
         match self {
             Self::Unsupported { .. } => "change this property, or run a real controller",

@@ -32,7 +32,7 @@ fn loopback_addresses(host: &str) -> Vec<IpAddr> {
 }
 
 impl NetworkPolicy {
-    /// The socket addresses to try. Peers can name any address, so the loopback restriction is checked for each connection.
+    /// The socket addresses to try. Peers can advertise any address, so the loopback restriction is checked for each connection.
     pub(crate) async fn resolve(
         self,
         Address { host, port }: &Address,
@@ -52,7 +52,7 @@ impl NetworkPolicy {
     }
 
     /// Rejects the settings that a live node would silently ignore. Returns the address of its listener.
-    pub(crate) fn listener(self, config: &ServerConfig) -> Result<Address, LiveError> {
+    pub(crate) fn validate_listener(self, config: &ServerConfig) -> Result<Address, LiveError> {
         let unsupported = |key, supported| Err(LiveError::Unsupported { key, supported });
         if config.has_role(ProcessRole::Broker) {
             return unsupported("process.roles", "the role controller");

@@ -1,4 +1,4 @@
-//! Determines which server properties a live node applies and which it ignores.
+//! Determines which server properties `kraftsim live` applies and which it ignores.
 
 use std::time::Duration;
 
@@ -164,15 +164,15 @@ mod tests {
             ("rest.of.the.password", ""),
             ("some.plugin.key", "1"),
         ];
-        let new = IgnoredProperties::from_config(&config(Release::V4_4_0, &extra));
-        assert_eq!(new.names, ["num.network.threads", "ssl.key.password"]);
-        assert_eq!(new.unnamed, 2);
+        let on_4_4 = IgnoredProperties::from_config(&config(Release::V4_4_0, &extra));
+        assert_eq!(on_4_4.names, ["num.network.threads", "ssl.key.password"]);
+        assert_eq!(on_4_4.unnamed, 2);
         let without_secret = IgnoredProperties::from_config(&config(Release::V4_4_0, &extra[4..]));
         assert_eq!(without_secret.names, ["some.plugin.key"]);
-        let old = IgnoredProperties::from_config(&config(Release::V3_9_2, &extra));
+        let on_3_9 = IgnoredProperties::from_config(&config(Release::V3_9_2, &extra));
         assert_eq!(
-            (&*old.names[0], &old.names[1..]),
-            (extra[0].0, &new.names[..])
+            (&*on_3_9.names[0], &on_3_9.names[1..]),
+            (extra[0].0, &on_4_4.names[..])
         );
     }
 

@@ -1,4 +1,4 @@
-//! Records the inputs of a live node for replay, as JSON lines: first a [`Start`], then one line for each step.
+//! Records a run of `kraftsim live` for replay, as JSON lines: first a [`Start`], then one line for each handled input (a step).
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -83,27 +83,27 @@ impl Start {
 
     fn read_files(&mut self, config: &ServerConfig, disk: &mut impl Disk) -> Result<(), LiveError> {
         let dir = &config.metadata_log_dir;
-        let mut bytes = 0;
-        for folder in config
+        let mut total_bytes = 0;
+        for directory in config
             .all_directories()
             .into_iter()
             .chain([path::join(dir, METADATA_LOG_DIR_NAME)])
         {
-            for entry in disk.list(&folder)? {
+            for entry in disk.list(&directory)? {
                 // Record the lock file and indexes as empty: reading the former would release the lock, and the latter are large.
                 let EntryKind::File { size } = entry.kind else {
                     continue;
                 };
-                let file = path::join(&folder, &entry.name);
+                let file = path::join(&directory, &entry.name);
                 let content =
                     if entry.name == LOCK || FileKind::from_name(&entry.name) == FileKind::Index {
                         Bytes::new()
-                    } else if bytes + size > MAX_RECORDED_FILE_BYTES {
+                    } else if total_bytes + size > MAX_RECORDED_FILE_BYTES {
                         return Err(LiveError::TooLargeToRecord { dir: dir.clone() });
                     } else {
                         disk.read(&file)?
                     };
-                bytes += content.len() as u64;
+                total_bytes += content.len() as u64;
                 self.files.insert(file, BASE64_STANDARD.encode(content));
             }
         }
@@ -111,7 +111,7 @@ impl Start {
     }
 }
 
-/// An input with its time, and the hash of the step that it caused.
+/// An input with its time, and the hash of its result ([`server::Step::hash`]).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RecordedStep {
@@ -137,11 +137,11 @@ impl Writer {
     }
 
     pub(crate) fn step(&mut self, at: Time, input: &Input, hash: u64) -> Result<(), LiveError> {
-        let (name, number, frame) = input.parts();
+        let (name, id, frame) = input.parts();
         self.write_line(&(
             at.as_micros(),
             name,
-            number,
+            id,
             BASE64_STANDARD.encode(frame),
             hash,
         ))
@@ -184,7 +184,7 @@ pub struct Reader<R> {
 }
 
 impl<R: BufRead> Reader<R> {
-    /// Reads the first line.
+    /// Reads the [`Start`] line, and returns it with a reader for the steps.
     pub fn open(input: R) -> Result<(Start, Self), RecordingError> {
         let mut reader = Reader {
             input,
@@ -216,9 +216,9 @@ impl<R: BufRead> Reader<R> {
         let Some(line) = self.read_line()? else {
             return Ok(None);
         };
-        let (micros, name, number, frame, hash): (u64, String, u64, String, u64) =
+        let (micros, name, id, frame, hash): (u64, String, u64, String, u64) =
             serde_json::from_slice(&line).map_err(|_| self.malformed("not a step"))?;
-        let input = Input::from_parts(&name, number, decode_base64(&frame, self.line)?)
+        let input = Input::from_parts(&name, id, decode_base64(&frame, self.line)?)
             .ok_or_else(|| self.malformed("an unknown input"))?;
         let at = Time::from_micros(micros);
         if at < std::mem::replace(&mut self.at, at) {

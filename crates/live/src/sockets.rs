@@ -27,7 +27,7 @@ pub(crate) enum Event {
     Input(Input),
 }
 
-/// The next frame; `None` at the end of the stream. The buffer grows with the bytes that arrive, not with the size that is claimed.
+/// The next frame; `None` at the end of the stream. The buffer grows with the bytes that arrive, not with the declared frame size.
 /// No byte is lost if the future is dropped.
 async fn read_frame(
     stream: &mut (impl AsyncRead + Unpin),
@@ -181,7 +181,7 @@ mod tests {
 
     const LIMIT: usize = 40;
 
-    /// The frames of a stream, and whether a bad size ends it.
+    /// The complete frames of a stream, and whether an oversized frame ends it.
     fn expected_frames(mut bytes: &[u8]) -> (Vec<Bytes>, bool) {
         let mut frames = Vec::new();
         while let Some((size, rest)) = bytes.split_first_chunk() {

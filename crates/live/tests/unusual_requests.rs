@@ -294,11 +294,11 @@ impl Harness {
                     Output::Respond(0, response) => {
                         responses.push(response.ok().map(|frame| frame.slice(4..)));
                     }
-                    Output::Respond(number, response) => {
-                        inputs.push(Input::Response(number, response.unwrap().slice(4..)));
+                    Output::Respond(id, response) => {
+                        inputs.push(Input::Response(id, response.unwrap().slice(4..)));
                     }
-                    Output::Send(number, frame) => {
-                        inputs.push(Input::Request(number, frame.slice(4..)));
+                    Output::Send(id, frame) => {
+                        inputs.push(Input::Request(id, frame.slice(4..)));
                     }
                     _ => {}
                 }
@@ -318,7 +318,7 @@ fn decode_hex(hex: &Value) -> Option<Bytes> {
     )
 }
 
-/// The requests whose response or effect on the leadership is not Kafka's, with both responses.
+/// Maps the name of each request whose response or effect on leadership differs from Kafka's to a description of both results.
 fn find_differences(server: Server, count: usize) -> BTreeMap<String, String> {
     let path = concat!(
         env!("CARGO_MANIFEST_DIR"),
