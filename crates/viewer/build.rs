@@ -1,7 +1,7 @@
-//! Includes the simulator as a WebAssembly module in the page, if an environment variable names the module.
+//! Embeds the WebAssembly build of the simulator in HTML reports, if an environment variable specifies its path.
 #![expect(
     clippy::disallowed_methods,
-    reason = "the environment and its file decide only about the build, not about a run"
+    reason = "the environment affects only the build, not a simulation"
 )]
 
 use std::path::Path;
@@ -12,13 +12,13 @@ const VARIABLE: &str = "KRAFTSIM_PAGE_SIMULATOR";
 
 fn main() {
     println!("cargo::rerun-if-env-changed={VARIABLE}");
-    let out = env::var("OUT_DIR").expect("cargo names the folder");
-    let text = env::var(VARIABLE).map_or_else(
+    let out_dir = env::var("OUT_DIR").expect("cargo sets OUT_DIR");
+    let module = env::var(VARIABLE).map_or_else(
         |_| String::new(),
         |path| {
             println!("cargo::rerun-if-changed={path}");
             fs::read_to_string(&path).unwrap_or_else(|error| panic!("{VARIABLE}={path}: {error}"))
         },
     );
-    fs::write(Path::new(&out).join("simulator"), text).expect("cargo's folder can be written");
+    fs::write(Path::new(&out_dir).join("simulator"), module).expect("OUT_DIR is writable");
 }

@@ -45,15 +45,16 @@ enum BatchAttributes {
     },
 }
 
-/// A part of a file.
+/// A part of a file's content, as the report stores it.
 #[derive(Serialize)]
 #[serde(untagged)]
 pub(crate) enum FilePart {
     Text(String),
     /// The index of a batch.
     Batch(usize),
-    /// The negated number of trailing bytes, which are withheld because they may contain secrets.
+    /// The number of unparsable bytes at the end, negated to distinguish it from an index. The bytes may hold secrets, so they are omitted.
     Trailing(i64),
+    /// The number of bytes that are omitted because they exceed the budget or cannot be redacted.
     Omitted {
         omitted: usize,
     },
@@ -79,7 +80,7 @@ impl InternedBatch {
         ends_transaction.then_some(BatchAttributes::Data { ends_transaction })
     }
 
-    fn records(&self) -> Vec<Value> {
+    fn to_record_row(&self) -> Vec<Value> {
         let batch = &self.batch;
         let mut row = vec![batch.base_offset().into(), batch.last_offset().into()];
         row.push(batch.leader_epoch().into());
@@ -92,7 +93,7 @@ impl InternedBatch {
         row
     }
 
-    fn bytes(&self) -> (String, Vec<Value>, Vec<Vec<Value>>) {
+    fn to_byte_row(&self) -> (String, Vec<Value>, Vec<Vec<Value>>) {
         let batch = &self.batch;
         let (records, mut bytes) = if self.has_records {
             (record_fields(batch), batch.bytes().to_vec())
@@ -142,15 +143,15 @@ impl Batches {
         index
     }
 
-    /// Splits a file into parts. A text file has only one.
-    pub(crate) fn parts(&mut self, path: &str, bytes: &Bytes) -> Vec<FilePart> {
+    /// Splits a file into parts, and interns its batches. A text file is a single part.
+    pub(crate) fn split_file(&mut self, path: &str, bytes: &Bytes) -> Vec<FilePart> {
         if !redact::has_batches(path)
             && let Ok(text) = str::from_utf8(bytes)
         {
             if self.budget.is_none() {
                 return vec![FilePart::Text(text.into())];
             }
-            return vec![match redact::file(path, bytes) {
+            return vec![match redact::redact_file(path, bytes) {
                 Some(text) => FilePart::Text(String::from_utf8_lossy(&text).into()),
                 None => self.omit(bytes.len(), Omission::UnreadableRecords),
             }];
@@ -158,7 +159,7 @@ impl Batches {
         let reader = read_batches_with("", bytes, 0, Checksum::Ignore);
         let batches: Vec<Batch> = reader.map_while(Result::ok).collect();
         let capacity = self.budget.map_or(usize::MAX, |budget| {
-            MAX_LISTED_BATCHES.min(budget.batches.saturating_sub(self.list.len()))
+            MAX_LISTED_BATCHES.min(budget.max_batches.saturating_sub(self.list.len()))
         });
         let (older, newer) = batches.split_at(batches.len().saturating_sub(capacity));
         let size = |batches: &[Batch]| batches.iter().map(Batch::size).sum::<usize>();
@@ -175,9 +176,9 @@ impl Batches {
         parts
     }
 
-    fn omit(&mut self, bytes: usize, reason: Omission) -> FilePart {
+    fn omit(&mut self, size: usize, reason: Omission) -> FilePart {
         self.omissions.insert(reason);
-        FilePart::Omitted { omitted: bytes }
+        FilePart::Omitted { omitted: size }
     }
 
     /// Redacts the batches that fit the budget, and returns the omissions. Small batches have priority, because elections and
@@ -189,9 +190,9 @@ impl Batches {
             let mut total = 0;
             for entry in by_size {
                 total += entry.batch.size();
-                if total > budget.decoded_bytes {
+                if total > budget.max_decoded_bytes {
                     self.omissions.insert(Omission::Records);
-                } else if let Some(batch) = redact::batch(&entry.batch) {
+                } else if let Some(batch) = redact::redact_batch(&entry.batch) {
                     entry.batch = batch;
                     entry.has_records = true;
                 } else {
@@ -203,7 +204,7 @@ impl Batches {
     }
 
     /// The layout of a batch header, as the position, size and name of each field.
-    pub(crate) fn header(&self) -> Vec<impl Serialize> {
+    pub(crate) fn header_layout(&self) -> Vec<impl Serialize> {
         let first = self.list.first().into_iter();
         let fields = first.flat_map(|entry| entry.batch.header_fields());
         let layout = fields.map(|field| (field.bytes.start, field.bytes.len(), field.name));
@@ -212,7 +213,7 @@ impl Batches {
 
     /// `[first offset, last offset, epoch, record, …]` for each batch.
     pub(crate) fn records(&self) -> impl Serialize {
-        MappedSlice(&self.list, InternedBatch::records)
+        MappedSlice(&self.list, InternedBatch::to_record_row)
     }
 
     /// The attributes of each batch that has any, by batch index.
@@ -223,10 +224,10 @@ impl Batches {
             .collect()
     }
 
-    /// `[bytes, values of the header, fields of each record]` for each batch. The fields are `position, size, name, value`,
-    /// one after the other. Secret bytes are zeros.
+    /// `[base64 bytes, header values, fields of each record]` for each batch. The fields of a record are a flat list that repeats
+    /// `position, size, name, value`. The bytes of secrets are zeroed.
     pub(crate) fn bytes(&self) -> impl Serialize {
-        MappedSlice(&self.list, InternedBatch::bytes)
+        MappedSlice(&self.list, InternedBatch::to_byte_row)
     }
 }
 
@@ -266,8 +267,9 @@ mod tests {
         let mut file = batch.bytes().to_vec();
         file.extend_from_slice(&batch.bytes()[..60]);
         let mut batches = Batches::default();
-        assert_eq!(json!(batches.parts("0.log", &file.into())), json!([0, -60]));
-        let parts = batches.parts("a/meta.properties", &Bytes::from_static(b"version=1\n"));
+        let parts = batches.split_file("0.log", &file.into());
+        assert_eq!(json!(parts), json!([0, -60]));
+        let parts = batches.split_file("a/meta.properties", &Bytes::from_static(b"version=1\n"));
         assert_eq!(json!(parts), json!(["version=1\n"]));
     }
 }

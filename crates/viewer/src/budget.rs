@@ -2,30 +2,30 @@
 
 use engine::observer::{JournalEntry, JournalEvent};
 
-/// The number of batches listed per file, or per log that a node opens. The newest are kept.
+/// The maximum number of batches listed per file, or per burst of consecutive appends. The newest are kept.
 pub(crate) const MAX_LISTED_BATCHES: usize = 200;
 
 /// The limits on the data that one run adds to a report.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Budget {
-    pub(crate) events: usize,
+    pub(crate) max_events: usize,
     /// The maximum number of batches. Further batches in files are listed only by their total size.
-    pub(crate) batches: usize,
+    pub(crate) max_batches: usize,
     /// The maximum total size of the batches that are decoded. The JSON of a decoded batch is about twenty times larger than the batch.
-    pub(crate) decoded_bytes: usize,
+    pub(crate) max_decoded_bytes: usize,
     /// The maximum total size of the input files that are embedded so that the report can rerun the scenario.
-    pub(crate) file_bytes: usize,
+    pub(crate) max_file_bytes: usize,
 }
 
 impl Budget {
-    /// Divides a report's total limits equally among `runs` runs.
-    pub(crate) fn shared_by(runs: usize) -> Self {
-        let runs = runs.max(1);
+    /// Divides a report's total limits equally among `run_count` runs.
+    pub(crate) fn shared_by(run_count: usize) -> Self {
+        let run_count = run_count.max(1);
         Budget {
-            events: 120_000 / runs,
-            batches: 20_000 / runs,
-            decoded_bytes: (512 << 10) / runs,
-            file_bytes: (2 << 20) / runs,
+            max_events: 120_000 / run_count,
+            max_batches: 20_000 / run_count,
+            max_decoded_bytes: (512 << 10) / run_count,
+            max_file_bytes: (2 << 20) / run_count,
         }
     }
 
@@ -39,7 +39,7 @@ impl Budget {
             selected.extend(end - burst.len().min(MAX_LISTED_BATCHES)..end);
         }
         for threshold in 0..MAX_IMPORTANCE {
-            if selected.len() > self.events {
+            if selected.len() > self.max_events {
                 selected.retain(|index| importance(&journal[*index].what) > threshold);
             }
         }
@@ -69,13 +69,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_are_dropped_first_and_state_changes_stay() {
+    fn messages_are_dropped_first_and_state_changes_are_kept() {
         let scenario = parse("controllers 1 2 3\nformat all\nstart all\nrun 5s\n").expect("valid");
         let outcome = run(&scenario, &crate::options(), &mut |_| Ok(Vec::new()));
         let journal = outcome.expect("it runs").journal;
-        let select = |events, required: &[usize]| {
+        let select = |max_events, required: &[usize]| {
             Budget {
-                events,
+                max_events,
                 ..Budget::shared_by(1)
             }
             .select(&journal, required)

@@ -60,19 +60,19 @@ impl Embedding {
         if sizes.sum::<usize>() > max_bytes {
             return Err(Omission::LargeFiles);
         }
-        let mut encoded = EncodedFiles::new();
+        let mut encoded_files = EncodedFiles::new();
         for (path, files) in loaded_files {
-            let list = encoded.entry(path).or_default();
+            let list = encoded_files.entry(path).or_default();
             for (name, content) in files {
                 let content = match self {
                     Embedding::Verbatim => content.clone(),
                     Embedding::Redacted => {
-                        redact::file(name, content).ok_or(Omission::UnreadableFiles)?
+                        redact::redact_file(name, content).ok_or(Omission::UnreadableFiles)?
                     }
                 };
                 list.push((name, BASE64_STANDARD.encode(content)));
             }
         }
-        Ok(encoded)
+        Ok(encoded_files)
     }
 }

@@ -12,10 +12,10 @@ use world::{STOP_TIMEOUT, TraceEvent};
 use self::EventField::{Attributes, Micros, Name, Null, Number, Text};
 use crate::batches::{Batches, to_i64};
 
-/// Encodes events in chronological order. An event is `[microseconds, node, kind, …]`; node 0 means the whole cluster.
+/// Encodes events in chronological order. An event is `[time delta in µs, node, kind, …]`; node 0 means the whole cluster.
 ///
 /// To save space, times are delta-encoded and strings are interned: the kind, message type, file path and callback text are
-/// indexes into [`Self::names`]. The script `runs.js` decodes the events.
+/// indexes into [`Self::into_names`]. The script `runs.js` decodes the events.
 #[derive(Debug, Default)]
 pub(crate) struct EventEncoder {
     previous_micros: u64,
@@ -60,7 +60,7 @@ impl EventEncoder {
     }
 
     /// Returns the interned strings, in index order.
-    pub(crate) fn names(self) -> Vec<String> {
+    pub(crate) fn into_names(self) -> Vec<String> {
         self.names
     }
 
@@ -79,6 +79,7 @@ const ATTRIBUTES_INDEX: usize = 5;
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 enum EventAttributes {
+    /// The offset that follows a loaded snapshot.
     Next(i64),
     Exit(&'static str),
     Command(&'static str),
@@ -91,7 +92,8 @@ enum EventAttributes {
     #[serde(untagged)]
     Activation {
         log_is_empty: bool,
-        aborts: Option<i64>,
+        #[serde(rename = "aborts")]
+        aborted_transaction: Option<i64>,
         records: usize,
         in_transaction: bool,
         writes: String,
@@ -129,13 +131,13 @@ fn attributes(entry: &JournalEntry) -> Option<EventAttributes> {
         ) => EventAttributes::Next(id.offset),
         (_, EventData::Activation(decision)) => EventAttributes::Activation {
             log_is_empty: decision.log_is_empty,
-            aborts: decision.aborted_transaction,
+            aborted_transaction: decision.aborted_transaction,
             records: decision.records,
             in_transaction: decision.in_transaction,
             writes: decision.describe_writes(),
         },
         (JournalEvent::Acted(command), EventData::Command(CommandKind::Other)) => {
-            EventAttributes::Action(action(command)?)
+            EventAttributes::Action(parse_action(command)?)
         }
         (_, EventData::Exit(Some(reason))) => EventAttributes::Exit(reason.name()),
         (_, EventData::Command(kind) | EventData::Response(kind, _)) => {
@@ -153,7 +155,7 @@ fn attributes(entry: &JournalEntry) -> Option<EventAttributes> {
 }
 
 /// Parses a scenario command into the attributes from which the report derives clean shutdowns and phases; `None` for other commands.
-fn action(command: &str) -> Option<ActionAttributes> {
+fn parse_action(command: &str) -> Option<ActionAttributes> {
     let Ok(Command::Action(action)) = parse_command(command) else {
         return None;
     };
@@ -162,9 +164,9 @@ fn action(command: &str) -> Option<ActionAttributes> {
             nodes: node_ids(&nodes),
             release: release.map(releases::Release::name),
         },
-        Action::Process(ProcessAction::Stop(nodes, limit)) => ActionAttributes::Stop {
+        Action::Process(ProcessAction::Stop(nodes, timeout)) => ActionAttributes::Stop {
             nodes: node_ids(&nodes),
-            limit: limit.unwrap_or(STOP_TIMEOUT).as_micros(),
+            limit: timeout.unwrap_or(STOP_TIMEOUT).as_micros(),
         },
         Action::Process(
             ProcessAction::Crash(nodes)
@@ -198,7 +200,7 @@ fn text<'a>(value: impl Into<Cow<'a, str>>) -> EventField<'a> {
     Text(value.into())
 }
 
-/// The kind of an event and its details.
+/// The name of an event's kind, and the fields that follow it.
 type Details<'a> = (&'static str, Vec<EventField<'a>>);
 
 fn details<'a>(event: &'a JournalEvent, batches: &mut Batches) -> Details<'a> {
@@ -240,8 +242,8 @@ fn trace_details<'a>(event: &'a TraceEvent) -> Details<'a> {
     let name = |name: &'a str| Name(name.into());
     match event {
         TraceEvent::Sent { to, kind, arrives } => {
-            let arrives = Micros(arrives.as_micros());
-            ("send", vec![number(to.0), name(kind), arrives])
+            let arrival_time = Micros(arrives.as_micros());
+            ("send", vec![number(to.0), name(kind), arrival_time])
         }
         TraceEvent::Lost { to, kind } => ("lose", vec![number(to.0), name(kind)]),
         TraceEvent::Arrived { from, kind } => ("receive", vec![number(from.0), name(kind)]),

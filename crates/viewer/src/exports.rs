@@ -1,5 +1,5 @@
-//! The WebAssembly exports. The HTML report writes a request to the address from [`input`], calls [`run`], and reads
-//! the response from the address from [`output`].
+//! The WebAssembly exports. The HTML report writes a request to the address that [`input`] returns, calls [`run`], and reads
+//! the response at the address that [`output`] returns.
 #![allow(
     unsafe_code,
     reason = "exporting a function under a fixed name counts as unsafe code"

@@ -17,10 +17,10 @@ pub struct GridRow {
     pub cells: Vec<GridCell>,
 }
 
-/// The result of one run, in a few words.
+/// A table cell, which summarizes the result of one run.
 #[derive(Clone, Debug, Serialize)]
 pub struct GridCell {
-    /// One or two words. Cells with the same text have the same colour.
+    /// A label of one or two words. Cells with the same text have the same colour.
     pub text: &'static str,
     /// A caption below `text`, such as a version; empty if there is none.
     pub below: &'static str,

@@ -1,9 +1,8 @@
-//! Writes interactive reports of simulation runs. A report is one HTML page that works offline.
+//! Writes interactive reports of simulation runs. A report is a single HTML file that works offline.
 //!
-//! [`Recording`] converts a run to data, and [`write()`] writes a page with this data. The source of the page is plain HTML,
-//! CSS and JavaScript in `page/`. If the page contains the simulator as a WebAssembly module, the reader can change a scenario
-//! and run it again. The page then calls [`handle_request`] through `exports`. A page without this module shows only recorded runs, and
-//! tells the reader so.
+//! [`Recording`] serializes a run, and [`write()`] embeds the runs in the HTML, CSS and JavaScript sources from `page/`. If the report
+//! contains the simulator as a WebAssembly module, the reader can edit and rerun a scenario: the report then calls [`handle_request`]
+//! through `exports`. Without the module, the report shows only the recorded runs.
 //!
 //! ```
 //! let request = r#"{"text": "controllers 1\nformat 1\nstart 1\nrun 5s\n", "release": "4.4.0"}"#;
@@ -63,7 +62,7 @@ const PAGE: &str = include_str!("../page/page.html");
 const STYLE: &str = include_str!("../page/page.css");
 /// The compressed WebAssembly module as base64; empty if the build has no module.
 const SIMULATOR: &str = include_str!(concat!(env!("OUT_DIR"), "/simulator"));
-/// The scripts of the page, in dependency order.
+/// The scripts of a report, in dependency order.
 const SCRIPTS: [&str; 20] = [
     include_str!("../page/basics.js"),
     include_str!("../page/runs.js"),
@@ -100,12 +99,12 @@ pub fn options() -> Options {
     }
 }
 
-/// Whether pages of this build can run scenarios.
+/// Whether this build embeds the WebAssembly simulator, which lets reports rerun scenarios.
 pub fn has_simulator() -> bool {
     !SIMULATOR.is_empty()
 }
 
-/// A scenario in a playground, which is a page that runs its scenarios in the browser.
+/// A scenario in a playground, which is an HTML page that runs its scenarios in the browser.
 #[derive(Clone, Debug, Serialize)]
 pub struct PlaygroundScenario {
     /// The name of the scenario file.
@@ -113,8 +112,7 @@ pub struct PlaygroundScenario {
     pub text: String,
 }
 
-/// Writes a page that shows `grids` above `runs`. `made_by` is the command that generated the runs; `None` if they come from scenario
-/// files.
+/// Writes a report that shows `grids` above `runs`. `made_by` is the command that generated the runs; `None` for scenario files.
 pub fn write(
     out: &mut impl Write,
     runs: &[Recording<'_>],
@@ -130,7 +128,7 @@ pub fn write(
 }
 
 impl Report<'_> {
-    /// Writes the page with these runs.
+    /// Writes the report with these runs as HTML.
     pub fn write(&self, out: &mut impl Write, runs: &[Recording<'_>]) -> io::Result<()> {
         let runs_with_files = runs.iter().filter(|run| !run.loaded.is_empty()).count();
         let runs: Vec<_> = runs
@@ -140,8 +138,8 @@ impl Report<'_> {
         let summaries: Vec<_> = runs.iter().map(ReportRun::summary).collect();
         let page_index = page_index(summaries.as_slice(), self.grids, self.made_by);
         write_page(out, self.verdict, &page_index, |out| {
-            runs.iter().enumerate().try_for_each(|(number, run)| {
-                write!(out, "<script type=\"text/plain\" id=\"run-{number}\">")?;
+            runs.iter().enumerate().try_for_each(|(index, run)| {
+                write!(out, "<script type=\"text/plain\" id=\"run-{index}\">")?;
                 write_compressed(out, run)?;
                 out.write_all(b"</script>\n")
             })
@@ -158,7 +156,7 @@ fn write_page<W: Write>(
     out: &mut W,
     verdict: Option<&Verdict>,
     page_index: &impl Serialize,
-    mut runs: impl FnMut(&mut W) -> io::Result<()>,
+    mut write_runs: impl FnMut(&mut W) -> io::Result<()>,
 ) -> io::Result<()> {
     let mut rest = PAGE;
     for placeholder in PLACEHOLDERS {
@@ -171,7 +169,7 @@ fn write_page<W: Write>(
             "/*STYLE*/" => out.write_all(STYLE.as_bytes())?,
             "/*RESULT*/" => verdict.map_or(Ok(()), |verdict| verdict.write_html(out))?,
             "/*ABOUT*/" => write_json(out, page_index)?,
-            "/*RUNS*/" => runs(out)?,
+            "/*RUNS*/" => write_runs(out)?,
             "/*SIMULATOR*/" => out.write_all(SIMULATOR.as_bytes())?,
             _ => SCRIPTS
                 .iter()
@@ -181,7 +179,7 @@ fn write_page<W: Write>(
     out.write_all(rest.as_bytes())
 }
 
-/// The data that the page loads before it opens a run: the summaries, the selectable releases and known bugs, and the tables.
+/// The data that a report loads before it opens a run: the summaries, the selectable releases and known bugs, and the tables.
 #[derive(Serialize)]
 struct PageIndex<'a, R> {
     runs: &'a [R],
@@ -206,7 +204,7 @@ fn page_index<'a, R>(
     }
 }
 
-/// Writes a run as compressed JSON in base64. The page reads it only when the reader opens the run.
+/// Writes a run as compressed JSON in base64. The report decodes it only when the reader opens the run.
 fn write_compressed(out: &mut impl Write, run: &impl Serialize) -> io::Result<()> {
     let text = EncoderWriter::new(out, &BASE64_STANDARD);
     let mut json = BufWriter::new(GzEncoder::new(text, Compression::fast()));
@@ -215,7 +213,7 @@ fn write_compressed(out: &mut impl Write, run: &impl Serialize) -> io::Result<()
     text.finish().map(drop)
 }
 
-/// Writes JSON without `<`, so that no text of a run can end its script element. JSON contains `<` only in strings.
+/// Writes JSON with `<` escaped, so that no text can close the script element. JSON contains `<` only in strings.
 fn write_json(out: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
     let json = serde_json::to_string(value)?;
     out.write_all(json.replace('<', "\\u003c").as_bytes())
@@ -230,8 +228,8 @@ mod tests {
         let mut out = Vec::new();
         write_json(&mut out, &["</script><b>"]).expect("memory can be written");
         assert_eq!(out, br#"["\u003c/script>\u003cb>"]"#);
-        let read: Vec<String> = serde_json::from_slice(&out).expect("it is JSON");
-        assert_eq!(read, ["</script><b>"]);
+        let parsed: Vec<String> = serde_json::from_slice(&out).expect("it is JSON");
+        assert_eq!(parsed, ["</script><b>"]);
     }
 
     #[test]

@@ -22,8 +22,7 @@ use crate::events::EventEncoder;
 use crate::saved::{Download, DownloadError};
 use crate::{MappedSlice, Report, Status};
 
-/// A run of a scenario, in the format that the report reads. `EventEncoder` encodes the events. An event refers to a batch by
-/// its index in `batches`. A change of a file or of the metadata is `[event, node, kind, …]`.
+/// A finished run of a scenario. It serializes to the JSON that the report reads.
 #[derive(Clone, Copy, Debug)]
 pub struct Recording<'a> {
     /// The name of the scenario file.
@@ -39,16 +38,16 @@ pub struct Recording<'a> {
 }
 
 impl<'a> Recording<'a> {
-    /// Attaches the report's settings and size limits. The limits are shared by the `runs` runs that load files.
-    pub(crate) fn to_report_run(self, report: &Report<'_>, runs: usize) -> ReportRun<'a> {
-        let failed = report
+    /// Attaches the report's settings and size limits. The limits are shared by the `run_count` runs that load files.
+    pub(crate) fn to_report_run(self, report: &Report<'_>, run_count: usize) -> ReportRun<'a> {
+        let command_failed = report
             .verdict
             .is_some_and(|verdict| verdict.status == Status::Failed);
         ReportRun {
             recording: self,
-            passed: !failed && has_passed(self.scenario, self.outcome),
+            passed: !command_failed && has_passed(self.scenario, self.outcome),
             embedding: report.embedding,
-            budget: (!self.loaded.is_empty()).then(|| Budget::shared_by(runs)),
+            budget: (!self.loaded.is_empty()).then(|| Budget::shared_by(run_count)),
         }
     }
 }
@@ -103,9 +102,9 @@ struct ViolationJson {
 struct Selection(Vec<usize>);
 
 impl Selection {
-    /// How many of the first `entries` of the journal are selected.
-    fn count_before(&self, entries: usize) -> usize {
-        self.0.partition_point(|index| *index < entries)
+    /// The number of selected events whose journal index is below `journal_index`.
+    fn count_before(&self, journal_index: usize) -> usize {
+        self.0.partition_point(|index| *index < journal_index)
     }
 }
 
@@ -119,12 +118,12 @@ impl Serialize for ReportRun<'_> {
             options,
             loaded,
         } = self.recording;
-        let mut cause = cause_of_violation(&outcome.journal);
+        let mut causal_events = cause_of_violation(&outcome.journal);
         let selection = Selection(match self.budget {
-            Some(budget) => budget.select(&outcome.journal, &cause),
+            Some(budget) => budget.select(&outcome.journal, &causal_events),
             None => (0..outcome.journal.len()).collect(),
         });
-        for index in &mut cause {
+        for index in &mut causal_events {
             *index = selection.count_before(*index);
         }
         let mut map = serializer.serialize_map(None)?;
@@ -147,12 +146,12 @@ impl Serialize for ReportRun<'_> {
             Download::Unavailable(DownloadError::LoadsFiles)
         };
         map.serialize_entry("saved", &download)?;
-        let choices = RunOptions {
+        let run_options = RunOptions {
             release: options.release.map(Release::name),
             with: &options.quirks.with,
             without: &options.quirks.without,
         };
-        map.serialize_entry("choices", &choices)?;
+        map.serialize_entry("choices", &run_options)?;
         map.serialize_entry("held", &self.passed)?;
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
@@ -163,7 +162,7 @@ impl Serialize for ReportRun<'_> {
                 LineColumn::from_offset(text, statement.command.span.start);
             (selection.count_before(*first_event), line, printed)
         });
-        let max_bytes = self.budget.map_or(0, |budget| budget.file_bytes);
+        let max_bytes = self.budget.map_or(0, |budget| budget.max_file_bytes);
         let files = self.embedding.encode(loaded, max_bytes);
         map.serialize_entry("files", &files.as_ref().ok().filter(|_| has_scenario))?;
         map.serialize_entry("commands", &commands.collect::<Vec<_>>())?;
@@ -175,7 +174,7 @@ impl Serialize for ReportRun<'_> {
         let activations = outcome.activations.iter();
         let rules = activations.map(|activation| activation.log_rule);
         map.serialize_entry("logRules", &rules.collect::<Vec<_>>())?;
-        map.serialize_entry("cause", &cause)?;
+        map.serialize_entry("cause", &causal_events)?;
         let mut omissions = self.write_history(&mut map, &selection)?;
         let is_masked = self.embedding == Embedding::Redacted && !loaded.is_empty();
         if has_scenario {
@@ -199,7 +198,7 @@ impl ReportRun<'_> {
         }
     }
 
-    /// Writes the events, the changes, and the batches to which both refer. Returns the omissions.
+    /// Writes the events, the state changes, and the batches to which both refer. Returns the kinds of content that were omitted.
     fn write_history<M: SerializeMap>(
         &self,
         map: &mut M,
@@ -215,42 +214,42 @@ impl ReportRun<'_> {
         map.serialize_entry("events", &MappedSlice(&selection.0, encode_event))?;
         // Step numbers are delta-encoded to save space.
         let previous = Cell::new(0);
-        let with_step = &selection.0[..selection.count_before(outcome.steps.len())];
-        let steps = MappedSlice(with_step, |index: &usize| {
+        let indexes_with_step = &selection.0[..selection.count_before(outcome.steps.len())];
+        let steps = MappedSlice(indexes_with_step, |index: &usize| {
             outcome.steps[*index] - previous.replace(outcome.steps[*index])
         });
         map.serialize_entry("steps", &steps)?;
-        map.serialize_entry("names", &events.into_inner().names())?;
+        map.serialize_entry("names", &events.into_inner().into_names())?;
         let encode_change = |change| Change::new(change, selection, &mut batches.borrow_mut());
         map.serialize_entry("changes", &MappedSlice(&outcome.changes, encode_change))?;
         let mut batches = batches.into_inner();
         let mut omissions = batches.finish();
-        let dropped = outcome.journal.len() - selection.0.len();
-        omissions.extend((dropped > 0).then_some(Omission::Events(dropped)));
+        let dropped_count = outcome.journal.len() - selection.0.len();
+        omissions.extend((dropped_count > 0).then_some(Omission::Events(dropped_count)));
         let mut files = self.recording.loaded.values().flatten();
-        let is_large = files.any(|(_, content)| content.len() as u64 > MAX_RECORDED_BYTES);
-        omissions.extend(is_large.then_some(Omission::Records));
+        let has_large_file = files.any(|(_, content)| content.len() as u64 > MAX_RECORDED_BYTES);
+        omissions.extend(has_large_file.then_some(Omission::Records));
         map.serialize_entry("batches", &batches.records())?;
         map.serialize_entry("batchFacts", &batches.attributes())?;
-        map.serialize_entry("header", &batches.header())?;
+        map.serialize_entry("header", &batches.header_layout())?;
         map.serialize_entry("bytes", &batches.bytes())?;
         Ok(omissions)
     }
 }
 
-/// Writes the ids of all nodes, of broker-only nodes, and of a live node's peers, whose state is unknown.
+/// Writes the ids of all nodes, of broker-only nodes, and of unobserved nodes: the peers of a node that `kraftsim live` runs.
 fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Result<(), M::Error> {
     let ids = |predicate: fn(&FinalNodeState) -> bool| -> Vec<i32> {
         let states = outcome.left.iter().filter(|state| predicate(state));
         states.map(|state| state.node.0).collect()
     };
     map.serialize_entry("nodes", &ids(|_| true))?;
-    let only_brokers = ids(|state| {
+    let broker_ids = ids(|state| {
         let roles = state.properties.get("process.roles");
         roles.is_some_and(|roles| roles.trim() == "broker")
     });
     for (key, ids) in [
-        ("onlyBrokers", only_brokers),
+        ("onlyBrokers", broker_ids),
         ("unobserved", ids(|state| state.properties.is_empty())),
     ] {
         if !ids.is_empty() {
@@ -285,7 +284,7 @@ fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
     violations.collect()
 }
 
-/// The commands that printed something other than their expected output, with their lines.
+/// Returns the line number and an error message for each command whose output differs from the expected output.
 fn output_mismatches(
     text: &str,
     scenario: &Scenario,
@@ -331,7 +330,8 @@ impl<'a> Change<'a> {
         let node = change.node.0;
         match &change.what {
             StateDelta::File { path, kept, rest } => {
-                Self::File(event, node, "file", path, *kept, batches.parts(path, rest))
+                let parts = batches.split_file(path, rest);
+                Self::File(event, node, "file", path, *kept, parts)
             }
             StateDelta::Removed { path } => Self::Removed(event, node, "removed", path),
             StateDelta::Image(lines) => Self::Image(event, node, "image", lines),

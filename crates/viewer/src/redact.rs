@@ -1,6 +1,6 @@
 //! Removes secrets from the files of real nodes. Only content that can be parsed is kept: anything else may hold a secret.
 //!
-//! Sizes and positions stay the same, so a scenario runs on the redacted files as it did on the originals.
+//! Sizes and byte positions are preserved, so a scenario runs on the redacted files as it did on the originals.
 
 use bytes::Bytes;
 use engine::describe::record_fields;
@@ -33,8 +33,8 @@ pub(crate) fn has_batches(path: &str) -> bool {
     )
 }
 
-/// The batch with its secret fields masked. `None` if it is damaged or has an unknown record: then any byte may be a secret.
-pub(crate) fn batch(batch: &Batch) -> Option<Batch> {
+/// Masks the secret fields of a batch. Returns `None` if the batch is corrupt or has an unknown record, because any byte may be a secret.
+pub(crate) fn redact_batch(batch: &Batch) -> Option<Batch> {
     if batch.stored_checksum() != batch.computed_checksum() {
         return None;
     }
@@ -58,15 +58,17 @@ pub(crate) fn batch(batch: &Batch) -> Option<Batch> {
 }
 
 /// Redacts a file. Returns `None` if its secrets cannot be removed without changing how a controller interprets the file.
-pub(crate) fn file(path: &str, content: &Bytes) -> Option<Bytes> {
-    let keep_if = |is_valid: bool| (is_valid || is_blank(content)).then(|| content.clone());
+pub(crate) fn redact_file(path: &str, content: &Bytes) -> Option<Bytes> {
+    let keep_if = |is_valid: bool| (is_valid || is_all_zeros(content)).then(|| content.clone());
     match kind_of(path) {
-        _ if has_batches(path) => batches(content),
+        _ if has_batches(path) => redact_batches(content),
         FileKind::QuorumState => keep_if(QuorumStateFile::parse(path, content).is_ok()),
         FileKind::LeaderEpochs => keep_if(leader_epochs::parse(path, content).is_ok()),
         FileKind::PartitionMetadata => keep_if(PartitionMetadata::parse(path, content).is_ok()),
-        FileKind::MetaProperties => meta_properties(content),
-        FileKind::Unknown if path.bytes().all(|byte| byte.is_ascii_digit()) => records(content),
+        FileKind::MetaProperties => redact_meta_properties(content),
+        FileKind::Unknown if path.bytes().all(|byte| byte.is_ascii_digit()) => {
+            redact_records(content)
+        }
         // Indexes and producer snapshots hold only numbers.
         FileKind::Index | FileKind::Producers if is_named_by_offset(path) => keep_if(true),
         _ => Some(vec![MASK; content.len()].into()),
@@ -78,24 +80,24 @@ fn is_named_by_offset(path: &str) -> bool {
     name.bytes().take_while(u8::is_ascii_digit).count() == 20
 }
 
-fn is_blank(bytes: &[u8]) -> bool {
+fn is_all_zeros(bytes: &[u8]) -> bool {
     bytes.iter().all(|byte| *byte == 0)
 }
 
-fn batches(content: &Bytes) -> Option<Bytes> {
+fn redact_batches(content: &Bytes) -> Option<Bytes> {
     let mut redacted = Vec::with_capacity(content.len());
     for original in read_batches("", content, 0).map_while(Result::ok) {
-        redacted.extend_from_slice(batch(&original)?.bytes());
+        redacted.extend_from_slice(redact_batch(&original)?.bytes());
     }
     let rest = &content[redacted.len()..];
     let is_torn_header =
         !redacted.is_empty() && rest.len() <= BATCH_OVERHEAD && rest.starts_with(&[0]);
     redacted.extend_from_slice(rest);
-    (is_blank(rest) || is_torn_header).then(|| redacted.into())
+    (is_all_zeros(rest) || is_torn_header).then(|| redacted.into())
 }
 
 /// Redacts an input file of the scenario command `write`, which holds length-prefixed records. `None` if a record is unreadable.
-fn records(mut content: &[u8]) -> Option<Bytes> {
+fn redact_records(mut content: &[u8]) -> Option<Bytes> {
     let mut redacted = Vec::new();
     while !content.is_empty() {
         let (length, rest) = content.split_first_chunk()?;
@@ -103,14 +105,15 @@ fn records(mut content: &[u8]) -> Option<Bytes> {
         let mut builder = BatchBuilder::data(0, 0, 0);
         builder.append_value(record);
         redacted.extend_from_slice(length);
-        redacted.extend(batch(&builder.finish())?.records().next()?.ok()?.value?);
+        let batch = redact_batch(&builder.finish())?;
+        redacted.extend(batch.records().next()?.ok()?.value?);
         content = rest;
     }
     Some(redacted.into())
 }
 
 /// Blanks the comments of `meta.properties`, which operators may have edited. `None` if it has a key that Kafka does not write.
-fn meta_properties(content: &Bytes) -> Option<Bytes> {
+fn redact_meta_properties(content: &Bytes) -> Option<Bytes> {
     let mut redacted = content.to_vec();
     for line in redacted.split_mut(|byte| matches!(byte, b'\n' | b'\r')) {
         match line {

@@ -21,10 +21,10 @@ struct Request {
     /// Replaces the releases of all processes in the scenario.
     #[serde(default)]
     release: Option<String>,
-    /// KAFKA ids of known bugs that are added to the releases.
+    /// The Jira ids, such as `KAFKA-20839`, of known bugs to inject into the releases.
     #[serde(default)]
     with: Vec<String>,
-    /// KAFKA ids of known bugs that are removed from the releases.
+    /// The Jira ids of known bugs to remove from the releases.
     #[serde(default)]
     without: Vec<String>,
     /// For each path of a `load` command: the names of the files, and their contents as base64.
@@ -69,22 +69,22 @@ fn run_request(request: &Request) -> Result<String, Problem> {
         },
         ..crate::options()
     };
-    let rules = options.quirks.rules(Release::ALL[0]);
-    rules.map_err(|error| Problem::new(0..0, error.to_string()))?;
+    let bug_id_check = options.quirks.rules(Release::ALL[0]);
+    bug_id_check.map_err(|error| Problem::new(0..0, error.to_string()))?;
     let mut loaded = BTreeMap::new();
-    let mut run = |text: &str| {
+    let mut run_text = |text: &str| {
         let scenario = parse(text)?;
         let outcome = run(&scenario, &options, &mut |path| {
-            let files = load(request, path)?;
+            let files = decode_files(request, path)?;
             loaded.insert(path.to_owned(), files.clone());
             Ok(files)
         });
         Ok((scenario, outcome?))
     };
     // Run twice: the first run's output becomes the expected output in the scenario text that the report shows.
-    let (scenario, outcome) = run(&request.text)?;
+    let (scenario, outcome) = run_text(&request.text)?;
     let text = scenario.bless(&request.text, &outcome.printed);
-    let (scenario, outcome) = run(&text)?;
+    let (scenario, outcome) = run_text(&text)?;
     let recording = Recording {
         file: &request.file,
         text: &text,
@@ -98,11 +98,11 @@ fn run_request(request: &Request) -> Result<String, Problem> {
         embedding: Embedding::Verbatim,
         ..Report::default()
     };
-    let text = serde_json::to_string(&recording.to_report_run(&report, 1));
-    text.map_err(|error| Problem::new(0..0, error.to_string()))
+    let json = serde_json::to_string(&recording.to_report_run(&report, 1));
+    json.map_err(|error| Problem::new(0..0, error.to_string()))
 }
 
-fn load(request: &Request, path: &str) -> Result<Files, String> {
+fn decode_files(request: &Request, path: &str) -> Result<Files, String> {
     let files = request.files.get(path);
     let files = files.ok_or_else(|| format!("the page does not contain the files of {path}"))?;
     let decoded = files.iter().map(|(name, content)| {

@@ -45,9 +45,9 @@ impl Download {
         embedding: Embedding,
         passed: bool,
     ) -> Self {
-        // `kraftsim run` compares the output, so the file needs it. A run that failed because of its output must fail again.
+        // The file normally gets the actual output as its expected output. A run that failed on a mismatch keeps its text, to fail again.
         let keeps_output = (original.has_transcript() || !passed) && !outcome.mismatches.is_empty();
-        let file = |scenario: &Scenario, text: &str, outcome: &ScenarioOutcome| {
+        let to_download = |scenario: &Scenario, text: &str, outcome: &ScenarioOutcome| {
             Download::Text(if keeps_output {
                 text.to_owned()
             } else {
@@ -61,7 +61,7 @@ impl Download {
             && scenario == standalone
             && scenario == *original
         {
-            return file(&scenario, displayed_text, outcome);
+            return to_download(&scenario, displayed_text, outcome);
         }
         let unmasked = standalone.to_string();
         let text = match embedding {
@@ -69,15 +69,15 @@ impl Download {
             Embedding::Verbatim => unmasked.clone(),
         };
         match reproduce(&text, outcome) {
-            Some((scenario, outcome)) => file(&scenario, &text, &outcome),
+            Some((scenario, outcome)) => to_download(&scenario, &text, &outcome),
             None if text == unmasked => Download::Unavailable(DownloadError::Options),
             None => Download::Unavailable(DownloadError::Secrets),
         }
     }
 }
 
-/// Converts the text to the current scenario language. `None` if it is current already, if the result would change, or if it has real
-/// nodes, which are too slow for the extra runs.
+/// Converts `text` to the current version of the scenario language. `None` if it already has that version, if its outcome would change,
+/// or if it runs Kafka jars, which are too slow for the extra runs.
 fn migrate_to_current_version(
     scenario: &Scenario,
     text: &str,
@@ -92,7 +92,7 @@ fn migrate_to_current_version(
     reproduce(&text, recorded).map(|_| text)
 }
 
-/// Runs a text without options and files. `None` if the result differs from the recorded one.
+/// Runs the scenario `text` without options or files. `None` if it cannot run, or if its result differs from `recorded`.
 fn reproduce(text: &str, recorded: &ScenarioOutcome) -> Option<(Scenario, ScenarioOutcome)> {
     let scenario = parse(text).ok()?;
     let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new())).ok()?;
@@ -107,7 +107,7 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     let id = |id: &String| Spanned::unspanned(id.clone());
     let with = options.quirks.with.iter().map(id).map(Declaration::With);
     let without = options.quirks.without.iter().map(id);
-    let added = with
+    let declarations = with
         .chain(without.map(Declaration::Without))
         .chain(options.wire.map(Declaration::Wire))
         .map(|declaration| {
@@ -123,7 +123,7 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
             end = index + 1;
         }
     }
-    lines.splice(end..end, added);
+    lines.splice(end..end, declarations);
     if scenario.has_default(VersionDefault::IgnoredSettingsFail)
         && (options.release.is_some() || !options.quirks.is_empty())
     {
