@@ -13,8 +13,8 @@ use super::driver_node::fault_call;
 
 /// Drains the event queue of a paused controller whose process has crashed, and returns the resulting faults.
 ///
-/// The Java test driver resumes the controller's thread after a crash. The thread handles its queued events, but every call to the replica
-/// causes an exception, which is recorded as a fault.
+/// The Java test driver, which runs real Kafka classes, resumes the controller's thread after a crash. The thread handles its queued
+/// events, but every call to the replica throws an exception, which is recorded as a fault.
 pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call> {
     let mut faults = Vec::new();
     let mut claim_failed = false;
@@ -34,8 +34,8 @@ pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call
             Ok(kind) => {
                 claim_failed |=
                     kind == Some(EventKind::HandleLeaderChange) && replica.was_called.get();
-                let new_faults = controller.faults().len() - faults_before;
-                let count = new_faults.max(usize::from(replica.was_called.get()));
+                let new_fault_count = controller.faults().len() - faults_before;
+                let count = new_fault_count.max(usize::from(replica.was_called.get()));
                 faults.extend((0..count).map(|_| non_fatal_fault()));
             }
             // Not expected: the driver configures controllers to log fatal faults instead of returning them.
@@ -53,6 +53,7 @@ fn non_fatal_fault() -> Call {
     }
 }
 
+/// A stub for the replica of a crashed process. It records whether the controller has made a call that would throw in Java.
 #[derive(Default)]
 struct CrashedReplica {
     was_called: Cell<bool>,

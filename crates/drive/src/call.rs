@@ -20,9 +20,9 @@ pub enum Call {
     },
     /// `handleCommit`
     Commit {
-        /// Offset at which the commit begins.
+        /// Offset of the first record.
         base: i64,
-        /// Offset of the last record, if it is known before reading.
+        /// Offset of the last record; `None` if the batches come from the log, where it is unknown until they are read.
         last: Option<i64>,
         /// The batches that were read so far.
         batches: Vec<ReadBatch>,
@@ -43,7 +43,6 @@ pub enum Call {
     UpgradeKRaftVersion {
         epoch: i32,
         version: i16,
-        /// Whether the upgrade is applied or only validated.
         mode: listener::UpgradeMode,
     },
     /// A fault of the replica or the listener.
@@ -59,6 +58,7 @@ pub enum Call {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "schedule", derive(serde::Serialize))]
 pub struct ReadBatch {
+    /// Offset of the first record.
     pub base: i64,
     /// Offset of the last record.
     pub last: i64,
@@ -119,7 +119,7 @@ impl Call {
         }
     }
 
-    /// Records that the listener has read all batches.
+    /// Stores the batches that the listener has read. Does nothing for a call that has no batches.
     pub(super) fn set_batches(&mut self, read_batches: Vec<ReadBatch>) {
         if let Call::LoadSnapshot { batches, .. }
         | Call::LoadBootstrap { batches, .. }

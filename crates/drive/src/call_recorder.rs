@@ -7,7 +7,7 @@ use releases::listener::SnapshotBatches;
 
 use super::{Call, ReadBatch};
 
-/// Records the calls between a replica and its listener during one run of a thread.
+/// Records the calls between a replica and its listener during one iteration of the Raft thread or the controller thread.
 #[derive(Debug)]
 pub(super) struct CallRecorder {
     zero_checkpoint: ZeroCheckpointUse,
@@ -23,6 +23,7 @@ pub(super) struct CallRecorder {
 pub(super) enum Handling {
     /// The listener has handled the event and read these batches.
     Handled(Vec<ReadBatch>),
+    /// The controller has queued the event, and will read these batches when it handles the event.
     Queued(Vec<ReadBatch>),
     Discarded,
 }

@@ -7,7 +7,7 @@ use records::metadata::VersionedRecord;
 
 use super::CommandRefusal;
 
-/// One step of a manually driven run.
+/// A command for [`Drive`](crate::Drive), which runs a cluster one step at a time.
 #[derive(Clone, Debug)]
 pub enum DriveCommand {
     /// Advances the clock in one step, and then runs all due work.
@@ -27,7 +27,7 @@ pub enum DriveCommand {
     /// Returns an error to the sender of a request.
     Fail {
         id: u64,
-        /// The error; `None` if the command named an unknown error.
+        /// The error; `None` if the command specifies an unknown error name.
         error: Option<Errors>,
     },
     Run(RunPlan),
@@ -36,10 +36,8 @@ pub enum DriveCommand {
     /// Returns the batches in a node's log.
     Log {
         node: NodeId,
-        /// Whether the response includes the raw bytes of the batches.
         bytes: LogBytes,
     },
-    /// Sends a request to a controller.
     Controller {
         node: NodeId,
         operation: ControllerOperation,
@@ -57,6 +55,7 @@ pub enum DriveCommand {
         epoch: i32,
         records: Vec<VersionedRecord>,
     },
+    /// Writes a snapshot that contains `records`.
     Snapshot {
         node: NodeId,
         /// End offset; `None` for the high watermark.
@@ -87,15 +86,15 @@ pub enum DriveCommand {
     /// Kills the process.
     Crash {
         node: NodeId,
-        /// If set, the batches from this offset on are removed.
+        /// If set, the log is truncated to this offset.
         keep_below: Option<i64>,
     },
     /// Starts the process. A running process is crashed first.
     Restart {
         node: NodeId,
-        /// If set and the process runs, the batches from this offset on are removed.
+        /// If set and the process is running, the log is truncated to this offset.
         keep_below: Option<i64>,
-        /// Whether the directory is kept or reformatted.
+        /// Whether the log directory is kept or reformatted.
         remainder: RestartDirectory,
     },
 }
@@ -108,37 +107,34 @@ pub enum LogBytes {
     LeftOut,
 }
 
-/// The directory with which a process starts.
+/// The log directory with which a process restarts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RestartDirectory {
-    /// The existing directory.
     Kept,
-    /// A newly formatted directory with the same id.
+    /// A newly formatted directory with the same directory id.
     Wiped,
-    /// A newly formatted directory with another id.
+    /// A newly formatted directory with a new directory id.
     Replaced,
 }
 
 /// A client request to a replica.
 #[derive(Clone, Debug)]
 pub enum ClientRequest {
-    /// A request that replicas understand.
+    /// A Raft request for the metadata partition.
     Raft(Request),
     /// A request for a partition other than the metadata partition.
     Misaddressed {
         api: ApiKey,
         cluster_id: Option<Arc<str>>,
     },
-    /// A request that the model does not support, with its description.
+    /// A request that the simulator does not support, with its description.
     Unavailable(String),
 }
 
-/// A request to a controller.
 #[derive(Clone, Debug)]
 pub enum ControllerOperation {
-    /// A request that the controller supports.
     Request(ControllerRequest),
-    /// A request that is not valid or that the model does not support.
+    /// A request that is not valid or that the simulator does not support.
     Refused(CommandRefusal),
 }
 
@@ -146,9 +142,9 @@ pub enum ControllerOperation {
 /// clock, and repeats.
 #[derive(Clone, Debug, Default)]
 pub struct RunPlan {
-    /// Total time in ms.
+    /// The duration of the run, in simulated ms.
     pub ms: i64,
-    /// Time between two steps of the clock in ms.
+    /// The amount by which each step advances the clock, in ms.
     pub step_ms: i64,
     /// Messages that are dropped instead of delivered.
     pub drop: Vec<DropFilter>,
@@ -169,7 +165,6 @@ pub struct DropFilter {
     pub data: Option<bool>,
 }
 
-/// Whether a message is a request or a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageSide {
     Request,

@@ -16,7 +16,7 @@ use super::{CommandRefusal, QuorumKind, Setup};
 const LOG_DIR: &str = "/kafka";
 const METADATA_PARTITION_DIR: &str = "/kafka/__cluster_metadata-0";
 /// The time of formatting, in ms since 1970. The Java driver formats with the real clock, which is ahead of the simulated
-/// clock. The zero checkpoint therefore never expires.
+/// clock. The bootstrap checkpoint at offset 0 therefore never expires.
 const FORMATTED_AT_MS: i64 = 4_102_444_800_000;
 
 pub(super) fn directory_id(node: NodeId) -> Uuid {
@@ -37,13 +37,13 @@ pub(super) fn port(node: NodeId) -> i32 {
     9000 + node.0
 }
 
-/// The `server.properties` of a node.
-pub(super) fn configuration(setup: &Setup, node: NodeId) -> Result<NodeConfig, CommandRefusal> {
-    let (quorum_key, prefix): (_, fn(NodeId) -> String) = match setup.quorum {
+/// Builds and parses the `server.properties` of a node.
+pub(super) fn node_config(setup: &Setup, node: NodeId) -> Result<NodeConfig, CommandRefusal> {
+    let (quorum_key, voter_prefix): (_, fn(NodeId) -> String) = match setup.quorum {
         QuorumKind::Static => ("controller.quorum.voters", |id| format!("{id}@")),
         QuorumKind::Dynamic => ("controller.quorum.bootstrap.servers", |_| String::new()),
     };
-    let address = |id: &NodeId| format!("{}localhost:{}", prefix(*id), port(*id));
+    let address = |id: &NodeId| format!("{}localhost:{}", voter_prefix(*id), port(*id));
     let voters: Vec<String> = setup.nodes.iter().map(address).collect();
     let listener = format!("CONTROLLER://localhost:{}", port(node));
     let entries = [
@@ -68,12 +68,12 @@ pub(super) fn configuration(setup: &Setup, node: NodeId) -> Result<NodeConfig, C
             "node {node} cannot have node.id={configured_id}"
         )));
     }
-    // The driver passes a sorted map of the voters to the client.
+    // The Java driver passes a sorted map of the voters to the Raft client.
     server.quorum_voters.sort_by_key(|(id, _)| *id);
     Ok(NodeConfig::new(server))
 }
 
-/// Formats a new disk with the release's storage tool. `replacements` counts how often the node's directory was replaced.
+/// Formats a new disk with the release's storage tool. `replacements` is the number of times the node's directory was replaced.
 pub(super) fn format_disk(
     setup: &Setup,
     config: &NodeConfig,
@@ -97,8 +97,8 @@ pub(super) fn format_disk(
         scram: setup.scram.clone(),
         ..FormatRequest::new(setup.cluster_id.clone())
     };
-    let seeded_rng = SeededValues::new(Rng::from_seed(setup.seed as u64), FORMATTED_AT_MS);
-    let mut random = PresetValues::with_fallback(seeded_rng);
+    let seeded_values = SeededValues::new(Rng::from_seed(setup.seed as u64), FORMATTED_AT_MS);
+    let mut random = PresetValues::with_fallback(seeded_values);
     random.set_directory_id(LOG_DIR, nth_directory_id(node, replacements));
     let mut disk = SimDisk::new();
     let plan = plan(
@@ -115,9 +115,9 @@ pub(super) fn format_disk(
 }
 
 /// Reads the batches of all metadata log segments.
-pub(super) fn batches(disk: &mut SimDisk) -> Result<Vec<Batch>, CommandRefusal> {
+pub(super) fn read_log_batches(disk: &mut SimDisk) -> Result<Vec<Batch>, CommandRefusal> {
     let mut batches = Vec::new();
-    for name in segments(disk) {
+    for name in segment_names(disk) {
         let path = format!("{METADATA_PARTITION_DIR}/{name}");
         let bytes = disk.read(&path).map_err(CommandRefusal::refused)?;
         for batch in raft_log::batch::read_batches(&name, &bytes, 0) {
@@ -128,15 +128,15 @@ pub(super) fn batches(disk: &mut SimDisk) -> Result<Vec<Batch>, CommandRefusal> 
 }
 
 /// The file names of the log segments; empty if the directory was never formatted.
-fn segments(disk: &mut SimDisk) -> Vec<String> {
+fn segment_names(disk: &mut SimDisk) -> Vec<String> {
     let entries = disk.list(METADATA_PARTITION_DIR).unwrap_or_default();
     let names = entries.into_iter().map(|entry| entry.name);
     names.filter(|name| is_segment_file(name)).collect()
 }
 
-/// Removes the batches from `offset` on from every segment, as if they had not been flushed.
+/// Truncates the log before the batch that contains `offset`, as if the rest had not been flushed.
 pub(super) fn truncate_log_from(disk: &mut SimDisk, offset: i64) -> Result<(), CommandRefusal> {
-    for name in segments(disk) {
+    for name in segment_names(disk) {
         let path = format!("{METADATA_PARTITION_DIR}/{name}");
         let bytes = disk.read(&path).map_err(CommandRefusal::refused)?;
         let kept_bytes: usize = raft_log::batch::read_batches(&name, &bytes, 0)

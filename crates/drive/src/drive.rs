@@ -17,7 +17,7 @@ use super::{
     Setup, StartKind, Trace, directories,
 };
 
-/// Like [`Drive::process`], but borrows only the world.
+/// The process of a node; `None` if there is none. Unlike [`Drive::process`], this borrows only the world.
 pub(super) fn model_node(world: &World, node: NodeId) -> Option<&Node> {
     world.machine(node)?.process()?.model()
 }
@@ -39,11 +39,12 @@ pub struct Drive {
     pub(super) next_message_id: u64,
     operation_count: u64,
     pub(super) generated_id_count: u64,
+    /// The last reported state of each node, for detecting changes.
     last_states: BTreeMap<NodeId, NodeState>,
 }
 
 impl Drive {
-    /// Formats and starts all nodes, and returns the response for this step.
+    /// Formats and starts all nodes, and returns the driver with the response to the setup.
     pub fn new(setup: Setup) -> (Drive, CommandResponse) {
         let mut drive = Drive {
             world: World::manual(setup.seed.cast_unsigned()),
@@ -68,7 +69,7 @@ impl Drive {
     fn set_up(&mut self) -> Result<CommandResult, CommandRefusal> {
         for node in self.setup.all_nodes() {
             // An invalid configuration is reported only when the node starts, because the Java driver's formatter does not read it.
-            if let Ok(config) = directories::configuration(&self.setup, node) {
+            if let Ok(config) = directories::node_config(&self.setup, node) {
                 let disk = directories::format_disk(&self.setup, &config, 0)?;
                 self.world.add(config, self.setup.rules.clone());
                 self.world.set_wall_clock(node, 0);
@@ -80,13 +81,13 @@ impl Drive {
             self.nodes.insert(node, DriverNode::new(values));
         }
         if self.setup.start == StartKind::AtOnce {
-            for node in self.nodes() {
+            for node in self.node_ids() {
                 self.start(node)?;
             }
         }
-        let directory_ids = self.nodes.keys();
+        let nodes = self.nodes.keys();
         Ok(CommandResult::SetUp {
-            directory_ids: directory_ids
+            directory_ids: nodes
                 .map(|node| (*node, directories::directory_id(*node)))
                 .collect(),
         })
@@ -148,12 +149,12 @@ impl Drive {
         changed
     }
 
-    /// The time since 1970. As in Kafka, a clock that was set back can be earlier than its initial value.
+    /// The simulated time since 1970, clamped to zero. A negative `advance` can move it before its initial value.
     pub(super) fn now(&self) -> Time {
         Time::from_millis(u64::try_from(self.now_ms).unwrap_or(0))
     }
 
-    pub(super) fn nodes(&self) -> Vec<NodeId> {
+    pub(super) fn node_ids(&self) -> Vec<NodeId> {
         self.nodes.keys().copied().collect()
     }
 
@@ -171,7 +172,7 @@ impl Drive {
             .ok_or(CommandRefusal::NoSuchNode(node))
     }
 
-    /// The process of a node, even after a fatal fault.
+    /// The process of a node, even after a fatal fault; `None` if it has crashed or has not started.
     pub(super) fn process(&self, node: NodeId) -> Option<&Node> {
         model_node(&self.world, node)
     }
@@ -273,7 +274,7 @@ impl Drive {
             .filter(|now_ms| now_ms.unsigned_abs() <= MAX_CLOCK_MS)
             .ok_or_else(|| CommandRefusal::refused(message()))?;
         self.world.set_clock(self.now());
-        for node in self.nodes() {
+        for node in self.node_ids() {
             self.driver_node_mut(node)?.on_clock_advanced();
             if self.running_node(node).is_ok() {
                 let result =
@@ -286,7 +287,7 @@ impl Drive {
     }
 
     fn state(&mut self, node: Option<NodeId>) -> Result<CommandResult, CommandRefusal> {
-        let nodes = node.map_or_else(|| self.nodes(), |node| vec![node]);
+        let nodes = node.map_or_else(|| self.node_ids(), |node| vec![node]);
         let mut states = Vec::new();
         for node in nodes {
             let driver_node = self
@@ -310,7 +311,7 @@ impl Drive {
     fn log(&mut self, node: NodeId, bytes: LogBytes) -> Result<CommandResult, CommandRefusal> {
         self.driver_node_mut(node)?;
         let disk = self.world.disk_mut(node);
-        let batches = disk.map_or(Ok(Vec::new()), directories::batches)?;
+        let batches = disk.map_or(Ok(Vec::new()), directories::read_log_batches)?;
         Ok(CommandResult::Log { batches, bytes })
     }
 
@@ -341,7 +342,7 @@ impl Drive {
             .machine(node)
             .map(|machine| machine.rules().raft.empty_snapshot_append);
         // Only a `snapshot` command can append an empty record list; a node never does.
-        let is_ignored = records.is_empty() && rule == Some(EmptySnapshotAppend::Ignored);
+        let skips_append = records.is_empty() && rule == Some(EmptySnapshotAppend::Ignored);
         self.as_listener(node, |replica, now, disk| {
             let offset = offset.unwrap_or(replica.high_watermark().unwrap_or(0));
             let id = OffsetAndEpoch::new(offset, epoch);
@@ -351,7 +352,7 @@ impl Drive {
             let Some(mut writer) = writer else {
                 return Ok(CommandResult::Snapshot { created: false });
             };
-            if !is_ignored {
+            if !skips_append {
                 writer
                     .append(disk, records, now_ms)
                     .map_err(|error| CommandRefusal::from_writer_error(&error))?;

@@ -21,17 +21,18 @@ pub(super) struct DriverNode {
     /// Whether the clock has advanced since a fatal fault, in which case the Java driver pauses the controller's thread.
     paused_by_fault: bool,
     pub start_count: i64,
-    /// Number of directories that were replaced by one with another id.
+    /// Number of times the log directory was replaced by one with a new directory id.
     pub replaced_directories: u64,
     /// The messages that the replica has not handled yet, with their ids.
     pub inbox: VecDeque<(u64, InboxItem)>,
     pub preset_random_values: Vec<i32>,
-    /// Open client requests, by number.
+    /// The client requests that await a response, by the request number that the world assigned.
     pub pending: BTreeMap<u32, PendingRequest>,
+    /// The unreported results of client requests, each with its operation id.
     pub outcomes: Vec<(u64, OperationOutcome)>,
     draws: Vec<(RandomPurpose, Draw)>,
     calls: Vec<(u64, Call)>,
-    next_call: u64,
+    next_call_number: u64,
     /// The listener events that the controller has not handled yet, each as its call number and its batches.
     unhandled_events: VecDeque<(u64, Vec<ReadBatch>)>,
     faults_seen: usize,
@@ -43,7 +44,7 @@ pub(super) struct DriverNode {
 pub(super) enum ProcessStatus {
     #[default]
     Healthy,
-    /// The process has had a fatal fault, and its last state is kept.
+    /// The process has had a fatal fault. The driver still reports its last state.
     Failed,
     /// The process had a fatal fault before its replica had a role. The driver treats it as running, but cannot return its state.
     FailedAtStartup,
@@ -66,10 +67,10 @@ pub(super) enum InboxItem {
     },
 }
 
-/// A client request, with the number of its operation.
+/// A client request that awaits its response. `operation` is the id under which the result is reported.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum PendingRequest {
-    /// A request to the replica, with its version.
+    /// A request to the replica, with its API version.
     Replica { operation: u64, version: i16 },
     /// A request to the controller. The response contains the complete result.
     Controller { operation: u64 },
@@ -86,7 +87,7 @@ impl DriverNode {
         }
     }
 
-    /// Resets the data for a new process. The next response still contains the unreported events of earlier processes.
+    /// Resets the bookkeeping for a new process. The next response still contains the unreported events of earlier processes.
     pub(crate) fn start_process(&mut self) {
         *self = DriverNode {
             start_count: self.start_count + 1,
@@ -95,7 +96,7 @@ impl DriverNode {
             outcomes: std::mem::take(&mut self.outcomes),
             draws: std::mem::take(&mut self.draws),
             calls: std::mem::take(&mut self.calls),
-            next_call: self.next_call,
+            next_call_number: self.next_call_number,
             ..DriverNode::default()
         };
     }
@@ -131,8 +132,8 @@ impl DriverNode {
 
     /// Stores a call for the next response, and returns its number.
     pub(crate) fn record_call(&mut self, call: Call) -> u64 {
-        let number = self.next_call;
-        self.next_call += 1;
+        let number = self.next_call_number;
+        self.next_call_number += 1;
         self.calls.push((number, call));
         number
     }
@@ -174,7 +175,7 @@ impl DriverNode {
             .iter()
             .position(|call| matches!(call, Call::Resign { .. }))
             .unwrap_or(calls.len());
-        let non_fatal = faults.iter().map(|fault| Call::Fault {
+        let non_fatal_calls = faults.iter().map(|fault| Call::Fault {
             fatal: false,
             message: fault.event.clone(),
             cause: fault.text.clone(),
@@ -184,8 +185,8 @@ impl DriverNode {
             Some((first, rest)) if !matches!(first, FatalFault::Renounce(_)) => (Some(first), rest),
             _ => (None, fatal_faults),
         };
-        let fatal = first.into_iter().flat_map(fatal_fault_calls);
-        let fault_calls: Vec<Call> = non_fatal.chain(fatal).collect();
+        let fatal_calls = first.into_iter().flat_map(fatal_fault_calls);
+        let fault_calls: Vec<Call> = non_fatal_calls.chain(fatal_calls).collect();
         calls.splice(resign_index..resign_index, fault_calls);
         // Kafka catches the remaining faults where they are thrown, so each is reported only once.
         calls.extend(rest.iter().map(|fault| fault_call(fault, true)));
@@ -228,7 +229,7 @@ impl DriverNode {
         }
     }
 
-    /// Stores the replica's response to the client request `number`.
+    /// Stores the replica's response to the client request with this request number.
     pub(crate) fn record_replica_response(&mut self, number: u32, response: Response) {
         if let Some(PendingRequest::Replica { operation, version }) = self.pending.remove(&number) {
             let outcome = OperationOutcome::Raft { version, response };
@@ -236,7 +237,7 @@ impl DriverNode {
         }
     }
 
-    /// The state of the node. It takes the calls, results and random numbers, which are reported only once.
+    /// Returns the state of the node, and clears its calls, results and random numbers, which are reported only once.
     pub(crate) fn take_state(&mut self, node: NodeId, machine: Option<&Machine>) -> NodeState {
         let process = machine.and_then(|machine| machine.process()?.model());
         NodeState {
@@ -251,7 +252,7 @@ impl DriverNode {
 
     fn replica_state(&self, process: &Node) -> ReplicaState {
         let replica: &Replica = process.replica();
-        let (log, waiting) = (replica.log(), replica.wait_state());
+        let (log, wait_state) = (replica.log(), replica.wait_state());
         ReplicaState {
             role: replica.role().name(),
             epoch: replica.epoch(),
@@ -264,8 +265,8 @@ impl DriverNode {
             snapshot: log.latest_snapshot_id(),
             voters: replica.voters().voter_ids().collect(),
             kraft_version: replica.log_kraft_version(),
-            next_poll_within: waiting.timeout_ms.unwrap_or(-1),
-            woken: waiting.woken,
+            next_poll_within: wait_state.timeout_ms.unwrap_or(-1),
+            woken: wait_state.woken,
             inbox: self.inbox.iter().map(|(id, _)| *id).collect(),
             controller: process.controller().map(|controller| {
                 let offsets = controller.offsets();

@@ -5,17 +5,17 @@ use world::PendingMessage;
 
 use super::{DropFilter, MessageSide};
 
+/// A message that was sent, and that no command has delivered or dropped yet.
 #[derive(Clone, Debug)]
 pub(super) struct InFlight {
     pub message: PendingMessage,
     pub to: NodeId,
     pub version: i16,
-    pub correlation: i32,
+    pub correlation_id: i32,
     pub payload: MessagePayload,
     pub in_reply_to: Option<u64>,
 }
 
-/// The content of a message.
 #[derive(Clone, Debug, PartialEq)]
 pub enum MessagePayload {
     Request(Request),

@@ -1,4 +1,4 @@
-//! Controls replicas and controllers step by step. Commands advance the clock and deliver the messages.
+//! Runs Raft replicas and quorum controllers step by step. Commands advance the clock and deliver the messages.
 //!
 //! This crate takes the same commands and gives the same responses as the Java test driver, which runs real Kafka classes
 //! (`oracle/README.md`, "Schedules"). It follows the conventions of the Java driver: a controller handles all its events between two

@@ -26,11 +26,11 @@ impl Drive {
             return Ok(CommandResult::Done);
         }
         self.driver_node_mut(node)?;
-        let applied = self.world.with_node(node, |process, _, _| {
+        let apply_result = self.world.with_node(node, |process, _, _| {
             process
                 .as_listener(|replica| replica.draws_mut().override_next(values.iter().copied()));
         });
-        if applied.is_none() {
+        if apply_result.is_none() {
             self.driver_node_mut(node)?
                 .preset_random_values
                 .extend(values);
@@ -39,7 +39,7 @@ impl Drive {
     }
 
     /// Whether the node has a process that can be crashed.
-    fn is_up(&mut self, node: NodeId) -> Result<bool, CommandRefusal> {
+    fn has_process(&mut self, node: NodeId) -> Result<bool, CommandRefusal> {
         let has_failed_at_startup =
             self.driver_node_mut(node)?.status == ProcessStatus::FailedAtStartup;
         Ok(has_failed_at_startup || self.process(node).is_some())
@@ -48,7 +48,7 @@ impl Drive {
     /// Starts a process on the node's existing log directory.
     pub(super) fn start(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
         self.driver_node_mut(node)?.start_process();
-        directories::configuration(&self.setup, node)?;
+        directories::node_config(&self.setup, node)?;
         let (components, rng) = (self.components(), self.node_rng(node)?);
         self.world.start_manually(node, components, rng);
         self.observe(node);
@@ -59,7 +59,7 @@ impl Drive {
             Some(DownReason::Refused(StartRefusal::Raft(fault))) => {
                 CommandRefusal::from_start_fault(fault)
             }
-            // The log refers to a missing snapshot file. The error can occur while the log is opened, or later.
+            // The log refers to a missing snapshot file. Only after a failed rename does the node count as down, not as failed at startup.
             Some(DownReason::Refused(StartRefusal::Disk(
                 error @ DiskError::NotFound { operation, .. },
             ))) => {
@@ -96,7 +96,7 @@ impl Drive {
     fn node_rng(&mut self, node: NodeId) -> Result<NodeRng, CommandRefusal> {
         let setup_seed = self.setup.seed;
         let driver_node = self.driver_node_mut(node)?;
-        // Java's integers wrap around.
+        // The seed must equal that of the Java driver, whose arithmetic wraps around.
         let seed_offset = i64::from(node.0) * 10 + (driver_node.start_count - 1) * 100_000;
         let seed = setup_seed.wrapping_mul(1000).wrapping_add(seed_offset);
         let logging_rng = |seed| {
@@ -123,7 +123,7 @@ impl Drive {
         keep_below: Option<i64>,
     ) -> Result<CommandResult, CommandRefusal> {
         let now = self.now();
-        if !self.is_up(node)? {
+        if !self.has_process(node)? {
             return Err(CommandRefusal::Down(node));
         }
         let driver_node = self
@@ -159,11 +159,11 @@ impl Drive {
         keep_below: Option<i64>,
         directory: RestartDirectory,
     ) -> Result<CommandResult, CommandRefusal> {
-        if self.is_up(node)? {
+        if self.has_process(node)? {
             self.crash(node, keep_below)?;
         }
         if directory != RestartDirectory::Kept
-            && let Ok(config) = directories::configuration(&self.setup, node)
+            && let Ok(config) = directories::node_config(&self.setup, node)
         {
             let driver_node = self.driver_node_mut(node)?;
             driver_node.replaced_directories += u64::from(directory == RestartDirectory::Replaced);

@@ -15,17 +15,18 @@ use super::{
     SentMessage,
 };
 
-/// Converts a request of the latest version to another version. Fields that exist only in the older version are lost.
+/// Converts a request from `latest_version` to `version`. Fields that the two versions do not share are lost.
 fn convert_to_version(
     request: Request,
     version: i16,
-    latest: i16,
+    latest_version: i16,
 ) -> Result<Request, CommandRefusal> {
     let mut request = request
         .at_version(version)
         .map_err(CommandRefusal::unsupported_version)?;
+    let is_older = version < latest_version;
     match &mut request {
-        Request::EndQuorumEpoch(end) if version < latest => end.preferred_candidates.clear(),
+        Request::EndQuorumEpoch(end) if is_older => end.preferred_candidates.clear(),
         Request::Fetch(_) if version < 15 => {
             return Err(CommandRefusal::unsupported_version(
                 "a replica that fetches",
@@ -42,7 +43,7 @@ fn is_unencodable(response: &Response) -> bool {
     matches!(response, Response::FetchSnapshot(fetch) if fetch.error_code == Errors::UNKNOWN_SERVER_ERROR)
 }
 
-/// The immediate response to an empty request, even on a standby; `None` otherwise (`4.4:…/controller/QuorumController.java`).
+/// The immediate response to an empty request, even on a standby; `None` for other requests (`4.4:…/controller/QuorumController.java`).
 fn response_to_empty_request(request: &ControllerRequest) -> Option<ControllerResponse> {
     use ControllerRequest as Req;
     use ControllerResponse as Res;
@@ -68,7 +69,7 @@ fn response_to_empty_request(request: &ControllerRequest) -> Option<ControllerRe
 }
 
 impl Drive {
-    /// Collects the new messages of a process, and passes responses to the clients.
+    /// Puts the new Raft messages of a process in flight, and records its responses to client requests.
     pub(super) fn collect_messages(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
         let mut raft_thread_failed = false;
         for mut message in self.world.take_pending() {
@@ -97,7 +98,7 @@ impl Drive {
                     let mut nodes = self.nodes.keys();
                     let receiver = nodes.find(|id| port(**id) == i32::from(address.port));
                     let Some(receiver) = receiver.copied() else {
-                        // The driver's network throws an exception, which terminates the replica's thread.
+                        // The Java driver's network throws an exception, which terminates the replica's thread.
                         let refusal = CommandRefusal::NobodyThere(address.to_string());
                         self.driver_node_mut(node)?.fail_raft_thread(&refusal);
                         raft_thread_failed = true;
@@ -112,7 +113,7 @@ impl Drive {
                         message,
                         to: receiver,
                         version,
-                        correlation: correlation_id,
+                        correlation_id,
                         payload: MessagePayload::Request(request),
                         in_reply_to: None,
                     });
@@ -133,12 +134,12 @@ impl Drive {
         &mut self,
         node: NodeId,
         message: PendingMessage,
-        correlation: i32,
+        correlation_id: i32,
         response: Response,
     ) -> Result<(), CommandRefusal> {
         match message.to {
             Some(ADMINISTRATOR) => {
-                let number = correlation.cast_unsigned();
+                let number = correlation_id.cast_unsigned();
                 self.driver_node_mut(node)?
                     .record_replica_response(number, response);
             }
@@ -150,7 +151,7 @@ impl Drive {
                     message,
                     to,
                     version,
-                    correlation,
+                    correlation_id,
                     payload: MessagePayload::Response(response),
                     in_reply_to: Some(id),
                 });
@@ -166,7 +167,7 @@ impl Drive {
         self.new_messages.push(SentMessage {
             brief: in_flight.summary(id),
             version: in_flight.version,
-            correlation: in_flight.correlation,
+            correlation: in_flight.correlation_id,
             payload: in_flight.payload.clone(),
         });
         self.in_flight_messages.insert(id, in_flight);
@@ -186,8 +187,8 @@ impl Drive {
         let InFlight {
             mut message,
             to,
-            version: latest,
-            correlation,
+            version: latest_version,
+            correlation_id,
             payload,
             ..
         } = self.take_in_flight(id)?;
@@ -202,18 +203,18 @@ impl Drive {
                 };
                 let response = Response::ApiVersions(process.replica().api_versions_response());
                 self.open_requests
-                    .insert(message.connection(), (id, latest));
+                    .insert(message.connection(), (id, latest_version));
                 if let Some(response_message) = message.make_response(response.clone()) {
-                    self.send_response(to, response_message, correlation, response)?;
+                    self.send_response(to, response_message, correlation_id, response)?;
                 }
                 return Ok(CommandResult::Done);
             }
             MessagePayload::Request(request) => {
-                let version = version.unwrap_or(latest);
+                let version = version.unwrap_or(latest_version);
                 message.version = Some(version);
                 message.payload = Payload::RaftRequest {
-                    correlation_id: correlation,
-                    request: convert_to_version(request, version, latest)?,
+                    correlation_id,
+                    request: convert_to_version(request, version, latest_version)?,
                 };
                 self.open_requests
                     .insert(message.connection(), (id, version));
@@ -269,8 +270,8 @@ impl Drive {
                 return Err(CommandRefusal::Unavailable(description));
             }
         };
-        let latest = request.api().latest_version(&self.setup.rules.raft);
-        let version = version.unwrap_or(latest);
+        let latest_version = request.api().latest_version(&self.setup.rules.raft);
+        let version = version.unwrap_or(latest_version);
         let operation = self.next_operation_id();
         let (number, messages) = self.send_request(node, AdminRequest::Raft(request));
         let driver_node = self.running_node(node)?;

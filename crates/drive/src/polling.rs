@@ -12,8 +12,8 @@ use super::{CommandRefusal, CommandResult, Drive, RandomPurpose};
 impl Drive {
     /// Runs one iteration of the replica. After that, the controller handles all its events.
     pub(super) fn poll(&mut self, node: NodeId) -> Result<CommandResult, CommandRefusal> {
-        let next = self.running_node(node)?.inbox.pop_front();
-        let next = next.map(|(id, item)| {
+        let next_item = self.running_node(node)?.inbox.pop_front();
+        let next_item = next_item.map(|(id, item)| {
             match item {
                 InboxItem::PendingMessage(message) => drop(self.world.deliver(message)),
                 InboxItem::Failure { message, error } => drop(self.world.fail(&message, error)),
@@ -21,18 +21,18 @@ impl Drive {
             }
             (id, InboxItem::Delivered)
         });
-        let id = next.as_ref().map(|(id, _)| *id);
+        let id = next_item.as_ref().map(|(id, _)| *id);
         let (outcome, recorder) = self.run_thread(node, Thread::Raft);
         let process = model_node(&self.world, node);
-        let was_handled = process.is_some_and(|process| match next {
+        let was_handled = process.is_some_and(|process| match next_item {
             Some((_, InboxItem::PrecomputedResponse { .. })) => {
                 outcome.is_ok() && process.replica().is_running()
             }
             _ => process.inbox_length() == 0,
         });
-        let waiting = process.map(|process| process.replica().wait_state());
+        let wait_state = process.map(|process| process.replica().wait_state());
         let driver_node = self.driver_node_mut(node)?;
-        match next {
+        match next_item {
             Some(entry) if !was_handled => driver_node.inbox.push_front(entry),
             Some((_, InboxItem::PrecomputedResponse { operation, outcome })) => {
                 driver_node.outcomes.push((operation, outcome));
@@ -48,7 +48,7 @@ impl Drive {
         self.drain_node(node)?;
         Ok(CommandResult::Polled {
             handled: id.filter(|_| was_handled),
-            next_poll_within: waiting.and_then(|wait| wait.timeout_ms).unwrap_or(-1),
+            next_poll_within: wait_state.and_then(|wait| wait.timeout_ms).unwrap_or(-1),
         })
     }
 
@@ -103,14 +103,14 @@ impl Drive {
             let id_count = self.generated_id_count;
             self.with_controller_rng(node, |rng, _| rng.ids = IdSource::Counted(id_count));
             let (_, recorder) = self.run_thread(node, Thread::Controller);
-            let id_count = self.with_controller_rng(node, |rng, driver_node| {
+            let new_id_count = self.with_controller_rng(node, |rng, driver_node| {
                 driver_node.record_random_values(RandomPurpose::Placer, &mut rng.placer);
                 match rng.ids {
                     IdSource::Counted(last) => Some(last),
                     IdSource::Drawn(_) => None,
                 }
             });
-            self.generated_id_count = id_count.flatten().unwrap_or(self.generated_id_count);
+            self.generated_id_count = new_id_count.flatten().unwrap_or(self.generated_id_count);
             let process = model_node(&self.world, node);
             if let (Some(driver_node), Some(process)) = (self.nodes.get_mut(&node), process) {
                 driver_node.record_controller_event(recorder, process);

@@ -19,13 +19,13 @@ pub enum CommandRefusal {
     NotInFlight(u64),
     #[error("node {0} has no controller")]
     NoController(NodeId),
-    /// The model does not support the described operation.
+    /// The simulator does not support the described operation.
     #[error("{0}")]
     Unavailable(String),
     /// The replica or the controller refused the command.
     #[error("{text}")]
     Refused {
-        /// The class of the exception in Kafka.
+        /// The class of the exception that Kafka throws.
         exception: &'static str,
         text: String,
     },
@@ -113,7 +113,7 @@ impl CommandRefusal {
         CommandRefusal::with_exception(exception, error)
     }
 
-    /// The exception that the Java driver reports.
+    /// The exception class that the Java test driver, which runs real Kafka classes, reports for the same command.
     pub fn exception(&self) -> &'static str {
         match self {
             CommandRefusal::NoSuchNode(_)

@@ -9,16 +9,14 @@ use super::{CommandRefusal, LogBytes, NodeState};
 /// The response to a command.
 #[derive(Clone, Debug)]
 pub struct CommandResponse {
-    /// The result of the command, or the error.
     pub outcome: Result<CommandResult, CommandRefusal>,
     /// The nodes whose state changed, or `None` if tracing is off.
     pub changed: Option<Vec<NodeState>>,
-    /// The current time of the clock in ms.
+    /// The simulated time, in ms since 1970.
     pub now_ms: i64,
     pub sent: Vec<SentMessage>,
 }
 
-/// The result of a command.
 #[derive(Clone, Debug)]
 pub enum CommandResult {
     /// The command has no further result.
@@ -30,7 +28,7 @@ pub enum CommandResult {
     Polled {
         /// The id of the message that the replica handled, if any.
         handled: Option<u64>,
-        /// How long the replica would have waited for a message, in ms.
+        /// The poll timeout: how long the replica would have waited for a message, in ms.
         next_poll_within: i64,
     },
     /// The message was lost, because its receiver is down or no longer awaits it.
@@ -47,26 +45,24 @@ pub enum CommandResult {
     },
     Log {
         batches: Vec<Batch>,
-        /// Whether the response contains the bytes of the batches.
         bytes: LogBytes,
     },
     /// The id of a client operation. A later [`NodeState`] reports its result.
     Operation(u64),
     /// The records were prepared for an append.
     Appended { last_offset: i64 },
-    /// The request to create a snapshot was handled.
     Snapshot {
         /// Whether a new snapshot was created.
         created: bool,
     },
 }
 
-/// A message that was sent.
 #[derive(Clone, Debug)]
 pub struct SentMessage {
     /// The summary of the message: its kind, sender and receiver.
     pub brief: MessageSummary,
     pub version: i16,
+    /// The correlation id.
     pub correlation: i32,
     pub payload: MessagePayload,
 }

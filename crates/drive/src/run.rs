@@ -15,7 +15,7 @@ struct Progress {
 }
 
 impl Drive {
-    /// Delivers messages, polls nodes and advances the clock until the plan's time is up or its condition is met.
+    /// Delivers messages, polls nodes and advances the clock until `plan.ms` has elapsed or the stop condition is met.
     pub(super) fn run(&mut self, plan: &RunPlan) -> Result<CommandResult, CommandRefusal> {
         if plan.ms > 0 && plan.step_ms <= 0 {
             let step_ms = plan.step_ms;
@@ -29,14 +29,14 @@ impl Drive {
                 "run would move the clock {clock_steps} times: at most {MAX_STEPS} are taken"
             )));
         }
-        let end = self.now_ms.saturating_add(plan.ms);
+        let end_ms = self.now_ms.saturating_add(plan.ms);
         let mut progress = Progress::default();
         loop {
             self.run_until_idle(plan, &mut progress)?;
-            if progress.condition_met || self.now_ms >= end {
+            if progress.condition_met || self.now_ms >= end_ms {
                 break;
             }
-            let step_ms = plan.step_ms.min(end - self.now_ms);
+            let step_ms = plan.step_ms.min(end_ms - self.now_ms);
             self.advance(step_ms)?;
             progress.steps.push(format!("advance {step_ms}"));
         }
@@ -71,19 +71,19 @@ impl Drive {
                     progress.steps.push(format!("deliver {id}"));
                 }
             }
-            for node in self.nodes() {
-                let mut is_due = is_first_round;
+            for node in self.node_ids() {
+                let mut needs_first_poll = is_first_round;
                 while let Ok(driver_node) = self.running_node(node) {
                     let has_message = !driver_node.inbox.is_empty();
                     let replica = self.process(node).map(Node::replica);
                     let woken = replica.is_some_and(|replica| replica.wait_state().woken);
-                    let has_work = is_due || woken || has_message;
-                    // A replica that has shut down never takes its messages. The Java driver would poll it forever.
+                    let has_work = needs_first_poll || woken || has_message;
+                    // A replica that has shut down never reads its inbox. The Java driver would poll it forever.
                     let has_shut_down = replica.is_some_and(|replica| !replica.is_running());
-                    if !has_work || (has_shut_down && !is_due) {
+                    if !has_work || (has_shut_down && !needs_first_poll) {
                         break;
                     }
-                    is_due = false;
+                    needs_first_poll = false;
                     self.poll(node)?;
                     progress.steps.push(format!("poll {node}"));
                     if plan.until.as_ref().is_some_and(|until| self.is_met(until)) {
@@ -101,10 +101,8 @@ impl Drive {
 
     fn is_met(&self, until: &StopCondition) -> bool {
         self.nodes.iter().any(|(node, driver_node)| {
-            let Some(process) = self
-                .process(*node)
-                .filter(|_| driver_node.status != ProcessStatus::Failed)
-            else {
+            let is_healthy = driver_node.status != ProcessStatus::Failed;
+            let Some(process) = self.process(*node).filter(|_| is_healthy) else {
                 return false;
             };
             let (replica, role) = (process.replica(), until.role.as_ref());

@@ -4,7 +4,7 @@ use records::NodeId;
 use releases::Rules;
 use scenario::action::QuorumKind;
 
-/// The configuration of a run.
+/// The initial configuration of the cluster that a [`Drive`](crate::Drive) runs.
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// The rules of the release that all nodes run.
@@ -33,7 +33,6 @@ pub struct Setup {
     pub clock_ms: i64,
     pub start: StartKind,
     pub listener: ListenerKind,
-    /// Whether responses contain the states that changed.
     pub trace: Trace,
 }
 
@@ -46,12 +45,11 @@ pub enum StartKind {
     WhenTold,
 }
 
-/// The listener of a replica.
+/// The Raft listener, which receives a replica's commits and leader changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ListenerKind {
-    /// A quorum controller.
     Controller,
-    /// A listener that reads its events and never writes.
+    /// A listener that only records its callbacks, and never appends.
     Recorder,
 }
 

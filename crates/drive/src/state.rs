@@ -11,9 +11,8 @@ use super::Call;
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeState {
     pub node: NodeId,
-    /// Whether the node is running.
     pub up: bool,
-    /// The state of the replica, if the process exists.
+    /// The state of the replica; `None` if the node has no process.
     pub standing: Option<ReplicaState>,
     /// The calls between the replica and its listener.
     pub calls: Vec<Call>,
@@ -42,7 +41,6 @@ impl NodeState {
     }
 }
 
-/// The purpose of a random number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RandomPurpose {
     /// Timeouts of the replica.
@@ -57,29 +55,27 @@ pub struct ReplicaState {
     pub role: &'static str,
     pub epoch: i32,
     pub leader: Option<NodeId>,
-    /// The replica that received this replica's vote.
+    /// The candidate that this replica voted for.
     pub voted: Option<NodeId>,
     pub high_watermark: Option<i64>,
     pub log_end: i64,
     pub log_start: i64,
-    /// The last epoch of the log; `None` if the log does not know it.
+    /// The epoch of the end of the log; `None` if it cannot be determined.
     pub last_epoch: Option<i32>,
-    /// The newest snapshot.
+    /// The id of the latest snapshot.
     pub snapshot: Option<OffsetAndEpoch>,
-    /// The newest voter set.
     pub voters: Vec<NodeId>,
-    /// The newest kraft.version.
+    /// The latest `kraft.version` in the log.
     pub kraft_version: i16,
-    /// How long the last poll would have waited for a message, in ms; −1 before the first poll.
+    /// The poll timeout: how long the last poll would have waited for a message, in ms; −1 before the first poll.
     pub next_poll_within: i64,
-    /// Whether the replica must be polled immediately.
+    /// Whether a wakeup is pending, so that the replica must be polled immediately.
     pub woken: bool,
     /// The ids of the delivered messages that the replica has not handled yet.
     pub inbox: Vec<u64>,
     pub controller: Option<ControllerState>,
 }
 
-/// The state of a quorum controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerState {
     pub active: bool,
@@ -95,9 +91,10 @@ pub struct ControllerState {
 /// The result of a client request.
 #[derive(Clone, Debug, PartialEq)]
 pub enum OperationOutcome {
-    /// The response of a replica.
-    Raft { version: i16, response: Response },
-    /// The response of a controller.
+    Raft {
+        version: i16,
+        response: Response,
+    },
     Controller(Result<quorum_controller::ControllerResponse, RequestError>),
     /// The response of a controller to a feature update.
     FeatureUpdate(Result<quorum_controller::ControllerResponse, RequestError>),

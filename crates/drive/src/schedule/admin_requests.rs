@@ -17,7 +17,7 @@ use serde_json::{Map, Value};
 use super::exceptions::Exception;
 use crate::{CommandRefusal, ControllerOperation};
 
-// Codes that are valid only in ACL filters.
+// The codes for `ANY` and `MATCH`, which are valid in ACL filters but not in ACL bindings.
 const ANY: i8 = 1;
 const MATCH: i8 = 2;
 
@@ -37,11 +37,11 @@ const OPERATIONS: [(&str, ControllerApi); 7] = [
     ("alterClientQuotas", ControllerApi::AlterClientQuotas),
 ];
 
-pub(super) fn names<'a>() -> impl Iterator<Item = &'a str> {
+pub(super) fn operation_names<'a>() -> impl Iterator<Item = &'a str> {
     OPERATIONS.into_iter().map(|(name, _)| name)
 }
 
-pub(super) fn api(operation: &str) -> Option<ControllerApi> {
+pub(super) fn api_for_operation(operation: &str) -> Option<ControllerApi> {
     let entry = OPERATIONS.into_iter().find(|(name, _)| *name == operation);
     entry.map(|(_, api)| api)
 }
@@ -129,8 +129,8 @@ fn with_defaults(schema: &StructSchema, json: &Value) -> Value {
     object.into()
 }
 
-/// Reads a request that has every field of the newest version of its API.
-pub(super) fn read(
+/// Reads a request that has every field of the newest API version that the release line supports.
+pub(super) fn read_complete(
     api: ControllerApi,
     request: &Value,
     line: Line,
@@ -158,7 +158,7 @@ fn driver_rejection(request: &ControllerRequest) -> Option<&'static str> {
         let mut seen = BTreeSet::new();
         keys.any(|key| !seen.insert(key))
     }
-    let is_filter = |acl: &AclBinding| {
+    let has_filter_code = |acl: &AclBinding| {
         [
             acl.resource_type,
             acl.pattern_type,
@@ -172,7 +172,7 @@ fn driver_rejection(request: &ControllerRequest) -> Option<&'static str> {
         ControllerRequest::CreateAcls(acls) => {
             return acls
                 .iter()
-                .any(is_filter)
+                .any(has_filter_code)
                 .then_some("only a filter can have the codes of ANY and MATCH");
         }
         ControllerRequest::CreateConfiguredTopics(request) => {

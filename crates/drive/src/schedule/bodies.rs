@@ -13,7 +13,8 @@ use super::context::ScheduleContext;
 
 pub(super) const TOPIC: &str = "__cluster_metadata";
 pub(super) const TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
-const PARTITION: &str = "/topics/0/partitions/0";
+/// The JSON pointer to the only partition of a Raft message.
+const PARTITION_POINTER: &str = "/topics/0/partitions/0";
 
 pub(super) fn to_json(message: &Message, version: i16) -> Value {
     let mut fields = Fields::new(Secrets::Shown).with_bytes(ByteStrings::Counted);
@@ -21,12 +22,13 @@ pub(super) fn to_json(message: &Message, version: i16) -> Value {
     fields.finish()
 }
 
-pub(super) fn request(request: &Request, version: i16, rules: &Rules) -> Value {
+pub(super) fn request_json(request: &Request, version: i16, rules: &Rules) -> Value {
     let mut body = to_json(&Message::Request(request.clone()), version);
     match (request, rules.raft.pre_vote) {
         (Request::Vote(_), PreVote::Absent) => {
-            if let Some(Value::Object(fields)) = body.pointer_mut(PARTITION) {
-                *fields = std::mem::take(fields).into_iter().map(old_name).collect();
+            if let Some(Value::Object(fields)) = body.pointer_mut(PARTITION_POINTER) {
+                let entries = std::mem::take(fields).into_iter();
+                *fields = entries.map(restore_field_name).collect();
             }
         }
         (Request::ApiVersions, _) => {
@@ -37,8 +39,8 @@ pub(super) fn request(request: &Request, version: i16, rules: &Rules) -> Value {
     body
 }
 
-/// Kafka 4.0 renamed the `candidate*` fields of a vote request to `replica*`. This restores the old name of a field.
-fn old_name((name, value): (String, Value)) -> (String, Value) {
+/// Restores the old name of a vote request's field. Kafka 4.0 renamed the `candidate*` fields to `replica*`.
+fn restore_field_name((name, value): (String, Value)) -> (String, Value) {
     match name.strip_prefix("replica") {
         Some(rest) => (format!("candidate{rest}"), value),
         None => (name, value),
@@ -53,8 +55,8 @@ struct SupportedFeature {
     max_version: i16,
 }
 
-/// The JSON of a response, without Kafka's error texts.
-pub(super) fn response(response: &Response, version: i16, context: &ScheduleContext) -> Value {
+/// The JSON of a response, without its `errorMessage` fields.
+pub(super) fn response_json(response: &Response, version: i16, context: &ScheduleContext) -> Value {
     let mut message = response.clone();
     if let Response::FetchSnapshot(fetch) = &mut message
         && let Some(partition) = &mut fetch.partition
@@ -65,7 +67,7 @@ pub(super) fn response(response: &Response, version: i16, context: &ScheduleCont
     }
     let mut body = to_json(&Message::Response(message), version);
     remove_key(&mut body, "errorMessage");
-    if let Some(partition) = body.pointer_mut(PARTITION) {
+    if let Some(partition) = body.pointer_mut(PARTITION_POINTER) {
         remove_key(partition, "errorMessage");
     }
     if let Response::ApiVersions(versions) = response {

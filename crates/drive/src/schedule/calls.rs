@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::{Call, ReadBatch};
 
-/// A [`Call`] in the format of the Java driver.
+/// A [`Call`] in the format of the Java test driver, which runs real Kafka classes.
 #[derive(Serialize)]
 #[serde(tag = "call", rename_all = "camelCase")]
 pub(super) enum CallJson<'a> {
@@ -56,9 +56,9 @@ pub(super) struct Snapshot<'a> {
     batches: &'a [ReadBatch],
 }
 
-pub(super) fn call(call: &Call) -> CallJson<'_> {
+pub(super) fn call_json(call: &Call) -> CallJson<'_> {
     let snapshot = |id: &OffsetAndEpoch, batches| Snapshot {
-        snapshot: snapshot_id(*id),
+        snapshot: format_snapshot_id(*id),
         batches,
     };
     match call {
@@ -113,7 +113,7 @@ pub(super) fn call(call: &Call) -> CallJson<'_> {
     }
 }
 
-pub(super) fn snapshot_id(id: OffsetAndEpoch) -> String {
+pub(super) fn format_snapshot_id(id: OffsetAndEpoch) -> String {
     format!("{}-{}", id.offset, id.epoch)
 }
 

@@ -42,7 +42,7 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exc
         ApiKey::AddRaftVoter => Some(add_voter(&body)?),
         ApiKey::RemoveRaftVoter => Some(remove_voter(&body)?),
         ApiKey::UpdateRaftVoter => Some(update_voter(&body)?),
-        ApiKey::DescribeQuorum => describe(&body)?,
+        ApiKey::DescribeQuorum => describe_quorum(&body)?,
         ApiKey::ApiVersions => None,
     };
     Ok(match (request, api) {
@@ -122,7 +122,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// The tagged field with the directory id of the sender, which was added in `version`.
+    /// Reads the sender's directory id, a tagged field that was added in `version`. Returns the zero UUID if it is absent.
     fn replica_directory_id(&self, version: i16) -> Result<Uuid, Exception> {
         match self.value.get("replicaDirectoryId") {
             Some(_) if self.version >= version => self.uuid("replicaDirectoryId"),
@@ -130,7 +130,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// The cluster id; the field can be null.
+    /// Reads the required `clusterId` field; `None` if it is null.
     fn cluster_id(&self) -> Result<Option<Arc<str>>, Exception> {
         match self.read("clusterId", Some)? {
             Value::Null => Ok(None),
@@ -138,7 +138,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// The cluster id; the field can be missing.
+    /// Reads the optional `clusterId` field; `None` if it is missing or null.
     fn tagged_cluster_id(&self) -> Result<Option<Arc<str>>, Exception> {
         match self.value.get("clusterId") {
             Some(_) => self.cluster_id(),
@@ -162,8 +162,8 @@ impl<'a> Fields<'a> {
             return Ok(None);
         };
         let partition = self.nested(partition);
-        let is_first = partition.int32(index_key)? == 0;
-        Ok((is_metadata && is_first).then_some(partition))
+        let is_partition_zero = partition.int32(index_key)? == 0;
+        Ok((is_metadata && is_partition_zero).then_some(partition))
     }
 
     fn endpoints(&self, name: &str) -> Result<Endpoints, Exception> {
@@ -263,12 +263,12 @@ fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     }
     body.array("forgottenTopicsData")?;
     body.text("rackId")?;
-    let name = if body.version >= 13 {
+    let topic_key = if body.version >= 13 {
         "topicId"
     } else {
         "topic"
     };
-    let Some(partition) = body.partition(name, "partition")? else {
+    let Some(partition) = body.partition(topic_key, "partition")? else {
         return Ok(None);
     };
     partition.int64("logStartOffset")?;
@@ -341,7 +341,7 @@ fn update_voter(body: &Fields<'_>) -> Result<Request, Exception> {
     }))
 }
 
-fn describe(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
+fn describe_quorum(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let partition = body.partition("topicName", "partitionIndex")?;
     Ok(partition.map(|_| Request::DescribeQuorum))
 }

@@ -10,7 +10,7 @@ use crate::{
     DriveCommand, DropFilter, LogBytes, MessageSide, RestartDirectory, RunPlan, StopCondition,
 };
 
-/// The commands, in the order of `drive --help`.
+/// The command names, in the order of `drive --help`.
 pub(super) const NAMES: [&str; 20] = [
     "init",
     "advance",
@@ -147,7 +147,7 @@ fn parse_node_command(
     })
 }
 
-/// The node that must be running for the command, if any. The Java driver checks the node before it reads the other fields.
+/// The node that must be running for the command; `None` if there is none. The Java driver checks it before reading other fields.
 pub(super) fn required_running_node(command: &Value) -> Option<NodeId> {
     let commands = [
         "poll",
@@ -176,7 +176,7 @@ fn run_plan(fields: &Fields<'_>) -> Result<RunPlan, Exception> {
     })
 }
 
-/// The names of the roles in all releases.
+/// The names of the Raft roles that exist in any release.
 const ROLES: [&str; 7] = [
     "Unattached",
     "Voted",

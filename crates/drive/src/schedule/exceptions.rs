@@ -3,7 +3,7 @@ use crate::CommandRefusal;
 const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
 const NUMBER_FORMAT: &str = "java.lang.NumberFormatException";
 
-/// A command error. It is displayed with the exception class that the Java test driver throws for the same command.
+/// A command error. It is displayed with the exception class that the Java test driver for real Kafka throws for the same command.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Exception {
     /// The command lacks this required field.
@@ -38,7 +38,7 @@ impl Exception {
     }
 
     /// The error message if the input line is invalid; `None` for any other exception.
-    pub(super) fn bad_input(&self) -> Option<String> {
+    pub(super) fn bad_input_message(&self) -> Option<String> {
         match self {
             Exception::NullPointer(field) => Some(format!("`{field}` is missing")),
             Exception::Malformed(text) | Exception::UnexpectedCommand(text) => Some(text.clone()),

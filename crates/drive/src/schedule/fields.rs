@@ -6,8 +6,7 @@ use serde_json::{Map, Value};
 
 use super::exceptions::Exception;
 
-/// The fields of all commands. As in the Java driver, a command can contain a field of another command, which has no
-/// effect.
+/// The fields of all commands. As in the Java test driver for real Kafka, a field that belongs to another command is ignored.
 const COMMAND_FIELDS: [&str; 52] = [
     "api",
     "body",
@@ -63,8 +62,8 @@ const COMMAND_FIELDS: [&str; 52] = [
     "wipe",
 ];
 
-/// The fields of a JSON object in a command. Each field must have the correct type. A field that was never read is
-/// unknown, and [`Fields::check_no_unknown`] reports it.
+/// Reads the fields of a JSON object in a command. A getter returns `Ok(None)` for a missing field, and an error for a wrong type.
+/// A field that was never read is unknown, and [`Fields::check_no_unknown`] reports it.
 pub(super) struct Fields<'a> {
     /// Describes the object in error messages, such as "the command".
     location: String,
@@ -108,7 +107,7 @@ impl<'a> Fields<'a> {
         self.read(name, "an integer", Value::as_i64)
     }
 
-    /// An integer that must fit into a smaller type.
+    /// Reads an integer that must fit into `T`.
     pub(super) fn number<T: TryFrom<i64>>(
         &self,
         name: &'static str,
@@ -119,7 +118,7 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// A required field. Without it, the Java driver throws a `NullPointerException`.
+    /// Reads a required field. If it is missing, the Java driver throws a `NullPointerException`.
     pub(super) fn required<T>(
         &self,
         name: &'static str,
@@ -141,7 +140,7 @@ impl<'a> Fields<'a> {
         self.read(name, "a string", Value::as_str)
     }
 
-    /// A field that must be one of the keywords in `choices`. Returns the value paired with the keyword.
+    /// Reads a field that must be one of the keywords in `choices`. Returns the value paired with the keyword.
     pub(super) fn keyword<T: Copy>(
         &self,
         name: &'static str,
@@ -189,7 +188,7 @@ impl<'a> Fields<'a> {
         Ok(object.map(|object| Fields::new(location, object)))
     }
 
-    /// The fields of each object in a list.
+    /// Reads a list of objects. A missing field gives an empty list.
     pub(super) fn objects(&self, name: &'static str) -> Result<Vec<Fields<'a>>, Exception> {
         let objects = self.list(name, "objects", Value::as_object)?;
         let location = |index: usize| format!("`{name}[{index}]` of {}", self.location);
@@ -226,7 +225,7 @@ pub(super) fn as_i32(value: &Value) -> Option<i32> {
     value.as_i64()?.try_into().ok()
 }
 
-/// Suggests the most similar known word, as a suffix for an error message.
+/// Suggests the most similar known word, as a suffix for an error message. Returns an empty string if no word is similar.
 pub(super) fn hint<'a>(keyword: &str, known: impl IntoIterator<Item = &'a str>) -> String {
     nearest(keyword, known).map_or_else(String::new, |suggestion| {
         format!("; did you mean `{suggestion}`?")
@@ -237,8 +236,8 @@ pub(super) fn type_error(location: &str, type_name: &str, actual: &Value) -> Exc
     const MAX_SHOWN_CHARS: usize = 60;
     let text = actual.to_string();
     let excerpt: String = text.chars().take(MAX_SHOWN_CHARS).collect();
-    let is_cut = excerpt.len() < text.len();
-    let ellipsis = if is_cut { "…" } else { "" };
+    let is_truncated = excerpt.len() < text.len();
+    let ellipsis = if is_truncated { "…" } else { "" };
     Exception::malformed(format!(
         "{location}: expected {type_name}, found {excerpt}{ellipsis}"
     ))

@@ -32,7 +32,7 @@ fn read_record(value: &Value, rules: &Rules) -> Result<VersionedRecord, Exceptio
     let (_, data) = (fields.number::<i16>("version")?, fields.get("data"));
     fields.check_no_unknown()?;
     let kind = RecordKind::ALL.iter().find(|kind| kind.type_name() == name);
-    // An unknown higher version is read like the newest one.
+    // The version is not checked, because a version above the newest one is read like the newest one.
     let is_known = kind.is_some_and(|kind| valid_versions(rules.features.line, *kind).is_some());
     if !is_known {
         return Err(Exception::illegal_argument(format!(
@@ -42,13 +42,13 @@ fn read_record(value: &Value, rules: &Rules) -> Result<VersionedRecord, Exceptio
     if data.is_none() {
         return Err(Exception::NullPointer("data"));
     }
-    let bytes = recorded::record(value).map_err(|error| exception(&error))?;
+    let bytes = recorded::record(value).map_err(|error| to_exception(&error))?;
     VersionedRecord::decode_without_string_limit(&bytes)
         .map_err(|error| Exception::runtime(error.to_string()))
 }
 
 /// Maps an encoding error to the exception that Kafka's JSON converters throw.
-fn exception(error: &EncodeError) -> Exception {
+fn to_exception(error: &EncodeError) -> Exception {
     let text = error.to_string();
     match error {
         EncodeError::UnknownType(_) => Exception::illegal_argument(text),
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn tagged_fields_arrays_and_nulls() {
+    fn tagged_fields_arrays_and_nulls_are_read_from_json() {
         let topic = "AAAAAAAAAAAAAAAAAAAAFA";
         let value = json!({ "type": "PARTITION_CHANGE_RECORD", "version": 2, "data": {
             "partitionId": 3, "topicId": topic, "isr": [1, 2], "leader": -1, "removingReplicas": null,

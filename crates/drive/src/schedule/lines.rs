@@ -8,12 +8,12 @@ pub struct ScheduleLines<R> {
 }
 
 impl<R: BufRead> ScheduleLines<R> {
-    /// Reads lines of at most `max_bytes` bytes.
+    /// Creates an iterator that accepts lines of at most `max_bytes` bytes.
     pub fn new(reader: R, max_bytes: usize) -> Self {
         ScheduleLines { reader, max_bytes }
     }
 
-    fn read(&mut self) -> io::Result<Option<ScheduleLine>> {
+    fn read_line(&mut self) -> io::Result<Option<ScheduleLine>> {
         let mut bytes = Vec::new();
         let max = self.max_bytes as u64 + 1;
         let count = (&mut self.reader).take(max).read_until(b'\n', &mut bytes)?;
@@ -34,7 +34,7 @@ impl<R: BufRead> ScheduleLines<R> {
 /// A line, or the reason why it cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ScheduleLine {
-    /// The complete text. Bytes that are not UTF-8 are replaced.
+    /// A complete line, without its newline. Invalid UTF-8 is replaced by U+FFFD.
     Whole(String),
     /// The line exceeds the maximum length.
     TooLong,
@@ -44,7 +44,7 @@ impl<R: BufRead> Iterator for ScheduleLines<R> {
     type Item = io::Result<ScheduleLine>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        self.read().transpose()
+        self.read_line().transpose()
     }
 }
 

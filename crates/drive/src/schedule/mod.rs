@@ -1,10 +1,9 @@
 //! A schedule is a list of commands for [`Drive`](crate::Drive), one JSON object per line. Our Java test driver, which runs real
 //! Kafka classes, reads the same format.
 //!
-//! Reading order: [`ScheduleSession`] (takes a line and returns a line), `setup` and `commands` (read the lines, with `operations`,
-//! `admin_requests`, `client_requests`, `json_records`), `exceptions` (errors), `responses` and `states` (write
-//! the responses), `results` (results of controllers), `calls` (calls between replica and listener), `bodies` (messages in the format
-//! of Kafka's own JSON converters).
+//! [`ScheduleSession`] executes a command and returns its response. `setup` and `commands` parse the commands, using `operations`,
+//! `admin_requests`, `client_requests` and `json_records`; their errors are in `exceptions`. `responses` and `states` serialize the
+//! responses, using `results` (controller results), `calls` (calls between a replica and its listener) and `bodies` (Raft messages).
 
 mod admin_requests;
 mod bodies;

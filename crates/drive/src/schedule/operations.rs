@@ -39,8 +39,8 @@ pub(super) fn parse(
             .map(|id| ControllerRequest::UnregisterBroker(NodeId(id))),
         "heartbeat" => heartbeat(fields)?,
         "createTopic" => new_topic(fields)?,
-        "setConfig" => return set_configs(fields),
-        other => return controller_method(other, fields, context),
+        "setConfig" => return parse_set_configs(fields),
+        other => return parse_method_call(other, fields, context),
     };
     // `None` means that a field is missing. The error is deferred, because the Java driver assigns the operation id first.
     Ok(match request {
@@ -70,7 +70,7 @@ fn broker_registration(
     context: &ScheduleContext,
 ) -> Result<Option<ControllerRequest>, Exception> {
     let incarnation = fields.number::<i32>("incarnation")?;
-    // The driver sends requests of version 0, which do not have this field.
+    // Only validate the field: the Java driver sends requests of version 0, which do not have it.
     fields.integer("previous_epoch")?;
     Ok(fields.number("id")?.map(|id| {
         ControllerRequest::RegisterBroker(BrokerRegistration {
@@ -140,19 +140,19 @@ fn heartbeat(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exception
 
 fn new_topic(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exception> {
     let partitions = fields.number("partitions")?.unwrap_or(1);
-    let replicas = fields.number::<i16>("replicas")?.unwrap_or(1);
+    let replication_factor = fields.number::<i16>("replicas")?.unwrap_or(1);
     let name = fields.text("name")?;
     Ok(name.map(|name| {
         ControllerRequest::CreateTopics(vec![NewTopic {
             name: name.to_owned(),
             partitions,
-            replication_factor: replicas.into(),
+            replication_factor: replication_factor.into(),
         }])
     }))
 }
 
-/// The resource types by name; `None` for types that the model does not support.
-const RESOURCES: [(&str, Option<ResourceKind>); 6] = [
+/// The resource types by name; `None` for types that the simulator does not support.
+const RESOURCE_KINDS: [(&str, Option<ResourceKind>); 6] = [
     ("UNKNOWN", Some(ResourceKind::Unknown)),
     ("TOPIC", Some(ResourceKind::Topic)),
     ("BROKER", Some(ResourceKind::Broker)),
@@ -161,8 +161,8 @@ const RESOURCES: [(&str, Option<ResourceKind>); 6] = [
     ("GROUP", None),
 ];
 
-fn set_configs(fields: &Fields<'_>) -> Result<ControllerOperation, Exception> {
-    let kind = fields.keyword("resource", &RESOURCES)?;
+fn parse_set_configs(fields: &Fields<'_>) -> Result<ControllerOperation, Exception> {
+    let kind = fields.keyword("resource", &RESOURCE_KINDS)?;
     let name = fields.text("name")?.unwrap_or_default().to_owned();
     let Some(values) = fields.entries("set")? else {
         return Ok(ControllerOperation::Refused(CommandRefusal::Incomplete));
@@ -183,8 +183,8 @@ fn set_configs(fields: &Fields<'_>) -> Result<ControllerOperation, Exception> {
     )))
 }
 
-/// Reads an operation that is a method of Kafka's controller, with its request in the JSON of Kafka's own converters.
-fn controller_method(
+/// Parses an operation that is named after a method of Kafka's `Controller`. Its request has the format of Kafka's JSON converters.
+fn parse_method_call(
     operation: &str,
     fields: &Fields<'_>,
     context: &ScheduleContext,
@@ -192,24 +192,24 @@ fn controller_method(
     fields.number::<i16>("version")?;
     let request = fields.get("request").unwrap_or(&Value::Null);
     let line = context.rules.features.line;
-    if let Some(api) = admin_requests::api(operation) {
-        return admin_requests::read(api, request, line);
+    if let Some(api) = admin_requests::api_for_operation(operation) {
+        return admin_requests::read_complete(api, request, line);
     }
     if let Some(request) = admin_requests::read_partial(operation, request, line)? {
         return Ok(ControllerOperation::Request(request));
     }
-    let refusal = if METHODS.contains(&operation) {
+    let refusal = if OTHER_METHODS.contains(&operation) {
         CommandRefusal::Unavailable(format!("the controller's operation {operation}"))
     } else {
-        let names = SHORTHAND_OPERATIONS.into_iter().chain(METHODS);
-        let hint = hint(operation, names.chain(admin_requests::names()));
+        let names = SHORTHAND_OPERATIONS.into_iter().chain(OTHER_METHODS);
+        let hint = hint(operation, names.chain(admin_requests::operation_names()));
         CommandRefusal::illegal_argument(format!("unknown operation `{operation}`{hint}"))
     };
     Ok(ControllerOperation::Refused(refusal))
 }
 
-/// The other methods of `Controller` whose only argument is a request (`4.4:metadata/…/controller/Controller.java`).
-const METHODS: [&str; 10] = [
+/// The request methods of `Controller` that `admin_requests::OPERATIONS` does not list (`4.4:metadata/…/controller/Controller.java`).
+const OTHER_METHODS: [&str; 10] = [
     "allocateProducerIds",
     "alterPartition",
     "alterPartitionReassignments",

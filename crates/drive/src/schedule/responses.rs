@@ -23,12 +23,12 @@ struct ResponseLine<'a> {
     changed: Option<Vec<Value>>,
     now: i64,
     sent: Vec<Message>,
-    /// An exception comes last, whereas the `error` of a refusal is part of the outcome.
+    /// An error that prevented execution. It is the last key, whereas the `error` of [`Outcome::Refused`] directly follows `ok` or `nodes`.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<String>,
 }
 
-/// The fields that depend on the command. A tuple variant is a single field with the name of the variant.
+/// The fields that depend on the command. A tuple variant is serialized as a single field, whose key is the variant's name.
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Outcome<'a> {
@@ -62,14 +62,15 @@ enum Outcome<'a> {
     },
     #[serde(untagged)]
     Refused {
+        /// A failed `state` command still has an empty list of nodes.
         #[serde(skip_serializing_if = "Option::is_none")]
         nodes: Option<[Value; 0]>,
         error: String,
     },
 }
 
-/// The JSON object that is printed for a command. `cmd` is `None` if the line cannot be read.
-pub(super) fn line(
+/// Builds the JSON response to a command. `cmd` is `None` if the input line is unreadable. `error` is an error that prevented execution.
+pub(super) fn to_json(
     cmd: Option<&str>,
     response: &CommandResponse,
     error: Option<&Exception>,
@@ -88,7 +89,7 @@ pub(super) fn line(
         cmd,
         ok: response.outcome.is_ok() && error.is_none(),
         outcome,
-        changed: changed.map(|nodes| states::states(nodes, context)),
+        changed: changed.map(|nodes| states::node_states_json(nodes, context)),
         now: response.now_ms,
         sent: sent.collect(),
         error: error.map(ToString::to_string),
@@ -118,13 +119,14 @@ fn outcome<'a>(result: &'a CommandResult, context: &ScheduleContext) -> Outcome<
             ref nodes,
             ref in_flight,
         } => Outcome::State {
-            nodes: states::states(nodes, context),
+            nodes: states::node_states_json(nodes, context),
             in_flight: in_flight.iter().map(summary).collect(),
         },
         CommandResult::Log { ref batches, bytes } => {
-            Outcome::Batches(batches.iter().map(|entry| batch(entry, bytes)).collect())
+            let batches = batches.iter().map(|batch| log_batch(batch, bytes));
+            Outcome::Batches(batches.collect())
         }
-        CommandResult::Operation(number) => Outcome::Op(number),
+        CommandResult::Operation(id) => Outcome::Op(id),
         CommandResult::Appended { last_offset } => Outcome::LastOffset(last_offset),
         CommandResult::Snapshot { created } => Outcome::Created(created),
     }
@@ -169,10 +171,10 @@ struct Message {
 fn message(sent: &SentMessage, context: &ScheduleContext) -> Message {
     let version = sent.version;
     let body = match &sent.payload {
-        MessagePayload::Request(request) => bodies::request(request, version, &context.rules),
-        MessagePayload::Response(response) => bodies::response(response, version, context),
+        MessagePayload::Request(request) => bodies::request_json(request, version, &context.rules),
+        MessagePayload::Response(response) => bodies::response_json(response, version, context),
     };
-    let name = |batch: &Batch| {
+    let describe = |batch: &Batch| {
         let control = if batch.is_control() { " control" } else { "" };
         let (base, last) = (batch.base_offset(), batch.last_offset());
         format!("{base}-{last}@{}{control}", batch.leader_epoch())
@@ -182,7 +184,7 @@ fn message(sent: &SentMessage, context: &ScheduleContext) -> Message {
         version,
         correlation: sent.correlation,
         body,
-        batches: sent.payload.batches().map(name).collect(),
+        batches: sent.payload.batches().map(describe).collect(),
     }
 }
 
@@ -200,7 +202,7 @@ struct LogBatch {
     hex: Option<String>,
 }
 
-fn batch(batch: &Batch, bytes: LogBytes) -> LogBatch {
+fn log_batch(batch: &Batch, bytes: LogBytes) -> LogBatch {
     LogBatch {
         base: batch.base_offset(),
         last: batch.last_offset(),

@@ -1,4 +1,4 @@
-//! Converts the responses of a controller to the JSON that the Java driver prints.
+//! Converts the responses of a controller to the JSON that the Java test driver for real Kafka prints.
 
 use protocol::message::Errors;
 use protocol::wire::Message;
@@ -15,8 +15,8 @@ use super::bodies;
 /// Selects the fields of the newest version of any API.
 const NEWEST_VERSION: i16 = i16::MAX;
 
-/// The result of a request. The driver prints Java objects as text, and RPC responses as JSON.
-pub(super) fn result(response: &ControllerResponse, rules: &Rules) -> Value {
+/// The result of a request. The Java driver prints Java objects as text, and RPC responses as JSON.
+pub(super) fn result_json(response: &ControllerResponse, rules: &Rules) -> Value {
     let line = rules.features.line;
     match response {
         ControllerResponse::Done => Value::Null,
@@ -45,7 +45,7 @@ fn empty_request() -> ControllerMessage {
 fn rpc_response(response: &ControllerResponse, line: Line) -> Option<Value> {
     let mut message = empty_request().response(response)?;
     let mut version = NEWEST_VERSION;
-    // The driver prints Kafka's defaults where the wire format has null.
+    // The Java driver prints Kafka's defaults where the wire format has null.
     match (&mut message, response) {
         (ControllerMessage::UpdateFeaturesResponse(body), ControllerResponse::Features(_)) => {
             body.error_message = Some(String::new());
@@ -60,7 +60,7 @@ fn rpc_response(response: &ControllerResponse, line: Line) -> Option<Value> {
         _ => {}
     }
     let mut json = bodies::to_json(&Message::Controller(message), version);
-    // Recorded driver output orders these keys differently from Kafka's schemas.
+    // The recorded output of the Java driver orders these keys differently from Kafka's schemas.
     move_to_end(&mut json, "allowReplicationFactorChange");
     for list in ["filterResults", "entries"] {
         let items = json.get_mut(list).and_then(Value::as_array_mut);
@@ -119,8 +119,8 @@ fn heartbeat_reply(reply: HeartbeatReply, line: Line) -> String {
     }
 }
 
-/// The response for an error that Kafka's controller returns as a result. `None` if it throws the error.
-pub(super) fn refusal(error: &RequestError) -> Option<Value> {
+/// The response for an error that Kafka's controller returns as a result. `None` if the controller throws an exception instead.
+pub(super) fn error_result_json(error: &RequestError) -> Option<Value> {
     let RequestError::InvalidUpdateVersion { .. } = error else {
         return None;
     };
@@ -131,7 +131,7 @@ pub(super) fn refusal(error: &RequestError) -> Option<Value> {
 }
 
 /// Formats an error with the class name of the exception that Kafka's controller throws for it.
-pub(super) fn error(error: &RequestError) -> String {
+pub(super) fn exception_text(error: &RequestError) -> String {
     let exception = match error {
         RequestError::NotController { .. } => "NotControllerException",
         RequestError::TimedOut => "TimeoutException",

@@ -15,7 +15,7 @@ use crate::{CommandResponse, CommandResult, Drive, DriveCommand, RunPlan};
 pub struct ScheduleSession {
     context: ScheduleContext,
     drive: Option<Drive>,
-    /// The time in ms until the `init` command creates the cluster.
+    /// The value of the clock in ms, used until the `init` command creates the cluster.
     clock_before_init_ms: i64,
     bad_input: Option<String>,
 }
@@ -45,7 +45,7 @@ impl ScheduleSession {
         self.bad_input.as_deref()
     }
 
-    /// Executes one line. Empty lines and comments get no response.
+    /// Executes one line, and returns its response; `None` for an empty line or a comment.
     pub fn line(&mut self, line: &ScheduleLine) -> Option<Value> {
         self.bad_input = None;
         let ScheduleLine::Whole(line) = line else {
@@ -65,11 +65,10 @@ impl ScheduleSession {
         })
     }
 
-    /// Executes one command.
     pub fn execute(&mut self, command: &Value) -> Value {
         let name = command["cmd"].as_str().unwrap_or_default();
         match self.dispatch(name, command) {
-            Ok(response) => responses::line(Some(name), &response, None, &self.context),
+            Ok(response) => responses::to_json(Some(name), &response, None, &self.context),
             Err(error) => self.error_response(Some(name), &error),
         }
     }
@@ -84,7 +83,7 @@ impl ScheduleSession {
             (Some(drive), _) => match commands::parse(command, &self.context) {
                 Ok(command) => Ok(drive.execute(command)),
                 Err(error) => {
-                    self.bad_input = error.bad_input();
+                    self.bad_input = error.bad_input_message();
                     let node =
                         commands::required_running_node(command).filter(|_| !error.is_malformed());
                     let node_refusal = node.and_then(|node| drive.refusal_of(node));
@@ -134,11 +133,11 @@ impl ScheduleSession {
         }
     }
 
-    /// The response for an error, which still contains the pending messages and state changes.
+    /// Builds the response to a failed command. The response still contains the pending messages and state changes.
     fn error_response(&mut self, name: Option<&str>, error: &Exception) -> Value {
-        self.bad_input = error.bad_input().or(self.bad_input.take());
+        self.bad_input = error.bad_input_message().or(self.bad_input.take());
         let pending = self.drive.as_mut().map(Drive::take_pending);
         let pending = pending.unwrap_or_else(|| self.response_before_init(CommandResult::Done));
-        responses::line(name, &pending, Some(error), &self.context)
+        responses::to_json(name, &pending, Some(error), &self.context)
     }
 }

@@ -10,11 +10,11 @@ use super::fields::{Fields, as_i32, type_error};
 use super::limits;
 use crate::{ListenerKind, QuorumKind, Setup, StartKind, Trace};
 
-/// Reads the `init` command.
+/// Parses the `init` command, which creates the cluster.
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> {
     let fields = Fields::from_command(command)?;
-    let nodes = fields.required("nodes", ids)?;
-    let observers = ids(&fields, "observers")?.unwrap_or_default();
+    let nodes = fields.required("nodes", id_list)?;
+    let observers = id_list(&fields, "observers")?.unwrap_or_default();
     let node_ids = unique_node_ids(&nodes, &observers)?;
     let mut defaults = Setup::new(rules.clone(), nodes);
     defaults.nodes.sort_unstable();
@@ -23,7 +23,7 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
         ("dynamic", QuorumKind::Dynamic),
     ];
     let mut properties = match fields.entries("props")? {
-        Some(entries) => self::properties("props", entries)?,
+        Some(entries) => parse_properties("props", entries)?,
         None => BTreeMap::new(),
     };
     let setup = Setup {
@@ -34,12 +34,12 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
         seed: fields.integer("seed")?.unwrap_or(defaults.seed),
         node_properties: by_node(&fields, "node_props", &node_ids, |value| {
             let error = || type_error("`node_props` of a node", "an object", value);
-            self::properties("node_props", value.as_object().ok_or_else(error)?)
+            parse_properties("node_props", value.as_object().ok_or_else(error)?)
         })?,
         draws: by_node(&fields, "draws", &node_ids, random_values)?,
         release_version: fields.text("release_version")?.map(str::to_owned),
-        features: features(&fields)?,
-        scram: users(&fields)?,
+        features: feature_options(&fields)?,
+        scram: scram_options(&fields)?,
         cluster_id: fields
             .text("cluster_id")?
             .map_or(defaults.cluster_id, str::to_owned),
@@ -73,7 +73,7 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
     Ok(setup)
 }
 
-/// All nodes of a cluster. Returns an error if a node appears twice.
+/// Returns the ids of all voters and observers. Fails if there are no voters, too many nodes, or duplicate ids.
 fn unique_node_ids(nodes: &[NodeId], observers: &[NodeId]) -> Result<BTreeSet<NodeId>, Exception> {
     if nodes.is_empty() {
         return Err(Exception::NullPointer("nodes"));
@@ -100,7 +100,7 @@ fn random_values(value: &Value) -> Result<Vec<i32>, Exception> {
     values.ok_or_else(|| type_error("`draws` of a node", "a list of integers", value))
 }
 
-fn ids(fields: &Fields<'_>, name: &'static str) -> Result<Option<Vec<NodeId>>, Exception> {
+fn id_list(fields: &Fields<'_>, name: &'static str) -> Result<Option<Vec<NodeId>>, Exception> {
     let range = 0..=limits::MAX_NODE_ID;
     let type_name = format!("ids of nodes from 0 to {}", limits::MAX_NODE_ID);
     fields.list(name, &type_name, |value| {
@@ -108,8 +108,8 @@ fn ids(fields: &Fields<'_>, name: &'static str) -> Result<Option<Vec<NodeId>>, E
     })
 }
 
-/// The `--feature` options of `kafka-storage format`.
-fn features(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
+/// Builds the `--feature` options of `kafka-storage format`.
+fn feature_options(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
     let entries = fields.entries("features")?.into_iter().flatten();
     entries
         .map(|(name, level)| match level.as_i64() {
@@ -122,7 +122,7 @@ fn features(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
 }
 
 /// Builds the `--add-scram` options. The field `users` is the number of users, and `user_bytes` the padding of each name.
-fn users(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
+fn scram_options(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
     let count = fields.integer("users")?.unwrap_or(0);
     let bytes = fields.integer("user_bytes")?.unwrap_or(0);
     let max = limits::MAX_RECORDS;
@@ -141,11 +141,11 @@ fn users(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
 }
 
 /// Parses server properties, whose JSON values may be strings, numbers or booleans.
-fn properties(
+fn parse_properties(
     field: &str,
     entries: &Map<String, Value>,
 ) -> Result<BTreeMap<String, String>, Exception> {
-    let text = |key: &String, value: &Value| match value {
+    let parse_value = |key: &String, value: &Value| match value {
         _ if !is_known_key(key) => {
             let hint = nearest_key(key).map(|suggestion| format!("; did you mean `{suggestion}`?"));
             Err(Exception::malformed(format!(
@@ -161,10 +161,11 @@ fn properties(
     };
     entries
         .iter()
-        .map(|(key, value)| Ok((key.clone(), text(key, value)?)))
+        .map(|(key, value)| Ok((key.clone(), parse_value(key, value)?)))
         .collect()
 }
 
+/// Parses the object field `name`, whose keys are node ids. `read` parses each value.
 fn by_node<T>(
     fields: &Fields<'_>,
     name: &'static str,

@@ -58,28 +58,28 @@ enum Operation {
 }
 
 /// The state of each node, with the events since the last response.
-pub(super) fn states(nodes: &[NodeState], context: &ScheduleContext) -> Vec<Value> {
-    nodes.iter().map(|node| state(node, context)).collect()
+pub(super) fn node_states_json(nodes: &[NodeState], context: &ScheduleContext) -> Vec<Value> {
+    nodes.iter().map(|node| node_json(node, context)).collect()
 }
 
-fn state(state: &NodeState, context: &ScheduleContext) -> Value {
+fn node_json(state: &NodeState, context: &ScheduleContext) -> Value {
     let operations = state.operations.iter();
-    let operations = operations.map(|(number, outcome)| operation(*number, outcome, context));
-    let draws = state.draws.iter().map(|(purpose, random)| match purpose {
-        RandomPurpose::Raft => format!("raft {} {}", random.bound, random.value),
-        RandomPurpose::Placer => format!("placer {} {}", random.bound, random.value),
+    let operations = operations.map(|(id, outcome)| operation_json(*id, outcome, context));
+    let draws = state.draws.iter().map(|(purpose, draw)| match purpose {
+        RandomPurpose::Raft => format!("raft {} {}", draw.bound, draw.value),
+        RandomPurpose::Placer => format!("placer {} {}", draw.bound, draw.value),
     });
     files::to_json(Node {
         id: state.node.0,
         up: state.up,
-        replica: state.standing.as_ref().map(replica),
-        calls: state.calls.iter().map(calls::call).collect(),
+        replica: state.standing.as_ref().map(replica_json),
+        calls: state.calls.iter().map(calls::call_json).collect(),
         ops: operations.collect(),
         draws: draws.collect(),
     })
 }
 
-fn replica(state: &ReplicaState) -> Replica<'_> {
+fn replica_json(state: &ReplicaState) -> Replica<'_> {
     let voters: Vec<String> = state.voters.iter().map(ToString::to_string).collect();
     Replica {
         role: state.role,
@@ -90,7 +90,7 @@ fn replica(state: &ReplicaState) -> Replica<'_> {
         log_end: state.log_end,
         log_start: state.log_start,
         last_epoch: state.last_epoch,
-        snapshot: state.snapshot.map(calls::snapshot_id),
+        snapshot: state.snapshot.map(calls::format_snapshot_id),
         voters: voters.join(" "),
         kraft_version: format!("KRAFT_VERSION_{}", state.kraft_version),
         next_poll_within: state.next_poll_within,
@@ -106,15 +106,15 @@ fn replica(state: &ReplicaState) -> Replica<'_> {
     }
 }
 
-fn operation(op: u64, outcome: &OperationOutcome, context: &ScheduleContext) -> Operation {
+fn operation_json(op: u64, outcome: &OperationOutcome, context: &ScheduleContext) -> Operation {
     use OperationOutcome::{Controller, FeatureUpdate, Raft};
     let result = match outcome {
-        Raft { version, response } => Ok(bodies::response(response, *version, context)),
+        Raft { version, response } => Ok(bodies::response_json(response, *version, context)),
         Controller(Ok(response)) | FeatureUpdate(Ok(response)) => {
-            Ok(results::result(response, &context.rules))
+            Ok(results::result_json(response, &context.rules))
         }
         Controller(Err(error)) | FeatureUpdate(Err(error)) => {
-            results::refusal(error).ok_or_else(|| results::error(error))
+            results::error_result_json(error).ok_or_else(|| results::exception_text(error))
         }
     };
     match result {
