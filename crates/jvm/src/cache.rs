@@ -9,10 +9,10 @@ use tempfile::TempDir;
 
 use crate::entry::list_files_recursively;
 
-/// Lists the other files of a folder with their sizes, to detect files that a cache cleaner has deleted.
+/// The file that lists the contents of a cache folder with their sizes, to detect files that a cache cleaner has deleted.
 const MANIFEST: &str = ".manifest";
 
-/// kraftsim's directory in the user's cache, which may not exist yet; `None` if the user has no home.
+/// kraftsim's directory in the user's cache, which may not exist yet; `None` if the user has no home directory.
 pub fn cache_directory() -> Option<PathBuf> {
     let configured = std::env::var_os("XDG_CACHE_HOME").filter(|directory| !directory.is_empty());
     let cache = configured
@@ -29,7 +29,7 @@ pub(crate) fn write_error(error: impl std::error::Error) -> DriverError {
     ))
 }
 
-fn manifest(folder: &Path) -> io::Result<String> {
+fn build_manifest(folder: &Path) -> io::Result<String> {
     let line = |name: String| {
         let size = fs::metadata(folder.join(&name))?.len();
         Ok(format!("{name} {size}\n"))
@@ -42,7 +42,7 @@ fn manifest(folder: &Path) -> io::Result<String> {
 
 fn is_complete(folder: &Path) -> bool {
     let stored = fs::read_to_string(folder.join(MANIFEST));
-    matches!((stored, manifest(folder)), (Ok(stored), Ok(actual)) if stored == actual)
+    matches!((stored, build_manifest(folder)), (Ok(stored), Ok(actual)) if stored == actual)
 }
 
 /// The cache folder `name`; `None` if it is missing or does not match its manifest.
@@ -51,17 +51,17 @@ pub(crate) fn find(name: &str) -> Option<PathBuf> {
 }
 
 /// Returns the cache folder `name`. If it is missing or damaged, `fill` writes a temporary folder that is then renamed.
-pub(crate) fn folder(
+pub(crate) fn get_or_create(
     name: &str,
     fill: impl FnOnce(&Path) -> Result<(), DriverError>,
 ) -> Result<PathBuf, DriverError> {
     let cache = cache_directory().ok_or_else(|| {
         DriverError("set HOME or XDG_CACHE_HOME, for the cached Java classes".to_owned())
     })?;
-    folder_in(&cache, name, fill)
+    get_or_create_in(&cache, name, fill)
 }
 
-fn folder_in(
+fn get_or_create_in(
     cache: &Path,
     name: &str,
     fill: impl FnOnce(&Path) -> Result<(), DriverError>,
@@ -72,7 +72,7 @@ fn folder_in(
     }
     fs::create_dir_all(cache).map_err(write_error)?;
     let lock = File::create(cache.join(format!(".{name}.lock"))).map_err(write_error)?;
-    // On a file system without locks, several processes fill a folder each, and the first one wins.
+    // On a file system without locks, each process fills its own temporary folder, and the first rename wins.
     let _ = lock.lock();
     if is_complete(&folder) {
         return Ok(folder);
@@ -82,8 +82,8 @@ fn folder_in(
     }
     let staging = TempDir::new_in(cache).map_err(write_error)?;
     fill(staging.path())?;
-    let write_result =
-        manifest(staging.path()).and_then(|list| fs::write(staging.path().join(MANIFEST), list));
+    let write_result = build_manifest(staging.path())
+        .and_then(|manifest| fs::write(staging.path().join(MANIFEST), manifest));
     match write_result.and_then(|()| fs::rename(&staging, &folder)) {
         Err(error) if !is_complete(&folder) => Err(write_error(error)),
         _ => Ok(folder),
@@ -99,12 +99,13 @@ mod tests {
         let cache = tempfile::tempdir().unwrap();
         let write = |folder: &Path| fs::write(folder.join("A.class"), "code").map_err(write_error);
         let fail = |folder: &Path| write(folder).and(Err(DriverError(String::new())));
-        assert!(folder_in(cache.path(), "x", fail).is_err());
+        assert!(get_or_create_in(cache.path(), "x", fail).is_err());
         assert!(!cache.path().join("x").exists());
-        let file = folder_in(cache.path(), "x", write).unwrap().join("A.class");
-        assert!(folder_in(cache.path(), "x", fail).is_ok());
+        let folder = get_or_create_in(cache.path(), "x", write).unwrap();
+        let file = folder.join("A.class");
+        assert!(get_or_create_in(cache.path(), "x", fail).is_ok());
         fs::remove_file(&file).unwrap();
-        folder_in(cache.path(), "x", write).unwrap();
+        get_or_create_in(cache.path(), "x", write).unwrap();
         assert_eq!(fs::read(&file).unwrap(), b"code");
     }
 }

@@ -5,12 +5,12 @@
 use bytes::Buf as _;
 use determinism::Digest;
 
-/// Constants and annotations nest less deeply than this.
+/// The maximum nesting depth of constants and annotations. A deeper file counts as malformed.
 const MAX_DEPTH: u8 = 8;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ClassFile {
-    /// The binary name, with slashes between its packages.
+    /// The name in internal form, such as `kafka/Kafka`.
     pub(crate) name: String,
     pub(crate) has_code: bool,
     digest: Digest,
@@ -27,14 +27,15 @@ impl ClassFile {
             has_code: false,
         };
         parser.constant_pool()?;
-        parser.hash_bytes(2)?;
-        let this_class = parser.index()?;
-        let name = u16::from_be_bytes(parser.constants.get(this_class)?.1.try_into().ok()?);
-        let name = String::from_utf8_lossy(parser.constants.get(usize::from(name))?.1).into_owned();
-        parser.reference()?;
-        parser.list(Parser::reference)?;
-        parser.list(Parser::member)?;
-        parser.list(Parser::member)?;
+        parser.hash_bytes(2)?; // access_flags
+        let this_class = parser.read_u16()?;
+        let name_index = u16::from_be_bytes(parser.constants.get(this_class)?.1.try_into().ok()?);
+        let name =
+            String::from_utf8_lossy(parser.constants.get(usize::from(name_index))?.1).into_owned();
+        parser.reference()?; // super_class
+        parser.list(Parser::reference)?; // interfaces
+        parser.list(Parser::member)?; // fields
+        parser.list(Parser::member)?; // methods
         parser.attributes()?;
         Some(ClassFile {
             name,
@@ -45,6 +46,7 @@ impl ClassFile {
 }
 
 /// A parser that hashes the bytes it consumes. A constant pool reference is hashed as the constant's value, not as its index.
+/// Every method returns `None` if the file is malformed.
 struct Parser<'a> {
     rest: &'a [u8],
     /// The constant pool: the tag and the content of each entry.
@@ -54,7 +56,7 @@ struct Parser<'a> {
 }
 
 impl<'a> Parser<'a> {
-    fn index(&mut self) -> Option<usize> {
+    fn read_u16(&mut self) -> Option<usize> {
         self.rest.try_get_u16().ok().map(usize::from)
     }
 
@@ -81,11 +83,11 @@ impl<'a> Parser<'a> {
     }
 
     fn constant_pool(&mut self) -> Option<()> {
-        let count = self.index()?;
+        let count = self.read_u16()?;
         while self.constants.len() < count {
             let tag = self.rest.try_get_u8().ok()?;
             let length = match tag {
-                1 => self.index()?,            // Utf8
+                1 => self.read_u16()?,         // Utf8
                 7 | 8 | 16 | 19 | 20 => 2,     // Class, String, MethodType, Module, Package
                 15 => 3,                       // MethodHandle
                 3 | 4 | 9..=12 | 17 | 18 => 4, // Integer, Float, and pairs of indexes
@@ -117,11 +119,11 @@ impl<'a> Parser<'a> {
     }
 
     fn reference(&mut self) -> Option<()> {
-        let index = self.index()?;
+        let index = self.read_u16()?;
         self.constant(index, MAX_DEPTH)
     }
 
-    /// A field or a method.
+    /// Hashes a field or a method.
     fn member(&mut self) -> Option<()> {
         self.hash_bytes(2)?;
         self.reference()?;
@@ -130,9 +132,9 @@ impl<'a> Parser<'a> {
     }
 
     fn attributes(&mut self) -> Option<()> {
-        for _ in 0..self.index()? {
-            let (name, content) = (self.index()?, self.length_prefixed()?);
-            self.nested(content, |parser| match parser.constants.get(name)?.1 {
+        for _ in 0..self.read_u16()? {
+            let (index, content) = (self.read_u16()?, self.length_prefixed()?);
+            self.nested(content, |parser| match parser.constants.get(index)?.1 {
                 b"Code" => parser.code(),
                 b"ConstantValue" => parser.reference(),
                 b"BootstrapMethods" => {
@@ -164,7 +166,7 @@ impl<'a> Parser<'a> {
 
     fn code(&mut self) -> Option<()> {
         self.has_code = true;
-        self.rest.split_off(..4)?;
+        self.rest.split_off(..4)?; // max_stack and max_locals
         let code = self.length_prefixed()?;
         self.nested(code, |parser| {
             while !parser.rest.is_empty() {

@@ -13,7 +13,7 @@ use node::external::DriverError;
 
 #[derive(Default)]
 pub(crate) struct ClassLogs {
-    /// Each log stays open, because a JVM's directory is deleted when it exits. The `Arc` is a lease that the JVM holds while it runs.
+    /// Each log stays open, because a JVM's directory is deleted when it exits. The `Arc` is a lease: a running `Jvm` holds a clone.
     open_logs: Vec<(File, Arc<()>)>,
     classes: BTreeSet<String>,
 }
@@ -23,15 +23,12 @@ fn parse_class_name(line: &str) -> Option<String> {
     Some(rest.split_once('\'')?.0.replace('/', "."))
 }
 
-fn read(file: &mut File, classes: &mut BTreeSet<String>) -> io::Result<()> {
+fn read_log(file: &mut File, classes: &mut BTreeSet<String>) -> io::Result<()> {
     let mut log = Vec::new();
     file.rewind()?;
     file.read_to_end(&mut log)?;
-    classes.extend(
-        String::from_utf8_lossy(&log)
-            .lines()
-            .filter_map(parse_class_name),
-    );
+    let text = String::from_utf8_lossy(&log);
+    classes.extend(text.lines().filter_map(parse_class_name));
     Ok(())
 }
 
@@ -42,7 +39,7 @@ impl ClassLogs {
             .open_logs
             .extract_if(.., |(_, lease)| Arc::strong_count(lease) == 1)
         {
-            read(&mut file, &mut self.classes)?;
+            read_log(&mut file, &mut self.classes)?;
         }
         let (path, lease) = (directory.join("initialized"), Arc::new(()));
         self.open_logs
@@ -59,7 +56,7 @@ impl ClassLogs {
             ))
         };
         for (file, _) in &mut self.open_logs {
-            read(file, &mut self.classes).map_err(|error| log_error(&error.to_string()))?;
+            read_log(file, &mut self.classes).map_err(|error| log_error(&error.to_string()))?;
         }
         if self.classes.is_empty() && !self.open_logs.is_empty() {
             return Err(log_error("it ignores -Xlog:class+init"));

@@ -11,7 +11,7 @@ use crate::class_file::ClassFile;
 use crate::entry::{Entry, has_extension, list_files_recursively, name_of, read_error};
 use crate::{maven, version};
 
-/// The modules that a controller needs, each as its jar name prefix and a class that identifies the module in any other entry.
+/// The modules that a controller needs, each as its jar name prefix and a class that identifies the module in an entry of another name.
 const REQUIRED_MODULES: [(&str, &str); 4] = [
     ("kafka-clients-", "org/apache/kafka/common/Uuid.class"),
     ("kafka-raft-", "org/apache/kafka/raft/RaftClient.class"),
@@ -35,7 +35,7 @@ fn split(class_path: &Path) -> Vec<PathBuf> {
 /// Returns the versions on the class path that are not cached yet, and that Maven must therefore download.
 pub fn releases_to_fetch(class_path: &Path) -> Vec<String> {
     let parts = split(class_path);
-    let versions = parts.iter().filter_map(|part| maven::version_in(part));
+    let versions = parts.iter().filter_map(|part| maven::as_version(part));
     versions
         .filter(|version| maven::would_fetch(version))
         .map(str::to_owned)
@@ -49,7 +49,7 @@ fn version_of<'a>(jar: &'a Path, module: &str) -> Option<&'a str> {
         .then_some(rest)
 }
 
-/// The jars with code in a directory, sorted.
+/// Reads the jars in a directory, sorted by name, except source, javadoc and test jars.
 fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
     let children = std::fs::read_dir(directory)
         .and_then(|children| children.map(|child| Ok(child?.path())).collect());
@@ -141,7 +141,7 @@ fn has_classes(directory: &Path) -> bool {
         .is_ok_and(|names| names.iter().any(|name| has_extension(name, "class")))
 }
 
-/// The version of kafka-clients, or else the version in the name of the raft or metadata jar.
+/// The version of kafka-clients, or else the version in the name of the raft or metadata jar; `None` if neither is found.
 fn kafka_version(entries: &[Entry]) -> Option<String> {
     let clients_version = entries.iter().find_map(|entry| {
         version_of(&entry.path, REQUIRED_MODULES[0].0)
@@ -169,6 +169,7 @@ fn package_of(file: &str) -> &str {
 /// The jars and class directories of one Kafka build. Of several classes with the same name, Java loads the first.
 pub(crate) struct ClassPath {
     entries: Vec<Entry>,
+    /// The simulated release whose behaviour is expected of this build.
     pub(crate) base: Release,
 }
 
@@ -176,8 +177,8 @@ impl ClassPath {
     pub(crate) fn read(class_path: &Path) -> Result<Self, DriverError> {
         let mut entries = Vec::new();
         for part in split(class_path) {
-            entries.extend(match maven::version_in(&part) {
-                Some(version) => jars_in(&maven::release(version)?)?,
+            entries.extend(match maven::as_version(&part) {
+                Some(version) => jars_in(&maven::fetch_release(version)?)?,
                 None => expand(&part).map_err(|error| DriverError(format!("{error}; {ADVICE}")))?,
             });
         }
@@ -193,7 +194,7 @@ impl ClassPath {
         })?;
         Ok(ClassPath {
             entries,
-            base: version::base_of(&version)?,
+            base: version::base_release(&version)?,
         })
     }
 
@@ -219,12 +220,12 @@ impl ClassPath {
                     .iter()
                     .any(|earlier| earlier.files.contains_key(file))
             };
-            // A patch can add nested classes, which no earlier entry has.
-            let mut outer = entry
+            // Ignore nested classes, because a patch can add some that no earlier entry has.
+            let mut top_level = entry
                 .class_files()
                 .filter(|file| !file.contains('$'))
                 .peekable();
-            entry.path.is_dir() && outer.peek().is_some() && outer.all(is_shadowed)
+            entry.path.is_dir() && top_level.peek().is_some() && top_level.all(is_shadowed)
         });
         shadowed.map_or(Ok(()), |(_, entry)| {
             let path = entry.path.display();
@@ -234,14 +235,14 @@ impl ClassPath {
         })
     }
 
-    pub(crate) fn kafka_files(&self) -> Vec<&str> {
+    pub(crate) fn kafka_class_files(&self) -> Vec<&str> {
         let files = self.entries.iter().flat_map(Entry::class_files);
         files
             .filter(|file| PACKAGES.iter().any(|package| file.starts_with(package)))
             .collect()
     }
 
-    /// For the dotted name of each class, the entry and the file from which Java loads it.
+    /// Maps each fully qualified class name to the entry and the file from which Java loads the class.
     pub(crate) fn classes(&self) -> BTreeMap<String, (&Entry, &str)> {
         let mut classes = BTreeMap::new();
         for entry in &self.entries {
@@ -269,9 +270,10 @@ impl ClassPath {
         &self,
         baseline: &ClassPath,
     ) -> Result<BTreeSet<String>, DriverError> {
-        let old = baseline.classes();
-        let packages: BTreeSet<&str> = old.values().map(|(_, file)| package_of(file)).collect();
-        // A release's tarball has many more modules than its server needs. A new module runs only if a changed class refers to it.
+        let old_classes = baseline.classes();
+        let old_files = old_classes.values().map(|(_, file)| *file);
+        let packages: BTreeSet<&str> = old_files.map(package_of).collect();
+        // Skip modules that the baseline lacks: a tarball has many that the server never uses, unless a changed class refers to them.
         let is_new_module = |entry: &&Entry| {
             let has_version = name_of(&entry.path)
                 .split('-')
@@ -291,15 +293,15 @@ impl ClassPath {
             .collect();
         let (mut with_code, mut without_code) = (BTreeSet::new(), BTreeSet::new());
         for (name, (entry, file)) in self.classes() {
-            let old_class = match old.get(&name) {
+            let old_class = match old_classes.get(&name) {
                 // Installations choose their own Log4j, so a different Log4j class is not part of the patch under test.
                 _ if file.starts_with("org/apache/logging/") => continue,
-                Some((other, old_file))
-                    if other.files[*old_file].checksum == entry.files[file].checksum =>
+                Some((old_entry, old_file))
+                    if old_entry.files[*old_file].checksum == entry.files[file].checksum =>
                 {
                     continue;
                 }
-                Some((other, old_file)) => ClassFile::parse(&other.read(old_file)?),
+                Some((old_entry, old_file)) => ClassFile::parse(&old_entry.read(old_file)?),
                 None if new_modules.contains(entry.path.as_os_str()) => continue,
                 None => None,
             };

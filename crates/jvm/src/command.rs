@@ -13,7 +13,7 @@ const STEP: u8 = 2;
 const DROP: u8 = 3;
 const LOGGING_FLAG: u8 = 0x80;
 
-/// The process that a command is for, and whether it waits for the simulated result of each disk operation.
+/// The process that receives a command. With `confirms_writes`, it waits for the simulated result of each disk operation.
 #[derive(Clone, Copy)]
 pub(crate) struct Target {
     pub(crate) id: u32,
@@ -50,7 +50,7 @@ impl Frame {
         }
     }
 
-    fn node(&mut self, tree: &Tree, properties: &BTreeMap<String, String>) {
+    fn files_and_properties(&mut self, tree: &Tree, properties: &BTreeMap<String, String>) {
         self.list(tree.directories.iter(), Self::bytes);
         self.list(tree.files.iter(), |out, (path, content)| {
             out.bytes(path);
@@ -63,17 +63,17 @@ impl Frame {
     }
 }
 
-pub(crate) fn format(target: Target, format: &FormatCommand<'_>, tree: &Tree) -> Vec<u8> {
+pub(crate) fn encode_format(target: Target, format: &FormatCommand<'_>, tree: &Tree) -> Vec<u8> {
     let mut out = Frame::new(FORMAT, target, format.context);
-    out.node(tree, format.properties);
+    out.files_and_properties(tree, format.properties);
     out.list(format.arguments.iter(), Frame::bytes);
     out.bytes(format.first_directory.as_bytes());
     out.0
 }
 
-pub(crate) fn start(target: Target, start: &StartCommand<'_>, tree: &Tree) -> Vec<u8> {
+pub(crate) fn encode_start(target: Target, start: &StartCommand<'_>, tree: &Tree) -> Vec<u8> {
     let mut out = Frame::new(START, target, start.context);
-    out.node(tree, start.properties);
+    out.files_and_properties(tree, start.properties);
     for word in start.raft_rng {
         out.0.put_u64(word);
     }
@@ -90,7 +90,7 @@ pub(crate) fn start(target: Target, start: &StartCommand<'_>, tree: &Tree) -> Ve
     out.0
 }
 
-pub(crate) fn step(target: Target, step: &Step) -> Vec<u8> {
+pub(crate) fn encode_step(target: Target, step: &Step) -> Vec<u8> {
     let mut out = Frame::new(STEP, target, step.context);
     out.0.put_u8(step.thread as u8);
     match &step.input {
@@ -124,12 +124,12 @@ pub(crate) fn with_logging(command: &[u8]) -> Vec<u8> {
     [&[command[0] | LOGGING_FLAG], &command[1..]].concat()
 }
 
-pub(crate) fn drop(id: u32) -> Vec<u8> {
+pub(crate) fn encode_drop(id: u32) -> Vec<u8> {
     [&[DROP][..], &id.to_be_bytes()].concat()
 }
 
 /// Encodes the result of a disk operation: whether the process has crashed, and the error, which is empty after a success.
-pub(crate) fn disk_result(result: &disk::Result<()>) -> Vec<u8> {
+pub(crate) fn encode_disk_result(result: &disk::Result<()>) -> Vec<u8> {
     let mut out = Frame(vec![u8::from(*result == Err(disk::DiskError::Crash))]);
     let error = result.as_ref().err().map(ToString::to_string);
     out.bytes(error.unwrap_or_default());

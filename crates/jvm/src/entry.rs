@@ -36,7 +36,7 @@ pub(crate) fn read_error(path: &Path, error: &io::Error) -> DriverError {
     DriverError(format!("{} cannot be read: {error}", path.display()))
 }
 
-/// The relative names of the regular files below a directory, sorted. Hidden ones are left out.
+/// Returns the sorted relative paths of the regular files below `root`, except hidden files and directories.
 pub(crate) fn list_files_recursively(root: &Path) -> io::Result<Vec<String>> {
     let (mut files, mut directories, mut entry_count) = (Vec::new(), vec![String::new()], 0);
     while let Some(directory) = directories.pop() {
@@ -68,7 +68,7 @@ fn read_limited(reader: impl io::Read) -> io::Result<Vec<u8>> {
 
 /// A file in a jar or class directory.
 pub(crate) struct Member {
-    /// The size and the CRC-32, which a jar lists without being unpacked.
+    /// The size in the upper 32 bits and the CRC-32 in the lower. A jar's directory lists both, so nothing needs to be unpacked.
     pub(crate) checksum: u64,
     location: Option<(ZipArchiveEntryWayfinder, CompressionMethod)>,
 }
@@ -81,19 +81,19 @@ pub(crate) struct Entry {
     modified: Option<SystemTime>,
 }
 
-fn archive(path: &Path, buffer: &mut [u8]) -> io::Result<ZipArchive<rawzip::FileReader>> {
+fn open_archive(path: &Path, buffer: &mut [u8]) -> io::Result<ZipArchive<rawzip::FileReader>> {
     ZipArchive::from_file(File::open(path)?, buffer).map_err(io::Error::other)
 }
 
 impl Entry {
     pub(crate) fn jar(path: &Path) -> Result<Self, DriverError> {
-        let list = || {
+        let list_files = || {
             if !fs::metadata(path)?.is_file() {
                 return Err(io::Error::other("it is not a regular file"));
             }
             let (mut files, mut buffer) =
                 (BTreeMap::new(), vec![0; rawzip::RECOMMENDED_BUFFER_SIZE]);
-            let archive = archive(path, &mut buffer)?;
+            let archive = open_archive(path, &mut buffer)?;
             let mut headers = archive.entries(&mut buffer);
             while let Some(header) = headers.next_entry().map_err(io::Error::other)? {
                 if !header.is_dir() {
@@ -107,7 +107,7 @@ impl Entry {
             }
             Ok(files)
         };
-        let files = list().map_err(|error| {
+        let files = list_files().map_err(|error| {
             DriverError(format!(
                 "{} cannot be read as a jar: {error}",
                 path.display()
@@ -140,7 +140,7 @@ impl Entry {
         entry
     }
 
-    /// The names of the entry's class files, without those for other Java versions.
+    /// The names of the entry's class files, without `module-info`, `package-info` and everything in `META-INF`.
     pub(crate) fn class_files(&self) -> impl Iterator<Item = &str> {
         let is_class = |name: &&str| {
             name.strip_suffix(".class")
@@ -149,7 +149,7 @@ impl Entry {
         self.files.keys().map(String::as_str).filter(is_class)
     }
 
-    /// When the jar or the newest class was written; `None` if the jar or a class has been deleted.
+    /// The modification time of the jar or of the newest class; `None` if the jar or a class has been deleted.
     fn last_modified(&self) -> Option<SystemTime> {
         let modified = |path: &Path| fs::metadata(path).ok()?.modified().ok();
         if self.path.is_dir() {
@@ -171,7 +171,7 @@ impl Entry {
             let Some((location, method)) = self.files[name].location else {
                 return read_limited(File::open(self.path.join(name))?);
             };
-            let archive = archive(&self.path, &mut vec![0; rawzip::RECOMMENDED_BUFFER_SIZE])?;
+            let archive = open_archive(&self.path, &mut vec![0; rawzip::RECOMMENDED_BUFFER_SIZE])?;
             let file = archive.get_entry(location).map_err(io::Error::other)?;
             if method == CompressionMethod::Store {
                 read_limited(file.reader())

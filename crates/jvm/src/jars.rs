@@ -26,7 +26,7 @@ pub struct Jars {
 }
 
 impl Jars {
-    /// Reads a class path. Also compiles the Java bridge and queries the build's feature levels, unless both are cached.
+    /// Reads a class path, compiles the bridge (the Java code that drives Kafka), and queries the feature levels. Results are cached.
     ///
     /// An entry is a jar, a directory of classes or of jars, or the parent of `libs`. If it is a version like `4.4.0`, and no file has
     /// that name, Maven fetches the release once.
@@ -64,7 +64,7 @@ impl Jars {
         }))
     }
 
-    /// Returns the jars to which a release is bound; `None` if the release runs the model.
+    /// Returns the jars to which a release is bound; `None` if the release runs kraftsim's own model of Kafka.
     pub fn for_release(release: Release) -> Option<&'static Jars> {
         (Runner::for_release(release)? as &dyn std::any::Any).downcast_ref()
     }
@@ -112,12 +112,12 @@ impl Jars {
         launcher.ok_or_else(|| DriverError("these jars have no class path".to_owned()))
     }
 
-    /// A digest of the files on the class path, the bridge, the JDK's version and the JVM's options. Paths and timestamps do not count.
+    /// A digest of the files on the class path, the bridge, the JDK's version and the JVM's options. Paths and timestamps are ignored.
     pub fn digest(&self) -> Result<String, DriverError> {
         Ok(self.launcher()?.digest())
     }
 
-    /// The classes that are new or changed relative to `baseline`, named like `kafka.Outer$Inner`. Debug information does not count.
+    /// The classes that are new or changed relative to `baseline`, named like `kafka.Outer$Inner`. Debug information is ignored.
     ///
     /// Log4j and whole modules that the baseline lacks are left out. So are interfaces without code, unless nothing else differs.
     pub fn changed_classes(&self, baseline: &Jars) -> Result<BTreeSet<String>, DriverError> {
@@ -131,7 +131,7 @@ impl Jars {
         self.launcher()?.loaded_classes()
     }
 
-    /// Kills the JVMs, and waits for them.
+    /// Kills the JVMs, and waits for them to exit.
     pub fn shut_down(&self) {
         for slot in lock(&self.slots).iter() {
             lock(slot).pipe = None;
@@ -139,7 +139,7 @@ impl Jars {
     }
 
     /// Creates a process in this thread's JVM, or else in an idle or new JVM.
-    fn process(&'static self) -> Process {
+    fn new_process(&'static self) -> Process {
         let (mut slots, owner) = (lock(&self.slots), std::thread::current().id());
         // A locked slot is in use by another thread.
         let thread_slot = slots
@@ -149,14 +149,14 @@ impl Jars {
             .or_else(|| slots.iter().find(|slot| Arc::strong_count(slot) == 1))
             .cloned();
         let slot = slot.unwrap_or_else(|| {
-            let new = Arc::new(Mutex::new(Slot {
+            let new_slot = Arc::new(Mutex::new(Slot {
                 owner,
                 pipe: None,
                 generation: 0,
                 next_id: 0,
             }));
-            slots.push(new.clone());
-            new
+            slots.push(new_slot.clone());
+            new_slot
         });
         lock(&slot).owner = owner;
         Process::new(&self.shared, slot)
@@ -169,9 +169,10 @@ impl Driver for Jars {
         format: &FormatCommand<'_>,
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError> {
-        let (mut tool, tree) = (self.process(), Tree::read(disk, &format.directories)?);
+        let (mut tool, tree) = (self.new_process(), Tree::read(disk, &format.directories)?);
         tool.enable_logging(format.properties);
-        tool.execute(command::format(tool.target(disk), format, &tree), disk)
+        let frame = command::encode_format(tool.target(disk), format, &tree);
+        tool.execute(frame, disk)
     }
 
     fn start(
@@ -179,9 +180,10 @@ impl Driver for Jars {
         start: &StartCommand<'_>,
         disk: &mut dyn Disk,
     ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError> {
-        let (mut process, tree) = (self.process(), Tree::read(disk, &start.directories)?);
+        let (mut process, tree) = (self.new_process(), Tree::read(disk, &start.directories)?);
         process.enable_logging(start.properties);
-        let outputs = process.execute(command::start(process.target(disk), start, &tree), disk)?;
+        let frame = command::encode_start(process.target(disk), start, &tree);
+        let outputs = process.execute(frame, disk)?;
         Ok((Box::new(process), outputs))
     }
 

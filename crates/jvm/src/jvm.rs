@@ -23,9 +23,9 @@ pub(crate) trait Pipe: Send {
     fn exchange(&mut self, frame: &[u8]) -> Result<Bytes, DriverError>;
 }
 
-/// The last lines of a JVM's output that are neither notices nor stack frames.
+/// Joins the last lines of a JVM's output, skipping informational messages and stack frames.
 pub(crate) fn failure_reason(output: &str) -> String {
-    const NOTICES: [&str; 7] = [
+    const IGNORED: [&str; 7] = [
         "SLF4J",
         "WARNING",
         "Picked up ",
@@ -34,11 +34,11 @@ pub(crate) fn failure_reason(output: &str) -> String {
         "at ",
         "... ",
     ];
-    let lines = output
+    let is_ignored = |line: &str| IGNORED.iter().any(|prefix| line.starts_with(prefix));
+    let lines: Vec<&str> = output
         .lines()
-        .map(|line| line.trim_matches(['#', ' ', '\t']));
-    let lines: Vec<&str> = lines
-        .filter(|line| !line.is_empty() && !NOTICES.iter().any(|notice| line.starts_with(notice)))
+        .map(|line| line.trim_matches(['#', ' ', '\t']))
+        .filter(|line| !line.is_empty() && !is_ignored(line))
         .collect();
     lines[lines.len().saturating_sub(MAX_REASON_LINES)..].join("; ")
 }
@@ -61,7 +61,7 @@ fn connect(java: &mut Command, options: &Options, output: PipeWriter) -> io::Res
     java.stderr(output.try_clone()?);
     // Agents such as the debugger print to standard output. With user options, frames therefore use a socket, which is slower.
     #[cfg(unix)]
-    if !options.variables().is_empty() {
+    if !options.variable_names().is_empty() {
         let (socket, child_socket) = std::os::unix::net::UnixStream::pair()?;
         java.arg("socket")
             .stdin(std::os::fd::OwnedFd::from(child_socket))
@@ -81,11 +81,11 @@ pub(crate) struct Jvm {
     /// Receives the tail of the JVM's output after the JVM has exited.
     output: mpsc::Receiver<Vec<u8>>,
     /// The environment variables that supplied JVM options.
-    variables: Vec<&'static str>,
+    option_variables: Vec<&'static str>,
     failure: Option<DriverError>,
     /// The temporary directory with the files of the JVM's nodes.
     _directory: TempDir,
-    /// Held until the JVM is dropped. The launcher checks their reference counts to learn whether the JVM still runs.
+    /// Tokens that are held until the JVM is dropped. The launcher checks their reference counts to learn whether the JVM still runs.
     _leases: Vec<Arc<()>>,
 }
 
@@ -108,8 +108,8 @@ impl Jvm {
         std::thread::Builder::new()
             .spawn(move || sender.send(tail_output(reader, echo)))
             .map_err(start_error)?;
-        // A separate process group keeps Ctrl-C from the JVM, so that kraftsim can shut down cleanly. A JVM that a debugger may have
-        // suspended stays in the group, because it would not notice the shutdown.
+        // In a separate process group, the JVM does not receive Ctrl-C, so that kraftsim can shut down cleanly. A JVM that a debugger
+        // may have suspended stays in the group, because it would not notice the shutdown.
         #[cfg(unix)]
         if !options.has_debugger() {
             std::os::unix::process::CommandExt::process_group(&mut java, 0);
@@ -119,7 +119,7 @@ impl Jvm {
             commands,
             replies: BufReader::with_capacity(1 << 16, replies),
             output,
-            variables: options.variables(),
+            option_variables: options.variable_names(),
             failure: None,
             _directory: directory,
             _leases: leases,
@@ -172,8 +172,8 @@ impl Jvm {
         } else if output.contains("OutOfMemoryError") || output.contains("object heap") {
             parts.push("-Xmx in KRAFTSIM_JAVA_OPTS sets the size of the heap".to_owned());
         }
-        if !self.variables.is_empty() {
-            let variables = self.variables.join(" and ");
+        if !self.option_variables.is_empty() {
+            let variables = self.option_variables.join(" and ");
             parts.push(format!("it has options from {variables}"));
         }
         let details = parts.join("; ");

@@ -37,7 +37,7 @@ fn jdk_tool(name: &str) -> PathBuf {
     home.map_or(name.into(), |home| Path::new(&home).join("bin").join(name))
 }
 
-/// Reads the JDK's `release` file, which states its vendor and version.
+/// Reads the JDK's `release` file, which contains its vendor and version; `None` if the file is not found.
 fn jdk_release() -> Option<Vec<u8>> {
     let java = jdk_tool("java").with_extension(std::env::consts::EXE_EXTENSION);
     let path = std::env::var_os("PATH").unwrap_or_default();
@@ -54,7 +54,7 @@ fn sources_digest() -> Digest {
     digest
 }
 
-fn compile(directory: &Path) -> Result<(), DriverError> {
+fn compile_bridge(directory: &Path) -> Result<(), DriverError> {
     let mut javac = Command::new(jdk_tool("javac"));
     javac.args(["-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"]);
     javac.args(["--release", "17", "-encoding", "UTF-8", "-proc:none"]);
@@ -97,9 +97,9 @@ impl Launcher {
     pub(crate) fn new(class_path: &Path) -> Result<Self, DriverError> {
         Ok(Launcher {
             class_path: ClassPath::read(class_path)?,
-            bridge: cache::folder(
+            bridge: cache::get_or_create(
                 &format!("bridge-{:016x}", sources_digest().value()),
-                compile,
+                compile_bridge,
             )?,
             options: Options::from_environment(),
             class_logs: Mutex::default(),
@@ -134,8 +134,8 @@ impl Launcher {
             .map_err(|error| DriverError(format!("Java cannot use this class path: {error}")))
     }
 
-    /// The command that runs the helper class `main`. It omits the user's JVM options, which are meant for the nodes.
-    pub(crate) fn program(&self, main: &str) -> Result<Command, DriverError> {
+    /// Builds the command that runs the helper class `main`. It omits the user's JVM options, which are meant for the nodes.
+    pub(crate) fn helper_command(&self, main: &str) -> Result<Command, DriverError> {
         let mut java = Command::new(jdk_tool("java"));
         java.args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"])
             .arg(self.java_class_path()?)
@@ -149,8 +149,8 @@ impl Launcher {
     pub(crate) fn start(&self) -> Result<Jvm, DriverError> {
         self.class_path.check_unchanged()?;
         // Prefer a RAM disk, because the bridge cannot turn off Kafka's fsync of small files.
-        let in_memory = TempDir::with_prefix_in("kraftsim-", "/dev/shm");
-        let directory = in_memory
+        let ram_directory = TempDir::with_prefix_in("kraftsim-", "/dev/shm");
+        let directory = ram_directory
             .or_else(|_| TempDir::with_prefix("kraftsim-"))
             .map_err(|error| DriverError(format!("the JVM has no temporary directory: {error}")))?;
         let write_error = |error: io::Error| {
@@ -159,9 +159,9 @@ impl Launcher {
                 "the JVM's temporary files in {path} cannot be written: {error}"
             ))
         };
-        let classes = self.class_path.kafka_files().join("\n");
+        let classes = self.class_path.kafka_class_files().join("\n");
         std::fs::write(directory.path().join("classes"), classes).map_err(write_error)?;
-        let (class_log, log_lease) = lock(&self.class_logs)
+        let (class_log_option, log_lease) = lock(&self.class_logs)
             .add(directory.path())
             .map_err(write_error)?;
         let mut leases = vec![log_lease];
@@ -178,7 +178,7 @@ impl Launcher {
         let error_file = std::env::temp_dir().join("kraftsim-hs_err_%p.log");
         java.arg(format!("-XX:ErrorFile={}", error_file.display()));
         java.args(arguments)
-            .arg(class_log)
+            .arg(class_log_option)
             .arg("-cp")
             .arg(self.java_class_path()?)
             .arg("kraftsim.Bridge")
@@ -192,13 +192,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_java_file_is_shipped() {
+    fn every_java_source_is_embedded() {
         let folder =
             std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/java/kraftsim")).unwrap();
         let mut names: Vec<_> = folder.map(|entry| entry.unwrap().file_name()).collect();
         names.sort();
-        let mut shipped: Vec<_> = SOURCES.iter().map(|(name, _)| *name).collect();
-        shipped.sort_unstable();
-        assert_eq!(names, shipped);
+        let mut embedded: Vec<_> = SOURCES.iter().map(|(name, _)| *name).collect();
+        embedded.sort_unstable();
+        assert_eq!(names, embedded);
     }
 }

@@ -4,10 +4,9 @@ use std::cell::RefCell;
 
 use determinism::Time;
 
-/// The size limit of all messages. When it is exceeded, the older half of the entries is dropped.
+/// The maximum total size of the messages. When it is exceeded, the older half of the entries is dropped.
 const MAX_BYTES: usize = 64 << 20;
 
-/// One log message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LogEntry {
@@ -19,7 +18,7 @@ pub struct LogEntry {
     pub text: String,
 }
 
-/// The messages of all real nodes of a run, and of their storage tools.
+/// The log messages of a run, from the nodes and storage tools that run real Kafka classes.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Logs {
@@ -35,7 +34,7 @@ thread_local! {
 }
 
 impl Logs {
-    /// Calls `run`, with logging turned on in the real nodes that it starts on this thread.
+    /// Calls `run`, with logging turned on in the real nodes that it starts on this thread. Returns its result and the logs.
     pub fn record<T>(run: impl FnOnce() -> T) -> (T, Logs) {
         let outer = RECORDING.replace(Some(Logs::default()));
         let result = run();

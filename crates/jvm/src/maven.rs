@@ -7,8 +7,8 @@ use node::external::DriverError;
 
 use crate::{cache, version};
 
-/// Returns a class path entry as a version such as `4.4.0`; `None` if it is not a version, or a file with that name exists.
-pub(crate) fn version_in(entry: &Path) -> Option<&str> {
+/// Interprets a class path entry as a version such as `4.4.0`; `None` if it is not a version, or a file with that name exists.
+pub(crate) fn as_version(entry: &Path) -> Option<&str> {
     let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     entry.to_str().filter(|text| {
         text.split('.').map(is_number).eq([true; 3]) && entry.symlink_metadata().is_err()
@@ -19,18 +19,19 @@ fn folder_name(version: &str) -> String {
     format!("kafka-{version}")
 }
 
-/// Whether [`release`] would run Maven.
+/// Whether [`fetch_release`] would run Maven.
 pub(crate) fn would_fetch(version: &str) -> bool {
-    version::base_of(version).is_ok() && cache::find(&folder_name(version)).is_none()
+    version::base_release(version).is_ok() && cache::find(&folder_name(version)).is_none()
 }
 
 /// Returns the directory with a release's server jars, and downloads them unless they are cached.
-pub(crate) fn release(version: &str) -> Result<PathBuf, DriverError> {
-    version::base_of(version)?;
-    Ok(cache::folder(&folder_name(version), |folder| fetch(version, folder))?.join("libs"))
+pub(crate) fn fetch_release(version: &str) -> Result<PathBuf, DriverError> {
+    version::base_release(version)?;
+    let folder = cache::get_or_create(&folder_name(version), |folder| run_maven(version, folder))?;
+    Ok(folder.join("libs"))
 }
 
-fn fetch(version: &str, folder: &Path) -> Result<(), DriverError> {
+fn run_maven(version: &str, folder: &Path) -> Result<(), DriverError> {
     let pom = format!(
         "<project><modelVersion>4.0.0</modelVersion><groupId>kraftsim</groupId><artifactId>jars</artifactId><version>1</version>\
          <dependencies><dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>{version}</version>\
@@ -75,7 +76,7 @@ mod tests {
 
     #[test]
     fn only_a_plain_version_is_fetched() {
-        assert_eq!(version_in(Path::new("4.10.0")), Some("4.10.0"));
+        assert_eq!(as_version(Path::new("4.10.0")), Some("4.10.0"));
         for other in [
             "./4.4.0",
             "4.4.0/",
@@ -86,7 +87,7 @@ mod tests {
             "libs",
             "..",
         ] {
-            assert_eq!(version_in(Path::new(other)), None, "{other}");
+            assert_eq!(as_version(Path::new(other)), None, "{other}");
         }
         assert!(!would_fetch("3.8.1"));
     }

@@ -1,10 +1,10 @@
-//! Keeps a process's real files and its simulated disk equal. Across restarts, the simulated disk is authoritative.
+//! Keeps the real files of a Kafka process in sync with its simulated disk. Across restarts, the simulated disk is authoritative.
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, EntryKind, path};
 use node::external::DriverError;
 
-/// The content of a node's directories.
+/// A copy of a node's directories and files from the simulated disk.
 #[derive(Debug, Default)]
 pub(crate) struct Tree {
     pub(crate) directories: Vec<String>,
@@ -70,7 +70,7 @@ impl Operation {
 }
 
 /// Checks that the simulated file has the same `size` as the real file. A size of -1 means that the file does not exist.
-pub(crate) fn compare(disk: &mut dyn Disk, path: &str, size: i64) -> Result<(), DriverError> {
+pub(crate) fn check_size(disk: &mut dyn Disk, path: &str, size: i64) -> Result<(), DriverError> {
     let simulated = disk.size(path).ok().flatten();
     if simulated == u64::try_from(size).ok() {
         return Ok(());

@@ -14,9 +14,9 @@ const DEFAULT_OPTIONS: &[&str] = &[
     "-Xmn32m",
     "-XX:+UseTransparentHugePages",
     "-Xmx2g",
-    // The default causes full collections while the classes are loaded.
+    // The default size causes full garbage collections while the classes are loaded.
     "-XX:MetaspaceSize=128m",
-    // Kafka would catch the error, and turn it into a fault or a response.
+    // Kafka would catch an `OutOfMemoryError`, and turn it into a fault or a response.
     "-XX:+ExitOnOutOfMemoryError",
     "-XX:-UsePerfData",
     // Kafka iterates over maps whose keys have identity hashes, such as its listeners. This makes all of those hashes equal.
@@ -34,13 +34,13 @@ const DEFAULT_OPTIONS: &[&str] = &[
     "-Duser.timezone=UTC",
     "-Duser.language=en",
 ];
-/// Extra options, separated by spaces. Setting it also shows the JVM's output and enables the build's logging backend.
+/// The environment variable with extra options. Setting it also shows the JVM's output and enables the build's logging backend.
 const KRAFTSIM_VARIABLE: &str = "KRAFTSIM_JAVA_OPTS";
-/// The variables that every JVM reads by itself.
+/// The environment variables from which every JVM reads options.
 pub(crate) const JAVA_VARIABLES: [&str; 3] =
     ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"];
 
-/// The variables with JVM options that are set, each with its value.
+/// The user's JVM options: the name and value of each environment variable that supplies some.
 pub(crate) struct Options(Vec<(&'static str, String)>);
 
 fn is_debugger(option: &str) -> bool {
@@ -54,8 +54,7 @@ impl Options {
         Options(variables.collect())
     }
 
-    /// The names of the variables that are set.
-    pub(crate) fn variables(&self) -> Vec<&'static str> {
+    pub(crate) fn variable_names(&self) -> Vec<&'static str> {
         self.0.iter().map(|(name, _)| *name).collect()
     }
 
@@ -70,7 +69,7 @@ impl Options {
     }
 
     pub(crate) fn shows_output(&self) -> bool {
-        self.variables().contains(&KRAFTSIM_VARIABLE) || self.has_debugger()
+        self.variable_names().contains(&KRAFTSIM_VARIABLE) || self.has_debugger()
     }
 
     /// Returns the JVM arguments, without the defaults that conflict with the user's options.
@@ -87,11 +86,11 @@ impl Options {
             arguments.push("-Xms512m");
         }
         if !self.shows_output() {
-            // Log4j's complaint that it has no backend could be mistaken for the cause of a failure.
+            // Log4j's warning that it has no backend could be mistaken for the cause of a failure.
             arguments.push("-Dlog4j2.statusLoggerLevel=OFF");
         }
-        let extra = self.0.iter().filter(|(name, _)| *name == KRAFTSIM_VARIABLE);
-        arguments.extend(extra.flat_map(|(_, value)| value.split_whitespace()));
+        let extra_options = self.0.iter().filter(|(name, _)| *name == KRAFTSIM_VARIABLE);
+        arguments.extend(extra_options.flat_map(|(_, value)| value.split_whitespace()));
         arguments
     }
 }
@@ -112,15 +111,15 @@ mod tests {
     #[test]
     fn user_options_override_conflicting_defaults() {
         for variable in JAVA_VARIABLES.into_iter().chain([KRAFTSIM_VARIABLE]) {
-            let defaults = |user_options: &str| {
+            let kept_defaults = |user_options: &str| {
                 let options = Options(vec![(variable, user_options.to_owned())]);
                 let arguments = options.arguments();
                 ["-XX:+UseSerialGC", "-Xms"]
                     .map(|prefix| arguments.iter().any(|option| option.starts_with(prefix)))
             };
-            assert_eq!(defaults("-ea"), [true, true]);
-            assert_eq!(defaults("-ea -XX:+UseG1GC"), [false, true]);
-            assert_eq!(defaults("-Xmx256m"), [true, false]);
+            assert_eq!(kept_defaults("-ea"), [true, true]);
+            assert_eq!(kept_defaults("-ea -XX:+UseG1GC"), [false, true]);
+            assert_eq!(kept_defaults("-Xmx256m"), [true, false]);
         }
     }
 }

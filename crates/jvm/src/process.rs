@@ -29,12 +29,12 @@ impl SharedState {
         self.failure.get().cloned().map_or(Ok(()), Err)
     }
 
-    fn note(&self, note: String) {
+    fn add_note(&self, note: String) {
         lock(&self.notes).insert(note);
     }
 }
 
-/// Holds one JVM, which is replaced after an endless loop. All processes of a run use the same slot, to share JIT-compiled code.
+/// Holds one JVM, which is replaced if Kafka's code hangs. All processes of a run use the same slot, to share JIT-compiled code.
 pub(crate) struct Slot {
     pub(crate) owner: ThreadId,
     pub(crate) pipe: Option<Box<dyn Pipe>>,
@@ -89,7 +89,7 @@ impl Process {
         }
     }
 
-    /// Sends a command, and applies its file operations to the disk.
+    /// Sends a command, applies the resulting file operations to the simulated disk, and returns the outputs of the process.
     pub(crate) fn execute(
         &mut self,
         mut frame: Vec<u8>,
@@ -98,15 +98,15 @@ impl Process {
         let (slot, confirms_writes) = (self.slot.clone(), disk.writes_may_fail());
         let mut slot = lock(&slot);
         self.ensure_running(&mut slot)?;
-        let (mut outputs, mut result) = (Vec::new(), Ok(()));
-        let mut is_command = true;
+        let (mut outputs, mut disk_result) = (Vec::new(), Ok(()));
+        let mut is_first_frame = true;
         loop {
             let pipe = slot.pipe.as_mut().expect("`ensure_running` started a JVM");
             let mut reply = Reader(match self.logged_node {
-                Some(_) if is_command => pipe.exchange(&command::with_logging(&frame))?,
+                Some(_) if is_first_frame => pipe.exchange(&command::with_logging(&frame))?,
                 _ => pipe.exchange(&frame)?,
             });
-            is_command = false;
+            is_first_frame = false;
             self.history.push(frame);
             frame = loop {
                 let malformed = || {
@@ -114,18 +114,19 @@ impl Process {
                 };
                 match reply.item().ok_or_else(malformed)? {
                     Item::End => return Ok(outputs),
-                    Item::AwaitDiskResult => break command::disk_result(&result),
+                    Item::AwaitDiskResult => break command::encode_disk_result(&disk_result),
                     Item::Log(entry) => logs::add(self.logged_node, entry),
                     Item::Failure(message) => return Err(DriverError(message)),
                     Item::Hang(stack) => {
                         (slot.pipe, self.generation) = (None, None);
                         self.history.clear();
-                        self.shared.note(format!("a step did not end, at {stack}"));
+                        self.shared
+                            .add_note(format!("a step did not end, at {stack}"));
                         return Ok(vec![endless_loop_fault()]);
                     }
                     Item::Disk(operation) => {
-                        result = operation.apply(disk);
-                        match &result {
+                        disk_result = operation.apply(disk);
+                        match &disk_result {
                             Err(error) if !confirms_writes => return Err(disk_error(error)),
                             Err(DiskError::Crash) => outputs.push(Output::Crashed),
                             _ => {}
@@ -133,21 +134,21 @@ impl Process {
                     }
                     Item::Listing(files) => files
                         .iter()
-                        .try_for_each(|(path, size)| mirror::compare(disk, path, *size))?,
+                        .try_for_each(|(path, size)| mirror::check_size(disk, path, *size))?,
                     Item::NewerVersion(api, version) => {
                         let limitation = "so newer versions are not tested";
-                        self.shared.note(format!(
+                        self.shared.add_note(format!(
                             "{api} requests are sent in version {version}, {limitation}"
                         ));
                     }
-                    Item::Note(note) => self.shared.note(note),
+                    Item::Note(note) => self.shared.add_note(note),
                     Item::Output(output) => outputs.push(output),
                 }
             };
         }
     }
 
-    /// Starts a JVM if there is none, and replays this process in it.
+    /// Starts a JVM if the slot has none, and replays the history of this process if it has not run in that JVM.
     fn ensure_running(&mut self, slot: &mut Slot) -> Result<(), DriverError> {
         self.shared.check()?;
         let pipe = if let Some(pipe) = &mut slot.pipe {
@@ -181,7 +182,7 @@ fn endless_loop_fault() -> Output {
 
 impl Handle for Process {
     fn step(&mut self, step: &Step, disk: &mut dyn Disk) -> Result<Vec<Output>, DriverError> {
-        self.execute(command::step(self.target(disk), step), disk)
+        self.execute(command::encode_step(self.target(disk), step), disk)
     }
 }
 
@@ -190,7 +191,7 @@ impl Drop for Process {
         let mut slot = lock(&self.slot);
         if self.generation == Some(slot.generation)
             && let Some(pipe) = &mut slot.pipe
-            && pipe.exchange(&command::drop(self.id)).is_err()
+            && pipe.exchange(&command::encode_drop(self.id)).is_err()
         {
             slot.pipe = None;
         }

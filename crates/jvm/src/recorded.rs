@@ -31,7 +31,7 @@ const HANG: &[u8] = &[6, 2, b'x'];
 /// The index of the command that starts the third node. Three format commands, three drops and two starts precede it.
 const THIRD_START: usize = 8;
 
-/// The digest of each command, with its reply.
+/// The digest of each command, paired with the reply to the command.
 type Exchanges = Vec<(u64, Bytes)>;
 
 fn digest(frame: &[u8]) -> u64 {
@@ -81,7 +81,7 @@ fn record(directory: &Path) {
     file.write_all(&lock(&recorded)).unwrap();
 }
 
-fn exchanges() -> Exchanges {
+fn recorded_exchanges() -> Exchanges {
     let mut recording = Vec::new();
     flate2::read::GzDecoder::new(std::fs::File::open(FIXTURE).unwrap())
         .read_to_end(&mut recording)
@@ -121,17 +121,17 @@ fn a_quorum_of_real_nodes_survives_a_power_loss() {
     if let Some(directory) = std::env::var_os("KRAFTSIM_RECORD_JARS") {
         record(Path::new(&directory));
     }
-    let (jars, received) = replay_jars(exchanges());
+    let (jars, received) = replay_jars(recorded_exchanges());
     let outcome = run_default_scenario(jars).unwrap();
     jars.check().unwrap();
     assert_eq!(outcome.verdict(), Verdict::PASSED, "{:?}", outcome.failures);
     assert_eq!(outcome.activations.len(), 2);
-    assert_eq!(lock(&received).concat().len(), exchanges().len());
+    assert_eq!(lock(&received).concat().len(), recorded_exchanges().len());
 }
 
 #[test]
 fn a_malformed_or_failed_reply_is_a_driver_error() {
-    let recording = exchanges();
+    let recording = recorded_exchanges();
     for index in [0, recording.len() / 3, recording.len() / 2] {
         let truncated = recording[index]
             .1
@@ -141,14 +141,14 @@ fn a_malformed_or_failed_reply_is_a_driver_error() {
             Bytes::from_static(&[99]),
             truncated,
         ] {
-            let mut changed = recording.clone();
-            changed[index].1 = reply;
-            let (jars, received) = replay_jars(changed);
+            let mut corrupted = recording.clone();
+            corrupted[index].1 = reply;
+            let (jars, received) = replay_jars(corrupted);
             run_default_scenario(jars);
             assert!(jars.check().is_err(), "reply {index}");
-            let steps = lock(&received).concat().len() - index;
+            let command_count = lock(&received).concat().len() - index;
             assert!(
-                steps <= 4,
+                command_count <= 4,
                 "only the commands that drop three processes follow reply {index}"
             );
         }
@@ -157,17 +157,17 @@ fn a_malformed_or_failed_reply_is_a_driver_error() {
 
 #[test]
 fn an_endless_loop_is_a_violation() {
-    let mut recording = exchanges();
+    let mut recording = recorded_exchanges();
     recording[THIRD_START].1 = Bytes::from_static(HANG);
-    let (until_start, _) = SCENARIO.split_once("run until").unwrap();
-    let outcome = run_scenario(until_start, replay_jars(recording).0).unwrap();
+    let (startup_commands, _) = SCENARIO.split_once("run until").unwrap();
+    let outcome = run_scenario(startup_commands, replay_jars(recording).0).unwrap();
     let mut violations = outcome.unexpected_violations();
     assert!(violations.any(|violation| violation.id == "EXIT-1"));
 }
 
 #[test]
 fn after_an_endless_loop_the_other_nodes_are_replayed_in_a_new_jvm() {
-    let mut recording = exchanges();
+    let mut recording = recorded_exchanges();
     let index = recording.len() / 3;
     recording[index].1 = Bytes::from_static(HANG);
     let (jars, received) = replay_jars(recording);
@@ -181,16 +181,14 @@ fn after_an_endless_loop_the_other_nodes_are_replayed_in_a_new_jvm() {
 
 #[test]
 fn an_endless_loop_fails_a_scenario_that_is_not_strict() {
-    let failures = |reply: Option<&'static [u8]>| {
-        let mut recording = exchanges();
+    let failure_count = |reply: Option<&'static [u8]>| {
+        let mut recording = recorded_exchanges();
         if let Some(reply) = reply {
             recording[THIRD_START].1 = Bytes::from_static(reply);
         }
         let text = "version 2\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\n";
-        run_scenario(text, replay_jars(recording).0)
-            .unwrap()
-            .failures
-            .len()
+        let outcome = run_scenario(text, replay_jars(recording).0).unwrap();
+        outcome.failures.len()
     };
-    assert_eq!((failures(None), failures(Some(HANG))), (0, 1));
+    assert_eq!((failure_count(None), failure_count(Some(HANG))), (0, 1));
 }

@@ -14,7 +14,7 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 use crate::logs::LogEntry;
 use crate::mirror::Operation;
 
-/// A part of a reply.
+/// One element of a reply frame.
 #[derive(Debug)]
 pub(crate) enum Item {
     End,
@@ -26,7 +26,7 @@ pub(crate) enum Item {
     Hang(String),
     Log(LogEntry),
     Disk(Operation),
-    /// The real files with their sizes.
+    /// The node's real files with their sizes, for comparison with the simulated disk.
     Listing(Vec<(String, i64)>),
     /// An API, and the version to which kraftsim pinned it although the build supports a newer version.
     NewerVersion(String, i64),
@@ -268,7 +268,7 @@ fn non_negative<T: Default + PartialOrd>(number: T) -> Option<T> {
     (number >= T::default()).then_some(number)
 }
 
-/// The journal stores exception names and locations as `&'static str`. A build has few, so each is leaked once.
+/// Leaks each distinct name once, because faults store exception and method names as `&'static str`. A build has few such names.
 fn intern(name: String) -> &'static str {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);

@@ -6,8 +6,8 @@ use releases::Release;
 const OLDEST_LINE: (u32, u32) = (3, 9);
 
 /// The release whose behaviour is expected of a build with this version.
-pub(crate) fn base_of(version: &str) -> Result<Release, DriverError> {
-    nearest(version).ok_or_else(|| {
+pub(crate) fn base_release(version: &str) -> Result<Release, DriverError> {
+    nearest_release(version).ok_or_else(|| {
         DriverError(format!(
             "its jars are of Kafka {version}, and real nodes need 3.9 or later"
         ))
@@ -20,10 +20,10 @@ fn parse_version(version: &str) -> Option<(u32, u32, u32)> {
     Some((next()?, next()?, next()?))
 }
 
-/// The newest modelled release that is not newer than this version.
-fn nearest(version: &str) -> Option<Release> {
+/// The newest modelled release that is not newer than `version`; `None` if `version` is malformed or older than 3.9.
+fn nearest_release(version: &str) -> Option<Release> {
     let target = match parse_version(version)? {
-        // Confluent's builds have the major version plus four, and their own patch numbers.
+        // Confluent's major version is Kafka's plus four, and its patch numbers are unrelated to Kafka's.
         (major, minor, _) if version.ends_with("-ccs") => (major.checked_sub(4)?, minor, u32::MAX),
         target => target,
     };
@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_build_gets_the_newest_release_that_is_not_newer() {
+    fn a_version_maps_to_the_newest_release_that_is_not_newer() {
         for (version, expected) in [
             ("4.0.2", Some(Release::V4_0_2)),
             ("4.1.9-SNAPSHOT", Some(Release::V4_1_2)),
@@ -47,7 +47,7 @@ mod tests {
             ("3.8.1", None),
             ("trunk", None),
         ] {
-            assert_eq!(nearest(version), expected, "{version}");
+            assert_eq!(nearest_release(version), expected, "{version}");
         }
     }
 }

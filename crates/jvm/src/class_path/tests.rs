@@ -5,8 +5,8 @@ use tempfile::TempDir;
 
 use super::*;
 
-/// A class whose method loads the string `text`. `debug_constants` extra constants shift the indexes of the later ones.
-fn class(name: &str, text: &str, debug_constants: u8) -> Vec<u8> {
+/// Builds a class whose method loads the string `text`. `debug_constants` is the number of unused constants, which shift later indexes.
+fn class_bytes(name: &str, text: &str, debug_constants: u8) -> Vec<u8> {
     let mut file = b"\xca\xfe\xba\xbe\0\0\0\x3d\0".to_vec();
     file.push(7 + debug_constants);
     for utf8 in [name, text, "Code", "LineNumberTable"]
@@ -30,7 +30,7 @@ fn class(name: &str, text: &str, debug_constants: u8) -> Vec<u8> {
     file
 }
 
-/// A directory with empty jars in `kafka/libs`.
+/// A fake Kafka build: a temporary directory with empty jars in `kafka/libs`.
 struct Build(TempDir);
 
 impl Build {
@@ -43,7 +43,7 @@ impl Build {
             "-metadata-4.3.1",
             "_2.13-4.3.1",
         ] {
-            build.jar(&format!("kafka/libs/kafka{name}.jar"));
+            build.write_empty_jar(&format!("kafka/libs/kafka{name}.jar"));
         }
         build
     }
@@ -54,14 +54,14 @@ impl Build {
         fs::write(path, content).unwrap();
     }
 
-    fn jar(&self, name: &str) {
+    fn write_empty_jar(&self, name: &str) {
         self.write(name, &[&b"PK\x05\x06"[..], &[0; 18]].concat());
     }
 
-    fn class(&self, directory: &str, name: &str, text: &str, debug_constants: u8) {
+    fn write_class(&self, directory: &str, name: &str, text: &str, debug_constants: u8) {
         self.write(
             &format!("{directory}/{name}.class"),
-            &class(name, text, debug_constants),
+            &class_bytes(name, text, debug_constants),
         );
     }
 
@@ -93,29 +93,29 @@ fn equivalent_directory_paths_resolve_to_the_same_jars() {
 #[test]
 fn two_versions_of_a_module_are_rejected_only_within_one_directory() {
     let build = Build::new();
-    build.jar("new/kafka-clients-4.4.0.jar");
+    build.write_empty_jar("new/kafka-clients-4.4.0.jar");
     assert!(build.read("new").is_err());
     let patched = build.read("new/kafka-clients-4.4.0.jar kafka").unwrap();
     assert_eq!(patched.base, Release::V4_4_0);
     assert_eq!(build.read("kafka new").unwrap().base, Release::V4_3_1);
-    build.jar("kafka/libs/kafka-raft-4.4.0.jar");
+    build.write_empty_jar("kafka/libs/kafka-raft-4.4.0.jar");
     assert!(build.read("kafka").is_err());
 }
 
 #[test]
 fn an_entry_that_java_would_ignore_is_refused() {
     let build = Build::new();
-    build.class("classes/main", "a/A", "", 0);
+    build.write_class("classes/main", "a/A", "", 0);
     build.write("src/a/A.java", b"");
     build.write("resources/a.json", b"");
-    build.write("cut.jar", b"PK");
+    build.write("truncated.jar", b"PK");
     for entry in [
         "missing",
         "classes",
         "classes/main/a",
         "classes/main/*",
         "src",
-        "cut.jar",
+        "truncated.jar",
     ] {
         assert!(build.read(&format!("{entry} kafka")).is_err(), "{entry}");
     }
@@ -125,11 +125,11 @@ fn an_entry_that_java_would_ignore_is_refused() {
 #[test]
 fn changed_classes_ignore_debug_info_and_shadowed_classes() {
     let build = Build::new();
-    build.class("old", "a/A", "old", 0);
-    build.class("old", "a/A$Moved", "old", 0);
-    build.class("new", "a/A", "new", 0);
-    build.class("new", "a/A$Moved", "old", 2);
-    build.class("new", "b/Added", "new", 0);
+    build.write_class("old", "a/A", "old", 0);
+    build.write_class("old", "a/A$Moved", "old", 0);
+    build.write_class("new", "a/A", "new", 0);
+    build.write_class("new", "a/A$Moved", "old", 2);
+    build.write_class("new", "b/Added", "new", 0);
     let baseline = build.read("old kafka").unwrap();
     let changed = |entries| {
         let class_path = build.read(entries).unwrap();
@@ -145,7 +145,7 @@ fn changed_classes_ignore_debug_info_and_shadowed_classes() {
 fn the_digest_depends_on_content_and_order_but_not_on_paths() {
     let build = Build::new();
     for (directory, text) in [("old", "old"), ("copy", "old"), ("new", "new")] {
-        build.class(directory, "a/A", text, 0);
+        build.write_class(directory, "a/A", text, 0);
     }
     let digest = |entries| build.read(entries).unwrap().digest();
     assert_eq!(digest("old kafka"), digest("copy kafka/libs"));
@@ -154,9 +154,9 @@ fn the_digest_depends_on_content_and_order_but_not_on_paths() {
 }
 
 #[test]
-fn a_class_that_vanishes_during_a_command_is_noticed() {
+fn a_class_that_is_deleted_during_a_command_is_detected() {
     let build = Build::new();
-    build.class("classes", "a/A", "", 0);
+    build.write_class("classes", "a/A", "", 0);
     let class_path = build.read("classes kafka").unwrap();
     class_path.check_unchanged().unwrap();
     fs::remove_file(build.0.path().join("classes/a/A.class")).unwrap();
@@ -165,7 +165,7 @@ fn a_class_that_vanishes_during_a_command_is_noticed() {
 
 #[test]
 fn a_truncated_class_is_malformed() {
-    let file = class("a/A", "", 1);
+    let file = class_bytes("a/A", "", 1);
     assert_eq!(ClassFile::parse(&file).unwrap().name, "a/A");
     assert!((0..file.len()).all(|length| ClassFile::parse(&file[..length]).is_none()));
 }

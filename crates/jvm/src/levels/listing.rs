@@ -116,13 +116,13 @@ impl Listing {
     /// Registers the feature table and new records of the jars as a [`Build`]. Returns `None` if the jars do not differ from `line`.
     pub(crate) fn declare(&self, line: Line) -> Result<Option<&'static Build>, DriverError> {
         let published = FeatureTable::for_line(line);
-        let (features, records) = (self.table(published), self.new_records(line)?);
+        let (features, records) = (self.feature_table(published), self.new_records(line)?);
         Ok((features != *published || !records.is_empty())
             .then(|| Build::declare(features, records)))
     }
 
     /// Builds the feature table of the jars. Production levels keep their published definition, so that invariants catch a redefinition.
-    fn table(&self, published: &FeatureTable) -> FeatureTable {
+    fn feature_table(&self, published: &FeatureTable) -> FeatureTable {
         let versions = self.versions.iter().map(|info| {
             let entry = published
                 .metadata_version(info.version)
@@ -163,15 +163,16 @@ impl Listing {
         }
     }
 
+    /// Returns the record types and versions that `line` lacks. Fails if a new version removes or changes a known field.
     fn new_records(&self, line: Line) -> Result<Vec<NewRecord>, DriverError> {
-        let mut new = Vec::new();
+        let mut new_records = Vec::new();
         for record in &self.records {
-            // A build of an older line can use the api key that a later release has given to another type.
-            let is_same = |kind: &RecordKind| {
+            // A build of an older line can use the api key that a later release has assigned to another record type.
+            let is_same_type = |kind: &RecordKind| {
                 kind.type_name() == record.type_name || valid_versions(line, *kind).is_some()
             };
-            let Some(kind) = RecordKind::from_api_key(record.api_key).filter(is_same) else {
-                new.push(NewRecord {
+            let Some(kind) = RecordKind::from_api_key(record.api_key).filter(is_same_type) else {
+                new_records.push(NewRecord {
                     shape: None,
                     ..record.clone()
                 });
@@ -180,10 +181,10 @@ impl Listing {
             if valid_versions(line, kind).is_some_and(|(_, highest)| record.version <= highest) {
                 continue;
             }
-            let missing = record.shape.as_ref().map_or(Some("any field"), |shape| {
+            let missing_field = record.shape.as_ref().map_or(Some("any field"), |shape| {
                 shape.missing_field(kind, record.version)
             });
-            if let Some(field) = missing {
+            if let Some(field) = missing_field {
                 return Err(DriverError(format!(
                     "kraftsim cannot read {field} in version {} of {}: a new version may add fields, but must keep the names and \
                      types of the others",
@@ -191,8 +192,8 @@ impl Listing {
                     kind.name()
                 )));
             }
-            new.push(record.clone());
+            new_records.push(record.clone());
         }
-        Ok(new)
+        Ok(new_records)
     }
 }

@@ -26,12 +26,12 @@ pub(crate) struct Levels {
     builds: [OnceLock<Result<Option<&'static Build>, DriverError>>; Line::ALL.len()],
 }
 
-fn query(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> {
+fn write_listing(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> {
     let classes = folder.join("classes");
-    fs::write(&classes, launcher.class_path.kafka_files().join("\n"))
+    fs::write(&classes, launcher.class_path.kafka_class_files().join("\n"))
         .map_err(cache::write_error)?;
     let output = launcher
-        .program("kraftsim.Versions")?
+        .helper_command("kraftsim.Versions")?
         .arg(&classes)
         .arg(folder.join(FILE_NAME))
         .output();
@@ -53,8 +53,8 @@ fn query(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> {
 impl Levels {
     /// Reads the levels from the cache, or runs `Versions.java` on a cache miss.
     pub(crate) fn read(launcher: &Launcher) -> Result<Self, DriverError> {
-        let folder = cache::folder(&format!("levels-{}", launcher.digest()), |folder| {
-            query(launcher, folder)
+        let folder = cache::get_or_create(&format!("levels-{}", launcher.digest()), |folder| {
+            write_listing(launcher, folder)
         })?;
         let text = fs::read_to_string(folder.join(FILE_NAME)).ok();
         let listing = text.and_then(|text| Listing::parse(text.leak()));
@@ -79,6 +79,6 @@ impl Levels {
 
     /// Describes each difference from `line` in a message for the user.
     pub(crate) fn notes(&self, line: Line) -> Result<Vec<String>, DriverError> {
-        Ok(self.build(line)?.map(notes::notes).unwrap_or_default())
+        Ok(self.build(line)?.map(notes::describe).unwrap_or_default())
     }
 }

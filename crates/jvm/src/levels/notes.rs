@@ -1,9 +1,9 @@
-//! Describes how the levels and records of a build differ from the published ones.
+//! Describes how the feature levels and record versions of a Kafka build differ from those of its published release line.
 
 use records::build::Build;
 use records::feature::{FeatureTable, UnstableFeatureVersions};
 
-pub(crate) fn notes(build: &Build) -> Vec<String> {
+pub(crate) fn describe(build: &Build) -> Vec<String> {
     let (actual, published) = (&build.features, FeatureTable::for_line(build.features.line));
     let [stable, published_stable] = [actual, published]
         .map(|table| table.supported_features(UnstableFeatureVersions::Disabled));
@@ -25,7 +25,7 @@ pub(crate) fn notes(build: &Build) -> Vec<String> {
     {
         notes.push(format!("{name} has no production level, unlike in {line}"));
     }
-    // A new record may be gated on an unstable level that the published release has too.
+    // If the build has new records, report all unstable levels: a new record may require one that the published release also has.
     let is_relevant = |feature| !published_all.contains(feature) || !build.records.is_empty();
     for (name, range) in all
         .iter()

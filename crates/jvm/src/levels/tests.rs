@@ -42,10 +42,8 @@ fn edited_listing(from: &str, to: &str) -> Listing {
 
 fn prototype() -> Release {
     static BUILD: LazyLock<&Build> = LazyLock::new(|| {
-        edited_listing("production 33", ADDED_LINES)
-            .declare(Line::V4_4)
-            .unwrap()
-            .unwrap()
+        let listing = edited_listing("production 33", ADDED_LINES);
+        listing.declare(Line::V4_4).unwrap().unwrap()
     });
     Release::V4_4_0.with_build(&BUILD)
 }
@@ -56,7 +54,7 @@ fn decode(bytes: &[u8]) -> Option<VersionedRecord> {
         .ok()
 }
 
-fn feature(name: &str, feature_level: i16) -> Vec<u8> {
+fn feature_record(name: &str, feature_level: i16) -> Vec<u8> {
     let (name, mut bytes) = (name.to_owned(), Vec::new());
     let record = FeatureLevelRecord {
         name,
@@ -81,13 +79,11 @@ fn observe(invariants: &mut Invariants, node: i32, event: Observed<'_>) {
 }
 
 fn violates(invariants: &Invariants, id: &str) -> bool {
-    invariants
-        .violations()
-        .iter()
-        .any(|violation| violation.id == id)
+    let mut violations = invariants.violations().iter();
+    violations.any(|violation| violation.id == id)
 }
 
-/// Returns the invariants after node 1 was formatted with the first of the records `values`, and committed all of them on activation.
+/// Returns the invariant checker after node 1, formatted with the record `values[0]`, has committed all `values` on activation.
 fn activated_with(values: &[&[u8]]) -> Invariants {
     let written: Vec<_> = values.iter().map(|value| decode(value).unwrap()).collect();
     let (source, formatted, batch) = (SourceKind::LegacyFile, written[..1].to_vec(), batch(values));
@@ -117,25 +113,18 @@ fn activated_with(values: &[&[u8]]) -> Invariants {
 #[test]
 fn only_unpublished_levels_come_from_the_jars() {
     let differs = |from, to| {
-        edited_listing(from, to)
-            .declare(Line::V4_4)
-            .unwrap()
-            .is_some()
+        let build = edited_listing(from, to).declare(Line::V4_4);
+        build.unwrap().is_some()
     };
     assert!(!differs("4.4-IV2 true", "4.4-IV2 false"));
     assert!(!differs(" metadata.version 23", ""));
     assert!(differs("4.5-IV0 false", "4.5-IV0 true"));
     let features = prototype().rules().features;
-    assert_eq!(
-        engine::describe::version_name(MetadataVersion(35)),
-        "4.5-IV1"
-    );
+    let version_name = engine::describe::version_name(MetadataVersion(35));
+    assert_eq!(version_name, "4.5-IV1");
     assert_eq!(features.latest_production, MetadataVersion(35));
-    assert!(
-        features
-            .default_levels(MetadataVersion(35))
-            .any(|level| level == ("new.version", 1))
-    );
+    let mut default_levels = features.default_levels(MetadataVersion(35));
+    assert!(default_levels.any(|level| level == ("new.version", 1)));
     let name = scenario::Spanned::unspanned("4.5-IV1".to_owned());
     let level = scenario::feature_level(METADATA_VERSION, &name);
     assert_eq!(level.ok(), Some(35));
@@ -152,11 +141,8 @@ fn an_incomplete_listing_and_a_changed_field_are_refused() {
     );
     for field in ["controller_id INT64", ""] {
         let added = ADDED_LINES.replace("controller_id INT32", field);
-        assert!(
-            edited_listing("production 33", &added)
-                .declare(Line::V4_4)
-                .is_err()
-        );
+        let listing = edited_listing("production 33", &added);
+        assert!(listing.declare(Line::V4_4).is_err());
     }
 }
 
@@ -179,7 +165,7 @@ fn a_record_of_a_new_type_keeps_its_bytes_and_offset() {
 }
 
 #[test]
-fn a_new_version_is_read_without_its_new_fields() {
+fn a_new_record_version_is_read_without_its_new_fields() {
     let feature = records::metadata::ControllerFeature {
         name: "f".to_owned(),
         min_supported_version: 1,
@@ -228,7 +214,7 @@ fn checks_of_unknown_records_are_reported_as_skipped() {
         (NEW_TYPE, [true, false]),
         (NEW_VERSION, [false, true]),
     ] {
-        let invariants = activated_with(&[&feature(METADATA_VERSION, 35), value]);
+        let invariants = activated_with(&[&feature_record(METADATA_VERSION, 35), value]);
         assert_eq!(
             [Skip::UnknownRecord, Skip::UnknownRecordVersion]
                 .map(|skip| invariants.has_skipped(skip)),
@@ -252,8 +238,8 @@ fn a_new_record_version_requires_a_new_feature_level() {
         (NO_OP_1, 33, 1, true),
     ] {
         let invariants = activated_with(&[
-            &feature(METADATA_VERSION, version),
-            &feature("new.version", feature_level),
+            &feature_record(METADATA_VERSION, version),
+            &feature_record("new.version", feature_level),
             value,
         ]);
         assert_eq!(
@@ -265,9 +251,9 @@ fn a_new_record_version_requires_a_new_feature_level() {
 }
 
 #[test]
-fn a_snapshot_at_published_levels_has_no_new_type() {
+fn a_snapshot_may_contain_a_new_record_type_only_at_an_unpublished_level() {
     for (level, is_allowed) in [(35, true), (33, false)] {
-        let values = [feature(METADATA_VERSION, level), NEW_TYPE.to_vec()];
+        let values = [feature_record(METADATA_VERSION, level), NEW_TYPE.to_vec()];
         let mut invariants = activated_with(&[&values[0], &values[1]]);
         let audit = Inspection::AuditedSnapshot {
             end: 2,
@@ -280,8 +266,8 @@ fn a_snapshot_at_published_levels_has_no_new_type() {
 }
 
 #[test]
-fn image_checks_resume_once_an_active_controller_shows_an_unknown_record_is_inert() {
-    let (rules, version) = (prototype().rules(), feature(METADATA_VERSION, 35));
+fn image_checks_resume_once_an_active_controller_shows_that_an_unknown_record_has_no_effect() {
+    let (rules, version) = (prototype().rules(), feature_record(METADATA_VERSION, 35));
     let (mut correct_image, wrong_image) = (MetadataImage::empty(), MetadataImage::empty());
     correct_image
         .apply(
