@@ -13,7 +13,7 @@ use scenario::verbs::inspection::Inspection;
 use super::replay::Replay;
 
 /// The lines of the detail panel for the stop with index `stop`.
-pub(super) fn lines(replay: &Replay, stop: usize) -> Vec<String> {
+pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
     let mut lines = Vec::new();
     if replay.begins_command(stop) {
         lines.extend(preceding_comments(replay, stop));
@@ -26,10 +26,10 @@ pub(super) fn lines(replay: &Replay, stop: usize) -> Vec<String> {
             .iter()
             .map(|entry| replay.describe(entry)),
     );
-    lines.extend(differences(replay, stop));
-    // The output of a waiting command only repeats its events.
-    let takes_time = matches!(replay.statement(stop).command.value, Command::Timing(_));
-    if replay.ends_command(stop) && !takes_time {
+    lines.extend(state_differences(replay, stop));
+    // Omit the output of a command that advances time, because it only repeats the events.
+    let advances_time = matches!(replay.statement(stop).command.value, Command::Timing(_));
+    if replay.ends_command(stop) && !advances_time {
         let printed = &replay.history.outcome().printed[replay.stops()[stop].statement];
         lines.extend(printed.iter().map(|line| format!("| {line}")));
     }
@@ -42,12 +42,12 @@ pub(super) fn lines(replay: &Replay, stop: usize) -> Vec<String> {
 
 /// Returns the scenario comments between the previous stop and `stop`. Adjacent comment lines are joined into one paragraph.
 fn preceding_comments(replay: &Replay, stop: usize) -> Vec<String> {
-    let from = stop
+    let first_line = stop
         .checked_sub(1)
         .map_or(0, |before| replay.line(before) + 1);
     let mut paragraphs: Vec<String> = Vec::new();
     let mut follows_comment = false;
-    for line in replay.text.lines().take(replay.line(stop)).skip(from) {
+    for line in replay.text.lines().take(replay.line(stop)).skip(first_line) {
         let line = replay.redact(line);
         let comment = line.trim_start().strip_prefix('#').map(str::trim);
         match (comment, paragraphs.last_mut()) {
@@ -64,7 +64,7 @@ fn preceding_comments(replay: &Replay, stop: usize) -> Vec<String> {
 }
 
 /// Returns the lines of the metadata image and of the file listing that changed at `stop`, for each node involved.
-fn differences(replay: &Replay, stop: usize) -> Vec<String> {
+fn state_differences(replay: &Replay, stop: usize) -> Vec<String> {
     let Some(before) = replay.state_before(stop) else {
         return Vec::new();
     };
@@ -75,9 +75,9 @@ fn differences(replay: &Replay, stop: usize) -> Vec<String> {
     for node in nodes {
         for query in [Inspection::Image, Inspection::Files] {
             let old_lines = query_output(&before, &query(Nodes::single(node)));
-            let new = query_output(&after, &query(Nodes::single(node))).into_iter();
-            let new = new.filter(|line| !old_lines.contains(line));
-            lines.extend(new.map(|line| format!("+ node {node}: {line}")));
+            let new_lines = query_output(&after, &query(Nodes::single(node))).into_iter();
+            let added_lines = new_lines.filter(|line| !old_lines.contains(line));
+            lines.extend(added_lines.map(|line| format!("+ node {node}: {line}")));
         }
     }
     lines

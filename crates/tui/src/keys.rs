@@ -6,7 +6,7 @@ use tui_input::backend::crossterm::EventHandler as _;
 
 use super::stepper::{Mode, Prompt, Stepper};
 
-/// All keys, as `?` shows them.
+/// The key bindings, as the help page lists them.
 const KEYS: &[(&str, &str)] = &[
     ("→ ←", "next event, previous event"),
     (
@@ -36,7 +36,7 @@ const KEYS: &[(&str, &str)] = &[
     ("q", "quit; with unsaved changes, press it twice"),
 ];
 
-/// The legend of the screen symbols, as `?` shows it.
+/// The legend of the screen symbols, as the help page lists it.
 const SYMBOLS: &[(&str, &str)] = &[
     ("L3a", "leader of epoch 3, with an active controller"),
     (
@@ -53,7 +53,7 @@ const SYMBOLS: &[(&str, &str)] = &[
     (":", "in the logs: a snapshot ends here"),
 ];
 
-/// Handles a key press. Returns the exit status if the key quits the program.
+/// Handles a key press. Returns the exit status if the key quits the program, and `None` otherwise.
 pub(super) fn handle_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
     stepper.message.clear();
     let quit_pending = std::mem::take(&mut stepper.quit_pending);
@@ -117,7 +117,7 @@ fn handle_main_view_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         return None;
     }
     let times = std::mem::take(&mut stepper.repeat_count).max(1);
-    let nodes = stepper.replay.lanes.nodes().count();
+    let node_count = stepper.replay.lanes.nodes().count();
     match key.code {
         KeyCode::Right => stepper.forward(times),
         KeyCode::Left => stepper.back(times),
@@ -125,8 +125,8 @@ fn handle_main_view_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         KeyCode::PageUp => stepper.back(10 * times),
         KeyCode::Home => stepper.cursor = 0,
         KeyCode::End => stepper.go_to_end(),
-        KeyCode::Down => stepper.node = (stepper.node + 1) % nodes,
-        KeyCode::Up => stepper.node = (stepper.node + nodes - 1) % nodes,
+        KeyCode::Down => stepper.node_index = (stepper.node_index + 1) % node_count,
+        KeyCode::Up => stepper.node_index = (stepper.node_index + node_count - 1) % node_count,
         KeyCode::Enter => stepper.mode = event_details(stepper),
         KeyCode::Char(letter) => return handle_letter(stepper, letter, times),
         _ => {}
@@ -163,7 +163,7 @@ fn handle_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Ex
 fn event_details(stepper: &Stepper) -> Mode {
     Mode::Page {
         title: stepper.replay.headline(stepper.cursor).1,
-        lines: super::changes::lines(&stepper.replay, stepper.cursor),
+        lines: super::changes::detail_lines(&stepper.replay, stepper.cursor),
         scroll: 0,
     }
 }

@@ -9,7 +9,7 @@ use records::NodeId;
 /// The state of one node, in a few characters: `L3a` is the leader of epoch 3 with an active controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Lane {
-    /// The first letter of the role in Kafka; `None` if no process runs.
+    /// The first letter of the Raft role; `None` if the node is down.
     role: Option<char>,
     epoch: i32,
     is_active: bool,
@@ -33,7 +33,7 @@ impl fmt::Display for Lane {
     }
 }
 
-/// For each node, its state changes, each with the index of the debugger stop at which it happens.
+/// The state changes of each node, each with the index of its stop (a point at which the debugger can pause).
 pub(super) struct Lanes(Vec<(NodeId, Vec<(usize, Lane)>)>);
 
 impl Lanes {
@@ -42,14 +42,14 @@ impl Lanes {
         let mut lanes: Vec<(NodeId, Vec<(usize, Lane)>)> = final_states
             .map(|state| (state.node, vec![(0, DOWN)]))
             .collect();
-        for (number, stop) in history.stops().iter().enumerate() {
+        for (stop_index, stop) in history.stops().iter().enumerate() {
             for entry in &history.outcome().journal[stop.entries.clone()] {
                 let lane = lanes.iter_mut().find(|(id, _)| Some(*id) == entry.node);
                 let Some((_, states)) = lane else { continue };
                 let last = states.last().map_or(DOWN, |(_, lane)| *lane);
                 let next = apply_event(last, &entry.what);
                 if next != last {
-                    states.push((number, next));
+                    states.push((stop_index, next));
                 }
             }
         }
@@ -60,11 +60,11 @@ impl Lanes {
         self.0.iter().map(|(id, _)| *id)
     }
 
-    /// The state of a node after a stop. `node` is its position in [`Self::nodes`].
-    pub(super) fn after(&self, node: usize, stop: usize) -> Lane {
-        let states = &self.0[node].1;
-        let later = states.partition_point(|(from, _)| *from <= stop);
-        states[later - 1].1
+    /// The state of a node after a stop. `node_index` is the node's position in [`Self::nodes`].
+    pub(super) fn state_after(&self, node_index: usize, stop: usize) -> Lane {
+        let states = &self.0[node_index].1;
+        let change_count = states.partition_point(|(from, _)| *from <= stop);
+        states[change_count - 1].1
     }
 
     /// Whether the state of any node changes at `stop`.

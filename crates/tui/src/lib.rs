@@ -1,4 +1,4 @@
-//! Shows a scenario event by event in the terminal.
+//! The terminal debugger of `kraftsim step`, which steps through a scenario event by event.
 //!
 //! Reading order: `replay` (a finished run), `lanes`, `log_row` and `changes` (the displayed data), `stepper` (the UI state), `keys` (key
 //! bindings), `view` (rendering).
@@ -52,13 +52,13 @@ pub fn run(
     // `try_init` also installs a panic hook that restores the terminal.
     let result =
         ratatui::try_init().and_then(|mut terminal| event_loop(&mut terminal, &mut stepper));
-    let restored = ratatui::try_restore();
+    let restore_result = ratatui::try_restore();
     let exit = result.map_err(|error| terminal_error(&error))?;
-    restored.map_err(|error| terminal_error(&error))?;
+    restore_result.map_err(|error| terminal_error(&error))?;
     Ok(exit)
 }
 
-/// The verdict that the debugger shows for a scenario. This needs no terminal.
+/// Runs a scenario, and returns the verdict that the debugger would show. This needs no terminal.
 pub fn verdict(source: &ScenarioText) -> Result<engine::judge::Judgement, scenario::Problem> {
     Stepper::new(source, Secrets::Redacted).map(|stepper| stepper.replay.judgement)
 }
@@ -67,7 +67,7 @@ fn terminal_error(error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the terminal cannot be used: {error}"))
 }
 
-/// Exits after a signal if the event loop does not. When the terminal window is closed, crossterm loops on EOF.
+/// Exits after a signal if the event loop is stuck. That happens when the terminal window is closed, because crossterm loops on EOF.
 fn exit_watchdog(interrupt: Interrupt) {
     while !interrupt.is_received() {
         thread::sleep(POLL_INTERVAL);

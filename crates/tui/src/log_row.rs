@@ -12,23 +12,23 @@ pub(super) struct LogRow {
     pub(super) node: NodeId,
     pub(super) start: i64,
     pub(super) end: i64,
-    /// The high watermark, if a process runs and knows it.
+    /// `None` if the node is down or does not know its high watermark.
     pub(super) high_watermark: Option<i64>,
-    /// The checkpoints on disk, the oldest first.
-    pub(super) checkpoints: Vec<OffsetAndEpoch>,
+    /// The ids of the snapshots on disk, oldest first.
+    pub(super) snapshots: Vec<OffsetAndEpoch>,
     epochs: LeaderEpochs,
 }
 
 impl LogRow {
     pub(super) fn new(machine: &Machine) -> Self {
-        let mut checkpoints: Vec<OffsetAndEpoch> = machine
+        let mut snapshots: Vec<OffsetAndEpoch> = machine
             .disk()
             .files_in(machine.partition_dir())
             .filter_map(|file| parse_name(file.name).ok().flatten())
             .filter(|name| name.state == SnapshotState::Frozen)
             .map(|name| name.id)
             .collect();
-        checkpoints.sort_unstable();
+        snapshots.sort_unstable();
         let node = machine.id();
         if let Some(process) = machine.process()
             && let Some(process) = process.model()
@@ -39,7 +39,7 @@ impl LogRow {
                 start: log.start_offset(),
                 end: log.end_offset(),
                 high_watermark: replica.high_watermark(),
-                checkpoints,
+                snapshots,
                 epochs: log.epochs().clone(),
             };
         }
@@ -53,7 +53,7 @@ impl LogRow {
             start: batches.first().map_or(0, Batch::base_offset),
             end: batches.last().map_or(0, Batch::next_offset),
             high_watermark: None,
-            checkpoints,
+            snapshots,
             epochs: LeaderEpochs::from_entries(epochs),
         }
     }
@@ -68,7 +68,7 @@ impl LogRow {
     pub(super) fn marker(&self, offset: i64) -> &'static str {
         if self.high_watermark == Some(offset + 1) {
             "|"
-        } else if self.checkpoints.iter().any(|id| id.offset == offset + 1) {
+        } else if self.snapshots.iter().any(|id| id.offset == offset + 1) {
             ":"
         } else {
             " "

@@ -28,28 +28,28 @@ pub(super) struct Replay {
 }
 
 impl Replay {
-    pub(super) fn new(text: &str, secrets: Secrets, load: &mut Loader) -> Result<Self, Problem> {
+    pub(super) fn new(text: &str, secrets: Secrets, loader: &mut Loader) -> Result<Self, Problem> {
         let scenario = parse(text)?;
         let no_output = vec![Vec::new(); scenario.statements().count()];
         let text = scenario.bless(text, &no_output);
         let scenario = parse(&text)?;
         let history = match secrets {
-            Secrets::Shown => History::with_secrets(&scenario, &mut |path| load.load(path))?,
-            Secrets::Redacted => History::of(&scenario, &mut |path| load.load(path))?,
+            Secrets::Shown => History::with_secrets(&scenario, &mut |path| loader.load(path))?,
+            Secrets::Redacted => History::of(&scenario, &mut |path| loader.load(path))?,
         };
-        let Some(last) = history.stops().len().checked_sub(1) else {
+        let Some(last_stop) = history.stops().len().checked_sub(1) else {
             let problem = Problem::new(0..0, "nothing happens in this scenario");
             return Err(problem.with_suggestion("add commands such as `format 1` and `start 1`"));
         };
         let mut judgement = history.outcome().judgement.clone();
         judgement.policy.transcript = Transcript::Ignored;
         judgement.add_line_numbers(&text);
-        ScenarioInputs::new(&scenario, &Options::default(), &load.loaded)
+        ScenarioInputs::new(&scenario, &Options::default(), &loader.loaded)
             .attribute(&mut judgement, history.outcome().events);
         Ok(Replay {
             judgement,
             lanes: Lanes::from_history(&history),
-            id_placeholders: history.state(last).placeholders().clone(),
+            id_placeholders: history.state(last_stop).placeholders().clone(),
             text,
             scenario,
             history,
@@ -57,7 +57,7 @@ impl Replay {
         })
     }
 
-    /// Masks the secrets in `text`, unless `--show-secrets` is given.
+    /// Masks the secrets in `text`, unless `--show-secrets` is set.
     pub(super) fn redact(&self, text: &str) -> String {
         match self.secrets {
             Secrets::Shown => text.to_owned(),
@@ -71,12 +71,12 @@ impl Replay {
 
     /// The command during which a stop happened.
     pub(super) fn statement(&self, stop: usize) -> &Statement {
-        let number = self.stops()[stop].statement;
-        let statement = self.scenario.statements().nth(number);
+        let index = self.stops()[stop].statement;
+        let statement = self.scenario.statements().nth(index);
         statement.expect("every stop belongs to a command")
     }
 
-    /// The zero-based line of the command during which `stop` happened.
+    /// The zero-based line number of the command during which `stop` happened.
     pub(super) fn line(&self, stop: usize) -> usize {
         LineColumn::from_offset(&self.text, self.statement(stop).command.span.start).line - 1
     }
@@ -118,10 +118,10 @@ impl Replay {
         })
     }
 
-    /// Returns the node of a stop's most important journal entry, and a one-line summary of the stop.
+    /// Returns the node of a stop's most important journal entry (if any), and a one-line summary of the stop.
     pub(super) fn headline(&self, stop: usize) -> (Option<NodeId>, String) {
         let entries = self.entries(stop);
-        // `max_by_key` returns the last of several equal entries.
+        // Reverse, so that the first of several equally important entries wins: `max_by_key` returns the last.
         let main = entries.iter().rev().max_by_key(|entry| importance(entry));
         let command = &self.statement(stop).command.value;
         let mut text = match main {
@@ -149,7 +149,7 @@ fn importance(entry: &JournalEntry) -> u8 {
     match (&entry.what, entry.what.importance()) {
         (JournalEvent::Violation(_), _) => 3,
         (_, Importance::Headline) => 2,
-        (JournalEvent::Saw(_), _) => 0,
+        (JournalEvent::Saw(_), _) => 0, // A network message or a disk operation.
         (_, Importance::Detail) => 1,
     }
 }

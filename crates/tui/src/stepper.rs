@@ -21,9 +21,9 @@ pub(super) enum Prompt {
     Command,
     /// The replacement text for the scenario line with this zero-based index.
     Line(usize),
-    /// A condition to run to.
+    /// A condition. The cursor moves to the next event at which it becomes true.
     Condition,
-    /// The name of a new file.
+    /// The name of the new file in which to save the scenario.
     File,
 }
 
@@ -50,8 +50,8 @@ pub(super) struct Stepper {
     pub(super) replay: Replay,
     /// The index of the current stop, a point at which the debugger can pause.
     pub(super) cursor: usize,
-    /// The index of the selected node.
-    pub(super) node: usize,
+    /// The position of the selected node in the node list.
+    pub(super) node_index: usize,
     pub(super) shows_network_messages: bool,
     pub(super) mode: Mode,
     /// The status message after the last key press.
@@ -82,7 +82,7 @@ impl Stepper {
             name: file_name.display().to_string(),
             replay,
             cursor: 0,
-            node: 0,
+            node_index: 0,
             shows_network_messages: false,
             mode: Mode::Run,
             message: message.to_owned(),
@@ -127,14 +127,13 @@ impl Stepper {
 
     pub(super) fn selected_node(&self) -> NodeId {
         let mut nodes = self.replay.lanes.nodes();
-        nodes.nth(self.node).expect("a scenario has nodes")
+        nodes.nth(self.node_index).expect("a scenario has nodes")
     }
 
     /// Replaces the run, clamps the node selection to the new run, and returns the previous run.
     fn replace_replay(&mut self, replay: Replay) -> Replay {
-        self.node = self
-            .node
-            .min(replay.lanes.nodes().count().saturating_sub(1));
+        let last_index = replay.lanes.nodes().count().saturating_sub(1);
+        self.node_index = self.node_index.min(last_index);
         std::mem::replace(&mut self.replay, replay)
     }
 
@@ -195,10 +194,10 @@ impl Stepper {
     /// Executes the input of a prompt. After an error, the prompt stays open.
     pub(super) fn submit(&mut self, prompt: Prompt, text: &str) {
         let result = match prompt {
-            Prompt::Command => self.command(text),
+            Prompt::Command => self.execute_command(text),
             Prompt::Line(line) => self.replace_line(line, text),
             Prompt::Condition => self.run_until(text),
-            Prompt::File => self.write(text),
+            Prompt::File => self.save_as(text),
         };
         match result {
             Ok(mode) => self.mode = mode,
@@ -208,24 +207,25 @@ impl Stepper {
 
     /// Runs a query such as `log 1`, or inserts a command into the scenario. If the cursor is in the middle of a command,
     /// the new command is scheduled with an `after step N` prefix.
-    fn command(&mut self, text: &str) -> Result<Mode, String> {
+    fn execute_command(&mut self, text: &str) -> Result<Mode, String> {
         let command = parse_command(text).map_err(|problem| describe(&problem))?;
         let stop = self.replay.stops()[self.cursor].clone();
         let statement = self.replay.statement(self.cursor);
-        // Time can pass between the last event of a `run` and the next line.
-        let interrupts = matches!(
+        // Time can pass after the last event of a `run` command, so an action on the next line would run too late.
+        let interrupts_run = matches!(
             (&statement.command.value, &command),
             (Command::Timing(Timing::RunFor(_)), Command::Action(_))
         );
-        let inserts_after = self.replay.ends_command(self.cursor) && !interrupts;
+        let inserts_after = self.replay.ends_command(self.cursor) && !interrupts_run;
         let (position, line) = if inserts_after {
             (statement.expected.span.end, text.trim().to_owned())
         } else {
             let start = statement.command.span.start;
-            let begin = self.replay.text[..start]
+            let line_start = self.replay.text[..start]
                 .rfind('\n')
                 .map_or(0, |index| index + 1);
-            (begin, format!("after step {} {}", stop.step, text.trim()))
+            let line = format!("after step {} {}", stop.step, text.trim());
+            (line_start, line)
         };
         let (before, after) = self.replay.text.split_at(position);
         let newline = if before.is_empty() || before.ends_with('\n') {
@@ -251,10 +251,10 @@ impl Stepper {
         self.apply_edit(&new_text)?;
         let stops = self.replay.stops();
         self.cursor = if inserts_after {
-            let added = stops
+            let new_command_stop = stops
                 .iter()
                 .position(|later| later.statement > stop.statement);
-            added.unwrap_or(stops.len() - 1)
+            new_command_stop.unwrap_or(stops.len() - 1)
         } else {
             // The command has become a part of the current stop.
             self.cursor.min(stops.len() - 1)
@@ -279,15 +279,15 @@ impl Stepper {
         Ok(Mode::Run)
     }
 
-    /// Runs the changed scenario. If it cannot run, nothing changes.
+    /// Replaces the scenario with `text` and reruns it. On an error, the previous scenario is kept.
     fn apply_edit(&mut self, text: &str) -> Result<(), String> {
         let replay = Replay::new(text, self.replay.secrets, &mut self.loader);
         let replay = replay.map_err(|problem| {
             let line = LineColumn::from_offset(text, problem.span.start).line;
             format!("line {line}: {}", describe(&problem.without_secrets(text)))
         })?;
-        let before = self.replace_replay(replay);
-        self.undo_stack.push((before.text, self.cursor));
+        let previous = self.replace_replay(replay);
+        self.undo_stack.push((previous.text, self.cursor));
         Ok(())
     }
 
@@ -334,8 +334,8 @@ impl Stepper {
         self.replay.text != self.saved_text
     }
 
-    /// Writes the scenario to a new file, with its output.
-    fn write(&mut self, name: &str) -> Result<Mode, String> {
+    /// Writes the scenario to a new file, with its actual output as the expected output.
+    fn save_as(&mut self, name: &str) -> Result<Mode, String> {
         if name.trim().is_empty() {
             return Err("type a file name, or press Esc to cancel".to_owned());
         }

@@ -94,7 +94,7 @@ fn the_screenshot_in_the_documentation_is_current() {
 }
 
 #[test]
-fn the_text_marks_the_current_and_the_selected_line() {
+fn the_scenario_view_marks_the_current_and_the_selected_line() {
     let mut stepper = stepper(TEXT);
     press(&mut stepper, KeyCode::Char('t'));
     expect![[r"
@@ -136,12 +136,12 @@ fn a_small_terminal_shows_the_required_size() {
 }
 
 #[test]
-fn forward_and_back_end_in_the_same_state() {
+fn stepping_and_jumping_reach_the_same_screens() {
     let mut stepper = stepper(TEXT);
     press(&mut stepper, KeyCode::Char('m'));
     let first = screen(&stepper, 100, 30);
-    let stops = stepper.replay.stops().len();
-    for _ in 1..stops {
+    let stop_count = stepper.replay.stops().len();
+    for _ in 1..stop_count {
         press(&mut stepper, KeyCode::Right);
     }
     let last = screen(&stepper, 100, 30);
@@ -149,13 +149,13 @@ fn forward_and_back_end_in_the_same_state() {
     assert_eq!(screen(&stepper, 100, 30), first);
     press(&mut stepper, KeyCode::End);
     assert_eq!(screen(&stepper, 100, 30), last);
-    type_text(&mut stepper, &stops.to_string());
+    type_text(&mut stepper, &stop_count.to_string());
     press(&mut stepper, KeyCode::Left);
     assert_eq!(screen(&stepper, 100, 30), first);
 }
 
 #[test]
-fn jumps_find_the_node_the_role_and_the_violation() {
+fn jump_keys_find_violations_role_changes_and_node_events() {
     let mut stepper = open_scenario("museum/KAFKA-20839.scenario");
     press(&mut stepper, KeyCode::Char('v'));
     assert!(stepper.replay.has_violation(stepper.cursor));
@@ -188,11 +188,11 @@ fn an_inserted_command_runs_at_the_current_event() {
         stepper.replay.history.outcome().hash,
         hash(&stepper.replay.text)
     );
-    let changed = stepper.replay.text.clone();
+    let edited_text = stepper.replay.text.clone();
     press(&mut stepper, KeyCode::Char('z'));
     assert_eq!(
         stepper.replay.text.lines().count() + 1,
-        changed.lines().count()
+        edited_text.lines().count()
     );
     // After the last event of a command, the new command is the next line.
     press(&mut stepper, KeyCode::End);
@@ -241,10 +241,10 @@ fn a_count_before_a_key_goes_back_that_many_events() {
     let mut stepper = stepper(&TEXT.replace("run 2s", "run 3min"));
     press(&mut stepper, KeyCode::Char('m'));
     press(&mut stepper, KeyCode::End);
-    let from = stepper.cursor;
+    let start_cursor = stepper.cursor;
     type_text(&mut stepper, "1000");
     press(&mut stepper, KeyCode::Left);
-    assert_eq!(stepper.cursor, from - 1000);
+    assert_eq!(stepper.cursor, start_cursor - 1000);
 }
 
 #[test]
@@ -261,14 +261,14 @@ fn control_c_and_q_quit() {
 fn quitting_with_unsaved_changes_needs_confirmation() {
     let mut stepper = stepper(TEXT);
     submit(&mut stepper, ':', "crash 1");
-    for last in ['q', 'y'] {
+    for confirmation in ['q', 'y'] {
         assert_eq!(press(&mut stepper, KeyCode::Char('q')), None);
         assert!(screen(&stepper, 80, 24).contains("w writes them, q quits without them"));
         // Any other key cancels the quit.
         assert_eq!(press(&mut stepper, KeyCode::Right), None);
         assert_eq!(press(&mut stepper, KeyCode::Char('q')), None);
         assert_eq!(
-            press(&mut stepper, KeyCode::Char(last)),
+            press(&mut stepper, KeyCode::Char(confirmation)),
             Some(Exit::SUCCESS)
         );
     }
@@ -281,7 +281,7 @@ fn quitting_with_unsaved_changes_needs_confirmation() {
     assert_eq!(
         press(&mut stepper, KeyCode::Char('q')),
         None,
-        "the file has another text"
+        "the scenario differs from the saved file"
     );
 }
 

@@ -13,7 +13,7 @@ use tui_input::Input;
 use super::changes;
 use super::stepper::{Mode, Prompt, Stepper};
 
-/// The smallest screen: columns and rows.
+/// The minimum terminal size, in columns and rows.
 const MIN_SIZE: (u16, u16) = (60, 16);
 
 pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
@@ -53,7 +53,7 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
     draw_footer(frame, footer, stepper);
 }
 
-/// Splits an area from top to bottom. The part with the height 0 gets the rest.
+/// Splits an area into parts with these heights, from top to bottom. A part with height 0 fills the remaining space.
 fn split_rows<const N: usize>(area: Rect, heights: [u16; N]) -> [Rect; N] {
     let constraint = |height| match height {
         0 => Constraint::Fill(1),
@@ -86,8 +86,8 @@ fn draw_header(frame: &mut Frame, area: Rect, stepper: &Stepper) {
 }
 
 fn draw_run(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let nodes = stepper.replay.lanes.nodes().count();
-    let log_rows = nodes.min(usize::from(area.height / 5)) as u16;
+    let node_count = stepper.replay.lanes.nodes().count();
+    let log_rows = node_count.min(usize::from(area.height / 5)) as u16;
     let rest = area.height - (log_rows + 1);
     let [top, middle, bottom] = split_rows(area, [rest / 2 + rest % 2, log_rows + 1, 0]);
     events::draw(frame, top, stepper);
@@ -95,13 +95,13 @@ fn draw_run(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let [title, bottom] = split_rows(bottom, [1, 0]);
     let time = stepper.replay.stops()[stepper.cursor].at;
     frame.render_widget(title_bar(&format!("at {time}"), title.width), title);
-    let lines = changes::lines(&stepper.replay, stepper.cursor);
+    let lines = changes::detail_lines(&stepper.replay, stepper.cursor);
     let mut lines = wrap_lines(lines.iter(), bottom.width);
     let capacity = usize::from(bottom.height);
     if lines.len() > capacity {
-        let more = lines.len() - (capacity - 1);
+        let hidden_count = lines.len() - (capacity - 1);
         lines.truncate(capacity - 1);
-        lines.push(Line::from(format!(" … {more} more lines: press Enter")).bold());
+        lines.push(Line::from(format!(" … {hidden_count} more lines: press Enter")).bold());
     }
     frame.render_widget(Paragraph::new(lines), bottom);
 }
@@ -119,17 +119,17 @@ fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) 
     frame.render_widget(title_bar("The scenario", top.width), top);
     let text = stepper.replay.redact(&stepper.replay.text);
     let capacity = usize::from(rest.height);
-    let from = selected.saturating_sub(capacity / 2);
+    let first_line = selected.saturating_sub(capacity / 2);
     let current = stepper.replay.line(stepper.cursor);
     let lines = text
         .lines()
         .enumerate()
-        .skip(from)
+        .skip(first_line)
         .take(capacity)
-        .map(|(number, line)| {
-            let marker = if number == current { '>' } else { ' ' };
-            let line = Line::from(format!("{marker}{:>4}  {line}", number + 1));
-            if number == selected {
+        .map(|(index, line)| {
+            let marker = if index == current { '>' } else { ' ' };
+            let line = Line::from(format!("{marker}{:>4}  {line}", index + 1));
+            if index == selected {
                 line.reversed()
             } else {
                 line
@@ -153,12 +153,12 @@ fn draw_footer(frame: &mut Frame, area: Rect, stepper: &Stepper) {
         frame.render_widget(Line::from(text).bold(), area);
         return;
     };
-    let last = Rect {
+    let last_row = Rect {
         y: area.bottom() - 1,
         height: 1,
         ..area
     };
-    draw_prompt(frame, last, *prompt, input);
+    draw_prompt(frame, last_row, *prompt, input);
 }
 
 fn draw_prompt(frame: &mut Frame, area: Rect, prompt: Prompt, input: &Input) {

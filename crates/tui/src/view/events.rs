@@ -15,25 +15,25 @@ const TIME_WIDTH: usize = 13;
 const TEXT_WIDTH: usize = 30;
 
 pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let nodes = stepper.replay.lanes.nodes().count();
+    let node_count = stepper.replay.lanes.nodes().count();
     let capacity = (usize::from(area.width) - TIME_WIDTH - TEXT_WIDTH) / LANE_WIDTH;
-    let lanes = scroll_window(stepper.node, nodes, capacity);
+    let lanes = scroll_window(stepper.node_index, node_count, capacity);
     let rows = usize::from(area.height) - 1;
     let before: Vec<usize> = stepper.earlier_stops().take(rows - 1).collect();
     let after: Vec<usize> = stepper.later_stops().take(rows - 1).collect();
     // The current event is in the middle, unless there are few events on one side.
-    let above = (rows / 2)
+    let rows_above = (rows / 2)
         .max((rows - 1).saturating_sub(after.len()))
         .min(before.len());
-    let mut stops: Vec<usize> = before[..above].iter().rev().copied().collect();
+    let mut stops: Vec<usize> = before[..rows_above].iter().rev().copied().collect();
     stops.push(stepper.cursor);
-    stops.extend(after.into_iter().take(rows - 1 - above));
+    stops.extend(after.into_iter().take(rows - 1 - rows_above));
     let mut table = vec![heading(stepper, lanes.clone())];
     table.extend(stops.iter().map(|stop| row(stepper, *stop, lanes.clone())));
     frame.render_widget(Paragraph::new(table), area);
 }
 
-/// A window of at most `capacity` of `count` items that contains the selected one.
+/// Returns the visible range of a list of `count` items. The range contains `selected`, and has at most `capacity` items.
 pub(super) fn scroll_window(selected: usize, count: usize, capacity: usize) -> Range<usize> {
     let capacity = capacity.min(count);
     let from = selected.saturating_sub(capacity / 2).min(count - capacity);
@@ -42,11 +42,11 @@ pub(super) fn scroll_window(selected: usize, count: usize, capacity: usize) -> R
 
 fn heading(stepper: &Stepper, lanes: Range<usize>) -> Line<'static> {
     let mut spans = vec![Span::raw(format!("{:<TIME_WIDTH$}", "  time"))];
-    for (number, node) in stepper.replay.lanes.nodes().enumerate() {
-        if !lanes.contains(&number) {
+    for (index, node) in stepper.replay.lanes.nodes().enumerate() {
+        if !lanes.contains(&index) {
             continue;
         }
-        let is_selected = number == stepper.node;
+        let is_selected = index == stepper.node_index;
         let text = if is_selected {
             format!("[{node}]")
         } else {
@@ -65,11 +65,11 @@ fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
     let time = replay.stops()[stop].at;
     let label = format!("{marker} {time}");
     let mut spans = vec![Span::raw(format!("{label:<TIME_WIDTH$}"))];
-    for (number, id) in replay.lanes.nodes().enumerate() {
-        if !lanes.contains(&number) {
+    for (index, id) in replay.lanes.nodes().enumerate() {
+        if !lanes.contains(&index) {
             continue;
         }
-        let lane = replay.lanes.after(number, stop).to_string();
+        let lane = replay.lanes.state_after(index, stop).to_string();
         let dot = if node == Some(id) { '•' } else { ' ' };
         let label = format!("{dot}{lane}");
         spans.push(Span::styled(format!("{label:<LANE_WIDTH$}"), style(&lane)));

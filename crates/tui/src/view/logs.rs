@@ -26,19 +26,20 @@ const CELL_WIDTH: usize = 2;
 pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let run = stepper.replay.history.state(stepper.cursor);
     let machines: Vec<&Machine> = run.world().machines().collect();
-    let rows = scroll_window(stepper.node, machines.len(), usize::from(area.height) - 1);
-    let rows: Vec<LogRow> = machines[rows].iter().copied().map(LogRow::new).collect();
+    let max_rows = usize::from(area.height) - 1;
+    let window = scroll_window(stepper.node_index, machines.len(), max_rows);
+    let rows: Vec<LogRow> = machines[window].iter().copied().map(LogRow::new).collect();
     let heading = format!(
         "{:<5}{:>7}{:>8}{:>7}{:>12}  ",
         "log", "start", "commit", "end", "snapshot"
     );
     let capacity = (usize::from(area.width) - heading.len()) / CELL_WIDTH;
     let end = rows.iter().map(|row| row.end).max().unwrap_or(0);
-    let first = (end - capacity as i64).max(0);
-    let offsets = first..first + capacity as i64;
+    let first_offset = (end - capacity as i64).max(0);
+    let offsets = first_offset..first_offset + capacity as i64;
     let mut ruler = String::new();
     for offset in offsets.clone().filter(|offset| offset % 5 == 0) {
-        let column = (offset - first) as usize * CELL_WIDTH;
+        let column = (offset - first_offset) as usize * CELL_WIDTH;
         if column >= ruler.len() && column + offset.to_string().len() <= capacity * CELL_WIDTH {
             ruler = format!("{ruler:<column$}{offset} ");
         }
@@ -64,12 +65,12 @@ fn offset_columns(row: &LogRow) -> String {
     let high_watermark = row
         .high_watermark
         .map_or_else(|| "-".to_owned(), |offset| offset.to_string());
-    let latest = row.checkpoints.last();
-    let latest = latest.map_or_else(
+    let snapshot = row.snapshots.last();
+    let snapshot = snapshot.map_or_else(
         || "-".to_owned(),
         |id| format!("{}-{}", id.offset, id.epoch),
     );
     let node = row.node.to_string();
     let (start, end) = (row.start, row.end);
-    format!("{node:<5}{start:>7}{high_watermark:>8}{end:>7}{latest:>12}  ")
+    format!("{node:<5}{start:>7}{high_watermark:>8}{end:>7}{snapshot:>12}  ")
 }
