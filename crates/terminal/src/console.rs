@@ -12,7 +12,7 @@ pub enum Style {
 }
 
 impl Style {
-    /// Colours for a terminal, unless `NO_COLOR` has a value that is not empty.
+    /// Returns `Colour` for a terminal, unless `no_color`, the value of `NO_COLOR`, is set and not empty.
     pub fn detect(is_terminal: bool, no_color: Option<&OsStr>) -> Self {
         if is_terminal && no_color.is_none_or(OsStr::is_empty) {
             Style::Colour
@@ -39,18 +39,15 @@ pub enum Tone {
 
 /// The two output streams: results go to `out`, and progress and errors to `err`.
 pub struct Console<'a> {
-    /// Standard output, for results.
     pub out: &'a mut dyn Write,
-    /// Standard error, for progress and errors.
     pub err: &'a mut dyn Write,
     /// The style for `out`.
     pub style: Style,
-    /// The arguments as the user typed them, including the program name. Empty if a library calls a command directly.
+    /// The command-line arguments, including the program name. Empty if a library calls a command directly.
     pub typed: Vec<String>,
 }
 
 impl<'a> Console<'a> {
-    /// Makes a console from two writers.
     pub fn new(out: &'a mut dyn Write, err: &'a mut dyn Write, style: Style) -> Self {
         Console {
             out,
@@ -60,7 +57,7 @@ impl<'a> Console<'a> {
         }
     }
 
-    /// `text` with the colour of its tone, or without escape codes.
+    /// Wraps `text` in the ANSI escape codes for `tone`. With [`Style::Plain`], returns it unchanged.
     pub fn paint(&self, tone: Tone, text: &str) -> String {
         let code = match (self.style, tone) {
             (Style::Plain, _) => return text.to_owned(),
@@ -87,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn plain_paint_adds_nothing() {
+    fn paint_adds_escape_codes_only_in_the_colour_style() {
         let (mut out, mut err) = (Vec::new(), Vec::new());
         let console = Console::new(&mut out, &mut err, Style::Plain);
         assert_eq!(console.paint(Tone::Bad, "ended"), "ended");

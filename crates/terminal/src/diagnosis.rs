@@ -11,7 +11,7 @@ pub use crate::compat::listed;
 /// The maximum number of unreadable files that an error lists. The rest are only counted.
 pub const MAX_LISTED: usize = 20;
 
-/// An error in the usage or the input, described for a person.
+/// A human-readable report of a usage error or an input error.
 ///
 /// ```
 /// use terminal::Diagnosis;
@@ -55,21 +55,20 @@ impl Diagnosis {
         self
     }
 
-    /// The expected value.
     #[must_use]
     pub fn expected(mut self, expected: impl Into<String>) -> Self {
         self.expected = Some(expected.into());
         self
     }
 
-    /// Adds an actual value.
+    /// Adds a line that describes the actual value.
     #[must_use]
     pub fn found(mut self, found: impl Into<String>) -> Self {
         self.found.push(found.into());
         self
     }
 
-    /// Lists the entries that were not read, one on each line. A long list is shortened.
+    /// Adds the unreadable files to the `found` lines, as [`list_unreadable`] formats them.
     #[must_use]
     pub fn with_unreadable(mut self, unreadable: &[SkippedEntry]) -> Self {
         self.found.extend(list_unreadable(unreadable));
@@ -94,17 +93,17 @@ impl fmt::Display for Diagnosis {
             ("found:", self.found.as_slice()),
             ("hint:", self.advice.as_slice()),
         ];
-        for (name, lines) in parts {
+        for (label, lines) in parts {
             for (index, line) in lines.iter().enumerate() {
-                let name = if index == 0 { name } else { "" };
-                writeln!(f, "  {name:<9} {}", visible(line))?;
+                let label = if index == 0 { label } else { "" };
+                writeln!(f, "  {label:<9} {}", visible(line))?;
             }
         }
         Ok(())
     }
 }
 
-/// The entries that were not read, one on each line. A long list is shortened.
+/// Returns a line for each unreadable file. After [`MAX_LISTED`] files, a final line counts the rest.
 pub fn list_unreadable(unreadable: &[SkippedEntry]) -> Vec<String> {
     let mut lines: Vec<String> = unreadable
         .iter()
@@ -125,7 +124,7 @@ pub enum CommandError {
     /// Wrong usage or bad input; the exit status is 2.
     #[error("{0}")]
     Diagnosis(Box<Diagnosis>),
-    /// Writing to the console failed. Errors while reading input are diagnoses.
+    /// Writing to the console failed. A read error is a [`Diagnosis`] instead.
     #[error("cannot write the output: {0}")]
     Output(#[from] io::Error),
 }

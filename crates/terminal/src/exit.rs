@@ -9,7 +9,7 @@ pub enum Exit {
     Held,
     /// 130: Ctrl-C ended the command early, and all finished runs passed.
     Interrupted,
-    /// 1: a violation, a failed expectation, a refused format, or damage.
+    /// 1: an invariant violation, a failed expectation, a rejected `format` request, or a corrupt file.
     Failed,
     /// 2: wrong usage or bad input. This includes input that was not read completely.
     BadInput,
@@ -19,7 +19,7 @@ impl Exit {
     /// Success; the preferred alias of [`Exit::Held`].
     pub const SUCCESS: Exit = Exit::Held;
 
-    /// Failed if `failures` is not zero.
+    /// Returns `Failed` if the count `failures` is not zero, and success otherwise.
     pub fn failed_if(failures: u64) -> Self {
         if failures == 0 {
             Exit::SUCCESS
@@ -28,7 +28,7 @@ impl Exit {
         }
     }
 
-    /// Bad input if `unreadable` is not zero.
+    /// Returns `BadInput` if the count of `unreadable` inputs is not zero, and success otherwise.
     pub fn bad_input_if(unreadable: u64) -> Self {
         if unreadable == 0 {
             Exit::SUCCESS
@@ -37,7 +37,7 @@ impl Exit {
         }
     }
 
-    /// Interrupted if some of the requested work was not done.
+    /// Returns `Interrupted` if some of the requested work was not done, and success otherwise.
     pub fn interrupted_if(is_incomplete: bool) -> Self {
         if is_incomplete {
             Exit::Interrupted
@@ -46,7 +46,6 @@ impl Exit {
         }
     }
 
-    /// The exit status as a number.
     pub fn code(self) -> u8 {
         match self {
             Exit::SUCCESS => 0,

@@ -13,9 +13,9 @@ use crate::Style;
 /// The kind of output stream, which determines how write errors are handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stream {
-    /// Results: it is not an error if the reader closes the stream, but a full disk is an error.
+    /// Standard output: it is not an error if the reader closes the stream, but a full disk is an error.
     Results,
-    /// Error messages: all write errors are ignored.
+    /// Standard error: all write errors are ignored.
     Diagnostics,
 }
 
@@ -25,14 +25,14 @@ pub struct Guard<'a> {
     stream: Stream,
     style: Style,
     is_closed: bool,
-    /// The beginning of an incomplete character or colour sequence.
+    /// The buffered start of an incomplete UTF-8 character or colour sequence.
     pending: Vec<u8>,
 }
 
 const MAX_COLOUR_BYTES: usize = 24;
 
 impl<'a> Guard<'a> {
-    /// Adds a guard to a stream. `style` says whether colours are allowed.
+    /// Adds a guard to a stream. `style` determines whether colours are allowed.
     pub fn new(inner: &'a mut dyn Write, stream: Stream, style: Style) -> Self {
         Guard {
             inner,
@@ -47,8 +47,8 @@ impl<'a> Guard<'a> {
         if self.is_closed || bytes.is_empty() {
             return Ok(());
         }
-        let written = self.inner.write_all(bytes);
-        self.ignore_closed(written)
+        let result = self.inner.write_all(bytes);
+        self.ignore_closed(result)
     }
 
     fn ignore_closed(&mut self, result: io::Result<()>) -> io::Result<()> {
@@ -155,8 +155,8 @@ impl Write for Guard<'_> {
         if self.is_closed {
             return Ok(());
         }
-        let flushed = self.inner.flush();
-        self.ignore_closed(flushed)
+        let result = self.inner.flush();
+        self.ignore_closed(result)
     }
 }
 
@@ -222,14 +222,14 @@ mod tests {
 
     #[test]
     fn a_closed_pipe_is_not_an_error() {
-        let mut broken = FailingWriter(io::ErrorKind::BrokenPipe);
-        let mut guard = Guard::new(&mut broken, Stream::Results, Style::Plain);
+        let mut broken_pipe = FailingWriter(io::ErrorKind::BrokenPipe);
+        let mut guard = Guard::new(&mut broken_pipe, Stream::Results, Style::Plain);
         assert!(guard.write_all(b"x").is_ok() && guard.flush().is_ok());
         assert!(guard.is_closed);
-        let mut full = FailingWriter(io::ErrorKind::StorageFull);
-        let mut guard = Guard::new(&mut full, Stream::Results, Style::Plain);
+        let mut full_disk = FailingWriter(io::ErrorKind::StorageFull);
+        let mut guard = Guard::new(&mut full_disk, Stream::Results, Style::Plain);
         assert!(guard.write_all(b"x").is_err());
-        let mut guard = Guard::new(&mut full, Stream::Diagnostics, Style::Plain);
+        let mut guard = Guard::new(&mut full_disk, Stream::Diagnostics, Style::Plain);
         assert!(guard.write_all(b"x").is_ok());
     }
 }

@@ -19,7 +19,7 @@ pub fn progress_bar(count: u64, template: &str) -> ProgressBar {
     bar.with_style(style.expect("the template is well formed"))
 }
 
-/// Whether Ctrl-C was pressed. The first signal sets a flag, and the second terminates the program.
+/// A handle that reports whether Ctrl-C was pressed. The first signal sets a flag, and the second terminates the program.
 #[derive(Clone, Copy, Debug)]
 pub struct Interrupt(&'static AtomicBool);
 
@@ -33,18 +33,18 @@ const DEBOUNCE_INTERVAL: Duration = Duration::from_millis(500);
 const INTERRUPTED_STATUS: i32 = 130;
 
 impl Interrupt {
-    /// Installs the signal handler, unless that is done already.
+    /// Installs the signal handler, unless it is already installed.
     pub fn install() -> Self {
         HANDLER.get_or_init(|| {
-            let mut first = None;
-            let installed = ctrlc::set_handler(move || {
+            let mut first_signal_at = None;
+            let result = ctrlc::set_handler(move || {
                 RECEIVED.store(true, Ordering::Relaxed);
-                if first.get_or_insert_with(Instant::now).elapsed() > DEBOUNCE_INTERVAL {
+                if first_signal_at.get_or_insert_with(Instant::now).elapsed() > DEBOUNCE_INTERVAL {
                     std::process::exit(INTERRUPTED_STATUS);
                 }
             });
             // If no handler can be installed, Ctrl-C still terminates the program.
-            drop(installed);
+            drop(result);
         });
         Interrupt(&RECEIVED)
     }
