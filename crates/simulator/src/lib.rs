@@ -11,13 +11,13 @@
 //! disk.create_dir_all("/data")?;
 //! disk.create("/data/quorum-state")?;
 //! disk.power_loss();
-//! assert_eq!(disk.size("/data/quorum-state")?, None, "the name was never synced");
+//! assert_eq!(disk.size("/data/quorum-state")?, None, "the directory entry was never synced");
 //! # Ok::<(), disk::DiskError>(())
 //! ```
 
 #![allow(deprecated, reason = "released paths are re-exported")]
 
-// Earlier names of enums are not in `compat`, because a type alias would not allow `use Enum::Variant`.
+// The old names of enums are hidden re-exports, not type aliases in `compat`, because an alias would not allow `use Enum::Variant`.
 mod compat;
 
 pub use ::rehearse::upgrade;
@@ -110,7 +110,7 @@ pub mod invariants {
     }
 }
 
-/// The journal of events.
+/// Records the events of a run in a journal, and passes them to the invariant checks.
 pub mod observer {
     #[doc(hidden)]
     pub use self::Importance as Weight;
@@ -165,7 +165,7 @@ pub mod rehearse {
         };
     }
 
-    /// The causes of an outage, and the changes that may help.
+    /// The causes of an outage, and the candidate recovery procedures.
     pub mod diagnose {
         #[doc(hidden)]
         pub use self::FileLocation as Place;

@@ -15,9 +15,9 @@ const FOLLOWER: NodeId = NodeId(3);
 const MIN_LAG: i64 = 100_000;
 
 fn config(id: i32) -> NodeConfig {
-    let election = if id == LEADER.0 { "200" } else { "1000" };
+    let election_timeout = if id == LEADER.0 { "200" } else { "1000" };
     let entries = [
-        ("controller.quorum.election.timeout.ms", election),
+        ("controller.quorum.election.timeout.ms", election_timeout),
         // One record per millisecond, frequent snapshots with short retention, and many chunks per fetched snapshot.
         ("metadata.max.idle.interval.ms", "1"),
         ("metadata.log.max.record.bytes.between.snapshots", "100000"),
@@ -46,8 +46,7 @@ fn is_registered(run: &Run, id: NodeId) -> bool {
     node(run, id).is_some_and(|node| node.registration_state() == RegistrationState::Settled)
 }
 
-/// Leaves `FOLLOWER` behind until the log start is `MIN_LAG` ahead, restarts it, and checks that it gets the same records
-/// as the others.
+/// Keeps `FOLLOWER` down until it lags by `MIN_LAG`, restarts it, and checks that it reaches the leader's metadata image.
 fn assert_follower_catches_up(release: Release) {
     let mut run = start_cluster(release);
     let is_ready = |run: &Run| VOTERS.iter().all(|id| is_registered(run, NodeId(*id)));
@@ -64,7 +63,7 @@ fn assert_follower_catches_up(release: Release) {
         run.run_until(Time::from_secs(400), is_far_ahead),
         "the log start offset did not advance"
     );
-    let target = node(&run, LEADER).unwrap().replica().log_end_offset();
+    let leader_end = node(&run, LEADER).unwrap().replica().log_end_offset();
 
     // One chunk is dropped, and the follower must request it again.
     run.world_mut().network_mut().add_rule(MessageRule {
@@ -75,13 +74,13 @@ fn assert_follower_catches_up(release: Release) {
         fate: MessageFault::Dropped,
     });
     run.world_mut().start(FOLLOWER);
-    let caught_up = |run: &Run| {
+    let is_caught_up = |run: &Run| {
         let follower = node(run, FOLLOWER).unwrap();
         let committed = follower.replica().high_watermark().unwrap_or(0);
-        is_registered(run, FOLLOWER) && committed >= target
+        is_registered(run, FOLLOWER) && committed >= leader_end
     };
     assert!(
-        run.run_until(Time::from_secs(60), caught_up),
+        run.run_until(Time::from_secs(60), is_caught_up),
         "the follower did not catch up"
     );
     run.run_for(Time::from_secs(2));

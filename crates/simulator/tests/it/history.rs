@@ -6,7 +6,7 @@ use simulator::run::{Condition, Spanned};
 use simulator::scenario::parse;
 use simulator::scenario::run::History;
 
-/// Commands of every kind that takes time or waits.
+/// A scenario with every kind of command that advances time or waits for a condition.
 const SCENARIO: &str = "\
 controllers 1 2 3
 set 1 controller.quorum.election.timeout.ms 200
@@ -43,8 +43,8 @@ fn a_state_does_not_depend_on_where_its_replay_starts() {
         let mut stops = dense.stops().iter();
         let index = stops.position(|stop| stop.entries == expected.entries);
         let index = index.expect("the journals are the same");
-        let (state, other) = (sparse.state(stop), dense.state(index));
-        assert_eq!(state.hash(), other.hash(), "{expected:?}");
+        let (state, dense_state) = (sparse.state(stop), dense.state(index));
+        assert_eq!(state.hash(), dense_state.hash(), "{expected:?}");
         // The events replayed since the cached state match the original run.
         let prefix = &sparse.outcome().journal[..expected.entries.end];
         assert!(prefix.ends_with(state.observer().journal()), "{expected:?}");
@@ -75,8 +75,8 @@ fn the_journal_ends_at_the_selected_state() {
 fn next_where_finds_the_first_state_that_satisfies_a_condition() {
     let history = history(SCENARIO);
     let leads = |epoch| Condition::from(Fact::Leads(Spanned::unspanned(NodeId(1)), epoch));
-    let first = history.next_where(&leads(1), 0).unwrap();
-    assert!(!history.state(first - 1).holds(&leads(1)));
-    assert!(history.state(first).holds(&leads(1)));
+    let first_stop = history.next_where(&leads(1), 0).unwrap();
+    assert!(!history.state(first_stop - 1).holds(&leads(1)));
+    assert!(history.state(first_stop).holds(&leads(1)));
     assert_eq!(history.next_where(&leads(100), 0), None);
 }

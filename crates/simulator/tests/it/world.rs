@@ -30,16 +30,11 @@ pub(crate) fn config_with(id: i32, overrides: &[(&'static str, &str)]) -> NodeCo
     let overrides = overrides
         .iter()
         .map(|(key, value)| (*key, (*value).to_owned()));
-    NodeConfig::new(
-        ServerConfig::parse(
-            &Release::V4_4_0.rules(),
-            entries.into_iter().chain(overrides),
-        )
-        .unwrap(),
-    )
+    let entries = entries.into_iter().chain(overrides);
+    NodeConfig::new(ServerConfig::parse(&Release::V4_4_0.rules(), entries).unwrap())
 }
 
-/// Three formatted controllers that are not started.
+/// Creates a run with three formatted controllers that are not started yet.
 fn formatted_cluster(seed: u64, release: Release) -> Run {
     let config = |id| config_with(id, &[("metadata.max.idle.interval.ms", "0")]);
     let mut world = World::new(seed);
@@ -89,10 +84,10 @@ fn start_and_elect(run: &mut Run) -> NodeId {
 
 /// Starts the controllers, crashes the active one, and restarts it.
 fn fail_over(run: &mut Run) {
-    let first = start_and_elect(run);
-    run.world_mut().crash(first);
+    let old_leader = start_and_elect(run);
+    run.world_mut().crash(old_leader);
     assert!(run.run_until(Time::from_secs(10), |run| active_id(run).is_some()));
-    run.world_mut().start(first);
+    run.world_mut().start(old_leader);
     run.run_for(Time::from_secs(3));
 }
 
@@ -104,7 +99,7 @@ fn failover_outcome(seed: u64, release: Release) -> (u64, u64) {
 }
 
 #[test]
-fn the_same_seed_has_the_same_hash() {
+fn the_same_seed_gives_the_same_hash() {
     for seed in 1..6 {
         let outcome = || failover_outcome(seed, Release::V4_4_0);
         assert_eq!(outcome(), outcome(), "seed {seed}");
@@ -153,16 +148,9 @@ fn a_node_restarts_after_a_crash_at_a_disk_operation() {
     run.world_mut().disk_mut(NodeId(2)).unwrap().arm(fault);
     start_all(&mut run);
     run.run_for(Time::from_secs(6));
-    let down = run
-        .world()
-        .machine(NodeId(2))
-        .unwrap()
-        .down_reason()
-        .cloned();
-    assert_eq!(
-        down,
-        Some(DownReason::Ended(node::Termination::CrashedAtDisk))
-    );
+    let reason = run.world().machine(NodeId(2)).unwrap().down_reason();
+    let expected = DownReason::Ended(node::Termination::CrashedAtDisk);
+    assert_eq!(reason, Some(&expected));
     run.world_mut().start(NodeId(2));
     run.run_for(Time::from_secs(6));
     assert!(run.world().machine(NodeId(2)).unwrap().node().is_some());
@@ -172,14 +160,14 @@ fn a_node_restarts_after_a_crash_at_a_disk_operation() {
 #[test]
 fn a_paused_leader_is_replaced_and_learns_the_new_epoch() {
     let mut run = formatted_cluster(4, Release::V4_4_0);
-    let first = start_and_elect(&mut run);
-    run.world_mut().pause(first);
+    let old_leader = start_and_elect(&mut run);
+    run.world_mut().pause(old_leader);
     run.run_for(Time::from_secs(10));
-    run.world_mut().resume(first);
+    run.world_mut().resume(old_leader);
     run.run_for(Time::from_secs(5));
     let nodes = || run.world().machines().filter_map(|machine| machine.node());
     assert_eq!(nodes().filter(|node| node.is_active()).count(), 1);
-    assert_ne!(active_id(&run), Some(first));
+    assert_ne!(active_id(&run), Some(old_leader));
     let epochs: Vec<i32> = nodes().map(node::Node::epoch).collect();
     assert_eq!(epochs, [epochs[0]; 3]);
 }
@@ -187,11 +175,11 @@ fn a_paused_leader_is_replaced_and_learns_the_new_epoch() {
 #[test]
 fn a_clean_shutdown_hands_over_the_leadership() {
     let mut run = formatted_cluster(5, Release::V4_4_0);
-    let first = start_and_elect(&mut run);
-    run.world_mut().stop(first);
+    let old_leader = start_and_elect(&mut run);
+    run.world_mut().stop(old_leader);
     let handed_over = |run: &Run| {
-        let down = run.world().machine(first).unwrap().down_reason();
-        down == Some(&DownReason::Ended(node::Termination::Stopped)) && active_id(run).is_some()
+        let reason = run.world().machine(old_leader).unwrap().down_reason();
+        reason == Some(&DownReason::Ended(node::Termination::Stopped)) && active_id(run).is_some()
     };
     assert!(run.run_until(Time::from_secs(3), handed_over));
 }
@@ -209,11 +197,8 @@ fn another_release_starts_on_the_same_directories() {
         run.run_for(Time::from_secs(3));
     }
     assert!(active_id(&run).is_some());
-    assert!(
-        run.world()
-            .machines()
-            .all(|machine| machine.node().is_some())
-    );
+    let mut machines = run.world().machines();
+    assert!(machines.all(|machine| machine.node().is_some()));
 }
 
 #[test]
@@ -221,17 +206,17 @@ fn every_controller_writes_checkpoints_and_starts_from_them() {
     for release in [Release::V3_9_2, Release::V4_4_0] {
         let mut run = formatted_cluster(8, release);
         for id in VOTERS {
-            let limit = [("metadata.log.max.record.bytes.between.snapshots", "500")];
+            let overrides = [("metadata.log.max.record.bytes.between.snapshots", "500")];
             run.world_mut()
-                .add(config_with(id, &limit), release.rules());
+                .add(config_with(id, &overrides), release.rules());
         }
         start_all(&mut run);
         run.run_for(Time::from_secs(20));
         for machine in run.world().machines() {
-            let (written, faults) = machine.node().unwrap().checkpoints();
+            let (checkpoint_count, faults) = machine.node().unwrap().checkpoints();
             assert!(
-                written > 1 && faults.is_empty(),
-                "{release}: {written} {faults:?}"
+                checkpoint_count > 1 && faults.is_empty(),
+                "{release}: {checkpoint_count} {faults:?}"
             );
         }
         for id in VOTERS {
@@ -245,8 +230,7 @@ fn every_controller_writes_checkpoints_and_starts_from_them() {
     }
 }
 
-/// The log has a segment that begins after the end of the previous one, with no record in between. Kafka loops forever
-/// when it reads this gap.
+/// The log has a gap between two empty segments. Kafka loops forever when it reads this gap.
 #[test]
 fn an_endless_loop_is_reported_and_is_not_an_exit() {
     let mut run = formatted_cluster(5, Release::V4_4_0);
@@ -256,16 +240,11 @@ fn an_endless_loop_is_reported_and_is_not_an_exit() {
         disk.put(&path, bytes::Bytes::new());
     }
     start_all(&mut run);
-    let down = run
-        .world()
-        .machine(NodeId(1))
-        .unwrap()
-        .down_reason()
-        .cloned();
-    let down = down.unwrap();
-    assert!(down.hangs() && !down.is_error_exit());
+    let machine = run.world().machine(NodeId(1)).unwrap();
+    let reason = machine.down_reason().unwrap();
+    assert!(reason.hangs() && !reason.is_error_exit());
     assert_eq!(
-        down.to_string(),
+        reason.to_string(),
         "endless loop in the raft thread: Kafka reads the log for ever: nothing is at offset 0, and the log ends at 100"
     );
     assert!(run.run_until(Time::from_secs(20), |run| active_id(run).is_some()));
@@ -292,8 +271,8 @@ fn an_out_of_order_delivery_changes_the_hash_and_applies_only_once() {
     start_all(&mut run);
     let world = run.world_mut();
     let delivery = loop {
-        let later = world.enabled().into_iter().skip(1);
-        if let Some(event) = later
+        let later_events = world.enabled().into_iter().skip(1);
+        if let Some(event) = later_events
             .rev()
             .find(|event| matches!(event.choice, Choice::Deliver(_)))
         {
@@ -318,8 +297,8 @@ fn an_out_of_order_delivery_changes_the_hash_and_applies_only_once() {
 
 #[test]
 fn a_manually_scheduled_world_elects_a_leader() {
-    let (seeded, mut world) = (formatted_cluster(1, Release::V4_4_0), World::manual(1));
-    for machine in seeded.world().machines() {
+    let (formatted_run, mut world) = (formatted_cluster(1, Release::V4_4_0), World::manual(1));
+    for machine in formatted_run.world().machines() {
         // Without a network's delays, voters fetch every few microseconds until the first election.
         let overrides = [("controller.quorum.election.timeout.ms", "20")];
         world.add(
