@@ -1,10 +1,10 @@
-//! Lists the files of the subfolders for `lib.rs`.
+//! Generates the list of example files that `lib.rs` embeds.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-fn entries(folder: &Path) -> io::Result<Vec<PathBuf>> {
+fn sorted_entries(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut paths = fs::read_dir(folder)?
         .map(|entry| Ok(entry?.path()))
         .collect::<io::Result<Vec<_>>>()?;
@@ -12,12 +12,12 @@ fn entries(folder: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(paths)
 }
 
-fn list(path: &Path, above: &str, code: &mut String) -> io::Result<()> {
-    let name = format!("{above}{}", path.file_name().unwrap_or_default().display());
+fn append_files(path: &Path, prefix: &str, code: &mut String) -> io::Result<()> {
+    let name = format!("{prefix}{}", path.file_name().unwrap_or_default().display());
     if path.is_dir() {
-        return entries(path)?
+        return sorted_entries(path)?
             .iter()
-            .try_for_each(|inner| list(inner, &format!("{name}/"), code));
+            .try_for_each(|child| append_files(child, &format!("{name}/"), code));
     }
     let source = path.display().to_string();
     writeln!(code, "({name:?}, include_bytes!({source:?})),").map_err(io::Error::other)
@@ -26,12 +26,12 @@ fn list(path: &Path, above: &str, code: &mut String) -> io::Result<()> {
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=.");
     let mut code = String::new();
-    for path in entries(&env::current_dir()?)? {
-        // `lived` reads the recordings of the tests, and `cargo package` builds in a copy that has a target folder.
+    for path in sorted_entries(&env::current_dir()?)? {
+        // Skip `lived`, whose scenarios need recorded test data, and the `target` folder that `cargo package` creates.
         if path.is_dir() && !path.ends_with("lived") && !path.ends_with("target") {
-            list(&path, "", &mut code)?;
+            append_files(&path, "", &mut code)?;
         }
     }
-    let out = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
-    fs::write(out.join("files.rs"), format!("&[{code}]"))
+    let out_dir = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
+    fs::write(out_dir.join("files.rs"), format!("&[{code}]"))
 }

@@ -1,4 +1,4 @@
-//! The files in the folders beside this one, for `kraftsim examples`.
+//! Embeds the example scenarios and their data files from the subfolders, for `kraftsim examples`.
 
-/// Each file with its path below this folder, in alphabetical order.
+/// The relative path and the content of each file, in alphabetical order.
 pub static FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
