@@ -11,7 +11,7 @@ use releases::Release;
 use scenario::condition::PartitionState;
 use world::Machine;
 
-const MAX_NAMED: usize = 5;
+const MAX_LISTED: usize = 5;
 
 /// The state of brokers and partitions in one phase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub struct BrokerOutcome {
     pub at_end: Availability,
     /// Number of partitions whose ISR lacks a replica at the end.
     pub under_replicated: usize,
-    /// The release to which the old brokers were rolled before a feature was raised.
+    /// The release to which the brokers that did not support a feature level ([`OldBroker`]) were rolled before it was raised.
     pub implied_roll: Option<Release>,
 }
 
@@ -35,7 +35,7 @@ pub struct BrokerOutcome {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct OldBroker {
-    /// The highest level in its registration.
+    /// The highest level of that feature that the broker's registration supports.
     pub max_level: i16,
     pub id: NodeId,
 }
@@ -73,14 +73,14 @@ impl fmt::Display for PartitionList {
 /// Maps a topic and partition number to `true` if the partition is offline, or `false` if it is only below `min.insync.replicas`.
 type UnavailablePartitions = BTreeMap<(String, i32), bool>;
 
-fn availability(affected: &UnavailablePartitions) -> Availability {
+fn availability(unavailable: &UnavailablePartitions) -> Availability {
     let list = |offline: bool| {
-        let all = affected
+        let all = unavailable
             .iter()
             .filter(|(_, is_offline)| **is_offline == offline);
         let first = all
             .clone()
-            .take(MAX_NAMED)
+            .take(MAX_LISTED)
             .map(|((topic, number), _)| format!("{topic}-{number}"));
         PartitionList {
             count: all.count(),
@@ -95,7 +95,7 @@ fn availability(affected: &UnavailablePartitions) -> Availability {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BrokerMonitor {
-    before: UnavailablePartitions,
+    before_phase: UnavailablePartitions,
     during: UnavailablePartitions,
     warnings: BTreeSet<(NodeId, String)>,
     pub(crate) implied_roll: Option<(Release, BTreeSet<OldBroker>)>,
@@ -110,7 +110,7 @@ impl BrokerMonitor {
                 .is_none_or(|machine| machine.has_role(config::ProcessRole::Broker))
         };
         if ids.iter().any(is_broker) {
-            add_affected(run, &mut self.during);
+            add_unavailable(run, &mut self.during);
         }
     }
 
@@ -118,12 +118,12 @@ impl BrokerMonitor {
     pub(crate) fn end_phase(&mut self, run: &Run) -> (BrokerOutcome, BTreeSet<OldBroker>) {
         let mut during = std::mem::take(&mut self.during);
         during.retain(|partition, is_offline| {
-            self.before
+            self.before_phase
                 .get(partition)
                 .is_none_or(|was_offline| *is_offline && !was_offline)
         });
-        self.before.clear();
-        let under_replicated = add_affected(run, &mut self.before);
+        self.before_phase.clear();
+        let under_replicated = add_unavailable(run, &mut self.before_phase);
         let fenced = run.brokers().filter_map(|broker| {
             let why = run.why_fenced(broker)?;
             Some((broker.id(), format!("fenced, because {why}")))
@@ -144,7 +144,7 @@ impl BrokerMonitor {
                 .filter(|warning| self.warnings.insert(warning.clone()))
                 .collect(),
             during: availability(&during),
-            at_end: availability(&self.before),
+            at_end: availability(&self.before_phase),
             under_replicated,
             implied_roll,
         };
@@ -152,9 +152,9 @@ impl BrokerMonitor {
     }
 }
 
-/// Adds the unavailable partitions to `affected`, and returns the number of under-replicated partitions. Without an active controller,
+/// Adds the unavailable partitions to `unavailable`, and returns the number of under-replicated partitions. Without an active controller,
 /// it uses the most recent image of any node.
-fn add_affected(run: &Run, affected: &mut UnavailablePartitions) -> usize {
+fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize {
     let offset = |node: &NodeView<'_>| node.loader().map(|loader| loader.offset);
     let newest = || {
         run.world()
@@ -177,7 +177,7 @@ fn add_affected(run: &Run, affected: &mut UnavailablePartitions) -> usize {
     PartitionStates::of_process(run, node).visit(&down, |topic, number, state| {
         count += 1;
         if state != PartitionState::UnderReplicated {
-            *affected.entry((topic.to_owned(), number)).or_default() |=
+            *unavailable.entry((topic.to_owned(), number)).or_default() |=
                 state == PartitionState::Offline;
         }
     });

@@ -54,7 +54,7 @@ impl PlanRunner<'_> {
     /// whether the plan can continue.
     pub(super) fn roll_old_brokers(&mut self, feature: &str, level: i16) -> bool {
         let feature = underlying_feature(feature);
-        let is_explicit = self
+        let has_broker_roll = self
             .plan
             .steps
             .iter()
@@ -62,7 +62,7 @@ impl PlanRunner<'_> {
         let active = self.run().active_process().filter(|node| {
             supported_range(feature, node.rules()).is_some_and(|range| range.contains(level))
         });
-        let Some(active) = active.filter(|_| !is_explicit) else {
+        let Some(active) = active.filter(|_| !has_broker_roll) else {
             return true;
         };
         let old = self.separate_brokers().into_iter().filter_map(|id| {

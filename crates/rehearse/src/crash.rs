@@ -23,7 +23,7 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
         busy_periods.push(start..=runner.quiet_since);
     }
     let run = runner.run();
-    let disk = run.world().machines().flat_map(|machine: &Machine| {
+    let disk_points = run.world().machines().flat_map(|machine: &Machine| {
         let (node, count) = (machine.id(), machine.disk().operations());
         let count = u32::try_from(count).unwrap_or(u32::MAX);
         (1..=count).map(move |nth| CrashPoint::Disk { node, nth })
@@ -37,5 +37,5 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
             Some(CrashPoint::Message { node, at })
         })
         .collect();
-    disk.chain(arrivals).collect()
+    disk_points.chain(arrivals).collect()
 }

@@ -44,7 +44,7 @@ impl fmt::Display for MissingEffect {
 }
 
 impl MissingEffect {
-    /// What to change in the plan, if the cause is known.
+    /// What to change in the plan, or `None` if the cause is unknown.
     pub(crate) fn remedy(&self) -> Option<String> {
         Some(match self {
             Self::Release(id, _) | Self::Configuration(id) => format!(
@@ -62,7 +62,7 @@ impl MissingEffect {
 }
 
 impl PlanRunner<'_> {
-    /// The first effect that the step of a phase lacks. Also `None` without an active controller, which is reported separately.
+    /// The first change that the step of `phase` requested and did not make. `None` if it made all, or if no controller is active.
     pub(super) fn missing_effect(&self, phase: usize) -> Option<MissingEffect> {
         let (step, later) = self.plan.steps[phase.checked_sub(1)?..].split_first()?;
         let active = self.run().active_process()?;
@@ -133,7 +133,7 @@ impl PlanRunner<'_> {
     }
 
     /// The release that the steps before a phase have assigned to a node, even if it is stopped.
-    fn assigned_before(&self, phase: usize, node: NodeId) -> Option<Release> {
+    fn release_before(&self, phase: usize, node: NodeId) -> Option<Release> {
         let assigned = self.plan.steps[..phase - 1]
             .iter()
             .rev()
@@ -162,7 +162,7 @@ impl PlanRunner<'_> {
             self.runs_release(id, release)
                 || self.stopped.contains(&id) && starts_node(later, id, Some(release))
         };
-        let is_new = |id, release| self.assigned_before(phase, id) != Some(release);
+        let is_changed = |id, release| self.release_before(phase, id) != Some(release);
         let mut ids = self.cluster.ids();
         ids.sort_by_key(|id| !is_listed(*id));
         let rolls_all_controllers = ids
@@ -178,9 +178,9 @@ impl PlanRunner<'_> {
             let may_be_skipped = if is_listed(id) {
                 rolls_all_controllers
                     && self.stopped.contains(&id)
-                    && (!is_new(id, release) || others.any(|other| is_new(*other, release)))
+                    && (!is_changed(id, release) || others.any(|other| is_changed(*other, release)))
             } else {
-                !is_new(id, release) || others.next().is_some()
+                !is_changed(id, release) || others.next().is_some()
             };
             if !may_be_skipped && !will_run(id, release) {
                 return Some(MissingEffect::Release(id, release));

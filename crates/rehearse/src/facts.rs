@@ -39,7 +39,7 @@ pub struct QuorumFacts {
 }
 
 impl QuorumFacts {
-    /// Reads the facts from the leader of the highest epoch.
+    /// Reads the facts from the leader of the highest epoch. Returns `None` if there is no leader.
     pub(super) fn of(run: &Run) -> Option<Self> {
         let node = run.leading_process()?;
         let features = node.image().features();
@@ -80,12 +80,12 @@ pub(super) fn unsupported(name: &str, level: i16, rules: &Rules) -> Option<Strin
         return None;
     }
     let label = |level| level_name(name, level);
-    let known = range.map_or_else(
+    let support = range.map_or_else(
         || "does not know that feature".to_owned(),
         |range| format!("supports {} to {}", label(range.min), label(range.max)),
     );
     Some(format!(
-        "{name} {}: {} {known}",
+        "{name} {}: {} {support}",
         label(level),
         rules.release
     ))
@@ -101,7 +101,7 @@ pub(super) fn supported_range(name: &str, rules: &Rules) -> Option<VersionRange>
         .map(|(_, range)| range)
 }
 
-/// Maps `release-version` to metadata.version. A node that supports a release's metadata.version supports its other levels too.
+/// Maps the pseudo-feature `release-version` to metadata.version, whose level determines the levels that it sets for all other features.
 pub(crate) fn underlying_feature(feature: &str) -> &str {
     if feature == RELEASE_VERSION {
         METADATA_VERSION
@@ -181,8 +181,8 @@ pub(super) fn max_level(broker: &RegisterBrokerRecord, name: &str) -> i16 {
     feature.map_or(0, |feature| feature.max_supported_version)
 }
 
-/// The brokers among `absent_brokers` that look decommissioned. Every broker of a stopped cluster is fenced, so that alone is no evidence:
-/// the broker must also have missed an upgrade, or have no replica although the cluster is in use.
+/// The `absent_brokers` (registered, but not in the input) that look decommissioned. All brokers of a stopped cluster are fenced, so a
+/// fenced broker counts only if it has also missed an upgrade, or has no replica although the cluster is in use.
 pub(super) fn unused_brokers(run: &Run, absent_brokers: &[NodeId]) -> Vec<NodeId> {
     let Some(image) = run.active_process().map(NodeView::image) else {
         return Vec::new();

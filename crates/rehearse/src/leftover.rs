@@ -15,7 +15,7 @@ use crate::plan_runner::PlanRunner;
 pub struct LeftoverRegistration {
     pub id: NodeId,
     pub(crate) owner: Owner,
-    /// Whether a step has stopped the node. If not, the input has no node with this id and role.
+    /// Whether a step has stopped the node. If `false`, the input has no node with this id and role.
     pub(crate) is_stopped: bool,
     /// The feature whose upgrade this registration blocks, and the highest level that the registration supports.
     pub(crate) blocks: Option<(String, i16)>,
@@ -48,10 +48,10 @@ impl PlanRunner<'_> {
         };
         let mut requested = step.map(requested_levels).unwrap_or_default();
         // If the active controller does not support the level, the update is rejected regardless of the registrations.
-        let is_possible = requested.iter().all(|(feature, level)| {
+        let is_supported = requested.iter().all(|(feature, level)| {
             supported_range(feature, active.rules()).is_some_and(|range| range.contains(*level))
         });
-        if !is_possible || self.run().last_request_succeeded() {
+        if !is_supported || self.run().last_request_succeeded() {
             requested.clear();
         }
         let leftover = |id, owner, max_level: &dyn Fn(&str) -> i16| LeftoverRegistration {

@@ -1,4 +1,4 @@
-//! Describes the relations of the input metadata logs.
+//! Describes where the input metadata logs diverge, and which of them are behind.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -73,13 +73,13 @@ impl Inventory {
         differences
     }
 
-    /// The nodes whose logs lack records of the most recent log.
+    /// The nodes whose logs lack records of the most up-to-date log.
     pub fn behind(&self) -> Vec<NodeId> {
-        let Some(best) = self.configured().max_by_key(|log| log.position()) else {
+        let Some(newest) = self.configured().max_by_key(|log| log.position()) else {
             return Vec::new();
         };
         let is_behind = |log: &&StoredLog| {
-            self.first_state_change(best, Relation::of(log, best).fork.unwrap_or(log.end))
+            self.first_state_change(newest, Relation::of(log, newest).fork.unwrap_or(log.end))
                 .is_some()
         };
         self.configured()

@@ -18,7 +18,7 @@ pub struct Loss {
     pub held_by: Vec<NodeId>,
     /// The first and the last offset.
     pub offsets: (i64, i64),
-    /// The epoch of the first record, or 0 if no such record is left to show it. No leader has epoch 0.
+    /// The epoch of the first record, or 0 if it is unknown. No leader has epoch 0.
     pub epoch: i32,
     pub cause: LossCause,
 }
@@ -28,7 +28,7 @@ pub struct Loss {
 pub enum LossCause {
     /// This node leads without the records, so every other log will be truncated to match it.
     NotOnLeader(NodeId),
-    /// There is no leader, and the logs that held the records were truncated.
+    /// Truncated: there is no leader, and the logs that held the records have removed them.
     Cut,
 }
 

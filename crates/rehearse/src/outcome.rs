@@ -47,7 +47,7 @@ pub struct PhaseOutcome {
     /// The node that was active at the end.
     pub leader: Option<NodeId>,
     pub end: PhaseEnd,
-    /// Simulated time since the start of the phase.
+    /// The duration of the phase, in simulated time.
     pub took: Time,
     /// The determinism hash at the end of the phase.
     pub hash: u64,
@@ -67,7 +67,7 @@ pub struct PhaseOutcome {
     pub codes: Vec<ResponseCode>,
     /// The node after which a rolling restart stopped early, because no controller was active.
     pub stopped_after: Option<NodeId>,
-    /// Whether the cluster can roll back to each release that ran before, the newest first. Empty if rollbacks were not tried.
+    /// The rollback results, one for each release that ran before, the newest first. Empty if rollbacks were not tried.
     pub way_back: Vec<Rollback>,
     /// What Kafka's tools would print. Empty if rollbacks were not tried, or if there is no leader.
     pub tools: Vec<ToolOutput>,
@@ -102,7 +102,7 @@ impl PhaseVerdict {
 /// Why a phase ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PhaseEnd {
-    /// The running controllers are active, registered and quiet, or no process is running.
+    /// The cluster has settled: a controller is active and no state changes any more, or every process has exited.
     Quiet,
     /// The phase reached its limit of simulated time.
     TimeLimit,
@@ -112,9 +112,9 @@ pub enum PhaseEnd {
 #[derive(Clone, Debug)]
 pub struct NodeOutcome {
     pub release: Release,
-    /// Why the process exited, including Kafka's reason, or `None` if it ran until the end of the phase.
+    /// The exit message of the process, including Kafka's error, or `None` if it did not exit with an error.
     pub refusal: Option<String>,
-    /// The kind of `refusal` or of `hangs`.
+    /// The category of the exit (`refusal`) or of the endless loop (`hangs`), if either occurred.
     pub exit: Option<ExitReason>,
     /// The Java exception that Kafka logs for `refusal`, if it is known.
     pub exception: Option<&'static str>,
@@ -126,7 +126,7 @@ pub struct NodeOutcome {
     pub warnings: Vec<String>,
     /// Every time that the node became the active controller, in order.
     pub activations: Vec<ActivationOutcome>,
-    /// The node's directories as a reader sees them at the end of the phase, before it is stopped.
+    /// The node's directories at the end of the phase, as the next process would find them.
     pub disk: SimDisk,
 }
 
@@ -161,7 +161,7 @@ impl PhaseOutcome {
         !self.losses.is_empty() || !self.audit.missing.is_empty()
     }
 
-    /// The nodes that have exited, hang, know no leader or have a fenced broker at its end, unless a step has stopped them.
+    /// The nodes that have exited, hang, know no leader or have a fenced broker at the end of the phase, unless a step has stopped them.
     pub fn unhealthy(&self) -> impl Iterator<Item = NodeId> {
         let unhealthy = self.nodes.iter().filter(|(id, node)| {
             node.is_down()

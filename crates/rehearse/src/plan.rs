@@ -21,17 +21,17 @@ pub struct Plan {
     pub order: StartOrder,
     /// What happens after the first start.
     pub steps: Vec<Step>,
-    /// Known bugs that are injected into, or fixed in, every release.
+    /// The bug overrides: known bugs that are injected into, or fixed in, every release.
     pub quirks: BugOverrides,
     /// The seed of all random choices: delays, elections and pauses between starts.
     pub seed: u64,
-    /// Simulated time that a phase may take.
+    /// The maximum duration of a phase, in simulated time.
     pub phase_limit: Time,
     /// The initial wall-clock time of the nodes, in milliseconds since 1970.
     pub clock_ms: i64,
     /// The point at which a process is killed, if any.
     pub crash: Option<CrashPoint>,
-    /// Whether each phase tries a rollback to the earlier releases.
+    /// The rollback check: whether each phase tries a rollback to the earlier releases.
     pub way_back: RollbackCheck,
     /// The maximum number of attempts to update a feature level or to add a voter.
     pub attempts: u32,
@@ -65,7 +65,7 @@ pub enum RollbackCheck {
     NotTried,
 }
 
-/// An operation on a running cluster. Each step is a phase, which ends when the cluster is quiet.
+/// An operation on a running cluster. Each step is a phase, which ends when the cluster is quiet: its state has stopped changing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// A clean stop of all nodes, then a start of all.
@@ -158,7 +158,7 @@ pub struct NodeChanges {
 /// The order and timing of nodes that start together.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum StartOrder {
-    /// Each node starts at a random time within three seconds, as real servers do.
+    /// Random order: each node starts at a random time within three seconds, as real servers do.
     #[default]
     ByChance,
     /// An explicit sequence. Nodes that are not listed start with the last ones.

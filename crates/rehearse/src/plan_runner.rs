@@ -40,7 +40,7 @@ pub(super) struct PlanRunner<'a> {
     pub(super) cluster: Cluster,
     /// The node after which a roll ended early.
     pub(super) stopped_after: Option<NodeId>,
-    /// The time of the last significant change.
+    /// The time of the last state change, not counting no-op records, fetches and timers.
     pub(super) quiet_since: Time,
     /// The nodes that this phase took down although the quorum needed them.
     pub(super) no_quorum_without: BTreeSet<NodeId>,
@@ -84,7 +84,7 @@ impl<'a> PlanRunner<'a> {
         )
     }
 
-    /// Takes a cluster that the caller prepared, and whose nodes have not started.
+    /// Creates a runner for a cluster that the caller prepared, and whose nodes have not started.
     pub(super) fn with_cluster(plan: &'a Plan, cluster: Cluster) -> Self {
         let mut runner = PlanRunner {
             plan,
@@ -99,11 +99,11 @@ impl<'a> PlanRunner<'a> {
             unused_brokers: Vec::new(),
             audit: None,
         };
-        runner.plan_crash();
+        runner.schedule_crash();
         runner
     }
 
-    fn plan_crash(&mut self) {
+    fn schedule_crash(&mut self) {
         match self.plan.crash {
             None => {}
             Some(CrashPoint::Disk { node, nth }) => {
@@ -122,7 +122,7 @@ impl<'a> PlanRunner<'a> {
         &self.cluster.run
     }
 
-    /// Runs the simulation until a condition is true. Partition followers fetch in the meantime.
+    /// Runs the simulation, including partition replication, until a condition holds. Returns `false` on a timeout.
     pub(super) fn run_until(&mut self, within: Time, mut until: impl FnMut(&Run) -> bool) -> bool {
         self.cluster.run_until(within, |run| {
             self.replication.observe(run);
@@ -320,7 +320,7 @@ impl<'a> PlanRunner<'a> {
         let Ok(stopped_at) = roll.run::<_, Infallible>(
             self,
             |runner, id| Ok(runner.restart(id, changes)),
-            |runner, id| Ok(runner.stopped.contains(&id) || runner.recovers(id)),
+            |runner, id| Ok(runner.stopped.contains(&id) || runner.await_recovery(id)),
         );
         self.stopped_after = stopped_at.or(self.stopped_after);
     }
@@ -339,7 +339,7 @@ impl<'a> PlanRunner<'a> {
     }
 
     /// Waits until the cluster state, including the ISRs, stops changing. Returns whether the node is then serving.
-    fn recovers(&mut self, id: NodeId) -> bool {
+    fn await_recovery(&mut self, id: NodeId) -> bool {
         self.settle();
         let run = self.run();
         match run.brokers().find(|broker| broker.id() == id) {
@@ -419,10 +419,10 @@ impl<'a> PlanRunner<'a> {
             is_quiet = quiet.is_reached(run);
             is_quiet || !brokers_to_start(run, &known).is_empty()
         });
-        let others = brokers_to_start(self.run(), &known);
-        if !others.is_empty() {
-            self.unused_brokers = unused_brokers(self.run(), &others);
-            for id in others {
+        let unstarted = brokers_to_start(self.run(), &known);
+        if !unstarted.is_empty() {
+            self.unused_brokers = unused_brokers(self.run(), &unstarted);
+            for id in unstarted {
                 self.cluster.act(ClientAction::StartBroker(id, None));
             }
             self.cluster.run_for(Time::ZERO);

@@ -9,7 +9,7 @@ use world::Machine;
 /// The controllers count as quiet after this long without a significant change.
 const QUIET_PERIOD: Time = Time::from_millis(1_500);
 
-/// Waits until the running controllers are active, registered and quiet, or no process is running.
+/// Detects that a controller is active and the state has been unchanged for [`QUIET_PERIOD`], or that every process has exited.
 #[derive(Clone, Debug, Default)]
 pub(super) struct QuiescenceDetector {
     last: ClusterState,
@@ -45,11 +45,11 @@ struct ClusterState {
 impl ClusterState {
     fn of(run: &Run) -> Self {
         let mut digest = Digest::new();
-        let mut live = 0_u64;
+        let mut running_count = 0_u64;
         let mut settled = false;
         let nodes = || run.world().machines().filter_map(Machine::process);
         for node in nodes() {
-            live += 1;
+            running_count += 1;
             settled |= node.is_active();
             node.digest_stable_state(&mut digest);
         }
@@ -62,7 +62,7 @@ impl ClusterState {
             node.registration_state() != RegistrationState::Pending && !node.waits_to_join()
         });
         settled &= run.brokers().all(Broker::is_settled);
-        digest.write_u64(live);
+        digest.write_u64(running_count);
         ClusterState {
             digest: digest.value(),
             settled,

@@ -22,7 +22,7 @@ pub(super) fn running_releases(run: &Run) -> impl Iterator<Item = Release> {
 /// without an active controller.
 pub(super) fn rollbacks<'a>(
     run: &Run,
-    copy: impl Fn() -> PlanRunner<'a>,
+    clone_cluster: impl Fn() -> PlanRunner<'a>,
     past_releases: &BTreeSet<Release>,
     auditor: &Auditor<'_>,
 ) -> Vec<Rollback> {
@@ -36,12 +36,12 @@ pub(super) fn rollbacks<'a>(
         release,
         barred_by: facts
             .unsupported_by(&run.spec().rules(release))
-            .or_else(|| rollback_obstacle(copy(), release, auditor.clone())),
+            .or_else(|| rollback_obstacle(clone_cluster(), release, auditor.clone())),
     };
     earlier.map(rollback).collect()
 }
 
-/// Why a restart of all nodes on `release` fails, if it does.
+/// Why a restart of all nodes on `release` fails, or `None` if it succeeds and loses nothing.
 fn rollback_obstacle(
     mut trial: PlanRunner<'_>,
     release: Release,

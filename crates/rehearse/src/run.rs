@@ -23,12 +23,12 @@ use super::rollback::{rollbacks, running_releases};
 use super::step_audit::StepAudit;
 use super::tools;
 
-/// Runs the plan with its seed: the first start, then each step. After each, it waits until the cluster is quiet and records the outcome.
+/// Runs the plan with its seed. The first start and each step are one phase, which ends when the cluster's state stops changing.
 pub fn rehearse(plan: &Plan) -> Rehearsal {
     rehearse_against(plan, &Inventory::cached(plan))
 }
 
-/// Like [`rehearse`], for many runs over the same directories: their inventory is read once.
+/// Like [`rehearse`], but reuses an `inventory` of the directories, so that many runs read them only once.
 pub fn rehearse_against(plan: &Plan, inventory: &Inventory) -> Rehearsal {
     run_phases(PlanRunner::new(plan), inventory, Placement::of(plan), None)
 }
@@ -133,8 +133,7 @@ pub fn first_leader(plan: &Plan) -> Option<NodeId> {
 struct PhaseStart {
     time: Time,
     logs: LogsByNode,
-    /// The length of the journal.
-    journal: usize,
+    journal_len: usize,
 }
 
 /// Runs one phase. Phase 0 is the first start, and phase 1 is the first step.
@@ -147,7 +146,7 @@ fn run_phase(
     let before = PhaseStart {
         time: runner.run().now(),
         logs: runner.logs(),
-        journal: runner.run().observer().journal().len(),
+        journal_len: runner.run().observer().journal().len(),
     };
     let fault = runner.plan.troubles.get(&phase);
     let step = phase.checked_sub(1).map(|step| &runner.plan.steps[step]);
@@ -235,7 +234,7 @@ fn observe_phase(
         machine.process().is_some() || machine.down_reason().is_some_and(DownReason::hangs)
     };
     let is_any_alive = world.machines().any(is_alive);
-    let responses = run.observer().journal()[before.journal..].iter();
+    let responses = run.observer().journal()[before.journal_len..].iter();
     let responses = responses.filter_map(|entry| match (&entry.what, &entry.data) {
         (JournalEvent::Answered { command, outcome }, EventData::Response(_, code)) => {
             Some(((command.clone(), without_directory_ids(outcome)), *code))

@@ -18,7 +18,7 @@ pub struct RunResults {
     pub endings: Vec<RunGroup>,
     /// The distinct losses of all runs.
     pub losses: Vec<Loss>,
-    /// For each phase, how often each node was the active controller at its end; `None` counts phases without one.
+    /// For each phase, the number of runs that ended it with each node as the active controller; the key `None` means no controller.
     pub active: Vec<BTreeMap<Option<NodeId>, usize>>,
 }
 
@@ -102,7 +102,6 @@ impl RunResults {
         groups.filter_map(|group| group.example.phases.last())
     }
 
-    /// The total number of runs.
     pub fn count(&self) -> usize {
         self.endings.iter().map(|group| group.runs.len()).sum()
     }
@@ -140,7 +139,7 @@ impl Signature {
     fn of(rehearsal: &Rehearsal) -> Self {
         let phases = rehearsal.phases.iter().map(|phase| PhaseSignature {
             verdict: phase.verdict,
-            losses: phase.losses.iter().map(location).collect(),
+            losses: phase.losses.iter().map(holders_and_offsets).collect(),
             down: phase
                 .nodes
                 .iter()
@@ -169,6 +168,6 @@ impl Signature {
     }
 }
 
-fn location(loss: &Loss) -> (Vec<NodeId>, (i64, i64)) {
+fn holders_and_offsets(loss: &Loss) -> (Vec<NodeId>, (i64, i64)) {
     (loss.held_by.clone(), loss.offsets)
 }

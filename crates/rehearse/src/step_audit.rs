@@ -24,7 +24,7 @@ impl StepAudit {
         StepAudit { request_rng }
     }
 
-    /// Upgrades the scripted brokers before a feature update, which their old registrations would block.
+    /// Before a feature update, upgrades the scripted brokers (registrations without a process), which would otherwise block it.
     pub(crate) fn before(&self, cluster: &mut Cluster, step: &Step) {
         if matches!(step, Step::UpdateFeature { .. }) {
             self.upgrade_brokers(cluster);

@@ -90,7 +90,7 @@ pub fn join_ids(ids: &[NodeId]) -> String {
 
 /// Joins the first few names with commas, and adds an ellipsis if there are more.
 pub(crate) fn truncated_list(names: &[String]) -> String {
-    const MAX_NAMED: usize = 6;
-    let more = if names.len() > MAX_NAMED { ", …" } else { "" };
-    names[..names.len().min(MAX_NAMED)].join(", ") + more
+    const MAX_LISTED: usize = 6;
+    let (listed, rest) = names.split_at(names.len().min(MAX_LISTED));
+    listed.join(", ") + if rest.is_empty() { "" } else { ", …" }
 }

@@ -38,7 +38,7 @@ pub(super) fn outputs(mut copy: PlanRunner<'_>) -> Vec<ToolOutput> {
     outputs
 }
 
-/// `tools/…/MetadataQuorumCommand.java`, `handleDescribeStatus`.
+/// The output of `describe --status`; `None` without a leader. Source: `tools/…/MetadataQuorumCommand.java`, `handleDescribeStatus`.
 fn status(run: &Run, response: &DescribeQuorumResponse) -> Option<Vec<String>> {
     let quorum = response.partition.as_ref()?;
     let voters = &quorum.current_voters;

@@ -11,13 +11,13 @@ use crate::run_results::RunResults;
 /// A summary of the runs of one plan with several seeds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trial {
-    /// How many seeds were tried.
+    /// The number of runs.
     pub runs: usize,
     /// The number of runs in which each node is the final leader.
     pub led_by: BTreeMap<NodeId, usize>,
-    /// Nodes that do not run or know no leader at the end of some run.
+    /// The unhealthy nodes: those that are down, fenced or know no leader at the end of some run.
     pub left_out: BTreeSet<NodeId>,
-    /// How many runs end with a leader that knows no metadata.version.
+    /// The number of runs that end with a leader that has no metadata.version.
     pub without_version: usize,
     /// Records that are lost in some run.
     pub losses: Vec<Loss>,
@@ -33,7 +33,7 @@ impl Trial {
     /// Summarizes the runs of one plan.
     pub fn of(results: &RunResults) -> Self {
         let runs = || results.endings.iter().map(|group| &group.example.phases);
-        let left_out = results.last_phases().flat_map(PhaseOutcome::unhealthy);
+        let unhealthy = results.last_phases().flat_map(PhaseOutcome::unhealthy);
         let missing = runs().flatten().flat_map(|phase| &phase.audit.missing);
         let without_version = results.count_where(|run| {
             let facts = run.phases.last().and_then(|phase| phase.facts.as_ref());
@@ -52,7 +52,7 @@ impl Trial {
             led_by: last
                 .filter_map(|(node, count)| Some(((*node)?, *count)))
                 .collect(),
-            left_out: left_out.collect(),
+            left_out: unhealthy.collect(),
             without_version,
             losses: results.losses.clone(),
             missing: missing.cloned().collect(),

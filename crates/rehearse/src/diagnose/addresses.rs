@@ -88,7 +88,7 @@ enum AddressCheck {
     Wrong,
 }
 
-fn address_match(config: &NodeConfig, address: &Address) -> AddressCheck {
+fn check_address(config: &NodeConfig, address: &Address) -> AddressCheck {
     let mut listeners = config.server().controller_listeners();
     let listener = listeners.find(|listener| listener.port == i32::from(address.port));
     let listener = match listener {
@@ -127,7 +127,7 @@ fn is_unreachable(local: &NodeConfig, address: &Address, voters: usize) -> bool 
         && (voters > 1 || is_taken)
 }
 
-fn other_owner<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Option<&'a Machine> {
+fn other_node<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Option<&'a Machine> {
     let is_own = quorum
         .world
         .machine(*id)
@@ -136,43 +136,44 @@ fn other_owner<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Op
     machines.find(|machine| !is_own && has_address(machine.config(), address))
 }
 
-/// Checks the addresses before a start. `config_override` returns a node's configuration if it differs from that of its machine.
+/// Returns the findings about wrong voter addresses, and an assumption for those that cannot be verified. `config_override` returns a
+/// node's configuration if it differs from that of its machine.
 pub(super) fn before_start<'a>(
     quorum: &Quorum<'a>,
     config_override: impl Fn(NodeId) -> Option<&'a NodeConfig>,
 ) -> (Vec<Finding>, Option<Assumption>) {
     let config = |id| config_override(id).or_else(|| Some(quorum.world.machine(id)?.config()));
     let (mut faults, mut assumed, mut decides_leader) = (Vec::new(), BTreeSet::new(), false);
-    let longest = quorum.longest().map(|facts| facts.node);
+    let newest = quorum.newest_log().map(|facts| facts.node);
     // A node with outdated stored voters learns the current ones from the leader.
     for facts in quorum
         .facts
         .values()
-        .filter(|facts| facts.kraft_version == 0 || Some(facts.node) == longest)
+        .filter(|facts| facts.kraft_version == 0 || Some(facts.node) == newest)
     {
         let voters = config(facts.node).map_or(Vec::new(), |config| voters_at_start(facts, config));
-        let match_of = |(id, address): &(NodeId, Address)| {
+        let check_voter = |(id, address): &(NodeId, Address)| {
             config(*id).map_or(AddressCheck::Verified, |config| {
-                address_match(config, address)
+                check_address(config, address)
             })
         };
         let verified = voters
             .iter()
-            .filter(|voter| match_of(voter) == AddressCheck::Verified)
+            .filter(|voter| check_voter(voter) == AddressCheck::Verified)
             .count();
         let lacks_verified_majority = voters.len() > 1 && verified <= voters.len() / 2;
         for voter in &voters {
             // A leader of a dynamic quorum stores the new address of a voter.
-            let is_wrong = match_of(voter) == AddressCheck::Wrong
+            let is_wrong = check_voter(voter) == AddressCheck::Wrong
                 && (lacks_verified_majority || facts.kraft_version == 0);
             // An unreachable voter can go unnoticed in a run until it wins an election.
             let is_unreachable = facts.kraft_version == 0
                 && config(voter.0)
                     .is_some_and(|local| is_unreachable(local, &voter.1, voters.len()));
             let is_wrong = is_wrong || is_unreachable;
-            if is_wrong || other_owner(quorum, voter).is_some() {
+            if is_wrong || other_node(quorum, voter).is_some() {
                 faults.push(finding(quorum, facts, &voters, voter));
-            } else if match_of(voter) != AddressCheck::Verified && quorum.facts.len() > 1 {
+            } else if check_voter(voter) != AddressCheck::Verified && quorum.facts.len() > 1 {
                 assumed.insert((voter.0, voter.1.to_string()));
                 decides_leader |= lacks_verified_majority;
             }
@@ -199,10 +200,10 @@ pub(super) fn unreachable_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec
 
 fn has_wrong_address(quorum: &Quorum<'_>, voter: &(NodeId, Address)) -> bool {
     let local = quorum.world.machine(voter.0).map(Machine::config);
-    other_owner(quorum, voter).is_some()
+    other_node(quorum, voter).is_some()
         || local.is_some_and(|local| {
             local.match_address(&voter.1) == AddressMatch::No
-                || address_match(local, &voter.1) == AddressCheck::Wrong
+                || check_address(local, &voter.1) == AddressCheck::Wrong
         })
 }
 
@@ -212,7 +213,7 @@ fn finding(
     voters: &Voters,
     voter: &(NodeId, Address),
 ) -> Finding {
-    let actual_listener = other_owner(quorum, voter).map_or_else(
+    let actual_listener = other_node(quorum, voter).map_or_else(
         || "and no configuration given has a controller listener there".to_owned(),
         |other| format!("where node {} listens", other.id()),
     );
@@ -225,7 +226,7 @@ fn finding(
         // If the list has an unknown id, the operator probably meant the id of the node that listens at that address.
         let intended = voters.iter().map(|voter| {
             let other =
-                other_owner(quorum, voter).filter(|_| quorum.world.machine(voter.0).is_none());
+                other_node(quorum, voter).filter(|_| quorum.world.machine(voter.0).is_none());
             other.map_or(voter.0, Machine::id)
         });
         let intended = Vec::from_iter(intended.collect::<BTreeSet<_>>());

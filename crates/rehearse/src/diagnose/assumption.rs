@@ -42,7 +42,7 @@ pub enum Assumption {
 impl Assumption {
     pub(crate) const OBSERVERS: &str = "observers";
     pub(crate) const HOST_NAMES: &str = "host-names";
-    /// The names that `--assume` accepts. The last two have no variant: they dismiss a finding.
+    /// The names that `--assume` accepts. `host-names` and `observers` have no variant: they suppress a finding instead.
     pub const NAMES: &[&str] = &[
         "voter-addresses",
         "machine-names",

@@ -131,11 +131,11 @@ fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Fin
     Some(Finding::for_node(Cause::PartitionsElsewhere, id, &fact).with_edits(title, [edit]))
 }
 
-/// A procedure for a log that was copied to its new location instead of moved.
+/// A procedure that moves `log` away, as a leftover copy. `None` unless the node's configured log contains all of its records.
 fn remove_leftover_log(inventory: &Inventory, log: &StoredLog) -> Option<RecoveryProcedure> {
     let matching = inventory
         .configured()
-        .find(|matching| matching.node == log.node)?;
+        .find(|other| other.node == log.node)?;
     let why = format!("the log in {} holds all of it", matching.dir);
     (matching.end >= log.end && crate::inventory::Relation::of(matching, log).fork.is_none())
         .then(|| move_away(log.node, &log.folder(), &why))
@@ -157,8 +157,8 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
         let is_snapshot = matches!(kind, FileKind::Checkpoint | FileKind::Legacy) && log.end > 0;
         let why = "the node starts from its other files";
         let move_aside = is_snapshot.then(|| move_away(log.node, &damage.file, why));
-        let replaced = best.filter(|_| kind != FileKind::Legacy);
-        let replaced = replaced.map(|best| [copy_log(best.node, &[log.node]), resync(machine)]);
+        let source = best.filter(|_| kind != FileKind::Legacy);
+        let replacements = source.map(|best| [copy_log(best.node, &[log.node]), resync(machine)]);
         let renamed = original_segment(path::file_name(&damage.file)).map(|name| {
             let (node, from) = (log.node, damage.file.clone());
             let to = path::join(&log.folder(), name);
@@ -172,7 +172,7 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
             .with_evidence(Some(FileLocation::whole_file(damage.file.clone())))
             .with_procedures(renamed)
             .with_procedures(move_aside)
-            .with_procedures(replaced.into_iter().flatten())
+            .with_procedures(replacements.into_iter().flatten())
     });
     findings.collect()
 }

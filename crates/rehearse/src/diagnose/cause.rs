@@ -30,9 +30,9 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// The preferred alias for [`Self::OwnWords`].
+    /// The standard name for [`Self::OwnWords`].
     pub const UNCLASSIFIED: Self = Self::OwnWords;
-    /// The preferred alias for [`Self::LogsApart`].
+    /// The standard name for [`Self::LogsApart`].
     pub const LOGS_DIFFER: Self = Self::LogsApart;
 
     /// The first eleven of [`Cause::all`]. Extending this public array would change its type.
@@ -52,13 +52,12 @@ impl Cause {
 
     /// Every cause, in declaration order.
     pub fn all() -> impl Iterator<Item = Cause> {
-        use Cause::{Configuration, EmptyLog, LogElsewhere, NotFormatted, OtherNodeId};
         Self::ALL.into_iter().chain([
-            Configuration,
-            LogElsewhere,
-            OtherNodeId,
-            NotFormatted,
-            EmptyLog,
+            Cause::Configuration,
+            Cause::LogElsewhere,
+            Cause::OtherNodeId,
+            Cause::NotFormatted,
+            Cause::EmptyLog,
             Cause::PartitionsElsewhere,
             Cause::BrokerExits,
             Cause::DuplicateDirectoryId,
@@ -75,7 +74,6 @@ impl Cause {
         TEXTS[self as usize].0
     }
 
-    /// A general description of the problem.
     pub fn description(self) -> &'static str {
         TEXTS[self as usize].1
     }

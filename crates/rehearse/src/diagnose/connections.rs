@@ -20,8 +20,8 @@ pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding>
         let mut others = all.iter().filter(|to| to.node_id != from.node_id);
         let fact = others.find_map(|to| {
             controller_rejection(from, to)
-                .or_else(|| cannot_replicate(from, to, isolated))
-                .or_else(|| shares_port(from, to, isolated))
+                .or_else(|| fetch_failure(from, to, isolated))
+                .or_else(|| port_conflict(from, to, isolated))
         })?;
         Some(Finding::for_node(Cause::Configuration, from.node_id, &fact))
     });
@@ -82,7 +82,7 @@ fn advertised_loopback(
     )
 }
 
-/// A connection failure that no ACL or credential in the metadata can fix. The preflight check reports the same between controllers.
+/// Explains why controller `to` rejects broker `from` regardless of ACLs; `None` if it does not. Preflight checks pairs of controllers.
 fn controller_rejection(from: &ServerConfig, to: &ServerConfig) -> Option<String> {
     if from.has_role(ProcessRole::Controller) || !to.has_role(ProcessRole::Controller) {
         return None;
@@ -152,7 +152,7 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
         all.iter()
             .filter(|config| config.server().has_role(ProcessRole::Controller))
     };
-    let is_reached = |endpoint: &HostAndPort| {
+    let matches_a_controller = |endpoint: &HostAndPort| {
         controllers().any(|config| {
             config.match_address(&Address::new(endpoint.host.as_str(), endpoint.port))
                 != AddressMatch::No
@@ -163,7 +163,7 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
         server.quorum_voters.is_empty()
             && !listed.is_empty()
             && controllers().count() > 1
-            && !listed.iter().any(is_reached)
+            && !listed.iter().any(matches_a_controller)
     });
     let fact = "has no given controller in controller.quorum.bootstrap.servers, and may not find a new leader";
     servers
@@ -173,7 +173,7 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
 
 /// Describes a port conflict between two nodes. Nodes that find their quorum at loopback addresses are on one machine, and so are nodes
 /// that bind the same IP address.
-fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
+fn port_conflict(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
     let is_local =
         |server: &ServerConfig| !isolated.contains(&server.node_id) && has_local_quorum(server);
     let ip = |listener: &Listener| {
@@ -207,7 +207,7 @@ fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> O
 
 /// Explains why `from` cannot fetch from `to`; `None` if it can. A follower connects to the leader's endpoint with the name of its own
 /// inter-broker listener (`4.4:core/…/server/ReplicaManager.scala`, `applyLocalFollowersDelta`).
-fn cannot_replicate(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
+fn fetch_failure(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
     let name = from
         .inter_broker_listener_name()
         .filter(|_| to.has_role(ProcessRole::Broker))?;

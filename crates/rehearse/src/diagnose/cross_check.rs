@@ -57,8 +57,7 @@ impl CrossCheck {
             if let Step::Restart(changes, _) = step {
                 let (_, assumption) =
                     addresses::before_start(&quorum, |id| changes.configs.get(&id));
-                let new = assumption.filter(|new| !assumptions.contains(new));
-                assumptions.extend(new);
+                assumptions.extend(assumption.filter(|new| !assumptions.contains(new)));
             }
         }
         let mut advertisers = addresses::controllers_advertising_hostname(&quorum);
@@ -192,10 +191,10 @@ fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
         .filter(|_| is_formatted && voters.contains(&id))?
         .voter_ids();
     // A node that was added later has a longer log of the same quorum.
-    let is_continued = |other: &&NodeFacts| {
+    let continues_this_log = |other: &&NodeFacts| {
         facts.log_end() > 0 && facts.batches.common_end(&other.batches) == Some(facts.log_end())
     };
-    if others.iter().any(is_continued) {
+    if others.iter().any(continues_this_log) {
         return None;
     }
     let flag = if voters.len() == 1 {
@@ -238,7 +237,7 @@ fn undersized_index(machine: &world::Machine) -> Option<Finding> {
 fn role_advice(quorum: &Quorum<'_>, id: NodeId) -> String {
     let port = || {
         let (_, voters) = quorum
-            .longest()
+            .newest_log()
             .filter(|facts| facts.kraft_version > 0)?
             .voters
             .as_ref()?;
@@ -255,7 +254,7 @@ fn role_advice(quorum: &Quorum<'_>, id: NodeId) -> String {
 }
 
 fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
-    let voters = quorum.longest().map_or(Vec::new(), NodeFacts::voter_ids);
+    let voters = quorum.newest_log().map_or(Vec::new(), NodeFacts::voter_ids);
     let brokers = inventory.brokers();
     let findings = quorum.world.machines().filter_map(|machine| {
         let id = machine.id();

@@ -42,7 +42,7 @@ pub fn new_directory_id(node: NodeId) -> Uuid {
     }
 }
 
-/// The node id in a node's directories, if the configuration has another.
+/// The node id in `meta.properties`, or `None` if it is missing or equals the configured `node.id`.
 pub(super) fn mismatched_node_id(machine: &Machine) -> Option<NodeId> {
     let id = NodeId(meta_property(machine, NODE_ID)?.parse().ok()?);
     (id != machine.id()).then_some(id)
@@ -147,7 +147,7 @@ pub(super) fn misplaced_log_procedures(
 /// in the bootstrap files would prevent a rollback.
 pub(super) fn format_action(quorum: &Quorum<'_>, machine: &Machine) -> Format {
     let (id, release) = (machine.id(), machine.rules().release);
-    let levels = quorum.longest().into_iter().chain(quorum.facts.values());
+    let levels = quorum.newest_log().into_iter().chain(quorum.facts.values());
     let mut levels = levels
         .flat_map(|facts| &facts.metadata_versions)
         .map(|(_, level)| *level);
@@ -183,15 +183,15 @@ pub(super) fn remove_log_dirs(machine: &Machine, dirs: &[String]) -> Option<Reco
 /// The procedures for configured directories without `meta.properties`.
 pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<RecoveryProcedure> {
     let (id, server) = (machine.id(), machine.config().server());
-    let is_new = |dir: &String| machine.disk().peek(&path::join(dir, META)).is_none();
-    let mut new = server.all_directories();
-    new.retain(is_new);
-    if new.is_empty() {
+    let is_unformatted = |dir: &String| machine.disk().peek(&path::join(dir, META)).is_none();
+    let mut unformatted = server.all_directories();
+    unformatted.retain(is_unformatted);
+    if unformatted.is_empty() {
         return Vec::new();
     }
-    let names = new.join(" and ");
+    let names = unformatted.join(" and ");
     let mut procedures: Vec<RecoveryProcedure> =
-        remove_log_dirs(machine, &new).into_iter().collect();
+        remove_log_dirs(machine, &unformatted).into_iter().collect();
     let mut title =
         format!("format {names} of node {id} with kafka-storage format --ignore-formatted");
     // The procedures of several nodes are joined, so only the first title gets the hint.
@@ -204,7 +204,7 @@ pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<R
         .facts
         .values()
         .any(|facts| facts.node != id && facts.log_end() > 0);
-    if is_new(&server.metadata_log_dir) && others_have_a_log {
+    if is_unformatted(&server.metadata_log_dir) && others_have_a_log {
         format = format.and(&start_last(id));
         if quorum.voter_directory(id).is_some() {
             format = format.and(&replace_voter(id));
@@ -217,7 +217,7 @@ pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<R
             .files_in(dir)
             .all(|file| !file.name.contains('/'))
     };
-    if new.iter().any(is_empty) {
+    if unformatted.iter().any(is_empty) {
         let condition = empty_dirs_precondition(&[format!("{names} of node {id}")]);
         for procedure in &mut procedures {
             procedure.only_if = Some(condition.clone());
@@ -321,13 +321,13 @@ pub(super) fn remove_foreign_folders(machine: &Machine) -> Option<RecoveryProced
         let names = entries
             .filter(|entry| entry.kind == EntryKind::Directory)
             .map(|entry| entry.name);
-        let (foreign, known): (Vec<String>, Vec<String>) = names.partition(|name| is_foreign(name));
+        let (foreign, valid): (Vec<String>, Vec<String>) = names.partition(|name| is_foreign(name));
         let is_expendable = |name: &&String| {
             let topic_id = path::join(
                 &path::join(dir, name),
                 raft_log::partition_metadata::FILE_NAME,
             );
-            disk.peek(&topic_id).is_none() || known.iter().any(|original| name.contains(original))
+            disk.peek(&topic_id).is_none() || valid.iter().any(|original| name.contains(original))
         };
         for name in foreign.iter().filter(is_expendable) {
             folders.push(path::join(dir, name));

@@ -159,7 +159,7 @@ fn misnamed_files(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure
 }
 
 enum Reason<'a> {
-    /// The error message of the process names this file.
+    /// A damaged file, and what is wrong with it.
     Damage(&'a FileLocation, String),
     /// A level that the release does not support, and why not.
     Level(&'a FileLocation, i16, String),
@@ -179,7 +179,7 @@ fn reason<'a>(
     // A fatal fault carries only its text, so the damaged file is recognized by its name.
     let error = down.to_string();
     let is_in_error = |location: &FileLocation| error.contains(path::file_name(&location.file));
-    let is_checkpoint = |location: &FileLocation| location.file.ends_with(".checkpoint");
+    let has_checkpoint_suffix = |location: &FileLocation| location.file.ends_with(".checkpoint");
     let damage = |is_selected: &dyn Fn(&FileLocation) -> bool| {
         let mut damage = facts.damage.iter();
         let entry = damage.find(|(location, _)| is_selected(location));
@@ -190,15 +190,15 @@ fn reason<'a>(
         let why = unsupported(METADATA_VERSION, *level, machine.rules())?;
         Some(Reason::Level(location, *level, why))
     });
-    let is_new = facts.batches.is_empty() && matches!(down, DownReason::Ended(_));
-    let too_early = is_new && quorum.has_leader();
+    let exited_empty = facts.batches.is_empty() && matches!(down, DownReason::Ended(_));
+    let too_early = exited_empty && quorum.has_leader();
     let lacks_version = facts.log_start() == 0
         && facts.holds_metadata
         && facts.finalized_metadata_version().is_none();
     damage(&is_in_error)
         .or(unsupported_level)
         .or(too_early.then_some(Reason::TooEarly))
-        .or_else(|| damage(&is_checkpoint))
+        .or_else(|| damage(&has_checkpoint_suffix))
         .or(lacks_version.then_some(Reason::NoMetadataVersion))
         .unwrap_or(Reason::Other)
 }
@@ -275,7 +275,7 @@ fn remove_damaged_file(facts: &NodeFacts, location: &FileLocation) -> Option<Rec
     let name = path::file_name(&location.file);
     let why = match FileKind::from_name(name) {
         FileKind::QuorumState => "the node forgets for whom it voted last",
-        FileKind::Checkpoint if !is_checkpoint(name) => "no controller wrote it",
+        FileKind::Checkpoint if !is_snapshot_name(name) => "no controller wrote it",
         FileKind::Checkpoint if facts.log_start() == 0 => {
             "the log holds the same from its beginning"
         }
@@ -287,7 +287,7 @@ fn remove_damaged_file(facts: &NodeFacts, location: &FileLocation) -> Option<Rec
 }
 
 /// Whether Kafka would give this name to a snapshot.
-fn is_checkpoint(name: &str) -> bool {
+fn is_snapshot_name(name: &str) -> bool {
     let parsed = parse_name(name).ok().flatten();
     parsed.is_some_and(|parsed| snapshot_file_name(parsed.id) == name)
 }

@@ -26,7 +26,7 @@ pub struct NodeFacts {
     /// The cluster id in `meta.properties`.
     pub cluster_id: Option<String>,
     pub directory_id: Option<Uuid>,
-    /// The last level in the log, or else in the newest snapshot.
+    /// The last kraft.version in the log, or else in the newest snapshot.
     pub kraft_version: i16,
     /// The last voters record and its location, or `None` if there is none.
     pub voters: Option<(FileLocation, Vec<Voter>)>,

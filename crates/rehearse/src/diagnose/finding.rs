@@ -10,10 +10,10 @@ use super::created_node::CreatedNode;
 use super::facts::FileLocation;
 use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
 
-/// Why a node does not run, or has no leader.
+/// A diagnosed problem, such as why a node does not run or has no leader, with the procedures that may repair it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// The node that the description begins with, if the same fact can apply to other nodes.
+    /// The node that the description is about. `None` unless the description has the form `node {node} {fact}`.
     pub(super) node: Option<NodeId>,
     /// The description without the leading `node N`. Findings with equal facts are merged.
     fact: Option<String>,
@@ -40,7 +40,7 @@ impl Finding {
             fact: None,
             headline: None,
             key: (None, ""),
-            sentence: with_short_zero_runs(description.into()),
+            sentence: shorten_nul_runs(description.into()),
             evidence: None,
             ways_out: Vec::new(),
         }
@@ -50,7 +50,7 @@ impl Finding {
     pub(crate) fn for_node(cause: Cause, node: NodeId, fact: &str) -> Self {
         Finding {
             node: Some(node),
-            fact: Some(with_short_zero_runs(fact.to_owned())),
+            fact: Some(shorten_nul_runs(fact.to_owned())),
             key: (Some(node), ""),
             ..Finding::new(cause, format!("node {node} {fact}"))
         }
@@ -104,7 +104,7 @@ impl Finding {
 }
 
 /// Shortens runs of NUL bytes, which error messages quote from files that a power loss has zero-filled.
-fn with_short_zero_runs(mut text: String) -> String {
+fn shorten_nul_runs(mut text: String) -> String {
     while let Some(start) = text.find("\0\0\0") {
         let rest = text[start..].trim_start_matches('\0');
         let rest = rest.strip_prefix('…').unwrap_or(rest);
@@ -150,15 +150,15 @@ pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<F
 /// A sequence of changes with which an operator may repair a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecoveryProcedure {
-    /// A description in the imperative.
+    /// The title of the procedure, in the imperative.
     pub words: String,
-    /// What an operator must verify first, or `None` if the procedure cannot lose data that exists only outside the input nodes.
+    /// The precondition that an operator must verify first, because the input files do not show it. `None` if there is none.
     pub only_if: Option<String>,
     /// The changes to make while no node is running.
     pub edits: Vec<Edit>,
     /// The nodes to recreate, because their directories are not in the input.
     pub created: Vec<CreatedNode>,
-    /// The release to start the nodes on, if it differs from the planned one.
+    /// The release of the first start, or `None` to keep the planned one.
     pub first: Option<Release>,
     /// The steps to execute once the nodes are running.
     pub steps: Vec<Step>,

@@ -7,7 +7,7 @@ use super::finding::Finding;
 
 const ASSUMPTION: &str = crate::diagnose::Assumption::HOST_NAMES;
 /// The maximum number of hosts in the headline. The description lists all of them.
-const MAX_NAMED: usize = 3;
+const MAX_LISTED: usize = 3;
 
 /// Reports unknown host names, each paired with the service that was probably intended. `None` if there are none.
 pub(crate) fn finding<'a>(unknown: impl Iterator<Item = &'a (String, String)>) -> Option<Finding> {
@@ -19,7 +19,7 @@ pub(crate) fn finding<'a>(unknown: impl Iterator<Item = &'a (String, String)>) -
         .collect();
     let headline = format!(
         "no service is named {}",
-        hosts[..hosts.len().min(MAX_NAMED)].join(" or ")
+        hosts[..hosts.len().min(MAX_LISTED)].join(" or ")
     );
     let description = format!(
         "{headline}, where the nodes look for controllers: write {}; if your DNS resolves such names, add --assume {ASSUMPTION}",

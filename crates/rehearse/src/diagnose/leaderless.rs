@@ -89,8 +89,8 @@ fn cluster_id_mismatch(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Findin
         .with_evidence(Some(facts.meta_properties()));
     let is_in_minority = quorum.cluster_id() != Some(cluster_id);
     let machine = quorum.world.machine(id)?;
-    let join = rewrite_cluster_id(machine, quorum.cluster_id()).filter(|_| is_in_minority);
-    let procedures = join.map(|join| [join.clone(), join.and(&resync(machine))]);
+    let rewrite = rewrite_cluster_id(machine, quorum.cluster_id()).filter(|_| is_in_minority);
+    let procedures = rewrite.map(|rewrite| [rewrite.clone(), rewrite.and(&resync(machine))]);
     Some(finding.with_procedures(procedures.into_iter().flatten()))
 }
 
@@ -202,7 +202,7 @@ fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Findi
     );
     if facts.log_end() == 0 && voter_count(quorum) > 1 {
         // Copy a log first, or two voters with empty logs could elect a leader without metadata.
-        if let Some(source) = quorum.longest().filter(|source| source.log_end() > 0) {
+        if let Some(source) = quorum.newest_log().filter(|source| source.log_end() > 0) {
             procedure = procedure.and(&copy_log(source.node, &[id]));
         }
         procedure = procedure.only_if(format!(
@@ -235,10 +235,10 @@ fn too_few_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
         Some(_) => "running under another directory id",
     };
     let states: BTreeSet<&str> = missing.iter().map(state).collect();
-    let states = states.into_iter().map(|wanted| {
+    let states = states.into_iter().map(|label| {
         let mut ids = missing.clone();
-        ids.retain(|id| state(id) == wanted);
-        format!("{} {} {wanted}", nodes(&ids), verb(ids.len()))
+        ids.retain(|id| state(id) == label);
+        format!("{} {} {label}", nodes(&ids), verb(ids.len()))
     });
     let description = format!(
         "{running} of {all} voters {} given and running, and {needed} are needed: {}",

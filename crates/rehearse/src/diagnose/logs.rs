@@ -117,7 +117,7 @@ fn undetected_fork(log: &StoredLog, other: &StoredLog) -> Option<i64> {
 
 /// Copies the log of one node to others, and gives them the cluster id and the directory ids that this log records for them.
 ///
-/// The second procedure also removes `quorum-state`: a former leader that lost this file exits when another node names it as leader.
+/// The second procedure also removes `quorum-state`: a former leader that lost this file exits when another node reports it as leader.
 pub(super) fn restore_log(
     quorum: &Quorum<'_>,
     from: NodeId,
@@ -198,7 +198,7 @@ pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<
             .filter_map(|file| raft_log::checkpoint::parse_name(file.name).ok()?)
             .any(|name| name.id.offset > 0)
     };
-    let source = quorum.longest().filter(has_snapshot)?.node;
+    let source = quorum.newest_log().filter(has_snapshot)?.node;
     let empty = quorum
         .facts
         .values()

@@ -12,13 +12,13 @@ use super::logs::remove_quorum_state_files;
 use super::quorum::Quorum;
 use crate::plan::Edit;
 
-/// A procedure that recreates the voters that are not in the input, with new disks, their old ids and the longest input log.
+/// A procedure that recreates the voters that are not in the input, with new disks, their old ids and the most up-to-date log.
 pub(super) fn recreate_voters(
     quorum: &Quorum<'_>,
     node: NodeView<'_>,
     missing: &[NodeId],
 ) -> Option<RecoveryProcedure> {
-    let source = quorum.longest()?;
+    let source = quorum.newest_log()?;
     let absent = missing.iter();
     let absent = absent.filter(|id| quorum.world.machine(**id).is_none());
     let absent: Vec<NodeId> = absent.copied().collect();
@@ -57,7 +57,7 @@ pub(super) fn recreate_voters(
         from: source.node,
         to: *to,
     };
-    // A former leader that has lost its election state exits when another node names it as leader.
+    // A former leader that has lost its election state exits when another node reports it as leader.
     let vote_removals = remove_quorum_state_files(quorum);
     let mut procedure = RecoveryProcedure::new(
         title,

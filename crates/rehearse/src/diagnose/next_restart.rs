@@ -1,4 +1,4 @@
-//! Warns of the bugs that the next restart of a node triggers.
+//! Warns of replay hazards: the metadata errors that known Kafka bugs cause when a node replays its log at the next restart.
 
 use std::collections::BTreeSet;
 
@@ -62,10 +62,10 @@ fn hazards(plans: &[Plan], replay: &Replay<'_>, release: Release) -> Option<Repl
 fn absent_nodes_warning(
     plans: &[Plan],
     inventory: &Inventory,
-    longest: &StoredLog,
+    newest: &StoredLog,
 ) -> Option<Finding> {
     let absent = Some(inventory.absent_nodes()).filter(|ids| !ids.is_empty())?;
-    let replay = Replay::of_absent_node(longest)?;
+    let replay = Replay::of_absent_node(newest)?;
     let mut releases = releases(plans, |_| true);
     releases.extend(steps(plans).filter_map(|step| match step {
         Step::RollBrokers(release) => Some(release.base()),
@@ -131,7 +131,7 @@ fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
 impl NextRestart {
     pub(crate) fn of(plans: &[Plan], inventory: &Inventory) -> Self {
         let mut result = NextRestart::default();
-        let Some(longest) = inventory
+        let Some(newest) = inventory
             .configured()
             .max_by_key(|log| (log.position(), log.is_controller))
         else {
@@ -139,7 +139,7 @@ impl NextRestart {
         };
         for log in inventory.configured() {
             result.faults.extend(earlier_damage(log));
-            let Some(replay) = Replay::of(log, longest) else {
+            let Some(replay) = Replay::of(log, newest) else {
                 continue;
             };
             for release in releases(plans, |id| id == log.node) {
@@ -151,9 +151,9 @@ impl NextRestart {
         }
         if result.faults.is_empty() {
             for log in inventory.configured() {
-                result.faults.extend(likely_damage(log, longest));
+                result.faults.extend(likely_damage(log, newest));
             }
-            let warning = absent_nodes_warning(plans, inventory, longest);
+            let warning = absent_nodes_warning(plans, inventory, newest);
             result.warnings.extend(warning);
         }
         result

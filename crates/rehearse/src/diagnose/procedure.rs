@@ -88,7 +88,7 @@ impl RecoveryProcedure {
     /// The kind of its most destructive part.
     pub fn kind(&self) -> ProcedureKind {
         use ProcedureKind as Kind;
-        let moves = self
+        let has_move = self
             .edits
             .iter()
             .any(|edit| matches!(edit, Edit::Move { .. }));
@@ -97,7 +97,7 @@ impl RecoveryProcedure {
             Edit::Set { .. } => Kind::ChangeConfig,
             Edit::KeepStopped(_) => Kind::ShrinkQuorum,
             Edit::StartLast(_) => Kind::StartLater,
-            Edit::Format(_) if !moves => Kind::FormatMissing,
+            Edit::Format(_) if !has_move => Kind::FormatMissing,
             Edit::Move { .. } | Edit::Format(_) => Kind::MoveDirectory,
             Edit::Put { .. } => Kind::RewriteMetaProperties,
             Edit::CopyLog { .. } => Kind::CopyLog,
@@ -107,13 +107,13 @@ impl RecoveryProcedure {
                 _ => Kind::MoveAside,
             },
         });
-        let raises = self
+        let raises_feature = self
             .steps
             .iter()
             .any(|step| matches!(step, Step::UpdateFeature { .. }));
         let others = [
             self.first.map(|_| Kind::ChangeRelease),
-            raises.then_some(Kind::RaiseFeature),
+            raises_feature.then_some(Kind::RaiseFeature),
             self.created.first().map(|_| Kind::RecreateVoters),
         ];
         edits
@@ -173,7 +173,7 @@ impl RecoveryProcedure {
             .collect()
     }
 
-    /// Whether every release accepts its edited configuration, and no part of the procedure contradicts another.
+    /// Whether each node's release accepts the node's edited configuration, and no part of the procedure contradicts another.
     pub fn is_possible_on(&self, plan: &Plan) -> bool {
         let plan = self.applied_to(plan);
         let node_ids = || plan.node_ids();

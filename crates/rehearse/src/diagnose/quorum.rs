@@ -59,13 +59,13 @@ impl<'a> Quorum<'a> {
             .any(|node| has_running_leader(self.world, *node))
     }
 
-    /// The node with the most recent log, by last epoch and then by end offset.
-    pub(super) fn longest(&self) -> Option<&NodeFacts> {
+    /// The node with the most up-to-date log, by last epoch and then by end offset.
+    pub(super) fn newest_log(&self) -> Option<&NodeFacts> {
         let facts = self.facts.values();
         facts.max_by_key(|facts| (facts.last_epoch, facts.log_end()))
     }
 
-    /// Whether the node names its voters in its configuration.
+    /// Whether the node's configuration sets `controller.quorum.voters`.
     pub(super) fn is_static(&self, id: NodeId) -> bool {
         let machine = self.world.machine(id);
         machine.is_some_and(|machine| !machine.config().server().quorum_voters.is_empty())

@@ -80,8 +80,8 @@ pub(super) fn raise_level_on_older_release(
     raise_level_on_release(quorum, last)
 }
 
-/// Like `raise_level_on_older_release`, on a specific release. A level in the log is replayed at every start until a snapshot covers it, so the older
-/// release must write one.
+/// A procedure that starts on `older`, raises metadata.version, and returns to the requested release. The old level is replayed at every
+/// start until a snapshot covers it, so `older` must write one.
 fn raise_level_on_release(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
     let to = supported_range(METADATA_VERSION, &older.rules())?.max;
     let releases: BTreeMap<NodeId, Release> = quorum.releases();

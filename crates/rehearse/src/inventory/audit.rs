@@ -127,10 +127,10 @@ impl<'a> Auditor<'a> {
             .filter(|entity| self.accounted_for.insert(entity.clone()))
             .filter(|entity| {
                 !(enables_elr
-                    && matches!(entity, Entity::Deletion(config) if min_isr_of(config) == Some("")))
+                    && matches!(entity, Entity::Deletion(config) if min_isr_broker(config) == Some("")))
             })
             .partition(|entity| {
-                enables_elr && min_isr_of(entity).is_some_and(|broker| !broker.is_empty())
+                enables_elr && min_isr_broker(entity).is_some_and(|broker| !broker.is_empty())
             });
         Audit {
             is_compared: run.active().is_some(),
@@ -167,9 +167,9 @@ impl<'a> Auditor<'a> {
             let Some(offsets) = result.lost else {
                 continue;
             };
-            let is_known =
+            let is_reported =
                 |loss: &Loss| loss.held_by.contains(&source.node) && loss.offsets.1 >= offsets.1;
-            if losses.iter().any(is_known) {
+            if losses.iter().any(is_reported) {
                 continue;
             }
             let epoch = source
@@ -195,7 +195,7 @@ impl<'a> Auditor<'a> {
 }
 
 /// The broker name of a `min.insync.replicas` config, empty for the cluster default. `None` for any other entity.
-fn min_isr_of(entity: &Entity) -> Option<&str> {
+fn min_isr_broker(entity: &Entity) -> Option<&str> {
     match entity {
         Entity::Config {
             resource_type,

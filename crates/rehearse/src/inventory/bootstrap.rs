@@ -10,7 +10,7 @@ use super::history::History;
 use super::stored_log::{Snapshot, StoredLog};
 
 /// The entities that must exist because of the bootstrap files, and that the logs' `contents` do not have.
-pub(super) fn expected(
+pub(super) fn expected_entities(
     logs: &[StoredLog],
     histories: &[History],
     contents: &[Contents],
@@ -22,14 +22,14 @@ pub(super) fn expected(
     };
     let is_bootstrapped = in_a_log(&Entity::Feature(METADATA_VERSION.to_owned()));
     let mut formatted: BTreeMap<Entity, Vec<i64>> = BTreeMap::new();
-    let mut has_whole_copy = false;
+    let mut has_intact_file = false;
     let files = || logs.iter().flat_map(|log| &log.bootstrap);
     for file in files() {
         let mut replayed = Contents::default();
         replayed.replay(0, &file.batches);
-        has_whole_copy |= file.is_intact && !replayed.entities.is_empty();
-        for (entity, (_, expected)) in replayed.entities {
-            if let Expectation::Exactly(value) = expected {
+        has_intact_file |= file.is_intact && !replayed.entities.is_empty();
+        for (entity, (_, expectation)) in replayed.entities {
+            if let Expectation::Exactly(value) = expectation {
                 formatted.entry(entity).or_default().push(value);
             }
         }
@@ -48,7 +48,7 @@ pub(super) fn expected(
                 // Each node salts the same password differently, so any node's value counts.
                 _ => (entity, Expectation::OneOf(values)),
             });
-    let is_needed = |file: &&Snapshot| !file.is_intact && !is_bootstrapped && !has_whole_copy;
+    let is_needed = |file: &&Snapshot| !file.is_intact && !is_bootstrapped && !has_intact_file;
     let unreadable = files().filter(is_needed);
     let unreadable = unreadable.map(|file| Entity::UnreadableFile(file.file.clone()));
     let unreadable = unreadable.map(|entity| (entity, Expectation::Present));

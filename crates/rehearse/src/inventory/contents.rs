@@ -19,7 +19,7 @@ use records::{NodeId, Uuid};
 use super::entity::{Entity, State, Value};
 use crate::messages::Metadata;
 
-/// The state in which a cluster must have an entity.
+/// The expected state of an entity in the cluster's metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Expectation {
     Present,
@@ -29,7 +29,7 @@ pub(super) enum Expectation {
     OneOf(Vec<i64>),
     /// The next producer id, or the number of a topic's last partition.
     AtLeast(i64),
-    /// Present up to this time in ms since 1970.
+    /// Present until this expiration time, in ms since 1970.
     Until(i64),
 }
 
@@ -292,7 +292,7 @@ impl Contents {
 pub(super) struct Lookup<'a> {
     image: &'a MetadataImage,
     /// An index of the entities that cannot be looked up by name in the image, such as quotas and tokens.
-    listed: BTreeMap<Entity, i64>,
+    index: BTreeMap<Entity, i64>,
 }
 
 impl<'a> Lookup<'a> {
@@ -305,8 +305,8 @@ impl<'a> Lookup<'a> {
             .iter()
             .map(|record| (token(record), 0));
         let users = image.scram().iter().map(credential);
-        let listed = users.chain(quotas).chain(tokens).collect();
-        Lookup { image, listed }
+        let index = users.chain(quotas).chain(tokens).collect();
+        Lookup { image, index }
     }
 
     /// The entity to report as lost, or `None` if the image matches the expectation.
@@ -353,7 +353,7 @@ impl<'a> Lookup<'a> {
             (Entity::Feature(name), _) => Some(features.level(name).into()),
             (Entity::Broker(id), _) => image.cluster().broker(*id).map(|_| 0),
             (Entity::ProducerIds, _) => image.producer_ids().next_producer_id(),
-            _ => self.listed.get(entity).copied(),
+            _ => self.index.get(entity).copied(),
         }
     }
 }

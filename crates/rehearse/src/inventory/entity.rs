@@ -5,7 +5,7 @@ use std::fmt;
 
 use records::{NodeId, Uuid};
 
-/// Something that a cluster can lose. It holds names, never values, which may be secrets.
+/// Identifies a piece of metadata or data that a cluster can lose. Values are omitted, because they may be secrets.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Entity {
@@ -49,7 +49,7 @@ pub enum Entity {
     ProducerIds,
     /// Something that was deleted, and exists again.
     Deletion(Box<Entity>),
-    /// A bootstrap file that cannot be read whole, and that no other file replaces.
+    /// A damaged bootstrap file of which no node has an intact copy.
     UnreadableFile(String),
     /// The replicas and the leader epochs of a topic's partitions.
     Assignment {
@@ -63,11 +63,11 @@ pub enum Entity {
 impl Entity {
     /// The name of its kind in JSON.
     pub fn kind(&self) -> &'static str {
-        self.nouns().0
+        self.kind_labels().0
     }
 
     /// The JSON name of its kind, and the singular and plural labels.
-    fn nouns(&self) -> (&'static str, &'static str, &'static str) {
+    fn kind_labels(&self) -> (&'static str, &'static str, &'static str) {
         match self {
             Entity::Topic { .. } => ("topic", "topic", "topics"),
             Entity::Partitions { .. } => (
@@ -146,26 +146,26 @@ impl Entity {
 
 impl fmt::Display for Entity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.nouns().1, self.name())
+        write!(f, "{} {}", self.kind_labels().1, self.name())
     }
 }
 
-/// The maximum number of entities of each kind that a list names.
-const MAX_NAMED: usize = 6;
+/// The maximum number of entities of each kind that [`entity_list`] shows by name.
+const MAX_LISTED: usize = 6;
 
 /// Summarizes entities by kind, for example `topic orders; 3 ACLs; the SCRAM user alice`.
 pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
     let all: Vec<&Entity> = entities.iter().collect();
     let kinds = all.chunk_by(|a, b| a.kind() == b.kind()).map(|kind| {
-        let (_, singular, plural) = kind[0].nouns();
+        let (_, singular, plural) = kind[0].kind_labels();
         let mut names: Vec<String> = kind.iter().map(|entity| entity.name()).collect();
         names.dedup();
         match (kind[0], names.len()) {
             (Entity::Acl(_), 1) => format!("1 {singular}"),
             (Entity::Acl(_), count) => format!("{count} {plural}"),
             (only, 1) => only.to_string(),
-            (_, count @ ..=MAX_NAMED) => format!("{count} {plural} ({})", names.join(", ")),
-            (_, count) => format!("{count} {plural} ({}, …)", names[..MAX_NAMED].join(", ")),
+            (_, count @ ..=MAX_LISTED) => format!("{count} {plural} ({})", names.join(", ")),
+            (_, count) => format!("{count} {plural} ({}, …)", names[..MAX_LISTED].join(", ")),
         }
     });
     kinds.collect::<Vec<_>>().join("; ")

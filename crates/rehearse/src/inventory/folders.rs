@@ -67,7 +67,7 @@ pub(super) fn unlisted(folders: &[Folder], partitions: &Partitions) -> Vec<(Node
 }
 
 /// The node's id if it has a `-stray` folder.
-pub(super) fn strays(node: &PlannedNode, dirs: &[String]) -> Option<NodeId> {
+pub(super) fn node_with_strays(node: &PlannedNode, dirs: &[String]) -> Option<NodeId> {
     let mut disk = node.disk.clone();
     let mut entries = dirs
         .iter()
@@ -112,7 +112,7 @@ impl Folder {
             .is_some_and(|id| contents.deleted_topics.contains(&id))
     }
 
-    /// Whether the messages stay available with this metadata. `machine` has the folder, unless its disk was replaced.
+    /// Whether the folder's messages stay available under `image`. `machine` holds the folder, and is `None` if its disk was replaced.
     ///
     /// Source: `isStrayReplica` in `4.4:storage/…/internals/log/LogManager.java`.
     pub(super) fn is_kept(

@@ -11,12 +11,12 @@ use super::contents::Contents;
 use super::relation::Relation;
 use super::stored_log::{Snapshot, StoredLog};
 
-/// The union of logs that are not known to diverge. It defines the expected entities; `comparison` decides whether each log survives.
+/// The union of logs that are not known to diverge. It defines which topics, ACLs and other entities the cluster must have.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
     /// Indexes into the inventory's list of input logs.
     pub(super) members: Vec<usize>,
-    /// Below this offset, a longer history has the same records, and is authoritative for later changes to them.
+    /// The offset at which this history diverges from a more up-to-date one, or 0. That one accounts for the records below it.
     pub(super) forked_at: i64,
     /// The end offset of the newest undamaged snapshot, or 0.
     pub(super) base: i64,

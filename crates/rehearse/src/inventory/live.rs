@@ -48,7 +48,7 @@ impl fmt::Display for Skew {
 impl Inventory {
     /// How far the copies lag; `None` if no log is behind, or if logs conflict. Empty and corrupt logs are ignored.
     pub fn skew(&self) -> Option<Skew> {
-        let (ahead, behind) = self.lagging()?;
+        let (ahead, behind) = self.longest_and_lagging()?;
         let earliest = behind.iter().map(|log| log.last_append_ms).min()?;
         let epoch = ahead.position().0;
         Some(Skew {
@@ -62,8 +62,8 @@ impl Inventory {
         })
     }
 
-    /// The longest log, and those that can catch up with it batch by batch.
-    fn lagging(&self) -> Option<(&StoredLog, Vec<&StoredLog>)> {
+    /// The longest log, and those that can catch up with it batch by batch. `None` if the logs diverge or none is intact.
+    fn longest_and_lagging(&self) -> Option<(&StoredLog, Vec<&StoredLog>)> {
         let intact = || {
             self.configured()
                 .filter(|log| !log.is_corrupt() && !log.epochs.is_empty())
@@ -82,7 +82,7 @@ impl Inventory {
 
 /// Gives the nodes of [`Skew::behind`] the batches that they would have fetched by the time of the last copy.
 pub fn catch_up(plan: &mut Plan, inventory: &Inventory) {
-    let Some((ahead, behind)) = inventory.lagging() else {
+    let Some((ahead, behind)) = inventory.longest_and_lagging() else {
         return;
     };
     let Some(from) = plan.node(ahead.node).map(|node| node.disk.clone()) else {
@@ -132,7 +132,7 @@ fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &Store
     disk.sync_all();
 }
 
-/// Copies a newer `quorum-state`. A node that won an election after it was copied would otherwise exit when its peers name it as leader.
+/// Copies a newer `quorum-state`. A node that won an election after it was copied would otherwise exit when its peers report it as leader.
 fn copy_newer_quorum_state(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
     let file = |log: &StoredLog| path::join(&log.folder(), quorum_state::FILE_NAME);
     let read = |disk: &SimDisk, file: &str| QuorumStateFile::parse(file, &disk.peek(file)?).ok();

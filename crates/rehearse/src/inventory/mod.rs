@@ -60,7 +60,7 @@ pub struct Inventory {
     /// The nodes that are known to have been stopped, so that their logs cannot be behind merely because they were copied earlier.
     pub(crate) stopped: BTreeSet<NodeId>,
     obligations: Vec<Obligation>,
-    /// A node and its folder that shows later records than any metadata log has.
+    /// The node and path of a folder that refers to newer records than any metadata log has, if there is one.
     pub(crate) later_records: Option<(NodeId, String)>,
     /// The offset from which the runs check metadata images. Known bugs can corrupt earlier images, which later input records correct.
     pub(crate) first_checked_image: i64,
@@ -74,7 +74,7 @@ pub struct Inventory {
     pub(crate) registered_directories: BTreeMap<NodeId, Vec<Uuid>>,
 }
 
-/// The directories of a node, each with the names of its metadata logs, also those that the configuration lacks.
+/// The directory and folder name of each metadata log on a node, including those in directories that are not configured.
 fn logs_of(node: &PlannedNode) -> BTreeSet<(String, String)> {
     use disk::path::{clean, file_name, parent};
     let default_log = |dir: &str| (clean(dir), METADATA_LOG_DIR_NAME.to_owned());
@@ -118,7 +118,7 @@ impl Inventory {
             let mut dirs: Vec<String> = logs.into_iter().map(|(dir, _)| dir).collect();
             dirs.dedup();
             folders.extend(folders::list(node, &dirs));
-            strays.extend(folders::strays(node, &dirs));
+            strays.extend(folders::node_with_strays(node, &dirs));
             renamed.extend(folders::renamed_logs(node, &sources));
             directories.push((node, dirs));
         }
@@ -150,7 +150,7 @@ impl Inventory {
             let counts = contents.iter().map(Contents::partition_count);
             Partitions::without_brokers(counts.max().unwrap_or(0))
         };
-        let mut expected = bootstrap::expected(&sources, &histories, &contents);
+        let mut expected = bootstrap::expected_entities(&sources, &histories, &contents);
         for (history, contents) in histories.iter().zip(contents) {
             expected.extend(contents.expected(history.forked_at, plan.clock_ms));
         }
@@ -188,7 +188,7 @@ impl Inventory {
         inventory
     }
 
-    /// Lists what the runs must verify. Each obligation starts as unknown.
+    /// Lists the obligations: the logs and images whose survival the runs must verify. Each starts as unknown.
     fn list_obligations(&self, plan: &Plan, voters: &BTreeSet<NodeId>) -> Vec<Obligation> {
         let logs = self
             .sources
@@ -279,7 +279,7 @@ impl Inventory {
         self.histories.len() == 1 && self.sources.iter().any(is_complete)
     }
 
-    /// The ids of the topics that the node's own metadata logs name.
+    /// The ids of the topics that appear in the node's own metadata logs.
     pub(crate) fn topics_known_to(&self, node: NodeId) -> BTreeSet<Uuid> {
         let logs = self.sources.iter().filter(|log| log.node == node);
         let entities = logs.flat_map(|log| log.entity_history().entities.into_keys());
@@ -291,7 +291,7 @@ impl Inventory {
             .collect()
     }
 
-    /// The brokers that the metadata has registered.
+    /// The brokers that are registered in the metadata.
     pub fn brokers(&self) -> Vec<NodeId> {
         registered_brokers(&self.expected).into_iter().collect()
     }

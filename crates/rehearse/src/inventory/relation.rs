@@ -28,7 +28,7 @@ pub(super) enum Prefix {
 /// The evidence that two logs have one history. Equal epochs prove nothing, because a restored quorum reuses epochs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Evidence {
-    /// The batches are identical. If a log has lost its start, the metadata at a common offset is equal too.
+    /// The batches are identical. If retention has deleted a log's first batches, the metadata at a common offset is equal too.
     Identical,
     /// A log is corrupt, and what can be read of it is identical.
     ReadablePart,

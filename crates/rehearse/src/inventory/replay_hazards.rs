@@ -66,7 +66,7 @@ impl ReplayHazards {
     }
 }
 
-/// Decodes only the kinds that matter. Most records of a large cluster are partitions.
+/// Decodes only the record types that affect these bugs. This skips partition records, the bulk of a large cluster's log.
 fn relevant_records(batch: &Batch) -> Vec<VersionedRecord> {
     use RecordKind as Kind;
     let is_relevant = |kind| {
@@ -89,7 +89,7 @@ fn relevant_records(batch: &Batch) -> Vec<VersionedRecord> {
         .filter(|_| !batch.is_control());
     let decoded = records.filter_map(|record| {
         let value = record.value?;
-        // The type follows the version of the frame, and both take one byte.
+        // The value begins with the frame version and the record type, one byte each.
         Kind::from_api_key((*value.get(1)?).into()).filter(|kind| is_relevant(*kind))?;
         VersionedRecord::decode(&value).ok()
     });
@@ -165,31 +165,31 @@ pub(crate) struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// The records that the node of `log` replays at startup, including those fetched from `longest`. `None` if there is no hazard.
-    pub(crate) fn of(log: &'a StoredLog, longest: &'a StoredLog) -> Option<Self> {
+    /// The records that the node of `log` replays at startup, including those fetched from `newest`. `None` if there is no hazard.
+    pub(crate) fn of(log: &'a StoredLog, newest: &'a StoredLog) -> Option<Self> {
         let latest = log.latest_snapshot();
-        let is_prefix = log.end >= longest.start()
-            && (log.end == 0 || log.epoch_at(log.end - 1) == longest.epoch_at(log.end - 1));
+        let is_prefix = log.end >= newest.start()
+            && (log.end == 0 || log.epoch_at(log.end - 1) == newest.epoch_at(log.end - 1));
         // An empty log begins with the leader's snapshot.
-        if log.end == 0 && longest.end > 0 {
-            return Self::of(longest, longest);
+        if log.end == 0 && newest.end > 0 {
+            return Self::of(newest, newest);
         }
-        let fetched = longest.batches.range(log.end..).filter(|_| is_prefix);
+        let fetched = newest.batches.range(log.end..).filter(|_| is_prefix);
         Self::new(
             latest,
             log.batches.range(log.snapshot_end()..).chain(fetched),
         )
     }
 
-    /// The worst-case replay of a node that is not in the input: from the oldest snapshot of `longest` that could still be its latest.
-    pub(crate) fn of_absent_node(longest: &'a StoredLog) -> Option<Self> {
+    /// The worst-case replay of a node that is not in the input: from the oldest snapshot of `newest` that could still be its latest.
+    pub(crate) fn of_absent_node(newest: &'a StoredLog) -> Option<Self> {
         let is_old = |batch: &Batch| {
-            batch.max_timestamp() < longest.last_append_ms.saturating_sub(SNAPSHOT_INTERVAL_MS)
+            batch.max_timestamp() < newest.last_append_ms.saturating_sub(SNAPSHOT_INTERVAL_MS)
         };
         let usable = || {
-            longest
+            newest
                 .intact_snapshots()
-                .filter(|(id, _)| id.offset >= longest.start())
+                .filter(|(id, _)| id.offset >= newest.start())
         };
         let old = usable()
             .filter(|(_, snapshot)| snapshot.batches.first().is_some_and(is_old))
@@ -197,11 +197,11 @@ impl<'a> Replay<'a> {
         let base = old.or_else(|| {
             usable()
                 .min_by_key(|(id, _)| id.offset)
-                .filter(|_| longest.start() > 0)
+                .filter(|_| newest.start() > 0)
         });
         Self::new(
             base,
-            longest.batches.range(base.map_or(0, |(id, _)| id.offset)..),
+            newest.batches.range(base.map_or(0, |(id, _)| id.offset)..),
         )
     }
 
@@ -259,7 +259,7 @@ impl<'a> Replay<'a> {
         Some(loader.image().clone())
     }
 
-    /// Compares the replay with one without the bugs. `None` if that fails too, as on a damaged log.
+    /// Compares the replay under `rules` with a bug-free replay. `None` if a replay fails for another reason, such as a damaged log.
     pub(crate) fn hazards(&self, rules: &Rules) -> Option<ReplayHazards> {
         let non_failing = rules.without(FAILED_REPLAY).ok()?;
         let without_config_bug = non_failing.without(RETURNING_CONFIG).ok()?;

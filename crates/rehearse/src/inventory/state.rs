@@ -11,7 +11,7 @@ use super::stored_log::StoredLog;
 pub(super) fn differing_entities(left: &State, right: &State) -> BTreeSet<Entity> {
     let entities = left.keys().chain(right.keys());
     let differs = |entity: &&Entity| match (entity, left.get(entity), right.get(entity)) {
-        // A topic that one side lacks is named once, and not again for its parts.
+        // A topic that one side lacks is reported once, and not again for its partitions.
         (Entity::Partitions { .. } | Entity::Assignment { .. }, left, right) => {
             left.zip(right).is_some_and(|(left, right)| left != right)
         }
@@ -66,7 +66,7 @@ impl StoredLog {
         }
     }
 
-    /// Every entity that the snapshots or the batches name, with its last change. Deleted ones are included.
+    /// Every entity that appears in the snapshots or the batches, with its last change. Deleted ones are included.
     pub(super) fn entity_history(&self) -> Contents {
         let mut contents = Contents::default();
         for (id, snapshot) in &self.snapshots {

@@ -29,7 +29,7 @@ pub(crate) struct StoredLog {
     pub(crate) node: NodeId,
     /// The directory above `__cluster_metadata-0`.
     pub(crate) dir: String,
-    /// The name of the log's folder, which somebody may have changed.
+    /// The name of the log's folder: `__cluster_metadata-0`, unless it was renamed.
     pub(crate) name: String,
     /// Whether the node opens this log, because it is `__cluster_metadata-0` in `metadata.log.dir`.
     pub(crate) is_configured: bool,
@@ -45,7 +45,7 @@ pub(crate) struct StoredLog {
     pub(crate) end: i64,
     /// Whether an index, a snapshot or an empty segment suggests that records followed the last batch. A crash can cause that too.
     pub(super) lacks_last_segment: bool,
-    /// The epoch in `quorum-state`, if that file names another node as the leader.
+    /// The epoch in `quorum-state`, if that file records another node as the leader.
     pub(super) followed_epoch: Option<i32>,
     /// Append time of the last valid batch, in ms since 1970.
     pub(super) last_append_ms: i64,
@@ -120,7 +120,7 @@ impl StoredLog {
         let log_end = log.end;
         log.read_snapshots(disk, &folder);
         log.read_renamed_segments(disk, &folder, log_end);
-        log.check_extent(disk, &folder, segments.first().map(|(base, ..)| *base));
+        log.check_offset_range(disk, &folder, segments.first().map(|(base, ..)| *base));
         if let Some((base, _, bytes)) = segments.last() {
             let last_index = files_by_offset(disk, &folder, ".index").pop();
             log.lacks_last_segment = last_index.is_some_and(|(offset, ..)| offset > *base)
@@ -307,7 +307,7 @@ impl StoredLog {
     fn read_snapshots(&mut self, disk: &SimDisk, folder: &str) {
         let file = path::join(&self.dir, legacy::FILE_NAME);
         if let Some(bytes) = disk.peek(&file) {
-            let snapshot = self.snapshot(file, &bytes);
+            let snapshot = self.read_snapshot(file, &bytes);
             self.bootstrap.push(snapshot);
         }
         for file in disk.files_in(folder) {
@@ -315,7 +315,7 @@ impl StoredLog {
             let Some(id) = id.filter(|id| snapshot_file_name(*id) == file.name) else {
                 continue;
             };
-            let snapshot = self.snapshot(path::join(folder, file.name), &file.content());
+            let snapshot = self.read_snapshot(path::join(folder, file.name), &file.content());
             if id.offset > 0 {
                 self.end = self.end.max(id.offset);
                 self.snapshots.push((id, snapshot));
@@ -325,7 +325,7 @@ impl StoredLog {
         }
     }
 
-    fn snapshot(&mut self, file: String, bytes: &Bytes) -> Snapshot {
+    fn read_snapshot(&mut self, file: String, bytes: &Bytes) -> Snapshot {
         let (mut batches, mut fault) = (Vec::new(), None);
         for entry in batches_and_gaps(&file, bytes) {
             match entry {
@@ -362,7 +362,7 @@ impl StoredLog {
     }
 
     /// Detects deleted segments and snapshots from the offsets in producer snapshot names and in the leader epoch checkpoint.
-    fn check_extent(&mut self, disk: &SimDisk, folder: &str, first_segment: Option<i64>) {
+    fn check_offset_range(&mut self, disk: &SimDisk, folder: &str, first_segment: Option<i64>) {
         let producers = files_by_offset(disk, folder, ".snapshot").pop();
         let file = path::join(folder, leader_epochs::FILE_NAME);
         let epochs = disk

@@ -14,7 +14,7 @@ pub type Segments = BTreeMap<NodeId, BTreeMap<String, SegmentOffsets>>;
 #[derive(Debug, Default)]
 pub(crate) struct CopySummaries {
     pub(crate) segments: Segments,
-    /// By node and path, the folders whose segments do not show a log end.
+    /// For each node and folder path, why the log end offset could not be read from the segments.
     pub(crate) unread: BTreeMap<NodeId, BTreeMap<String, UnreadFolder>>,
     /// The nodes whose copies are declared to omit no file.
     pub(crate) complete: BTreeSet<NodeId>,

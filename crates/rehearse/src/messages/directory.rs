@@ -25,7 +25,7 @@ pub(crate) struct FileAnomalies {
     pub(crate) damaged: Vec<(NodeId, String, Corrupt)>,
     /// Segments with trailing invalid bytes that log recovery does not truncate: node, path, and the number of those bytes.
     pub(crate) padded: Vec<(NodeId, String, u64)>,
-    /// The folders of assigned replicas under other names: node, path, and the right path.
+    /// The renamed folders of assigned replicas: node, current path, and original path.
     pub(crate) renamed: Vec<(NodeId, String, String)>,
 }
 
@@ -70,7 +70,7 @@ pub(super) fn read_directory(
     let folders: BTreeSet<String> = folders.map(|entry| entry.name).collect();
     let mut seen = folders.clone();
     for folder in &folders {
-        directory.read_abandoned(folder, partitions, &mut seen);
+        directory.read_delete_or_stray(folder, partitions, &mut seen);
     }
     for folder in &folders {
         let topic_id = directory.topic_id(folder);
@@ -148,7 +148,7 @@ impl Directory<'_> {
     }
 
     /// Reads a folder that the broker has renamed to `-delete` or `-stray`, and ignores any other.
-    fn read_abandoned(
+    fn read_delete_or_stray(
         &mut self,
         folder: &str,
         partitions: &mut BTreeMap<String, Partition>,

@@ -22,7 +22,7 @@ pub(super) struct Log {
     torn_end: Option<i64>,
     /// Whether the log was copied from a running broker, so that a torn end is no sign of a loss.
     pub(super) is_growing: bool,
-    /// Whether the metadata says that the replica has every committed record, and no file contradicts that.
+    /// Whether the replica is in the ISR or ELR, and so should have every committed record, and no file contradicts that.
     pub(super) is_in_sync: bool,
     evidence: Result<(), UnknownReason>,
     /// The checkpointed high watermark, which is a lower bound of the real one.
@@ -134,7 +134,7 @@ impl Log {
         (&self.segments, &self.gaps, &self.epochs) == (&other.segments, &other.gaps, &other.epochs)
     }
 
-    /// Whether its segments have one of these offsets, as far as is known.
+    /// Whether the segments contain any of these offsets. `true` if the segments are not in the input.
     pub(super) fn holds(&self, offsets: &Range<i64>) -> bool {
         let stored = self.segments.as_ref();
         stored.is_none_or(|stored| {
@@ -274,7 +274,7 @@ mod tests {
 
     #[test]
     fn epoch_comparison_agrees_with_record_comparison() {
-        let mut lossy = 0;
+        let mut lossy_count = 0;
         for seed in 0..3_000 {
             let mut rng = Rng::from_seed(seed);
             let [local, peer, _] = replicas(&mut rng);
@@ -286,9 +286,9 @@ mod tests {
             let missing = summary(&local, local_start).missing_from(&summary(&peer, peer_start));
             let actual: BTreeSet<i64> = missing.into_iter().flatten().collect();
             assert_eq!(actual, expected, "seed {seed}: {local:?} {peer:?}");
-            lossy += usize::from(!actual.is_empty());
+            lossy_count += usize::from(!actual.is_empty());
         }
-        assert!((500..2_500).contains(&lossy), "{lossy}");
+        assert!((500..2_500).contains(&lossy_count), "{lossy_count}");
     }
 
     #[test]
@@ -319,14 +319,14 @@ mod tests {
                 high_watermark,
             )
         };
-        let lacking =
+        let missing_count =
             |local: &Log, leader: &Log| local.missing_from(leader).into_iter().flatten().count();
-        assert_eq!(lacking(&whole, &log_with(Some(4..10), 10)), 4);
+        assert_eq!(missing_count(&whole, &log_with(Some(4..10), 10)), 4);
         assert_eq!(
-            lacking(&log_with(Some(0..0), 10), &log_with(Some(0..0), 10)),
+            missing_count(&log_with(Some(0..0), 10), &log_with(Some(0..0), 10)),
             10
         );
-        assert_eq!(lacking(&log_with(None, 7), &EMPTY), 7);
+        assert_eq!(missing_count(&log_with(None, 7), &EMPTY), 7);
         assert_eq!(log_with(None, 9).missing_from(&log_with(None, 7)), []);
         assert!(!log_with(None, 9).is_known() && whole.is_known());
         let starting_at = |start| Log::new(whole.epochs.clone(), Ok((0..10).into()), start, 10);
@@ -336,6 +336,6 @@ mod tests {
         );
         let after_delete_records = Log::new(summary(&[0; 10], 4).epochs, Ok((0..10).into()), 4, 10);
         assert!(after_delete_records.is_known());
-        assert_eq!(lacking(&log_with(None, 0), &EMPTY), 0);
+        assert_eq!(missing_count(&log_with(None, 0), &EMPTY), 0);
     }
 }

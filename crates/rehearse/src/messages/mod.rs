@@ -38,11 +38,11 @@ pub struct Messages {
     pub losses: BTreeSet<MessageLoss>,
     /// The number of partitions without a leader, or with a replica whose log end or epochs are not in the input.
     pub unchecked: usize,
-    /// The replicas of those partitions that lack evidence. Empty if no broker is in the input at all.
+    /// The replicas that could not be verified, with the reason. Empty if no broker is in the input at all.
     pub unknown: BTreeSet<UnknownReplica>,
     /// Whether a registered broker is not in the input. Its disks may hold messages of partitions that the input metadata lacks.
     pub lacks_broker: bool,
-    /// Whether the replicas were compared with their leaders, which [`MessageState::Kept`] requires.
+    /// Whether the replicas were compared with their leaders. The state cannot be [`MessageState::Kept`] otherwise.
     is_compared: bool,
 }
 

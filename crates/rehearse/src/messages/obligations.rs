@@ -24,9 +24,9 @@ pub(super) struct Comparison<'a> {
     pub(super) leader: Option<Origin>,
     /// The log of each assigned replica.
     pub(super) logs: Vec<(NodeId, Origin)>,
-    /// Whether a replica in its ISR was renamed as stray.
+    /// Whether the folder of a replica in the ISR was renamed to `-stray`.
     pub(super) is_at_risk: bool,
-    /// The replicas that another timing could have elected, although they lack committed records.
+    /// The replicas that lack committed records, and that could have been elected with different timing.
     pub(super) behind: &'a [(NodeId, Candidacy)],
     /// Whether eligible leader replicas are enabled.
     pub(super) has_elr: bool,
@@ -40,7 +40,7 @@ enum Containment {
 }
 
 impl Messages {
-    /// Compares all input partitions. Nothing else can produce the state `Kept`.
+    /// Compares all input partitions with their leaders. Only this constructor can produce the state `Kept`.
     pub(super) fn of<'a>(
         input: &Partitions,
         placement: &Placement,
@@ -214,7 +214,7 @@ impl Comparison<'_> {
         undecided.map(|(id, _)| id).collect()
     }
 
-    /// The records that would be truncated if a replica that is behind had won. A real cluster can have a timing that no seed has.
+    /// The records that would be truncated if a replica that is behind had won. A real cluster's timing can differ from every seed's.
     fn losses_after_another_election(&self) -> Vec<MessageLoss> {
         let partition = self.partition;
         let candidates = self

@@ -77,7 +77,7 @@ impl Partition {
         eligible.any(|id| *id == broker.0)
     }
 
-    /// Whether the controller takes this replica to have all committed records.
+    /// Whether the replica is in the ISR or the ELR, so that the controller assumes it has all committed records.
     pub(super) fn is_electable(&self, broker: NodeId) -> bool {
         self.record.isr.contains(&broker.0) || self.is_in_elr(broker)
     }
@@ -96,8 +96,8 @@ impl Partition {
                 || (!self.is_electable(replica.node) && log.has_tail_replaced_in(leader)))
     }
 
-    /// Finds the replicas that have every committed record, except on the `distrusted` nodes.
-    pub(super) fn find_in_sync(&mut self, distrusted: &BTreeSet<NodeId>) {
+    /// Sets `is_in_sync` on the replicas that have every committed record, except on the `distrusted` nodes.
+    pub(super) fn mark_in_sync(&mut self, distrusted: &BTreeSet<NodeId>) {
         for index in 0..self.on_disk.len() {
             let replica = &self.on_disk[index];
             self.on_disk[index].log.is_in_sync = replica.folder == Folder::Present

@@ -19,7 +19,7 @@ use crate::plan::{Plan, PlannedNode};
 /// The partitions and broker registrations in the input metadata logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Metadata {
-    /// By topic name and number.
+    /// The partitions by topic name and partition index.
     pub(crate) partitions: BTreeMap<(String, i32), PartitionRecord>,
     /// The directory ids in the registration of each broker.
     pub(crate) directories: BTreeMap<NodeId, Vec<Uuid>>,
@@ -40,7 +40,7 @@ pub(crate) struct Partitions {
     pub(super) all: Vec<Partition>,
     /// The number of partitions, if no broker is in the input and so `all` is empty.
     pub(super) without_brokers: usize,
-    /// The registered brokers whose id no input configuration has.
+    /// The registered brokers that are not in the input.
     pub(crate) absent_brokers: BTreeSet<NodeId>,
     /// Brokers of which only the metadata was copied.
     pub(crate) not_copied: BTreeSet<NodeId>,
@@ -59,7 +59,7 @@ pub(crate) struct Partitions {
     shutdowns: BTreeMap<NodeId, Shutdown>,
     /// The nodes that were not running when they were copied, by their shutdown markers or their archives.
     stopped: BTreeSet<NodeId>,
-    /// The folders of partitions that the metadata neither has nor has deleted.
+    /// The node and name of each folder whose partition is unknown to the metadata, and was not deleted either.
     pub(crate) unlisted: Vec<(NodeId, String)>,
     /// Whether a voter is missing from the input. Its log may have partitions or leaders that the other logs lack.
     pub(crate) lacks_metadata: bool,
@@ -130,7 +130,7 @@ impl Partitions {
                 .chain(&copies.stopped)
                 .copied()
                 .collect(),
-            displaced: displaced(&metadata.addresses, &metadata.directories, dirs),
+            displaced: displaced_brokers(&metadata.addresses, &metadata.directories, dirs),
             only_metadata: without_partitions.clone().filter(has_log).collect(),
             not_copied: without_partitions
                 .filter(|_| with_partitions.is_empty())
@@ -142,7 +142,7 @@ impl Partitions {
             misplaced,
             ..Partitions::default()
         };
-        partitions.find_restored();
+        partitions.mark_restored();
         partitions
     }
 
@@ -154,7 +154,7 @@ impl Partitions {
             .collect()
     }
 
-    fn find_restored(&mut self) {
+    fn mark_restored(&mut self) {
         let (mut distrusted, mut older) = (self.before_registration.clone(), BTreeSet::new());
         for partition in &self.all {
             for node in partition.older_copies() {
@@ -167,7 +167,7 @@ impl Partitions {
             }
         }
         for partition in &mut self.all {
-            partition.find_in_sync(&distrusted);
+            partition.mark_in_sync(&distrusted);
         }
         self.restored = &distrusted | &older;
     }
@@ -208,7 +208,7 @@ impl Partitions {
         for partition in &mut self.all {
             partition.catch_up(|node| !self.stopped.contains(&node));
         }
-        self.find_restored();
+        self.mark_restored();
     }
 
     /// Whether all replicas of a partition are on restored disks, so that records written after the backup leave no trace.
@@ -299,11 +299,11 @@ impl Partitions {
         placement: &Placement,
         names: &BTreeSet<String>,
     ) -> Vec<(NodeId, String)> {
-        let wanted = self
+        let selected = self
             .all
             .iter()
             .filter(|partition| names.contains(&partition.name()));
-        let absent = wanted.flat_map(|partition| {
+        let absent = selected.flat_map(|partition| {
             let is_absent = |id: &NodeId| self.origin(partition, *id, placement) == Origin::Unknown;
             partition
                 .replicas()
@@ -384,7 +384,7 @@ impl Partitions {
     }
 }
 
-fn displaced(
+fn displaced_brokers(
     addresses: &BTreeMap<NodeId, Vec<(String, u16)>>,
     directories: &BTreeMap<NodeId, Vec<Uuid>>,
     input_nodes: &[(&PlannedNode, Vec<String>)],

@@ -13,7 +13,7 @@ use crate::plan::{Edit, Plan};
 pub(crate) struct Placement {
     /// Maps each broker's id after the edits to its id in the input and its `log.dirs`.
     pub(super) brokers: BTreeMap<NodeId, (NodeId, Vec<String>)>,
-    /// The folders that get a new `partition.metadata`, or are renamed to their original name.
+    /// The node and path of the folders that get a new `partition.metadata`, or are renamed to their original name.
     pub(super) repaired: BTreeSet<(NodeId, String)>,
     /// The settings that decide which messages each broker deletes.
     retention: BTreeMap<NodeId, BTreeMap<String, String>>,
@@ -25,7 +25,7 @@ pub(crate) struct Placement {
     pub(super) removed: BTreeSet<(NodeId, String)>,
     /// Brokers whose disks were replaced, or that are declared lost.
     pub(crate) emptied: BTreeSet<NodeId>,
-    /// Whether a procedure holds back the brokers that must not lead.
+    /// Whether a recovery procedure delays the start of the brokers that must not become partition leaders.
     pub(crate) has_start_order: bool,
 }
 

@@ -33,7 +33,7 @@ pub(crate) struct Replication {
     first_images: FirstImages,
     /// The partitions with an in-sync replica that was renamed as stray. The order of session expiry decides if that replica leads.
     at_risk: BTreeSet<usize>,
-    /// By the name of the partition, the replicas that lack committed records, and that nothing keeps from being elected.
+    /// For each partition name, the replicas that lack committed records but can still be elected.
     behind: BTreeMap<String, Vec<(NodeId, Candidacy)>>,
 }
 
@@ -53,7 +53,7 @@ impl Replication {
             behind,
             ..Replication::default()
         };
-        replication.find_differing();
+        replication.update_differing();
         replication
     }
 
@@ -72,10 +72,10 @@ impl Replication {
 
     fn forget(&mut self, id: NodeId) {
         self.fetched.retain(|(_, broker), _| *broker != id);
-        self.find_differing();
+        self.update_differing();
     }
 
-    fn find_differing(&mut self) {
+    fn update_differing(&mut self) {
         let differs = |index: &usize| {
             let partition = &self.input.all[*index];
             let mut logs = partition
@@ -110,7 +110,7 @@ impl Replication {
                     self.fetched.insert((index, broker), Origin::Empty);
                 }
             }
-            self.find_differing();
+            self.update_differing();
         }
         if self.differing.is_empty() {
             return;

@@ -10,7 +10,7 @@ pub(super) const MARKER: &str = ".kafka_cleanshutdown";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shutdown {
     Clean,
-    /// The broker still runs, was killed, or has a directory without the marker of its last registration.
+    /// The broker was still running or was killed, or a directory lacks a shutdown marker with its last broker epoch.
     Unclean,
     /// The copied directories may omit the clean shutdown marker. The value is the broker epoch that the marker would contain.
     Unknown(i64),

@@ -11,7 +11,7 @@ use crate::messages::{Placement, has_new_disks};
 use crate::text::truncated_list;
 use crate::verdict::{Inputs, ProblemKind, Status, Verdict};
 
-/// The findings, and whether all nodes have the same undamaged log.
+/// Returns the findings, and whether all nodes have the same undamaged log. `baseline` summarizes the runs without any repair.
 pub(super) fn collect(
     inputs: &Inputs,
     verdict: &Verdict<'_>,
@@ -108,9 +108,9 @@ fn new_disks(inputs: &Inputs) -> impl Iterator<Item = Finding> {
             }
             let fact = "has no partition, and another directory.id than its broker has \
                 registered: its disk was formatted again";
-            let is_formatted = empty_brokers.contains(&id)
+            let is_reformatted = empty_brokers.contains(&id)
                 && has_new_disks(node, &inventory.registered_directories);
-            is_formatted.then(|| {
+            is_reformatted.then(|| {
                 Finding::for_node(Cause::OtherDirectoryId, id, fact)
                     .with_procedures([RecoveryProcedure::default()])
             })

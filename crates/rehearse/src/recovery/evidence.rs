@@ -18,8 +18,8 @@ use crate::messages::{Placement, UnknownReason};
 use crate::plan::{Edit, PlannedNode};
 use crate::verdict::{Inputs, named_brokers};
 
-/// Removes each procedure that concerns a partition with an unread replica, and returns those replicas by node. This runs after the
-/// search has chosen the least destructive procedures, so that a withheld procedure is not replaced by a worse one.
+/// Removes each procedure that affects a partition with an unknown log end offset, and returns those partitions by node. This runs after
+/// the search has chosen the least destructive procedures, so that a withheld procedure is not replaced by a worse one.
 pub(super) fn remove_unverifiable(
     inputs: &Inputs,
     baseline: &Trial,
@@ -81,7 +81,7 @@ pub(super) fn condition(verified: &VerifiedProcedure, baseline: &Trial) -> Optio
     all.reduce(|first, second| format!("{first}, and {second}"))
 }
 
-/// The partitions whose leaders or files a procedure decides. A repair of the metadata log alone concerns none.
+/// The partitions whose leaders or files a procedure changes. A repair of the metadata log alone affects none.
 #[derive(Default)]
 struct AffectedPartitions {
     /// All partitions of these nodes: they start late, or their log directories change as a whole.

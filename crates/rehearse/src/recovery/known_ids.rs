@@ -28,7 +28,7 @@ fn ids_in(content: &bytes::Bytes) -> Vec<String> {
 }
 
 impl KnownIds {
-    /// `facts` are those of the plan's nodes, in their order.
+    /// Collects the ids. `facts` has one entry for each node of the plan, in the same order.
     pub(super) fn of(inputs: &Inputs, facts: &[NodeFacts]) -> Self {
         let in_memory = inputs.nodes_with(|node| node.is_formatted_in_memory);
         let mut ids = BTreeSet::from([UNKNOWN_CLUSTER_ID.to_owned()]);

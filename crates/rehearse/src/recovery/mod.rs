@@ -40,14 +40,13 @@ pub struct Diagnosis<'a> {
     pub verdict: Verdict<'a>,
     /// The on-disk state of each node before any repair.
     pub facts: Vec<NodeFacts>,
-    /// A summary of the runs without any repair.
+    /// The baseline: a summary of the runs without any repair.
     pub now: Trial,
     /// The findings, the root causes first.
     pub findings: Vec<Finding>,
     /// The recovery procedures, the least destructive first.
     pub procedures: Vec<Procedure>,
-    /// For each node, the partitions whose log ends a procedure needs, and that were not read from its files. No procedure that
-    /// concerns them is offered.
+    /// For each node, the partitions whose log end offsets could not be read. Procedures that depend on those offsets are withheld.
     pub unread_replicas: BTreeMap<NodeId, BTreeSet<String>>,
     /// The commands that stop and back up all nodes, for use when no recovery procedure was found.
     pub backup: Vec<Instruction>,
@@ -72,14 +71,14 @@ pub struct Procedure {
 }
 
 impl<'a> Diagnosis<'a> {
-    /// `results` are runs of the first plan of `inputs`, which must have no steps. Each procedure is tried with as many seeds.
+    /// Diagnoses `results`, the runs of the first plan of `inputs`, which must have no steps. Procedures get the same number of runs.
     pub fn of(
         inputs: &'a Inputs,
         results: &'a RunResults,
         deployment: &dyn Deployment,
         runner: &dyn Runner,
     ) -> Self {
-        let (plan, now) = (&inputs.plans[0], Trial::of(results));
+        let (plan, baseline) = (&inputs.plans[0], Trial::of(results));
         let mut verdict = Verdict::of(inputs, plan, results);
         verdict.fails_from = Status::Unhealthy;
         let facts: Vec<NodeFacts> = inputs
@@ -87,16 +86,16 @@ impl<'a> Diagnosis<'a> {
             .iter()
             .map(NodeFacts::of_planned)
             .collect();
-        let (findings, logs_agree) = causes::collect(inputs, &verdict, &now);
+        let (findings, logs_agree) = causes::collect(inputs, &verdict, &baseline);
         let search = Search {
             runner,
             inputs,
             known_ids: KnownIds::of(inputs, &facts),
-            baseline: &now,
+            baseline: &baseline,
             is_baseline_healthy: is_healthy(results)
                 && inputs.check.faults.is_empty()
                 && inputs.inventory.damage().is_empty(),
-            seeds: results.count() as u64,
+            seed_count: results.count() as u64,
             logs_agree,
         };
         let commands = |plan, steps: &[ProcedureStep]| {
@@ -106,7 +105,7 @@ impl<'a> Diagnosis<'a> {
         let can_start =
             inputs.nodes_with(|node| node.exit.is_some()).is_empty() && results.count() > 0;
         let mut verified = search.verified_procedures(if can_start { &findings } else { &[] });
-        let unread_replicas = evidence::remove_unverifiable(inputs, &now, &mut verified);
+        let unread_replicas = evidence::remove_unverifiable(inputs, &baseline, &mut verified);
         let procedures = verified.iter().map(|candidate| {
             let VerifiedProcedure {
                 procedure,
@@ -120,11 +119,12 @@ impl<'a> Diagnosis<'a> {
                 .filter(|problem| survives_recovery(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
             let text = Some(procedure.words.clone()).filter(|text| !text.is_empty());
-            let title: Vec<_> = text.into_iter().chain(schedule.elections()).collect();
+            let elections = schedule.describe_elections();
+            let title: Vec<_> = text.into_iter().chain(elections).collect();
             Procedure {
                 kind: candidate.kind(),
                 title: title.join("; "),
-                only_if: evidence::condition(candidate, &now),
+                only_if: evidence::condition(candidate, &baseline),
                 commands: commands(&schedule.plan, &steps),
                 steps,
                 trial: trial.clone(),
@@ -143,18 +143,18 @@ impl<'a> Diagnosis<'a> {
         }
         Diagnosis {
             backup: commands(plan, &steps),
-            findings: causes::ordered(&findings, &verdict, &now),
+            findings: causes::ordered(&findings, &verdict, &baseline),
             procedures,
             unread_replicas,
             verdict,
-            now,
+            now: baseline,
             facts,
         }
     }
 
     /// The state in a few words.
     pub fn headline(&self) -> String {
-        self.verdict.with_assumptions(&[self.state()])
+        self.verdict.headline_with_assumptions(&[self.state()])
     }
 
     /// Like [`Self::headline`], and adds the leader and what is kept, as far as the runs show them.
@@ -166,7 +166,7 @@ impl<'a> Diagnosis<'a> {
             .has(|kind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::EntryPoint(..)));
         if !is_contradicted && self.verdict.status() < Status::Failed {
             let claim = self.verdict.claim();
-            let with_leader = format!("{state}: {}", leaders(&self.now));
+            let with_leader = format!("{state}: {}", describe_leaders(&self.now));
             if claim.finds_no_loss() && claim.input_uncertainty().is_none() {
                 candidates.extend(
                     [&with_leader, &state].map(|start| format!("{start}; {}", claim.text())),
@@ -175,7 +175,7 @@ impl<'a> Diagnosis<'a> {
             candidates.push(with_leader);
         }
         candidates.push(state);
-        self.verdict.with_assumptions(&candidates)
+        self.verdict.headline_with_assumptions(&candidates)
     }
 
     fn state(&self) -> String {
@@ -238,7 +238,7 @@ impl Procedure {
         let entities = trial.missing.first().map(|_| entity_list(&trial.missing));
         let mut lost = Vec::from_iter(entities);
         lost.extend(ranges.iter().map(ToString::to_string));
-        let mut parts = vec![leaders(trial)];
+        let mut parts = vec![describe_leaders(trial)];
         if !lost.is_empty() {
             parts.push(format!("LOST: {}", lost.join("; ")));
         } else if (self.only_if.is_some() || !self.lost_brokers.is_empty())
@@ -265,7 +265,7 @@ impl Procedure {
 }
 
 /// Describes the final leaders, as in `node 2 leads in 32 of 32 seeds`.
-fn leaders(trial: &Trial) -> String {
+fn describe_leaders(trial: &Trial) -> String {
     let (all, led) = (trial.runs, trial.led_by.values().sum::<usize>());
     let ids: Vec<String> = trial.led_by.keys().map(ToString::to_string).collect();
     match ids.split_last() {

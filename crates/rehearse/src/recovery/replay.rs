@@ -13,8 +13,8 @@ use crate::verdict::Inputs;
 /// Executes the steps with each seed until one step fails. Nodes that no step starts run from the beginning.
 ///
 /// # Panics
-/// If a step names a node that is neither in the input nor created by a step.
-pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seeds: u64) -> Trial {
+/// If a step refers to a node that is neither in the input nor created by a step.
+pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seed_count: u64) -> Trial {
     let (mut procedure, mut abandoned_brokers) =
         (RecoveryProcedure::default(), Vec::<NodeId>::new());
     let mut running: Vec<NodeId> = inputs.plans[0].node_ids().collect();
@@ -34,7 +34,7 @@ pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seeds: u64) -> Trial {
     placement.has_start_order = steps
         .iter()
         .any(|step| matches!(step, ProcedureStep::Wait(Condition::Fenced, _)));
-    Trial::of(&RunResults::of((0..seeds).map(|index| {
+    Trial::of(&RunResults::of((0..seed_count).map(|index| {
         let mut plan = plan.clone();
         plan.seed = plan.seed.wrapping_add(index);
         rehearse_with_operator(&plan, &inputs.inventory, placement.clone(), &|runner| {

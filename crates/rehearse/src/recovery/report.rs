@@ -101,17 +101,17 @@ impl Diagnosis<'_> {
         });
         Report {
             verdict: self.verdict.report_with_headline(self.headline()),
-            now: trial(&self.now),
+            now: trial_report(&self.now),
             findings: findings.collect(),
-            ways_out: self.procedures.iter().map(procedure).collect(),
-            procedures: self.procedures.iter().map(procedure).collect(),
+            ways_out: self.procedures.iter().map(procedure_report).collect(),
+            procedures: self.procedures.iter().map(procedure_report).collect(),
             unread_replicas: self
                 .unread_replicas
                 .iter()
                 .map(|(id, partitions)| (id.0, partitions))
                 .collect(),
             backup: &self.backup,
-            nodes: self.facts.iter().map(node).collect(),
+            nodes: self.facts.iter().map(node_report).collect(),
             majority_holds_up_to: self.majority_end(),
             tools: self
                 .tools()
@@ -122,26 +122,26 @@ impl Diagnosis<'_> {
     }
 }
 
-fn numbers<'a>(ids: impl IntoIterator<Item = &'a records::NodeId>) -> Vec<i32> {
+fn raw_ids<'a>(ids: impl IntoIterator<Item = &'a records::NodeId>) -> Vec<i32> {
     ids.into_iter().map(|id| id.0).collect()
 }
 
-fn procedure(procedure: &Procedure) -> ProcedureReport<'_> {
+fn procedure_report(procedure: &Procedure) -> ProcedureReport<'_> {
     ProcedureReport {
         r#do: &procedure.title,
         only_if: procedure.only_if.as_deref(),
-        then: trial(&procedure.trial),
+        then: trial_report(&procedure.trial),
         kind: procedure.kind.name(),
         lossless: procedure.is_lossless(),
         metadata: MetadataReport::of(&procedure.claim),
-        lost_brokers: numbers(&procedure.lost_brokers),
+        lost_brokers: raw_ids(&procedure.lost_brokers),
         commands: &procedure.commands,
     }
 }
 
-fn trial(trial: &Trial) -> TrialReport {
+fn trial_report(trial: &Trial) -> TrialReport {
     let losses = trial.losses.iter().map(|loss| LossReport {
-        held_by: numbers(&loss.held_by),
+        held_by: raw_ids(&loss.held_by),
         first_offset: loss.offsets.0,
         last_offset: loss.offsets.1,
         epoch: loss.epoch,
@@ -153,7 +153,7 @@ fn trial(trial: &Trial) -> TrialReport {
             .iter()
             .map(|(id, count)| (id.to_string(), *count))
             .collect(),
-        left_out: numbers(&trial.left_out),
+        left_out: raw_ids(&trial.left_out),
         without_metadata_version: trial.without_version,
         missing: trial.missing.iter().map(EntityReport::of).collect(),
         losses: losses.collect(),
@@ -162,13 +162,13 @@ fn trial(trial: &Trial) -> TrialReport {
     }
 }
 
-fn node(facts: &NodeFacts) -> NodeReport<'_> {
+fn node_report(facts: &NodeFacts) -> NodeReport<'_> {
     NodeReport {
         node: facts.node.0,
         cluster_id: facts.cluster_id.as_deref(),
         directory_id: facts.directory_id.map(|id| id.to_string()),
         kraft_version: facts.kraft_version,
-        voters: numbers(&facts.voter_ids()),
+        voters: raw_ids(&facts.voter_ids()),
         log_start: facts.log_start(),
         log_end: facts.log_end(),
         last_epoch: facts.last_epoch,

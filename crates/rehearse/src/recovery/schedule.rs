@@ -14,8 +14,8 @@ use crate::messages::{Placement, Stage};
 use crate::plan::{Edit, NodeChanges, Plan, Step};
 use crate::verdict::{Inputs, named_brokers};
 
-/// The maximum number of partitions per election, so that their list fits on a command line.
-const MAX_ELECTED: usize = 500;
+/// Keeps the partition list of one election short enough for a command line.
+const MAX_PARTITIONS_PER_ELECTION: usize = 500;
 
 /// How a combined node waits until its broker may start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub(super) struct Schedule {
     pub(super) plan: Plan,
     pub(super) placement: Placement,
     pub(super) steps: Vec<ProcedureStep>,
-    /// The order in which brokers start, if some must wait.
+    /// The groups of brokers that start one after the other, each followed by its elections. Empty if the order does not matter.
     stages: Vec<Stage>,
     abandoned_brokers: Vec<NodeId>,
     /// The configurations after the edits.
@@ -86,11 +86,11 @@ impl Schedule {
             servers,
             releases,
         };
-        schedule.edit(procedure);
+        schedule.add_edits(procedure);
         let late = schedule.brokers_that_need_a_leader(inputs);
         schedule.start_all(procedure, delay, &late)?;
         for step in &procedure.steps {
-            schedule.request(procedure, step);
+            schedule.add_request(procedure, step);
         }
         schedule.finish_with_brokers(&partitions_on_new_disks);
         Some(schedule)
@@ -101,8 +101,8 @@ impl Schedule {
         !self.stages.is_empty()
     }
 
-    /// Describes the elections and the start order of the brokers.
-    pub(super) fn elections(&self) -> Option<String> {
+    /// Describes the elections and the start order of the brokers. Returns `None` if there is no election and no broker is delayed.
+    pub(super) fn describe_elections(&self) -> Option<String> {
         let count: usize = self.stages.iter().map(|stage| stage.elect.len()).sum();
         let (partitions, delayed) = (counted(count as u64, "partition"), self.delayed(0));
         let is_election = |step: &ProcedureStep| matches!(step, ProcedureStep::Elect(_));
@@ -132,7 +132,7 @@ impl Schedule {
             .is_some_and(|server| server.has_role(role))
     }
 
-    fn edit(&mut self, procedure: &RecoveryProcedure) {
+    fn add_edits(&mut self, procedure: &RecoveryProcedure) {
         if !self.abandoned_brokers.is_empty() {
             self.steps
                 .push(ProcedureStep::GiveUp(self.abandoned_brokers.clone()));
@@ -263,7 +263,7 @@ impl Schedule {
     }
 
     fn elect(&mut self, partitions: &[(String, i32)]) {
-        let lists = partitions.chunks(MAX_ELECTED);
+        let lists = partitions.chunks(MAX_PARTITIONS_PER_ELECTION);
         self.steps
             .extend(lists.map(|list| ProcedureStep::Elect(list.to_vec())));
         if !partitions.is_empty() {
@@ -299,7 +299,7 @@ impl Schedule {
         }
     }
 
-    fn request(&mut self, procedure: &RecoveryProcedure, step: &Step) {
+    fn add_request(&mut self, procedure: &RecoveryProcedure, step: &Step) {
         if let Step::Restart(changes, _) = step {
             return self.restart(procedure, changes);
         }

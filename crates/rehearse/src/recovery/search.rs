@@ -14,10 +14,10 @@ use crate::run::rehearse_with_operator;
 use crate::verdict::Inputs;
 use crate::{Edit, MessageState, Plan, RunResults};
 
-/// The maximum number of parts in a procedure for several faults.
+/// The maximum number of single-fault procedures (parts) that are combined into one procedure.
 const MAX_PARTS: usize = 12;
 /// The number of seeds used to check whether a part of a procedure helps.
-const SCREENING_SEEDS: u64 = 4;
+const SCREENING_SEED_COUNT: u64 = 4;
 
 /// A procedure after which all nodes are healthy in every run.
 pub(super) struct VerifiedProcedure {
@@ -77,7 +77,7 @@ pub(super) struct Search<'a> {
     pub(super) baseline: &'a Trial,
     /// Whether the cluster is healthy without a procedure, and its files are neither damaged nor contradictory.
     pub(super) is_baseline_healthy: bool,
-    pub(super) seeds: u64,
+    pub(super) seed_count: u64,
     /// Whether all nodes have the same undamaged log, so that it does not matter which of them elect the leader.
     pub(super) logs_agree: bool,
 }
@@ -123,14 +123,14 @@ impl Search<'_> {
         };
         if !proposals.is_empty() && !verified.iter().any(is_low_risk) {
             // A rare fault can escape the screening seeds, and then fail the whole procedure.
-            let all_seeds = (self.seeds > SCREENING_SEEDS).then_some(self.seeds);
-            let mut procedures = [SCREENING_SEEDS]
+            let all_seeds = (self.seed_count > SCREENING_SEED_COUNT).then_some(self.seed_count);
+            let mut procedures = [SCREENING_SEED_COUNT]
                 .into_iter()
                 .chain(all_seeds)
-                .map_while(|seeds| self.combine_greedily(findings, seeds));
-            let new = procedures.find_map(|procedure| self.verify(&procedure));
+                .map_while(|seed_count| self.combine_greedily(findings, seed_count));
+            let combined = procedures.find_map(|procedure| self.verify(&procedure));
             verified.extend(
-                new.filter(|new| verified.iter().all(|old| old.procedure != new.procedure)),
+                combined.filter(|new| verified.iter().all(|old| old.procedure != new.procedure)),
             );
         }
         prefer(&mut verified, |candidate| is_harmless(&candidate.trial));
@@ -163,8 +163,8 @@ impl Search<'_> {
         if self.discards_a_snapshot(procedure) {
             return None;
         }
-        let candidate = self.best_schedule(procedure, self.seeds)?;
-        if procedure.words.is_empty() && candidate.schedule.elections().is_none() {
+        let candidate = self.best_schedule(procedure, self.seed_count)?;
+        if procedure.words.is_empty() && candidate.schedule.describe_elections().is_none() {
             return None;
         }
         let (before, after) = (cost(self.baseline), cost(&candidate.trial));
@@ -221,7 +221,7 @@ impl Search<'_> {
     fn best_schedule(
         &self,
         procedure: &RecoveryProcedure,
-        seeds: u64,
+        seed_count: u64,
     ) -> Option<VerifiedProcedure> {
         let mut best: Option<VerifiedProcedure> = None;
         for delay in [BrokerDelay::Stopped, BrokerDelay::AsController] {
@@ -235,7 +235,7 @@ impl Search<'_> {
             }
             let candidates = best
                 .into_iter()
-                .chain(self.trial(procedure, &schedule, seeds));
+                .chain(self.trial(procedure, &schedule, seed_count));
             best = candidates.min_by_key(|candidate| cost(&candidate.trial));
         }
         best
@@ -245,13 +245,13 @@ impl Search<'_> {
         &self,
         procedure: &RecoveryProcedure,
         schedule: &Schedule,
-        seeds: u64,
+        seed_count: u64,
     ) -> Option<VerifiedProcedure> {
         // A single run rejects most procedures that do not work.
         let run_seeds = |count| self.run(schedule, &schedule.plan, &[], count);
         let mut results = run_seeds(1).filter(is_healthy)?;
-        if seeds.min(self.seeds) > 1 {
-            results = run_seeds(seeds).filter(is_healthy)?;
+        if seed_count.min(self.seed_count) > 1 {
+            results = run_seeds(seed_count).filter(is_healthy)?;
         }
         let mut trial = Trial::of(&results);
         // A loss of committed records violates invariants too, and is reported as such.
@@ -289,10 +289,10 @@ impl Search<'_> {
         schedule: &Schedule,
         plan: &Plan,
         running: &[NodeId],
-        seeds: u64,
+        seed_count: u64,
     ) -> Option<RunResults> {
         let inventory = &self.inputs.inventory;
-        self.runner.run(seeds.min(self.seeds), &|index| {
+        self.runner.run(seed_count.min(self.seed_count), &|index| {
             let mut plan = plan.clone();
             plan.seed = plan.seed.wrapping_add(index);
             rehearse_with_operator(&plan, inventory, schedule.placement.clone(), &|runner| {
@@ -315,7 +315,7 @@ impl Search<'_> {
         let is_partial = is_safe
             && !others.is_empty()
             && self
-                .run(schedule, &schedule.plan, &others, self.seeds)
+                .run(schedule, &schedule.plan, &others, self.seed_count)
                 .is_some_and(may_run);
         let stopped: Vec<NodeId> = all()
             .filter(|id| !is_partial || affected.contains(id))
@@ -346,10 +346,10 @@ impl Search<'_> {
     }
 
     /// Repairs one fault after the other, because a node shows only the first of its faults. Then drops the parts that are not needed.
-    fn combine_greedily(&self, findings: &[Finding], seeds: u64) -> Option<RecoveryProcedure> {
+    fn combine_greedily(&self, findings: &[Finding], seed_count: u64) -> Option<RecoveryProcedure> {
         let (mut parts, mut unresolved) = (Vec::new(), findings.to_vec());
         let cost_of = |parts: &[RecoveryProcedure]| {
-            self.best_schedule(&combine(parts), seeds)
+            self.best_schedule(&combine(parts), seed_count)
                 .map(|candidate| cost(&candidate.trial))
         };
         let mut best: Option<(_, Vec<RecoveryProcedure>)> = None;

@@ -1,4 +1,4 @@
-//! The steps of a procedure. The simulator executes them, and the commands are rendered from them.
+//! The steps of a recovery procedure. The simulator executes them, and the operator's shell commands are rendered from them.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ pub enum ProcedureStep {
     Wait(Condition, Vec<NodeId>),
     /// An unclean election for each listed partition that has no leader.
     Elect(Vec<(String, i32)>),
-    /// A change of a feature or of the voters. The procedure fails if it is refused.
+    /// The admin request of a plan [`Step`] that updates a feature, or adds or removes a voter. The procedure fails if it is rejected.
     Request(Step),
 }
 

@@ -57,7 +57,7 @@ impl Path {
         }
     }
 
-    /// Checks that the path has voters, and names only its own nodes.
+    /// Checks that the path has voters, and that its steps and faults refer only to its own nodes.
     pub fn check(&self) -> Result<(), PathError> {
         if self.voters == 0 || self.voters.saturating_add(self.observers) > MAX_NODES {
             return Err(PathError::NodeCount);

@@ -18,17 +18,17 @@ use crate::{PhaseVerdict, Step};
 
 /// The id of the failure of a path that has neither a violation nor an exit.
 const UNEXPECTED_OUTCOME: &str = "ending";
-/// How many known bugs can hide each other on one path.
+/// The maximum number of reruns in a chain, each of which fixes a known bug to reveal a failure that the bug was hiding.
 const MAX_DEPTH: usize = 3;
 
-fn is_bug(cause: &str) -> bool {
+fn is_known_bug(cause: &str) -> bool {
     KnownBug::named(cause).is_ok_and(|bug| bug.id == cause)
 }
 
 impl Outcome {
     /// Whether the outcome is expected. That means as requested or, for a path with an unsupported step, one that
     /// [`UnsupportedOperation::allows`] accepts, if the cluster was healthy before that step and the step explains every exit. It does
-    /// not include the audit: see [`Path::verify`](super::Path::verify).
+    /// not include the audit, a second run that checks the metadata against a model: see [`Path::verify`](super::Path::verify).
     pub fn is_expected(&self) -> bool {
         self.failures().is_empty()
     }
@@ -154,7 +154,7 @@ impl Outcome {
     /// The known bugs among [`Self::causes`].
     pub fn known_bugs(&self) -> Vec<&'static str> {
         let mut causes = self.causes();
-        causes.retain(|cause| is_bug(cause));
+        causes.retain(|cause| is_known_bug(cause));
         causes
     }
 
@@ -184,16 +184,16 @@ impl Outcome {
             let is_rest_explained = |bugs: &[&str]| {
                 depth > 0
                     && self
-                        .without(bugs, self.rehearsal.seed)
+                        .rerun_without(bugs, self.rehearsal.seed)
                         .find_causes(depth - 1)
                         .is_some()
             };
-            if ids.first().is_some_and(|id| is_bug(id)) && !is_rest_explained(&ids) {
+            if ids.first().is_some_and(|id| is_known_bug(id)) && !is_rest_explained(&ids) {
                 ids.clear();
             }
             if ids.is_empty() {
                 ids = self.causes_before_reformat_during_outage(failure, depth)?;
-                if !ids.iter().any(|id| is_bug(id)) {
+                if !ids.iter().any(|id| is_known_bug(id)) {
                     ids.extend(bugs_that_exit_first(self, &run, failure));
                 }
             }
@@ -219,7 +219,7 @@ impl Outcome {
         Some(run_in(&self.path, self.topology, seed, &overrides, &[]))
     }
 
-    fn without(&self, bugs: &[&str], seed: u64) -> Outcome {
+    fn rerun_without(&self, bugs: &[&str], seed: u64) -> Outcome {
         let mut overrides = self.quirks.clone();
         overrides
             .without
@@ -253,7 +253,7 @@ impl Rerunnable for Outcome {
 
     fn rerun(&self, fixed_bugs: &[&str], schedule: Option<u64>) -> Option<Evidence> {
         let seed = self.rehearsal.seed.wrapping_add(schedule.unwrap_or(0));
-        Some(self.without(fixed_bugs, seed).evidence())
+        Some(self.rerun_without(fixed_bugs, seed).evidence())
     }
 
     fn circumstances(&self) -> BTreeSet<Circumstance> {
@@ -283,6 +283,7 @@ impl Rerunnable for Outcome {
     }
 
     fn is_changed_by(&self, bug: &KnownBug, _: &Evidence) -> bool {
-        self.without(&[bug.id], self.rehearsal.seed).rehearsal.hash != self.rehearsal.hash
+        let fixed = self.rerun_without(&[bug.id], self.rehearsal.seed);
+        fixed.rehearsal.hash != self.rehearsal.hash
     }
 }

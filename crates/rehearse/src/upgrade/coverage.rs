@@ -73,21 +73,21 @@ impl Coverage {
 impl Outcome {
     /// The transitions of the path, in order.
     pub fn transitions(&self) -> Vec<Transition> {
-        let mut running = self.path.start.release;
+        let mut release = self.path.start.release;
         let mut transitions = vec![Transition {
             from: self.path.tool,
-            to: running,
+            to: release,
             step: STEPS[0],
             trouble: self.fired_fault(0, self.path.start.trouble.as_ref()),
         }];
         for (entry, phase) in self.path.legs.iter().zip(1..) {
-            let from = running;
+            let from = release;
             if let Step::Restart(changes, _) | Step::Roll(changes, _) = &entry.step {
-                running = changes.releases.values().next().copied().unwrap_or(from);
+                release = changes.releases.values().next().copied().unwrap_or(from);
             }
             transitions.push(Transition {
                 from,
-                to: running,
+                to: release,
                 step: step_kind(&entry.step),
                 trouble: self.fired_fault(phase, entry.trouble.as_ref()),
             });

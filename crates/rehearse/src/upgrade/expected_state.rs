@@ -109,13 +109,13 @@ impl ExpectedState {
                     self.facts.voters.push(*id);
                     self.facts.voters.sort_unstable();
                 }
-                self.voter_change(!is_voter)
+                self.check_voter_change(!is_voter)
             }
             Step::RemoveVoter(id) => {
-                let possible = self.facts.voters.contains(id) && self.facts.voters.len() > 1;
+                let is_possible = self.facts.voters.contains(id) && self.facts.voters.len() > 1;
                 self.facts.voters.retain(|voter| voter != id);
                 self.lost.remove(id);
-                self.voter_change(possible)
+                self.check_voter_change(is_possible)
             }
             Step::Stop(_)
             | Step::Start(..)
@@ -134,10 +134,10 @@ impl ExpectedState {
         results.fold(Ok(()), Result::and)
     }
 
-    fn voter_change(&self, possible: bool) -> Result<(), UnsupportedOperation> {
+    fn check_voter_change(&self, is_possible: bool) -> Result<(), UnsupportedOperation> {
         if self.facts.level(KRAFT_VERSION) == 0 {
             Err(UnsupportedOperation::StaticVoters)
-        } else if !possible || self.has_no_majority() {
+        } else if !is_possible || self.has_no_majority() {
             Err(UnsupportedOperation::ImpossibleVoters)
         } else {
             Ok(())
@@ -191,19 +191,19 @@ impl ExpectedState {
             return Err(UnsupportedOperation::KRaftVersionTooEarly);
         }
         if change != UpgradeType::Upgrade || level < before {
-            return self.downgrade(feature, level, before);
+            return self.check_downgrade(feature, level, before);
         }
         Ok(())
     }
 
     /// metadata.version can be downgraded only if no level in between changes the metadata records.
-    fn downgrade(&self, feature: &str, to: i16, from: i16) -> Result<(), UnsupportedOperation> {
+    fn check_downgrade(&self, name: &str, to: i16, from: i16) -> Result<(), UnsupportedOperation> {
         let table = self.release.rules().features;
         let mut between = table.metadata_versions.iter().filter(|info| {
             info.version > MetadataVersion(to) && info.version <= MetadataVersion(from)
         });
         let changes = between.any(|info| info.changes_metadata == MetadataChange::Changed);
-        if feature != METADATA_VERSION || changes {
+        if name != METADATA_VERSION || changes {
             return Err(UnsupportedOperation::Downgrade);
         }
         Ok(())

@@ -13,7 +13,7 @@ use crate::Rehearsal;
 #[non_exhaustive]
 pub struct Finding {
     pub name: &'static str,
-    /// What goes wrong, and under which conditions.
+    /// The description: what goes wrong, and under which conditions.
     pub sentence: &'static str,
 }
 
@@ -23,13 +23,13 @@ pub const FINDINGS: &[Finding] = &{
         name: "",
         sentence: "",
     }; DOCUMENTED_FINDINGS];
-    let mut at = 0;
-    while at < all.len() {
-        let (name, sentence) = KNOWN_FAILURES[at]
+    let mut index = 0;
+    while index < all.len() {
+        let (name, sentence) = KNOWN_FAILURES[index]
             .finding
             .expect("the first rows are findings");
-        all[at] = Finding { name, sentence };
-        at += 1;
+        all[index] = Finding { name, sentence };
+        index += 1;
     }
     all
 };

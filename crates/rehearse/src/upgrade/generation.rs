@@ -17,7 +17,7 @@ use crate::{NodeChanges, PhaseFault, RollOrder, StartOrder, Step};
 pub enum Scope {
     /// Only operations that Kafka's documentation supports.
     Supported,
-    /// At most one unsupported operation in addition.
+    /// Supported operations, and at most one unsupported operation.
     Beyond,
 }
 
@@ -86,7 +86,7 @@ impl Generator<'_> {
         } else {
             self.pick(&[QuorumKind::Static, QuorumKind::Dynamic])
         };
-        let tool = self.release();
+        let tool = self.random_release();
         let mut path = Path {
             quorum,
             voters: self.pick(&[1, 3, 3, 3, 5]),
@@ -98,7 +98,7 @@ impl Generator<'_> {
                 .then(|| self.first_version(tool, quorum)),
             checkpoints: self.pick(&[Checkpoints::Hourly, Checkpoints::Hourly, Checkpoints::Often]),
             start: Start {
-                release: self.release(),
+                release: self.random_release(),
                 trouble: None,
             },
             legs: Vec::new(),
@@ -162,9 +162,9 @@ impl Generator<'_> {
             13 => {
                 let source = match self.scope {
                     Scope::Supported => state.release,
-                    Scope::Beyond => self.release(),
+                    Scope::Beyond => self.random_release(),
                 };
-                let level = self.version(source);
+                let level = self.random_version(source);
                 let change = if Some(level.0) < state.facts.metadata_version {
                     self.pick(&[UpgradeType::Downgrade, UpgradeType::UnsafeDowngrade])
                 } else {
@@ -180,7 +180,7 @@ impl Generator<'_> {
     }
 
     fn node_changes(&mut self, path: &Path) -> NodeChanges {
-        NodeChanges::for_release(&path.nodes(), self.release())
+        NodeChanges::for_release(&path.nodes(), self.random_release())
     }
 
     fn fault(&mut self, path: &Path) -> Option<PhaseFault> {
@@ -199,12 +199,12 @@ impl Generator<'_> {
         }
     }
 
-    fn release(&mut self) -> Release {
+    fn random_release(&mut self) -> Release {
         self.pick(self.releases)
     }
 
-    /// A metadata.version that the release knows.
-    fn version(&mut self, release: Release) -> MetadataVersion {
+    /// A random production metadata.version of the release.
+    fn random_version(&mut self, release: Release) -> MetadataVersion {
         let table = release.rules().features;
         let versions = table.metadata_versions.iter().map(|info| info.version);
         let versions: Vec<_> = versions
@@ -221,7 +221,7 @@ impl Generator<'_> {
             (QuorumKind::Dynamic, Some(first)) => first.version,
             _ => table.minimum_bootstrap,
         };
-        self.version(tool).max(minimum)
+        self.random_version(tool).max(minimum)
     }
 
     fn pick<T: Clone>(&mut self, choices: &[T]) -> T {

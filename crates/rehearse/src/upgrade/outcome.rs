@@ -18,12 +18,12 @@ use crate::{PhaseFault, PhaseVerdict, Rehearsal, rehearse_in};
 #[must_use = "a failed path is not an error; check its `ending`"]
 pub struct Outcome {
     pub path: Path,
-    /// The first operation on the path that Kafka's documentation does not support.
+    /// The first unsupported operation on the path, or `None` if Kafka's documentation supports all of them.
     pub beyond: Option<UnsupportedOperation>,
-    /// The state of the cluster at the end of the path.
+    /// The outcome kind: the state of the cluster at the end of the path.
     pub ending: OutcomeKind,
     pub rehearsal: Rehearsal,
-    /// The known bugs that were injected or fixed.
+    /// The bug overrides: the known bugs that were injected or fixed.
     pub quirks: BugOverrides,
     pub topology: Topology,
 }
@@ -188,8 +188,8 @@ impl UnsupportedOperation {
 
 /// Runs a path with a seed, which determines delays, elections and pauses between starts.
 ///
-/// It writes no metadata, and checks neither the audit nor the strict properties. [`Path::verify`] does, and `kraftsim::property` has
-/// paths with more steps and faults.
+/// This skips the audit: a second run that changes metadata, compares it with a reference model, and checks the strict properties.
+/// [`Path::verify`] includes it, and `kraftsim::property` has paths with more steps and faults.
 pub fn run(path: &Path, seed: u64) -> Outcome {
     run_with(path, seed, &BugOverrides::default())
 }
@@ -290,7 +290,7 @@ impl Outcome {
         })
     }
 
-    /// The run as a scenario, which has the same events and the same hash. Its comment names the faults that did not fire, and
+    /// The run as a scenario, which has the same events and the same hash. Its comment lists the faults that did not fire, and
     /// the violations that it cannot check.
     pub fn scenario(&self) -> Scenario {
         let custom = self.custom_violations().map(|violation| {

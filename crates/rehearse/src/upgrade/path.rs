@@ -16,12 +16,12 @@ use crate::{PhaseFault, Plan, Step};
 const PHASE_LIMIT: Time = Time::from_secs(30);
 
 /// A leader accepts kraft.version 1 only after every voter has reported its supported range, which takes a few seconds.
-const ATTEMPTS: u32 = 4;
+const MAX_REQUEST_ATTEMPTS: u32 = 4;
 
 /// An upgrade path: how a cluster is formatted, the release that it first starts on, and the steps that follow.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Path {
-    /// How nodes learn the voters.
+    /// Whether the quorum is static or dynamic.
     pub quorum: QuorumKind,
     /// The number of initial voters. Their ids begin at 1.
     pub voters: usize,
@@ -29,7 +29,7 @@ pub struct Path {
     pub observers: usize,
     /// The release of the `kafka-storage` that formats the nodes.
     pub tool: Release,
-    /// Its `--release-version`; `None` for the tool's default.
+    /// The `--release-version` passed to `kafka-storage`; `None` for its default.
     pub metadata_version: Option<MetadataVersion>,
     pub checkpoints: Checkpoints,
     /// The first start of all nodes.
@@ -95,7 +95,7 @@ impl Path {
         plan.seed = seed;
         plan.quirks = bugs.clone();
         plan.phase_limit = PHASE_LIMIT;
-        plan.attempts = ATTEMPTS;
+        plan.attempts = MAX_REQUEST_ATTEMPTS;
         plan.steps = self.legs.iter().map(|entry| entry.step.clone()).collect();
         let faults = self.faults().map(|(phase, fault)| (phase, fault.clone()));
         plan.troubles = faults.collect();

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use records::NodeId;
 
-use super::path::{Checkpoints, Path, PathStep};
+use super::path::{Checkpoints, Path};
 use crate::{PhaseFault, Step};
 
 impl Path {
@@ -19,26 +19,26 @@ impl Path {
 
     /// The paths that are simpler in one respect, the largest reduction first. If this path is supported, so are all of them.
     pub fn simpler(&self) -> Vec<Path> {
-        let changed = |change: &dyn Fn(&mut Path)| {
+        let variant = |change: &dyn Fn(&mut Path)| {
             let mut path = self.clone();
             change(&mut path);
             path
         };
         let mut paths = vec![
-            changed(&|path| path.keep_nodes(1, 0)),
-            changed(&|path| path.keep_nodes(3, 0)),
-            changed(&|path| path.keep_nodes(path.voters, 0)),
+            variant(&|path| path.keep_nodes(1, 0)),
+            variant(&|path| path.keep_nodes(3, 0)),
+            variant(&|path| path.keep_nodes(path.voters, 0)),
         ];
         for index in (0..self.legs.len()).rev() {
-            paths.push(changed(&|path| _ = path.legs.remove(index)));
+            paths.push(variant(&|path| _ = path.legs.remove(index)));
         }
-        paths.push(changed(&|path| path.start.trouble = None));
+        paths.push(variant(&|path| path.start.trouble = None));
         for index in 0..self.legs.len() {
-            paths.push(changed(&|path| path.legs[index].trouble = None));
+            paths.push(variant(&|path| path.legs[index].trouble = None));
         }
-        paths.push(changed(&|path| path.checkpoints = Checkpoints::Hourly));
-        paths.push(changed(&|path| path.metadata_version = None));
-        paths.push(changed(&|path| path.tool = path.start.release));
+        paths.push(variant(&|path| path.checkpoints = Checkpoints::Hourly));
+        paths.push(variant(&|path| path.metadata_version = None));
+        paths.push(variant(&|path| path.tool = path.start.release));
         let is_supported = self.expected_state().1.is_none();
         paths.retain(|path| path != self && (!is_supported || path.expected_state().1.is_none()));
         paths
@@ -73,9 +73,9 @@ impl Path {
             | Step::CreateTopic(..) => true,
         });
         self.start.trouble = self.start.trouble.take().filter(still_applies);
-        for PathStep { step, trouble } in &mut self.legs {
-            *trouble = trouble.take().filter(still_applies);
-            if let Step::Restart(changes, _) | Step::Roll(changes, _) = step {
+        for entry in &mut self.legs {
+            entry.trouble = entry.trouble.take().filter(still_applies);
+            if let Step::Restart(changes, _) | Step::Roll(changes, _) = &mut entry.step {
                 changes.releases.retain(|id, _| remaining.contains(id));
             }
         }

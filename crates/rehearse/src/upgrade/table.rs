@@ -17,7 +17,7 @@ impl Table {
         }
     }
 
-    /// The cells that occurred, each with its number of paths.
+    /// The non-zero cells: the first unsupported operation (`None` for supported paths), the outcome, and the number of paths.
     pub fn cells(&self) -> impl Iterator<Item = (Option<UnsupportedOperation>, OutcomeKind, u64)> {
         let cells = self.0.iter();
         cells.map(|((operation, kind), count)| (*operation, *kind, *count))

@@ -47,7 +47,7 @@ impl Topology {
     }
 }
 
-/// The prefix of a path's description.
+/// Formats the topology as a prefix for a path's description.
 impl fmt::Display for Topology {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.is_audited {

@@ -64,7 +64,7 @@ pub fn named_brokers(ids: &[NodeId]) -> String {
     format!("broker{plural} {}", join_ids(ids))
 }
 
-/// Formats one line for each group of brokers with the same text.
+/// Formats one line for each group of brokers with the same message.
 pub(super) fn group_by_message(all: &[(NodeId, String)]) -> Vec<String> {
     let groups = all.chunk_by(|a, b| a.1 == b.1);
     groups
@@ -75,7 +75,7 @@ pub(super) fn group_by_message(all: &[(NodeId, String)]) -> Vec<String> {
         .collect()
 }
 
-pub(super) fn old_brokers(feature: &str, group: &[OldBroker]) -> String {
+pub(super) fn describe_old_brokers(feature: &str, group: &[OldBroker]) -> String {
     let ids: Vec<NodeId> = group.iter().map(|broker| broker.id).collect();
     let (verb, pronoun) = if ids.len() == 1 {
         ("is", "it")

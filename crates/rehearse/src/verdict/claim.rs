@@ -111,7 +111,7 @@ impl Claim {
         })
     }
 
-    /// The claim in a few words. It leaves lost messages to the caller, which names them.
+    /// The claim in a few words. Lost messages are omitted, because the caller lists them.
     pub(crate) fn text(&self) -> String {
         if self.keeps_everything() {
             return "nothing is lost".to_owned();

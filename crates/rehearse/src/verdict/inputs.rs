@@ -32,17 +32,17 @@ pub struct NodeInput {
     pub notes: Vec<String>,
     /// The inputs that were not used, each with its name in `--json` and a description.
     pub not_checked: Vec<(&'static str, String)>,
-    /// Parts of its deployment that are not simulated, and that could keep it from working.
+    /// The parts of its deployment that are assumed to work: they are not simulated, and could make the node fail.
     pub assumed: Vec<String>,
     /// Whether it can vote only if the `assumed` parts work.
     pub is_vote_assumed: bool,
-    /// Host names of controllers that no service of its Compose project has, each with the service that is meant.
+    /// Controller host names that match no service of its Compose project, each with the service that was probably intended.
     pub unknown_hosts: Vec<(String, String)>,
     /// Set if its container or start script exits before Kafka starts.
     pub exit: Option<EarlyExit>,
     /// Whether it is a service of a Compose project.
     pub is_container: bool,
-    /// Log directories that a new container would not have.
+    /// The log directories that are not on a volume, and so are lost when the container is replaced.
     pub without_volume: Vec<String>,
     /// Whether its disk was formatted in memory, so that the real node does not have these files.
     pub is_formatted_in_memory: bool,
@@ -137,8 +137,8 @@ impl Inputs {
         // Only the first violation of an invariant is reported. Disable the bugs that findings already cover, so that they hide no
         // other violation.
         for plan in &mut plans {
-            let is_real = |node| plan.starts(node).any(|(_, release)| release.runs_on_jars());
-            if !plan.nodes.iter().any(is_real) {
+            let runs_on_jars = |node| plan.starts(node).any(|(_, release)| release.runs_on_jars());
+            if !plan.nodes.iter().any(runs_on_jars) {
                 let bugs = next_restart.reported_bugs.iter();
                 plan.quirks.without.extend(bugs.map(|id| (*id).to_owned()));
             }

@@ -50,7 +50,7 @@ pub struct Verdict<'a> {
     pub not_checked: Vec<Unchecked>,
     /// Notes on how the input was interpreted.
     pub notes: Vec<String>,
-    /// The lowest status that results in exit status 1.
+    /// The failure threshold: the lowest status that results in exit status 1.
     pub fails_from: Status,
     pub(crate) obligations: Vec<Obligation>,
 }
@@ -267,7 +267,7 @@ impl<'a> Verdict<'a> {
                 *text = format!("{text}; {}", change.headline(self.timings));
             }
         }
-        self.with_assumptions(&candidates)
+        self.headline_with_assumptions(&candidates)
     }
 
     /// The distinct remedies of the problems, the most severe first.
@@ -283,7 +283,7 @@ impl<'a> Verdict<'a> {
     }
 
     /// Builds a headline from the first candidate that fits, followed by the kinds of unconfirmed assumptions.
-    pub(crate) fn with_assumptions(&self, candidates: &[String]) -> String {
+    pub(crate) fn headline_with_assumptions(&self, candidates: &[String]) -> String {
         let mut kinds: Vec<&str> = self.assumptions().map(Assumption::name).collect();
         kinds.sort_unstable();
         kinds.dedup();

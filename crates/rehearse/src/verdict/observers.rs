@@ -10,7 +10,7 @@ use crate::{PhaseOutcome, Plan, RunResults, Step};
 
 const ASSUMPTION: &str = crate::diagnose::Assumption::OBSERVERS;
 
-/// The controllers that are observers at the end of the plan. `None` if the quorum has other findings, which come first.
+/// Reports the controllers that are observers at the end of the plan. `None` if there are none, or the quorum has other findings.
 pub(crate) fn finding(plan: &Plan, results: &RunResults) -> Option<Finding> {
     let last_phase = results.endings.first()?.example.phases.last()?;
     let facts = last_phase.facts.as_ref();
@@ -38,7 +38,7 @@ pub(crate) fn finding(plan: &Plan, results: &RunResults) -> Option<Finding> {
     Some(finding.with_headline(headline).with_procedures(procedure))
 }
 
-/// Whether the node is a running controller that neither a step nor the node itself adds or removes.
+/// Whether the node is a running controller without auto-join that no step adds to or removes from the voters.
 fn is_unintended_observer(plan: &Plan, last_phase: &PhaseOutcome, id: NodeId) -> bool {
     let node = &last_phase.nodes[&id];
     let is_planned = [Step::AddVoter(id), Step::RemoveVoter(id)]

@@ -8,7 +8,7 @@ use invariants::Violation;
 use records::NodeId;
 use releases::Release;
 
-use super::brokers::{self, OutagePeriod, Unavailable, old_brokers};
+use super::brokers::{self, OutagePeriod, Unavailable, describe_old_brokers};
 use super::inputs::EarlyExit;
 use super::status::{Requirement, Status};
 use super::text::{self, LostRange};
@@ -52,11 +52,11 @@ pub enum ProblemKind {
     Damage(FileDamage),
     /// The logs of all these nodes end in an incomplete batch. A single crash cannot explain that, so the copies may be truncated.
     AllLogsTorn(Vec<NodeId>),
-    /// This folder of this node shows that the cluster had later metadata records than any log has.
+    /// A node and the path of a folder on it that refers to newer metadata records than any log has.
     MissingLogEnd(NodeId, String),
     /// A fault in the input files or configurations, which is reported even if no run shows its effect.
     Fault(Finding),
-    /// A finding that is harmful only if a run shows its effect.
+    /// A warning: a finding that is harmful only if a run shows its effect.
     Irregularity(Finding),
     Assumption(Assumption),
     /// The container entry point or start script exits before Kafka runs. The simulation still starts the node.
@@ -73,7 +73,7 @@ pub enum ProblemKind {
     /// The metadata was not compared with the input, because the active controller had not loaded it.
     NotCompared,
     Refused,
-    /// Every node follows the leader in spite of a finding.
+    /// Every node follows the leader, but there is a finding with this cause.
     Degraded(Cause),
     Interrupted,
     OldBrokers {
@@ -90,7 +90,7 @@ pub enum ProblemKind {
     NoRollback(Release),
     /// A step makes a static quorum dynamic, which cannot be undone.
     DynamicQuorum {
-        /// Whether the step names kraft.version. `--release-version` raises it as a side effect (KAFKA-21426).
+        /// Whether the step requests kraft.version explicitly. `--release-version` raises it as a side effect (KAFKA-21426).
         is_requested: bool,
     },
     /// A registration blocks a step, or remains at the end.
@@ -237,7 +237,8 @@ impl ProblemKind {
             }
             Self::OldBrokers { feature, brokers } => {
                 let groups = brokers.chunk_by(|a, b| a.max_level == b.max_level);
-                groups.map(|group| old_brokers(feature, group)).collect()
+                let lines = groups.map(|group| describe_old_brokers(feature, group));
+                lines.collect()
             }
             Self::Outage(ids) => {
                 let prefix = if ids.len() == 1 { "" } else { "any one of " };

@@ -9,7 +9,7 @@ use records::NodeId;
 use crate::diagnose::Assumption;
 use crate::{Loss, LossCause, MessageLoss, RunResults};
 
-const MAX_NAMED_LOSSES: usize = 8;
+const MAX_LISTED_LOSSES: usize = 8;
 
 const MAX_HEADLINE_CHARS: usize = 160;
 
@@ -137,10 +137,10 @@ pub(crate) fn message_losses<'a>(losses: impl IntoIterator<Item = &'a MessageLos
     let lines = lines.map(|(description, list)| {
         let mut entries: Vec<String> = list
             .iter()
-            .take(MAX_NAMED_LOSSES)
+            .take(MAX_LISTED_LOSSES)
             .map(ToString::to_string)
             .collect();
-        if let Some(rest @ 1..) = list.len().checked_sub(MAX_NAMED_LOSSES) {
+        if let Some(rest @ 1..) = list.len().checked_sub(MAX_LISTED_LOSSES) {
             entries.push(format!("{} in --json", counted(rest as u64, "more range")));
         }
         format!("{description}: {}", entries.join("; "))
@@ -153,7 +153,7 @@ mod tests {
     use super::fit_headline;
 
     #[test]
-    fn a_long_first_line_is_replaced_or_cut_and_keeps_its_suffix() {
+    fn a_long_headline_is_replaced_or_truncated_and_keeps_its_suffix() {
         let long = "nœud ".repeat(40);
         assert_eq!(
             fit_headline(&[long.clone(), "short".to_owned()], "!"),

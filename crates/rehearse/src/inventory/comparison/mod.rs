@@ -1,4 +1,4 @@
-//! Compares metadata logs. No other module can declare a log kept or lost, because no other can construct a [`Proof`].
+//! Compares metadata logs. Only this module can declare a log kept or lost, because only it can construct a [`Proof`].
 //!
 //! [`Relation`] compares two input logs. The leader's log in a run starts with a prefix of one input log, which is called the origin.
 //! [`compare_with_leader`] finds the origin, and then compares every input log with it.
@@ -109,7 +109,7 @@ fn origin<'a>(logs: &'a [StoredLog], leader: &Machine, empty: &'a StoredLog) -> 
     }
 }
 
-/// The end of the last batch of `log` that `batches` has too, or 0.
+/// The end offset of the last batch of `log` that is also in `batches`, or 0 if there is none.
 fn identical_end(log: &StoredLog, batches: &LogBatches) -> i64 {
     let batch_at = |offset: i64| {
         batches

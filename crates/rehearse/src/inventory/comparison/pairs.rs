@@ -246,7 +246,7 @@ fn compare_across_gap(earlier: &StoredLog, from: i64, later: &StoredLog, to: i64
         (Some(_), None) => true,
     });
     // The ids of topics and ACLs are never reused.
-    let has_returned = |entity: &Entity| {
+    let has_reappeared = |entity: &Entity| {
         after.contains_key(entity)
             && match entity {
                 Entity::Topic { id, .. } => history.deleted_topics.contains(id),
@@ -261,7 +261,7 @@ fn compare_across_gap(earlier: &StoredLog, from: i64, later: &StoredLog, to: i64
     };
     if differences.is_empty() {
         Prefix::Shared(Evidence::ExtendedAcrossGap)
-    } else if differences.iter().any(has_returned) {
+    } else if differences.iter().any(has_reappeared) {
         Prefix::Forked(differences)
     } else {
         Prefix::Unknown(differences)

@@ -38,7 +38,7 @@ pub struct Setting {
 }
 
 impl Setting {
-    /// `name` is the name of the property, or of the variable that sets it. `location` tells a reader where to find it.
+    /// `name` is the name of the property, or of the variable that sets it. `location` describes where it is set, for output.
     pub fn new(name: &str, file: &str, location: String, syntax: Syntax) -> Self {
         Setting {
             name: name.to_owned(),

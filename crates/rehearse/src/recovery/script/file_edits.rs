@@ -13,7 +13,7 @@ use crate::recovery::step::BackupScope;
 
 impl Script<'_> {
     /// The name of the backup folder. It must be outside the log directories: a broker does not start if one has an unknown folder.
-    fn backup(&self, id: NodeId) -> String {
+    fn backup_dir(&self, id: NodeId) -> String {
         format!("backup-{:08x}-node-{id}", self.tag)
     }
 
@@ -42,7 +42,8 @@ impl Script<'_> {
     }
 
     pub(super) fn back_up(&mut self, id: NodeId, scope: BackupScope) {
-        let (backup, with_partitions) = (self.backup(id), scope == BackupScope::WholeDirectories);
+        let backup = self.backup_dir(id);
+        let with_partitions = scope == BackupScope::WholeDirectories;
         let config = self.deployment.setting(id, "node.id");
         let config = config.map(|setting| format!(" && cp -p {} {backup}/", operand(setting.file)));
         let mut commands = vec![format!(
@@ -104,7 +105,7 @@ impl Script<'_> {
             let name = path::file_name(file);
             let aside = format!(
                 "{}/aside-{}-{name}",
-                self.backup(id),
+                self.backup_dir(id),
                 self.instructions.len()
             );
             self.edit(

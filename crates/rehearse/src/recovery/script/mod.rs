@@ -51,10 +51,10 @@ pub struct Instruction {
     /// The release that the node runs, and whose tools the command uses.
     #[serde(serialize_with = "serial::optional_release")]
     pub release: Option<Release>,
-    /// The condition of a wait.
+    /// The condition to wait for; `None` unless `action` is [`Action::Wait`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<Condition>,
-    /// The nodes of that condition.
+    /// The nodes for which `until` must hold.
     #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "serial::ids")]
     pub nodes: Vec<NodeId>,
 }
@@ -70,7 +70,7 @@ struct Script<'a> {
     releases: BTreeMap<NodeId, Release>,
     /// The nodes that an instruction has stopped or created.
     stopped: BTreeSet<NodeId>,
-    /// The brokers that the last wait has seen unfenced.
+    /// The brokers that earlier instructions have waited for to be unfenced.
     serving: Vec<NodeId>,
     /// Paths that earlier instructions created (true) or moved away (false).
     changed: BTreeMap<(NodeId, String), bool>,

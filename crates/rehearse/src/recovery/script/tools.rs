@@ -17,7 +17,7 @@ const PROPERTIES_VARIABLE: &str =
     "\"${SERVER_PROPERTIES:?set it to the file that Kafka starts with}\"";
 
 impl Script<'_> {
-    fn properties(&self, id: NodeId) -> String {
+    fn properties_path(&self, id: NodeId) -> String {
         let file = self
             .deployment
             .setting(id, "node.id")
@@ -37,8 +37,8 @@ impl Script<'_> {
     }
 
     pub(super) fn format(&mut self, id: NodeId, format: &Format) {
-        let is_new = self.plan.nodes.iter().all(|node| is_blank(&node.disk));
-        let variable = if is_new {
+        let is_new_cluster = self.plan.nodes.iter().all(|node| is_blank(&node.disk));
+        let variable = if is_new_cluster {
             NEW_CLUSTER_ID_VARIABLE
         } else {
             CLUSTER_ID_VARIABLE
@@ -50,7 +50,7 @@ impl Script<'_> {
         // The `=` is needed because an id may begin with a dash.
         let mut arguments = vec![format!(
             "kafka-storage.sh format --ignore-formatted -c {} --cluster-id={cluster}",
-            self.properties(id)
+            self.properties_path(id)
         )];
         if let Some(version) = &format.metadata_version {
             arguments.push(format!("--release-version {}", quoted(version)));
@@ -84,7 +84,7 @@ impl Script<'_> {
                 Some(format!("{upgrade} --feature {feature}={level}"))
             }
             Step::AddVoter(id) => {
-                let file = self.properties(*id);
+                let file = self.properties_path(*id);
                 Some(format!("{quorum} --command-config {file} add-controller"))
             }
             Step::RemoveVoter(id) => voter_directory(self.facts, *id).map(|directory| {
