@@ -158,7 +158,7 @@ impl Builds {
     }
 }
 
-/// The JSON keys that say what a verdict on jars does not cover.
+/// The limitations of a run on real jars, as JSON: the checks and faults that do not apply, and the warnings about each build.
 #[derive(Serialize)]
 pub(crate) struct JarsCaveats {
     not_on_real_nodes: [&'static str; 2],

@@ -1,4 +1,4 @@
-//! Reads the folder names and recordings that older kraftsim versions wrote, and keeps older method names.
+//! Keeps the public names of older kraftsim versions compiling, and reads the folder names and recordings that they wrote.
 
 pub use crate::command::bench::Benchmark as Work;
 pub use crate::command::explore::bundled_recipe as shipped;

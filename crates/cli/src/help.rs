@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 
 use clap::{Arg, ArgAction, Command};
 
-/// Commands that serve one task.
+/// The commands that the help lists under one heading.
 struct Group {
     heading: &'static str,
     /// The commands that both `--help` and `--help-all` list.

@@ -24,7 +24,7 @@ const LEVELS: [&str; 5] = ["error", "warn", "info", "debug", "trace"];
 /// The crates whose events are logged, and their levels.
 #[derive(Clone, Debug, Default, Args)]
 pub struct LogArgs {
-    /// Print what crates of the model do, on standard error, at simulated times
+    /// Print the log of the model's crates to standard error, with simulated timestamps
     ///
     /// For example --log raft=debug,quorum_controller=info. The crates: raft, quorum_controller, image, node. The levels:
     /// error, warn, info, debug, trace.

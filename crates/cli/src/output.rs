@@ -41,7 +41,7 @@ pub(crate) fn check_output_file(path: Option<&Path>, option: &str) -> Result<(),
     path.map_or(Ok(()), |path| check_new_file(path, option))
 }
 
-/// Replaces the content of a scenario file. `command` names the caller in the error message.
+/// Replaces the content of a scenario file. `command` is the subcommand or option to mention in the error message.
 pub(crate) fn overwrite(source: &ScenarioText, text: &str, command: &str) -> Result<(), Diagnosis> {
     let text = files::rule_files::with_file_names(text, &source.path);
     replace_file(&source.path, &text).map_err(|error| {

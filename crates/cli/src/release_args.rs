@@ -1,4 +1,4 @@
-//! Reads `--kafka`, `--with` and `--without`: the release whose rules apply, and the known bugs.
+//! Reads `--kafka`, `--with` and `--without`: the release whose behaviour (its rules) is simulated, and the bugs to inject or fix.
 
 use std::ffi::OsStr;
 
@@ -27,7 +27,7 @@ pub struct ReleaseArgs {
 }
 
 impl ReleaseArgs {
-    /// The rules of the release with the requested known bugs.
+    /// The rules of the release, with the bug and rule overrides applied.
     pub fn rules(&self) -> Result<Rules, CommandError> {
         Ok(self.quirks.rules_of(self.kafka)?)
     }
@@ -110,17 +110,16 @@ impl OverrideArgs {
             .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))
     }
 
-    /// The options for running a scenario. With `--kafka`, `--rule` changes only that release, not the releases that format.
+    /// The options for running a scenario. With `--kafka`, `--rule` changes only that release, not the one that `format` uses.
     pub(crate) fn options(&self, kafka: Option<Release>) -> Result<Options, Diagnosis> {
         let release = kafka.map(|release| self.apply_rules(release)).transpose()?;
-        let mut overrides = self.clone();
+        let mut args = self.clone();
         if release.is_some() {
-            overrides.rules.clear();
+            args.rules.clear();
         }
-        let quirks = overrides.overrides()?;
         Ok(Options {
             release,
-            quirks,
+            quirks: args.overrides()?,
             ..Options::default()
         })
     }

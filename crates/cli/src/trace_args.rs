@@ -14,7 +14,7 @@ pub struct TraceArgs {
 /// Events that a trace contains only on request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum TraceDetail {
-    /// Messages that leave, arrive or are lost
+    /// Messages that are sent, received or lost
     Messages,
     /// Operations on disks
     Disk,

@@ -25,16 +25,16 @@ pub use crate::compat::Work;
                         every machine: its hash confirms that. Only the time and the memory differ."
 )]
 pub struct BenchArgs {
-    /// Which workloads; all by default
+    /// The workloads to run; all by default
     #[arg(value_name = "WORKLOAD", value_parser = workload_parser())]
     pub workloads: Vec<Benchmark>,
-    /// How many runs of each, with the seeds 1 to N
+    /// Number of runs per workload, with the seeds 1 to N
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub runs: Option<u64>,
-    /// How many controllers activate3, idle3 and long have; with several numbers, each has its own line
+    /// Number of controllers in the workloads activate3, idle3 and long; each number gets its own line
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_values_t = [DEFAULT_VOTERS], value_parser = clap::value_parser!(u64).range(1..=9))]
     pub voters: Vec<u64>,
-    /// How many times everything is measured; the median, the fastest and the slowest time are printed
+    /// Number of repetitions of each measurement; the median, the fastest and the slowest time are printed
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     pub times: u64,
     /// The output format.
@@ -203,14 +203,14 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
     Ok(Exit::SUCCESS)
 }
 
-fn measure((workload, voters): (Benchmark, u64), runs: u64, times: u64) -> Measurement {
+fn measure((benchmark, voters): (Benchmark, u64), runs: u64, repetitions: u64) -> Measurement {
     process::reset_peak();
     let mut cpu_us = Vec::new();
     let (mut sum, mut digest) = (RunMetrics::default(), Digest::new());
-    for _ in 0..times {
+    for _ in 0..repetitions {
         (sum, digest) = (RunMetrics::default(), Digest::new());
         let clock = process::CpuClock::start();
-        workload.run(runs, voters, |run| {
+        benchmark.run(runs, voters, |run| {
             sum.events += run.events;
             sum.messages += run.messages;
             sum.simulated += run.simulated;
@@ -220,8 +220,8 @@ fn measure((workload, voters): (Benchmark, u64), runs: u64, times: u64) -> Measu
     }
     cpu_us.sort_unstable();
     Measurement {
-        workload: workload.name(),
-        voters: workload.takes_voters().then_some(voters),
+        workload: benchmark.name(),
+        voters: benchmark.takes_voters().then_some(voters),
         runs,
         events: sum.events,
         messages: sum.messages,
@@ -235,11 +235,8 @@ fn measure((workload, voters): (Benchmark, u64), runs: u64, times: u64) -> Measu
 }
 
 fn format_measurement(benchmark: Benchmark, measurement: &Measurement) -> String {
-    let (median, fastest, slowest) = (
-        measurement.cpu_us,
-        measurement.min_cpu_us,
-        measurement.max_cpu_us,
-    );
+    let median = measurement.cpu_us;
+    let (fastest, slowest) = (measurement.min_cpu_us, measurement.max_cpu_us);
     let cpu = median.max(1);
     let spread = if fastest == slowest {
         String::new()

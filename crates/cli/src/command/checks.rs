@@ -68,7 +68,7 @@ const CATEGORIES: [(&str, &str); 15] = [
     ("TXN-", "transactions"),
 ];
 
-/// Lists the categories whose invariants were skipped, entirely or in part. `option` is the flag that prints the details.
+/// Lists the gaps: the categories whose invariants were skipped, entirely or in part. `option` is the flag that prints details.
 pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
     let results = checks.results();
     let is_unchecked = |result: &CheckResult| matches!(result, CheckResult::NotChecked(_));

@@ -10,7 +10,7 @@ use files::new_folder::{Access, check_new_file, write_error};
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-/// The number of partition directories per progress line. A progress bar would need a terminal, which `kubectl exec` may lack.
+/// The number of partition folders to read between two progress lines. A progress bar needs a TTY, which `kubectl exec` may lack.
 const PROGRESS_INTERVAL: usize = 4000;
 
 const AFTER_HELP: &str = "\

@@ -31,7 +31,7 @@ pub struct DriveArgs {
 pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let _log = args.log.begin();
     let mut session = ScheduleSession::new(args.kafka.rules());
-    let (mut bad_lines, mut errors) = (0, Vec::new());
+    let (mut bad_count, mut errors) = (0, Vec::new());
     for (number, line) in (1_u64..).zip(ScheduleLines::new(io::stdin().lock(), MAX_LINE_BYTES)) {
         let line =
             line.map_err(|error| Diagnosis::new(format!("cannot read the schedule: {error}")))?;
@@ -40,18 +40,18 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
             console.out.flush()?;
         }
         if let Some(reason) = session.bad_input() {
-            bad_lines += 1;
-            errors.extend((bad_lines <= MAX_LISTED).then(|| format!("line {number}: {reason}")));
+            bad_count += 1;
+            errors.extend((bad_count <= MAX_LISTED).then(|| format!("line {number}: {reason}")));
         }
     }
     for violation in session.violations() {
         writeln!(console.err, "{violation}")?;
     }
-    if bad_lines == 0 {
+    if bad_count == 0 {
         return Ok(Exit::SUCCESS);
     }
     let error = Diagnosis::new(format!(
-        "the schedule has no valid command in {bad_lines} of its lines"
+        "the schedule has no valid command in {bad_count} of its lines"
     ))
     .expected(
         "one JSON command per line in UTF-8, beginning with `init`; oracle/README.md lists them",

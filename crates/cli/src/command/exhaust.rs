@@ -1,4 +1,4 @@
-//! `kraftsim exhaust`: tries every combination of a few faults (a path), starting from the final state of a scenario.
+//! `kraftsim exhaust`: tries every combination of a few faults (each is called a path), starting from the final state of a scenario.
 
 mod render;
 
@@ -43,22 +43,22 @@ the scenario; 130 incomplete, because of --for, --max-memory or Ctrl-C.";
 #[command(after_help = AFTER_HELP)]
 #[non_exhaustive]
 pub struct ExhaustArgs {
-    /// The scenario that leads to the first state
+    /// The scenario whose final state is the starting point of the search
     #[arg(value_name = "FILE")]
     pub scenario: PathBuf,
-    /// How often a process is killed: before any disk operation, or after it has written or sent something
+    /// Maximum number of process crashes per path: before any disk operation, or after a write or a send
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = count_parser())]
     pub crashes: u32,
-    /// How often a node loses power at such a point, and with it all unsynced data
+    /// Maximum number of power losses per path: crashes that also lose all unsynced data
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = count_parser())]
     pub power_losses: u32,
-    /// How many messages are lost
+    /// Maximum number of lost messages per path
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = count_parser())]
     pub drops: u32,
-    /// How often a message is overtaken by another message or a timer of its receiver
+    /// Maximum number of messages per path that are overtaken by another message or by a timer of the receiver
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = count_parser())]
     pub reorderings: u32,
-    /// How often the raft timers of a node expire early
+    /// Maximum number of early Raft timeouts per path
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = count_parser())]
     pub timeouts: u32,
     /// How long a killed process stays down
@@ -67,13 +67,13 @@ pub struct ExhaustArgs {
     /// Try faults for at least this simulated time, even if the cluster has settled
     #[arg(long, value_name = "TIME", value_parser = parse_delay)]
     pub window: Option<Time>,
-    /// Stop as incomplete after this time
+    /// Stop after this wall-clock time, and report the search as incomplete
     #[arg(long = "for", value_name = "TIME", default_value = "5min", value_parser = super::explore::parse_time_limit)]
     pub length: Duration,
-    /// Stop as incomplete if the process has used more memory (on Linux)
+    /// Stop when peak memory use reaches this limit (on Linux), and report the search as incomplete
     #[arg(long, value_name = "MIB", default_value_t = 4096, value_parser = clap::value_parser!(u64).range(1..=1 << 30))]
     pub max_memory: u64,
-    /// Also follow the paths that lead to the same states as others. This checks the reductions
+    /// Turn off the state-space reductions, which skip paths that lead to the same states as others. Use this to verify them
     #[arg(long)]
     pub no_reductions: bool,
     /// Run every process on this release or rule-set file
@@ -85,7 +85,7 @@ pub struct ExhaustArgs {
     /// Write the counterexample, or a path that fails an expectation, as a scenario
     #[arg(long, value_name = "FILE")]
     pub write: Option<PathBuf>,
-    /// How many parts are searched at once; the default is the number of processors
+    /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The output format.
@@ -192,7 +192,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     )?;
     write_result.transpose()?;
     Ok(
-        Exit::failed_if(u64::from(counterexample.is_some()) + outcome.failed_paths())
+        Exit::failed_if(u64::from(counterexample.is_some()) + outcome.failed_path_count())
             .max(Exit::interrupted_if(outcome.limit.is_some())),
     )
 }
@@ -303,9 +303,9 @@ fn search_by_depth(
             0..search.tasks() as u64,
             || !must_stop(),
             |task| search.search(depth, task as usize, &must_stop),
-            |part| {
+            |task_result| {
                 progress.inc(1);
-                outcome.results.merge(part);
+                outcome.results.merge(task_result);
                 if peak_bytes().is_some_and(|bytes| bytes >> 20 >= args.max_memory) {
                     limit.get_or_init(|| Limit::Memory);
                 }

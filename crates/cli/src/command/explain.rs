@@ -1,4 +1,4 @@
-//! Explains releases, rules, known bugs, invariants and Kafka's errors.
+//! Explains releases, rules (named points at which the behaviour of releases differs), known bugs, invariants and Kafka's errors.
 
 mod compare;
 mod conditions;
@@ -302,8 +302,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
         let releases = affected_releases(bug);
         writeln!(console.out, "  {} ({releases}) {}", bug.id, bug.summary)?;
     }
-    writeln!(console.out, "  source: {}", row.source)?;
-    Ok(())
+    writeln!(console.out, "  source: {}", row.source)
 }
 
 fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
@@ -323,8 +322,7 @@ fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
         console.out,
         "  removed with --without {0}, added to other releases with --with {0}",
         bug.id
-    )?;
-    Ok(())
+    )
 }
 
 fn affected_releases(bug: &KnownBug) -> String {

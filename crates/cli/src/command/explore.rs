@@ -155,7 +155,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     exit
 }
 
-/// Runs the seeds, saves their failures, and prints the result.
+/// Runs the seeds, saves their failures, and prints the result. `ledger` persists the `--resume` and `--coverage` files.
 fn explore(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -171,12 +171,12 @@ fn explore(
         return Ok(earlier_exit);
     }
     let progress = render::progress(runner, seeds.iter().map(|range| range.count()).sum());
-    let (mut summary, stop_reason) = runner.run(campaign, &seeds, |result, before| {
+    let (mut summary, stop_reason) = runner.run(campaign, &seeds, |result, summary_so_far| {
         if args.check_jars().is_err() {
             return;
         }
         ledger.record(result);
-        render::report_seed(console, args, &progress, result, before);
+        render::report_seed(console, args, &progress, result, summary_so_far);
     });
     progress.finish_and_clear();
     args.check_jars()?;

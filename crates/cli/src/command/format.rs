@@ -67,8 +67,8 @@ pub struct FormatArgs {
         allow_hyphen_values = true
     )]
     pub directory_ids: Vec<DirectoryId>,
-    /// The time that the clock shows when it is read. Repeat the option for the next readings; the last time stays.
-    /// The clock is read for each time that is written to a file: for each batch of bootstrap.checkpoint; for the
+    /// Use this timestamp instead of the system clock. Repeat the option for successive clock reads; the last value is reused.
+    /// The clock is read once per timestamp that is written: for each batch of bootstrap.checkpoint; for the
     /// header and each batch of the zero checkpoint; and for the date in meta.properties
     #[arg(long = "timestamp-ms", value_name = "MS")]
     pub timestamps_ms: Vec<i64>,
@@ -87,7 +87,7 @@ pub struct QuorumArgs {
     /// These are the voters of a new dynamic quorum
     #[arg(short = 'I', long, value_name = "ID@HOST:PORT:DIRECTORY-ID,…")]
     pub initial_controllers: Option<String>,
-    /// Name no voters: this node belongs to a dynamic quorum that others form
+    /// Specify no voters: this node belongs to a dynamic quorum that others form
     #[arg(short = 'N', long)]
     pub no_initial_controllers: bool,
 }
@@ -162,11 +162,11 @@ pub fn normalize_args(line: Vec<OsString>) -> Result<Vec<OsString>, String> {
         return Ok(line);
     }
     let mut line = line.into_iter();
-    let mut canonical: Vec<OsString> = line.by_ref().take(2).collect();
+    let mut normalized: Vec<OsString> = line.by_ref().take(2).collect();
     let input = line.map(|argument| argument.to_string_lossy().into_owned());
     let arguments = arguments::normalize(input.collect())?;
-    canonical.extend(arguments.into_iter().map(OsString::from));
-    Ok(canonical)
+    normalized.extend(arguments.into_iter().map(OsString::from));
+    Ok(normalized)
 }
 
 /// Runs the command.

@@ -25,7 +25,7 @@ use crate::release_args::release_or_jars_parser;
 /// Arguments of `kraftsim matrix`.
 #[derive(Clone, Debug, Args)]
 pub struct MatrixArgs {
-    /// Compare only these releases, rule-set files and jars:DIR, in words
+    /// Compare only these releases, rule-set files and jars:DIR, and print descriptions instead of codes
     #[arg(long, visible_alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_or_jars_parser())]
     pub kafka: Vec<Release>,
     /// Compare each release of --kafka, or else the newest one, with itself under this rule
@@ -37,7 +37,7 @@ pub struct MatrixArgs {
     /// Write the matrix as an HTML report, too: each cell opens its run
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// How many cases run at once; the default is the number of processors
+    /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The output format.
@@ -53,7 +53,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     if !builds.is_empty() && !args.rules.is_empty() {
         return Err(builds::overrides_on_jars_error().into());
     }
-    let selected = args.selected()?;
+    let selected = args.selected_releases()?;
     let releases = if selected.is_empty() {
         &Release::ALL[..]
     } else {
@@ -95,7 +95,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
 
 impl MatrixArgs {
     /// The distinct releases of `--kafka` and `--rule`; empty without these options.
-    fn selected(&self) -> Result<Vec<Release>, Diagnosis> {
+    fn selected_releases(&self) -> Result<Vec<Release>, Diagnosis> {
         let newest = [Release::Kip1170.published()];
         let requested = if self.kafka.is_empty() && !self.rules.is_empty() {
             &newest[..]

@@ -170,7 +170,7 @@ fn convert(
     write(old, &new.source.text, &lines.join("\n  "), console)
 }
 
-/// Whether only assertions fail, and they pass after conversion to `version`. For example, `roll` waits for the ISRs from
+/// Whether only `expect` lines fail, and they pass after conversion to `version`. For example, `roll` waits for the ISRs from
 /// version 3 on.
 fn is_fixed_by(version: u32, run: &RunReport) -> bool {
     let judgement = &run.outcome.judgement;
@@ -213,9 +213,9 @@ fn commands(run: &RunReport) -> impl Iterator<Item = &Statement> {
 
 /// The lines that got `try`, `refused` or `all of`, and the added ones. Each relaxes a check, so the user should review it.
 fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
-    let (mut before, text) = (commands(old), new.display_text());
+    let (mut old_commands, text) = (commands(old), new.display_text());
     let changed = commands(new).filter(|statement| {
-        before.next().is_none_or(|old| {
+        old_commands.next().is_none_or(|old| {
             old.demand.value != statement.demand.value
                 || old.command.to_string() != statement.command.to_string()
         })

@@ -1,4 +1,4 @@
-//! Groups many runs of a scenario by their bootstrap outcome, and detects `--rule` changes that had no effect.
+//! Groups runs by their bootstrap outcome (the records that the first controller wrote), and detects `--rule` changes without effect.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -178,7 +178,7 @@ pub(crate) fn insert_command(
     )
 }
 
-/// The rules that these releases and options change.
+/// Returns the rule overrides of `releases` (as in `4.4.0+rule=value`) and of `--with` and `--rule`.
 pub(crate) fn changed_rules(
     releases: impl IntoIterator<Item = Release>,
     overrides: &BugOverrides,
@@ -194,7 +194,7 @@ pub(crate) fn changed_rules(
         .collect()
 }
 
-/// The rules that a scenario and these options change.
+/// Returns the rule overrides in the scenario `text` and in `options`.
 pub(crate) fn scenario_rule_changes(text: &str, options: &Options) -> Vec<RuleChange> {
     [
         scenario::rule_file::rule_changes(text),

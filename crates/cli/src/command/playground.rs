@@ -16,7 +16,7 @@ use super::run;
 /// Arguments of `kraftsim playground`.
 #[derive(Clone, Debug, Args)]
 pub struct PlaygroundArgs {
-    /// The new page
+    /// The HTML file to create
     #[arg(value_name = "PAGE")]
     pub page: PathBuf,
     /// The scenarios that the reader can choose: files, or directories of them. Scenarios that load recorded directories are

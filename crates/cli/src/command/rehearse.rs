@@ -1,4 +1,4 @@
-//! `kraftsim rehearse`: starts copies of real controller directories, and reports the result.
+//! `kraftsim rehearse`: simulates a start and upgrade steps on copies of real node directories, and reports the result.
 
 mod args;
 mod assignment;
@@ -192,7 +192,7 @@ fn write(
         verdict: &summary.for_html(),
         secrets: Secrets::shown_if(args.show_secrets),
         command_line: &command_line,
-        jars: builds.releases(),
+        jar_releases: builds.releases(),
     };
     let write_result = args.write.as_deref().map_or(Ok(()), |dir| {
         export::write(plans, runs, dir, &html, console)

@@ -34,7 +34,7 @@ To compare two builds, save a run with the first one, and give it to the second 
 kraftsim run --trace --json FILE > run.json\n  kraftsim replay FILE --recorded run.json\n\n\
 Exit status: 0 the events of both runs are the same; 1 they differ; 2 the scenario or the recording cannot be read.";
 
-/// How many common events are printed before the first difference.
+/// The number of common events that are printed before the first difference.
 const CONTEXT_EVENTS: usize = 3;
 
 /// Arguments of `kraftsim replay`.
@@ -48,7 +48,7 @@ pub struct ReplayArgs {
     /// Compare with this run, the output of `kraftsim run --trace --json`, instead of a run of the scenario as it is
     #[arg(long, value_name = "RUN.json")]
     pub recorded: Option<PathBuf>,
-    /// Let every process run this release the second time
+    /// Run every process on this release in the second run
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
     /// The known bugs of the second run.

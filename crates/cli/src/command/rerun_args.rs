@@ -13,7 +13,7 @@ use crate::release_args::{OverrideArgs, release_or_jars_parser};
 /// The options that select the run. They are separate from `StepArgs` and `ShrinkArgs` for backward compatibility.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct RerunArgs {
-    /// Take the run that `run --seeds` makes with this seed
+    /// Use the run that `run --seeds` produces with this seed
     #[arg(long = "seed", alias = "schedule", value_name = "SEED")]
     schedule: Option<u64>,
     /// Add commands, as in `run`
@@ -24,7 +24,7 @@ pub(crate) struct RerunArgs {
     kafka: Option<Release>,
     #[command(flatten)]
     quirks: OverrideArgs,
-    /// Let every message pass through real bytes, or none
+    /// Turn the wire encoding of messages on or off
     #[arg(long, value_name = "on|off", value_parser = parse_wire)]
     wire: Option<Wire>,
 }
@@ -59,7 +59,7 @@ impl RerunArgs {
         };
         let is_changed =
             self.schedule.is_some() || self.insert.is_some() || options != Options::default();
-        // An invalid text stays as it is, so that its error names the right line.
+        // An invalid text stays as it is, so that its error points to the right line.
         let valid = scenario::parse(&source.text)
             .ok()
             .filter(|scenario| scenario::check::check(scenario).is_ok());

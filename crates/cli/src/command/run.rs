@@ -62,13 +62,13 @@ pub struct RunArgs {
     /// Also check the expectations with other seeds, each with random delays: 1 to N, A..B without B, or A..=B
     #[arg(long, value_name = "N|A..B", value_parser = seeds::parse_seeds)]
     pub seeds: Option<Seeds>,
-    /// How many seeds run at once; the default is the number of processors
+    /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// Repeat the run that --seeds makes with this seed; the output is not compared then
     #[arg(long = "seed", alias = "schedule", value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
     pub schedule: Option<u64>,
-    /// Add commands, separated by semicolons, before this line or at the end; a later command can name another line. The output is
+    /// Add commands, separated by semicolons, before this line or at the end; each command can have its own LINE. The output is
     /// not compared then
     #[arg(long, value_name = "[LINE:]COMMANDS")]
     pub insert: Option<String>,
@@ -88,14 +88,14 @@ pub struct RunArgs {
     /// Turn the wire encoding of messages on or off, whatever the scenarios say
     #[arg(long, value_name = "on|off", value_parser = parse_wire)]
     pub wire: Option<Wire>,
-    /// Write what every node leaves behind into DIR/SCENARIO/node-N: its directories, and a server.properties that
-    /// points to them. What still runs at the end is left as if it were killed
+    /// Write the final state of every node into DIR/SCENARIO/node-N: its directories, and a server.properties that
+    /// points to them. A node that still runs at the end is saved as if it were killed
     #[arg(long, value_name = "DIR")]
     pub keep: Option<PathBuf>,
     /// Write the runs as an HTML report: one file that needs no network
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// Show the passwords in commands, and keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then
+    /// Show the passwords in commands, and keep passwords and SCRAM keys in the HTML report, which gets mode 0600 then
     #[arg(long)]
     pub show_secrets: bool,
     /// Logging of the model crates.
@@ -122,7 +122,7 @@ pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> 
     run_sources(args, scenarios::find(&args.paths)?, console)
 }
 
-/// Runs these scenarios instead of those that `args` names.
+/// Runs these scenarios instead of those in `args.paths`.
 pub(crate) fn run_sources(
     args: &RunArgs,
     sources: Vec<ScenarioText>,
@@ -336,14 +336,15 @@ pub(crate) fn report(source: ScenarioText, options: &Options) -> Result<RunRepor
     report_with_secrets(source, options, Secrets::Redacted)
 }
 
-/// Like [`report()`], but loads files through `load`, and binds release names to `jars`.
+/// Like [`report()`], but loads files through `load`, and runs `jar_releases` on real jars.
 pub(crate) fn report_on(
     source: ScenarioText,
-    jars: &[Release],
+    jar_releases: &[Release],
     options: &Options,
     mut load: Loader,
 ) -> Result<RunReport, LocatedProblem> {
-    let mut report = run_once((source, jars), options, &mut load, None, Secrets::Redacted)?;
+    let input = (source, jar_releases);
+    let mut report = run_once(input, options, &mut load, None, Secrets::Redacted)?;
     find_causes(&mut report, load);
     Ok(report)
 }
@@ -374,22 +375,23 @@ pub(crate) fn find_causes(report: &mut RunReport, load: Loader) {
 /// Runs a scenario once, without the reruns that explain a violation.
 pub(crate) fn report_without_causes(
     source: ScenarioText,
-    jars: &[Release],
+    jar_releases: &[Release],
     options: &Options,
 ) -> Result<RunReport, LocatedProblem> {
     let mut load = Loader::for_scenario(&source.path);
-    run_once((source, jars), options, &mut load, None, Secrets::Redacted)
+    let input = (source, jar_releases);
+    run_once(input, options, &mut load, None, Secrets::Redacted)
 }
 
 fn run_once(
-    (source, jars): (ScenarioText, &[Release]),
+    (source, jar_releases): (ScenarioText, &[Release]),
     options: &Options,
     load: &mut Loader,
     schedule: Option<u64>,
     secrets: Secrets,
 ) -> Result<RunReport, LocatedProblem> {
     let locate = |problem| LocatedProblem::new(&source, problem);
-    let mut scenario = parse(&source.text).map_err(locate)?.with_jars(jars);
+    let mut scenario = parse(&source.text).map_err(locate)?.with_jars(jar_releases);
     if let Some(seed) = schedule {
         scenario = scenario.with_schedule(seed);
     }
@@ -408,7 +410,7 @@ fn run_once(
         timing_lines: Vec::new(),
         inserted: None,
         change: None,
-        jars: jars.to_vec(),
+        jars: jar_releases.to_vec(),
         source,
         scenario,
         outcome,

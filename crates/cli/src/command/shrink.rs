@@ -68,7 +68,7 @@ pub struct ShrinkArgs {
     /// Write the scenario into a new file instead of printing it
     #[arg(long, value_name = "FILE")]
     pub write: Option<PathBuf>,
-    /// How many runs happen at once; the default is the number of processors
+    /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The releases that run real Kafka jars.
@@ -84,7 +84,7 @@ pub struct ShrinkArgs {
 
 /// The printable result of shrinking a scenario that violates an invariant or fails an expectation.
 struct ShrinkResult {
-    /// The scenario text, preceded by a comment that names the failure.
+    /// The scenario text, preceded by a comment that describes the failure.
     text: String,
     /// The last line of the output.
     verdict: String,
@@ -162,26 +162,26 @@ pub(crate) fn run_with(
     rerun: &RerunArgs,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let jars: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
-    let _jvm_guard = JvmGuard::new(jars.iter().copied());
-    if args.scenario.is_dir() && args.write.is_none() && jars.is_empty() {
+    let jar_releases: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
+    let _jvm_guard = JvmGuard::new(jar_releases.iter().copied());
+    if args.scenario.is_dir() && args.write.is_none() && jar_releases.is_empty() {
         return shrink_folder(args, rerun, console);
     }
     check_output_file(args.write.as_deref(), "--write")?;
     let source = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
     let jobs = Jobs::new(args.jobs)?;
-    let shrunk = shrink(source, jars, &jobs, args.effort.effort);
-    jars_args::check_drivers(jars.iter().copied())?;
+    let shrunk = shrink(source, jar_releases, &jobs, args.effort.effort);
+    jars_args::check_drivers(jar_releases.iter().copied())?;
     let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
-        Ok(None) => return nothing_to_shrink(source, jars, console),
+        Ok(None) => return nothing_to_shrink(source, jar_releases, console),
         Ok(Some(shrunk)) => shrunk,
         Err(problem) => return reject(console, &problem),
     };
     let text = if shrunk.is_unchanged {
         source.text.clone()
     } else {
-        plain_run(source, jars, &shrunk.text)?.file_text()
+        plain_run(source, jar_releases, &shrunk.text)?.file_text()
     };
     let write_result = match &args.write {
         Some(path) => rebase_paths(&text, &source.path, path)
@@ -250,11 +250,11 @@ struct Document<'a> {
 
 fn nothing_to_shrink(
     source: &ScenarioText,
-    jars: &[Release],
+    jar_releases: &[Release],
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let failures = plain_run(source, jars, &source.text)?.outcome.failures;
-    let reason = failures.first().map_or_else(
+    let outcome = plain_run(source, jar_releases, &source.text)?.outcome;
+    let reason = outcome.failures.first().map_or_else(
         || "no invariant is violated, and no expectation fails".to_owned(),
         |first| {
             format!(
@@ -345,12 +345,12 @@ fn shrink_folder(
 /// The shortest scenario. `None` if nothing fails, or if Ctrl-C interrupted the first run.
 fn shrink(
     source: &ScenarioText,
-    jars: &[Release],
+    jar_releases: &[Release],
     jobs: &Jobs,
     max_events: u64,
 ) -> Result<Option<ShrinkResult>, LocatedProblem> {
     let (scenario, loaded) = with_files(source)?;
-    let scenario = scenario.with_jars(jars);
+    let scenario = scenario.with_jars(jar_releases);
     let locate = |problem| LocatedProblem::new(source, problem);
     let options = Options::default();
     let inputs = ScenarioInputs::new(&scenario, &options, &loaded);
@@ -431,8 +431,12 @@ fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
     )
 }
 
-fn plain_run(source: &ScenarioText, jars: &[Release], text: &str) -> Result<RunReport, Diagnosis> {
-    run::report_without_causes(with_text(source, text), jars, &Options::default())
+fn plain_run(
+    source: &ScenarioText,
+    jar_releases: &[Release],
+    text: &str,
+) -> Result<RunReport, Diagnosis> {
+    run::report_without_causes(with_text(source, text), jar_releases, &Options::default())
         .map_err(|_| reparse_error())
 }
 

@@ -53,7 +53,7 @@ pub enum SweepKind {
 /// Arguments of `kraftsim sweep`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
-#[command(arg = crate::secrets_arg::flag("Keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then"))]
+#[command(arg = crate::secrets_arg::flag("Keep passwords and SCRAM keys in the HTML report, which gets mode 0600 then"))]
 #[command(args = crate::builds::flags())]
 pub struct SweepArgs {
     /// The scenario that each run begins with
@@ -74,7 +74,7 @@ pub struct SweepArgs {
     /// Write an HTML report with the first run of each outcome: one file that needs no network
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// How many runs happen at once; the default is the number of processors
+    /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The output format.
@@ -90,7 +90,7 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
 pub(crate) fn run_with(
     args: &SweepArgs,
     secrets: Secrets,
-    jars: &[Release],
+    jar_releases: &[Release],
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     check_different(&[("--write", &args.write), ("--report", &args.report)])?;
@@ -104,8 +104,8 @@ pub(crate) fn run_with(
         Ok(inputs) => inputs,
         Err(problem) => return reject(console, &problem),
     };
-    let builds = Builds::new(jars.iter().copied().chain(args.kafka));
-    let scenario = scenario.with_jars(jars);
+    let builds = Builds::new(jar_releases.iter().copied().chain(args.kafka));
+    let scenario = scenario.with_jars(jar_releases);
     let sweep = until_interrupted(|| Sweep::with_options(&scenario, &loaded, &options));
     builds.check()?;
     let sweep = match sweep {
@@ -115,13 +115,13 @@ pub(crate) fn run_with(
     };
     builds.check_used()?;
     run::render::print_warnings(console, &source, &sweep.warnings)?;
-    let is_wanted = |point: &&SweepPoint| match args.only {
+    let is_selected = |point: &&SweepPoint| match args.only {
         None => true,
         Some(SweepKind::Crashes) => matches!(point, SweepPoint::Crash { .. }),
         Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
     };
-    let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_wanted).collect();
-    let results = Results::compute((&source, &scenario), jars, &sweep, &points, &jobs);
+    let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_selected).collect();
+    let results = Results::compute((&source, &scenario), jar_releases, &sweep, &points, &jobs);
     builds.check()?;
     builds.print_notes(console)?;
     run::render::print_search_warnings(
@@ -156,7 +156,7 @@ fn conclude(
         builds.print_bindings(console)?;
     }
     let save_result = args.report.as_ref().map_or(Ok(()), |file| {
-        let reports = reports(source, results.jars, sweep, &results.groups)?;
+        let reports = reports(source, results.jar_releases, sweep, &results.groups)?;
         let details = Vec::from_iter(results.failure_without_fault());
         let html_options = html::HtmlOptions {
             command_line: Some(&console.typed),
@@ -209,7 +209,7 @@ fn unused_rules(
 /// The first run of each group, for the HTML report. Groups in which the fault keeps a command from executing are skipped.
 fn reports(
     source: &ScenarioText,
-    jars: &[Release],
+    jar_releases: &[Release],
     sweep: &Sweep<'_>,
     groups: &[Group<'_>],
 ) -> Result<Vec<RunReport>, Diagnosis> {
@@ -227,7 +227,7 @@ fn reports(
             ..viewer::options()
         };
         let loader = Loader::for_scenario(&source.path);
-        let report = run::report_on(with_text(source, &text), jars, &options, loader);
+        let report = run::report_on(with_text(source, &text), jar_releases, &options, loader);
         let report = report.map(|mut report| {
             let outcome = &mut report.outcome;
             outcome.judgement.policy = sweep

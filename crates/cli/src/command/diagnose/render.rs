@@ -28,8 +28,8 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
     let verdict = &diagnosis.verdict;
     let truncate = |mut lines: Vec<SummaryLine>, limit: usize, text: &str| {
         if !verbose && lines.len() > limit {
-            let rest = lines.split_off(limit - 1).len();
-            let more = format!("{rest} more {text} with --verbose");
+            let omitted = lines.split_off(limit - 1).len();
+            let more = format!("{omitted} more {text} with --verbose");
             lines.push(line(Tone::Faint, more));
         }
         lines
@@ -130,7 +130,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
     }
     if procedures.is_empty() {
         lines.push(line(Tone::Strong, no_procedure_message(diagnosis)));
-        let backup = script(&diagnosis.backup);
+        let backup = script_lines(&diagnosis.backup);
         let heading = "back up all nodes before any start or change:";
         if verbose || lines.len() + 1 + backup.len() <= free_lines {
             lines.push(line(Tone::Strong, heading));
@@ -155,7 +155,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
         let outcome = format!("     {}", visible(&procedure.outcome()));
         lines.extend([line(Tone::Strong, heading), line(tone(procedure), outcome)]);
         if verbose {
-            lines.extend(script(&procedure.commands));
+            lines.extend(script_lines(&procedure.commands));
         }
     }
     if let Some(request) = missing_logs_message(diagnosis) {
@@ -250,7 +250,7 @@ pub(super) fn print_procedure(
     number: usize,
 ) -> Result<(), CommandError> {
     let lines = match number.checked_sub(1).map(|at| diagnosis.procedures.get(at)) {
-        None => script(&diagnosis.backup),
+        None => script_lines(&diagnosis.backup),
         Some(Some(procedure)) => {
             let mut lines = vec![
                 line(Tone::Faint, format!("# {}", title(procedure))),
@@ -263,7 +263,7 @@ pub(super) fn print_procedure(
                 let comment = format!("# It is assumed that {}.", visible(&assumption.to_string()));
                 lines.push(line(Tone::Warning, comment));
             }
-            lines.extend(script(&procedure.commands));
+            lines.extend(script_lines(&procedure.commands));
             lines
         }
         Some(None) => {
@@ -281,7 +281,7 @@ pub(super) fn print_procedure(
 }
 
 /// Renders instructions as a shell script, with everything but the commands as comments.
-fn script(instructions: &[Instruction]) -> Vec<SummaryLine> {
+fn script_lines(instructions: &[Instruction]) -> Vec<SummaryLine> {
     let share_comment = |a: &Instruction, b: &Instruction| {
         a.text == b.text && (a.node == b.node || a.shell.is_none())
     };

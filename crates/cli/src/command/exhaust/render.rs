@@ -42,14 +42,14 @@ pub(super) struct Outcome {
     /// The changed rules that made no difference.
     pub(super) unused_rules: Vec<String>,
     pub(super) results: SearchResult,
-    /// All paths with at most this many faults have run and passed.
+    /// All paths with at most this many faults have run without a violation. `None` if not even the fault-free path has.
     pub(super) complete_depth: Option<u32>,
     pub(super) limit: Option<Limit>,
 }
 
 impl Outcome {
     /// The number of paths on which an expectation fails.
-    pub(super) fn failed_paths(&self) -> u64 {
+    pub(super) fn failed_path_count(&self) -> u64 {
         let failed = self
             .results
             .outcomes
@@ -155,7 +155,7 @@ fn document<'a>(
         file: name,
         result: match (counterexample, outcome.limit) {
             (Some(_), _) => "violation",
-            (None, _) if outcome.failed_paths() > 0 => "expectation-failed",
+            (None, _) if outcome.failed_path_count() > 0 => "expectation-failed",
             (None, Some(_)) => "incomplete",
             (None, None) => "no-violation",
         },
@@ -229,12 +229,12 @@ pub(super) fn print(
             completed_depth_note(outcome).unwrap_or_default(),
         );
         writeln!(console.out, "{verdict}: {reason} after {size}{depth_note}")?;
-    } else if outcome.failed_paths() == 0 {
+    } else if outcome.failed_path_count() == 0 {
         let verdict = console.paint(Tone::Good, "no violation within these bounds");
         writeln!(console.out, "{verdict}, {size}")?;
     }
-    if outcome.failed_paths() > 0 {
-        let (failures, paths) = (outcome.failed_paths(), counted(paths, "path"));
+    if outcome.failed_path_count() > 0 {
+        let (failures, paths) = (outcome.failed_path_count(), counted(paths, "path"));
         let failed = format!("an expectation fails on {failures} of {paths}");
         let failed = console.paint(Tone::Bad, &failed);
         writeln!(console.out, "{failed}; {}", counted(states, "state"))?;

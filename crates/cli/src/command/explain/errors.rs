@@ -8,7 +8,7 @@ use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 
-/// The errors that match a query. `cause` is set if the query names a cause that `diagnose` reports.
+/// The errors that match a query. `cause` is set if the query is the name of a cause that `diagnose` reports.
 pub(super) struct Explanation {
     cause: Option<Cause>,
     symptoms: Vec<&'static Symptom>,
@@ -18,7 +18,7 @@ pub(super) fn names() -> impl Iterator<Item = &'static str> {
     Symptom::all().iter().map(|symptom| symptom.names[0])
 }
 
-/// Finds errors by a name, a code, a cause, or a line that contains a name.
+/// Finds errors by name, error code, cause, or a log line that contains the name. Returns `None` if nothing matches.
 pub(super) fn find(text: &str) -> Option<Explanation> {
     let code = text.strip_prefix("errorCode=").unwrap_or(text).parse().ok();
     let is_match = |symptom: &&Symptom| {

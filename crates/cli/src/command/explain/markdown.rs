@@ -1,4 +1,4 @@
-//! Generates `docs/generated/releases.md`, which lists each rule's behaviour in each release.
+//! Generates `docs/generated/releases.md`, which lists each rule (a point at which Kafka releases differ) in each release.
 
 use std::fmt::{self, Write as _};
 

@@ -7,7 +7,7 @@ use releases::{KNOWN_BUGS, KnownBug};
 const ALL: &str = "all";
 const NONE: &str = "none";
 
-/// Whether `name` has the form of a [signature](invariants::signature).
+/// Whether `name` has the form of a [signature](invariants::signature), which identifies a kind of violation: `INVARIANT/DETAIL`.
 pub(super) fn is_signature(name: &str) -> bool {
     let is_invariant = |id| {
         invariants::Invariants::catalogue()

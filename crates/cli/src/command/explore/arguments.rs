@@ -66,11 +66,11 @@ pub struct CoverageArgs {
     /// Skip the seeds that ran before with the same options and --resume; a file in the folder of --failures lists them
     #[arg(long, conflicts_with = "table")]
     pub resume: bool,
-    /// Add what the seeds reached to this file, and print what no run with it reached: changes of roles, orders of callbacks,
+    /// Accumulate coverage in this file, and print the coverage points that were never reached: role changes, callback orders,
     /// activations, responses, lost messages
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub coverage: Option<PathBuf>,
-    /// Also find out which rules and known bugs of the releases decide something: each seed runs again with other rules. The first
+    /// Also measure which rules and known bugs of the releases affect a run: each seed runs again with other rules. The first
     /// seed runs about a hundred times, even with --for, and later seeds about twice
     #[arg(long, requires = "coverage", conflicts_with = "table")]
     pub rules: bool,
@@ -112,7 +112,7 @@ pub struct ExploreArgs {
     /// stops the run
     #[arg(long = "for", id = "length", value_name = "TIME", value_parser = parse_time_limit)]
     pub length: Option<Duration>,
-    /// Coverage and resumption.
+    /// The options for coverage tracking and for resuming a campaign.
     #[command(flatten)]
     pub counting: CoverageArgs,
     /// Run only part I of N of the seeds, and store the result for `kraftsim merge`. The same command continues a shard that was killed
@@ -126,7 +126,7 @@ pub struct ExploreArgs {
     /// The file of the shard
     #[arg(long, value_name = "FILE", requires = "shard")]
     pub out: Option<PathBuf>,
-    /// How many seeds run at once; the default is the number of processors
+    /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node gets one of them. The
@@ -137,7 +137,7 @@ pub struct ExploreArgs {
     /// Also run each seed on these jars, instead of those of --kafka or --to. Only introduced failures fail
     #[arg(long, value_name = "DIR", value_parser = crate::jars_args::parse_jars)]
     pub baseline: Option<releases::Release>,
-    /// The situations into which the quorum may be brought; by default all of them
+    /// The fault situations that profile quorum may generate; by default all of them
     #[arg(long = "situation", value_name = "NAME,…", value_delimiter = ',', value_parser = situation_parser())]
     pub situations: Vec<Situation>,
     /// The number of voters; by default it is random
@@ -189,7 +189,7 @@ pub struct ExploreArgs {
     /// Write an HTML report: the run of one seed, or each distinct failure of several seeds
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub report: Option<PathBuf>,
-    /// Write what every node of the one seed leaves behind into DIR/PROFILE-SEED/node-N, as `run --keep` does
+    /// Write the final directories of every node of a single seed into DIR/PROFILE-SEED/node-N, as `run --keep` does
     #[arg(long, value_name = "DIR", conflicts_with = "table")]
     pub keep: Option<PathBuf>,
     /// The trace of a single seed.
@@ -274,7 +274,7 @@ impl ExploreArgs {
             args.kafka
                 .push(ReleaseSet(published().pop().into_iter().collect()));
         }
-        let mut numbers = 1..=u8::MAX;
+        let mut build_numbers = 1..=u8::MAX;
         let lists = args.upgrade.from.iter_mut().chain(&mut args.upgrade.to);
         let path_releases = lists
             .flat_map(|list| &mut list.0)
@@ -287,7 +287,7 @@ impl ExploreArgs {
         {
             if let Some(jars) = jvm::Jars::for_release(*release) {
                 // Each build needs a distinct name, because scenarios refer to builds by name.
-                let number = numbers.next().ok_or_else(|| {
+                let number = build_numbers.next().ok_or_else(|| {
                     terminal::Diagnosis::new("--kafka names too many sets of jars")
                 })?;
                 *release = jars.bind(jars.base().with_jars(number));

@@ -112,10 +112,10 @@ pub(super) fn run_without_causes(
     let report = run::report_without_causes(source, &args.jars(), &options)
         .map_err(|_| replay_error(replay, "it cannot be read again").found(text))?;
     // A seed's run stops when a real node hangs, but its scenario continues, so the hashes may differ.
-    let is_endless = |violation: &invariants::Violation| {
+    let is_hang = |violation: &invariants::Violation| {
         violation.breach.exit_reason() == Some(node::ExitReason::EndlessLoop)
     };
-    let ends_early = args.has_jars() && report.outcome.violations.iter().any(is_endless);
+    let ends_early = args.has_jars() && report.outcome.violations.iter().any(is_hang);
     if ends_early || report.outcome.hash == replay.hash {
         Ok(report)
     } else {

@@ -23,7 +23,7 @@ impl ExploreArgs {
             .filter(|release| release.runs_on_jars())
     }
 
-    /// Builds the regression check against the baseline; `None` without `--baseline`.
+    /// Builds the gate, which checks the patched build for regressions against the baseline; `None` without `--baseline`.
     pub(super) fn gate(&self) -> Result<Option<Gate>, Diagnosis> {
         let Some(baseline) = self.baseline else {
             return Ok(None);

@@ -53,7 +53,7 @@ impl ExploreArgs {
         selection: &Selection,
     ) -> Result<Campaign, Diagnosis> {
         if let Some((from, to)) = self.upgrade.sources_and_targets() {
-            return self.upgrades(from.0, to.0);
+            return self.path_campaign(from.0, to.0);
         }
         let releases = if releases.is_empty() {
             &Release::DEFAULT_UPGRADE_POOL
@@ -110,7 +110,7 @@ impl ExploreArgs {
         }
     }
 
-    fn upgrades(&self, from: Vec<Release>, to: Vec<Release>) -> Result<Campaign, Diagnosis> {
+    fn path_campaign(&self, from: Vec<Release>, to: Vec<Release>) -> Result<Campaign, Diagnosis> {
         let overrides = self.bug_overrides(&[&from[..], &to].concat())?;
         let mut generator = self
             .quorum

@@ -111,13 +111,13 @@ fn entry(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
         failure.baseline_seeds, failure.example_seed
     )];
     if search.runs > 0 && (args.verbose || failure.result != Change::Shared) {
-        let mut failed = [search.failed, search.failed_on_other_build];
-        failed.rotate_left(usize::from(failure.seeds == 0));
+        let mut failed_counts = [search.failed, search.failed_on_other_build];
+        failed_counts.rotate_left(usize::from(failure.seeds == 0));
         lines.push(format!(
             "  in {} of {} around that seed, baseline {}",
-            failed[0],
+            failed_counts[0],
             counted(search.runs, "run"),
-            failed[1]
+            failed_counts[1]
         ));
     }
     if failure.is_possible_regression() {

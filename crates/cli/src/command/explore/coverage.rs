@@ -1,4 +1,4 @@
-//! Prints the coverage of a campaign.
+//! Prints the coverage of a campaign: which coverage points (role changes, callback orders, responses and so on) its seeds reached.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -14,7 +14,7 @@ use crate::output::{join, print_line};
 
 /// Unreached coverage points are not reported for smaller campaigns.
 const MIN_SEEDS_TO_REPORT: u64 = 100;
-/// How many unreached points are listed without a coverage file.
+/// The maximum number of unreached points that are listed without a coverage file.
 const MAX_LISTED: usize = 4;
 
 /// Describes whether more seeds are likely to increase the coverage.

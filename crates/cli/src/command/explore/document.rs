@@ -1,4 +1,4 @@
-//! The result of a fault campaign as JSON.
+//! The result of a fault campaign (one simulation with random faults per seed) as JSON.
 
 use std::collections::BTreeMap;
 
@@ -97,14 +97,14 @@ struct FailedSeed<'a> {
     command: String,
 }
 
-fn failure<'a>(args: &ExploreArgs, outcome: &'a SeedResult) -> FailedSeed<'a> {
+fn failure<'a>(args: &ExploreArgs, result: &'a SeedResult) -> FailedSeed<'a> {
     FailedSeed {
-        seed: outcome.seed,
-        hash: format!("{:016x}", outcome.hash),
-        cluster_description: &outcome.description,
-        violations: &outcome.violations,
-        faults: outcome.faults,
-        command: args.repeat_command(outcome.seed),
+        seed: result.seed,
+        hash: format!("{:016x}", result.hash),
+        cluster_description: &result.description,
+        violations: &result.violations,
+        faults: result.faults,
+        command: args.repeat_command(result.seed),
     }
 }
 

@@ -36,14 +36,14 @@ pub(super) struct FailureFolder {
 }
 
 struct WrittenFailure {
-    commands: usize,
+    command_count: u64,
     /// Whether Ctrl-C or `--for` ended the search for a shorter scenario.
     is_interrupted: bool,
     /// The run of the shortest scenario, if `--report` needs it.
     run: Option<RunReport>,
 }
 
-/// Shrinks the worst failure of each group, new failures first, and writes it to a folder. After Ctrl-C, failures are written
+/// Shrinks the worst failure of each group, unexplained ones first, and writes it to a folder. After Ctrl-C, failures are written
 /// unshrunk. After the `--for` deadline, the remaining failures are skipped, provided that at least one was written.
 pub(super) fn write_all(
     args: &ExploreArgs,
@@ -179,7 +179,7 @@ fn shrink_failure(
     distinct: &DistinctFailure,
     shrinker: &Shrinker<'_>,
 ) -> Result<(RunReport, ShrunkScenario, RunReport), Diagnosis> {
-    let outcome = &campaign.replay(distinct.earliest);
+    let replay = &campaign.replay(distinct.earliest);
     let names = KNOWN_BUGS
         .iter()
         .map(|bug| bug.id)
@@ -187,8 +187,8 @@ fn shrink_failure(
     let bugs: Vec<&str> = names
         .filter(|name| distinct.violation.known_bugs.iter().any(|bug| bug == name))
         .collect();
-    let original = as_scenario::run_without_causes(args, outcome)?;
-    let violation = outcome.violations.iter().find(|violation| {
+    let original = as_scenario::run_without_causes(args, replay)?;
+    let violation = replay.violations.iter().find(|violation| {
         let exit_reason = violation.breach.exit_reason();
         violation.id == distinct.violation.id
             && exit_reason.map(node::ExitReason::stored_name) == distinct.violation.exit
@@ -201,11 +201,11 @@ fn shrink_failure(
         } else {
             engine::TrialEnd::at(violation)
         };
-        let shrunk = shrinker.run(&outcome.scenario, &InputFiles::new(), (end, &bugs));
+        let shrunk = shrinker.run(&replay.scenario, &InputFiles::new(), (end, &bugs));
         shrunk.ok()
     });
     let shrunk = shrunk.flatten().ok_or_else(|| {
-        Diagnosis::new(format!("seed {} does not fail as a scenario", outcome.seed))
+        Diagnosis::new(format!("seed {} does not fail as a scenario", replay.seed))
             .advice("this is a bug in kraftsim: please report it with the command that you ran")
     })?;
     let report = report_of(&shrunk, &original, bugs)?;
@@ -262,7 +262,7 @@ fn write(
     let summary = document(args, distinct, &shrunk);
     write_folder(&args.failures, name, (&original, &report), &summary)?;
     Ok(WrittenFailure {
-        commands: shrunk.commands,
+        command_count: shrunk.commands as u64,
         is_interrupted,
         run: args.report.is_some().then_some(report),
     })
@@ -374,7 +374,7 @@ pub(super) struct Entry<'a> {
     first_seeds: &'a [u64],
     folder: Option<String>,
     existed: bool,
-    commands: Option<usize>,
+    commands: Option<u64>,
     known_bugs: &'a [String],
     grouped_with: Option<&'a String>,
 }
@@ -395,7 +395,7 @@ impl FailureFolder {
                 .or(self.folder.as_ref())
                 .map(|folder| folder.display().to_string()),
             existed: self.folder.is_some() && written.is_none(),
-            commands: written.map(|written| written.commands),
+            commands: written.map(|written| written.command_count),
             known_bugs: &failure.violation.known_bugs,
             grouped_with: (position > 0).then(|| &self.failures[0].violation.id),
         })
@@ -406,7 +406,7 @@ impl FailureFolder {
     }
 
     /// The shell command that reproduces the failure from its folder, with a status note; `None` without a folder.
-    pub(super) fn commands(&self, args: &ExploreArgs) -> Option<String> {
+    pub(super) fn repeat_command(&self, args: &ExploreArgs) -> Option<String> {
         let file = shell::path(self.folder.as_ref()?.join(SHRUNK_NAME))
             + &crate::jars_args::binding_flags(&args.jars());
         let baseline = args.baseline.and_then(jvm::Jars::for_release);
@@ -423,7 +423,7 @@ impl FailureFolder {
             Some(written) if written.is_interrupted => {
                 format!("{run}\n  shrinking was cut short; to continue: kraftsim shrink {file}")
             }
-            Some(written) => format!("{run}  # {}", counted(written.commands as u64, "command")),
+            Some(written) => format!("{run}  # {}", counted(written.command_count, "command")),
         })
     }
 }

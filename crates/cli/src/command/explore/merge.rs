@@ -27,7 +27,7 @@ pub struct MergeArgs {
     /// The files that `explore --shard I/N --out FILE` wrote, in any order
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
-    /// Jars with which the shards ran, once for each build and for the baseline. They are recognised by their content
+    /// The jars that the shards ran; repeat the option for each build and for the baseline. They are matched by content
     #[arg(long, visible_alias = "baseline", value_name = "DIR", value_parser = crate::jars_args::parse_jars)]
     pub jars: Vec<releases::Release>,
     /// Shrink each distinct failure, and write it to a new folder in DIR. Without --effort, shrinking a failure with a known cause ends after
@@ -42,7 +42,7 @@ pub struct MergeArgs {
     /// The shrinking budget.
     #[command(flatten)]
     pub effort: EffortArgs,
-    /// Add what the seeds reached to this file, and print what no run with it reached
+    /// Accumulate coverage in this file, and print the coverage points that were never reached
     #[arg(long, value_name = "FILE")]
     pub coverage: Option<PathBuf>,
     /// Write an HTML report with each distinct failure
@@ -51,7 +51,7 @@ pub struct MergeArgs {
     /// Also print the failing seeds, the totals of the runs, and the coverage
     #[arg(long)]
     pub verbose: bool,
-    /// How many runs happen at once; the default is the number of processors
+    /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The output format.

@@ -14,14 +14,14 @@ use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_cause
 use super::failures::{FailureFile, SHRUNK_NAME, write_folder};
 use crate::command::run::report::RunStatus;
 
-/// A group of upgrade paths with the same failure. The JSON keys match those of the fault profiles.
+/// A group of upgrade paths with the same failure. The JSON keys match those of the fault profiles, but `place` is always empty.
 #[derive(Serialize)]
 pub(super) struct FailedPath {
     id: String,
-    /// Always empty for upgrade paths.
     #[serde(rename = "place")]
     normalized_message: &'static str,
-    seeds: u64,
+    #[serde(rename = "seeds")]
+    seed_count: u64,
     symptom: Option<String>,
     first_seeds: [u64; 1],
     folder: Option<String>,
@@ -34,7 +34,7 @@ pub(super) struct FailedPath {
     steps: Vec<String>,
     /// Whether Ctrl-C or `--for` ended the shrinking.
     cut_short: bool,
-    /// The shortest path.
+    /// The run of the shrunk path.
     #[serde(skip)]
     pub(super) replay: Replay,
 }
@@ -47,7 +47,7 @@ pub(super) fn shrink_all(
     runner: &Runner,
 ) -> Vec<FailedPath> {
     let no_causes: &[String] = &[];
-    let new = summary
+    let unexplained = summary
         .new_paths
         .iter()
         .map(|(failure, count)| (Some(failure), no_causes, count.times, count.first_seed));
@@ -59,13 +59,13 @@ pub(super) fn shrink_all(
                 .as_ref()
                 .is_some_and(|path| path.new_failure.is_none())
     });
-    let known = summary
+    let by_known_cause = summary
         .failed_for
         .iter()
         .map(|(causes, count)| (None, &causes[..], count.times, count.first_seed));
-    let groups: Vec<_> = new
+    let groups: Vec<_> = unexplained
         .chain(ungrouped.map(|result| (None, no_causes, 1, result.seed)))
-        .chain(known)
+        .chain(by_known_cause)
         .collect();
     let budget = if args.writes_failures() {
         args.shrink_budget(args.has_jars())
@@ -74,7 +74,7 @@ pub(super) fn shrink_all(
     };
     let remaining = (1..=groups.len() as u32).rev();
     let paths = groups.into_iter().zip(remaining).map(
-        |((failure, causes, seeds, seed), remaining): ((Option<&PathFailure>, _, _, _), _)| {
+        |((failure, causes, seed_count, seed), remaining): ((Option<&PathFailure>, _, _, _), _)| {
             let now = Instant::now();
             let until = runner
                 .deadline
@@ -88,7 +88,7 @@ pub(super) fn shrink_all(
                     .and_then(|failure| failure.invariant.clone())
                     .unwrap_or_else(|| "upgrade path".to_owned()),
                 normalized_message: "",
-                seeds,
+                seed_count,
                 symptom: failure.and_then(|failure| failure.symptom.clone()),
                 first_seeds: [seed],
                 folder: None,
@@ -139,7 +139,7 @@ impl FailedPath {
                 known_bugs: self.known_bugs.clone(),
                 profile: args.profile.name().to_owned(),
                 kafka: args.kafka_argument(),
-                failing_seeds: self.seeds,
+                failing_seeds: self.seed_count,
                 seeds: self.first_seeds.to_vec(),
                 original_seed: seed,
                 commands_before: original.scenario.statements().count(),
@@ -168,7 +168,7 @@ impl FailedPath {
         let mut lines = vec![format!(
             "{}, {}: {}{explain}",
             self.id,
-            counted(self.seeds, "seed"),
+            counted(self.seed_count, "seed"),
             args.describe_causes(&self.known_bugs, &self.likely_causes)
         )];
         for line in self.replay.description.lines() {

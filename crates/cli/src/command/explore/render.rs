@@ -14,17 +14,17 @@ use super::coverage::saturation;
 use super::document::by_invariant;
 use crate::output::print_line;
 
-/// How many failing seeds are printed in full.
+/// The maximum number of failing seeds that are printed in full.
 const MAX_PRINTED: usize = 10;
 
 /// Creates the progress bar. If the campaign can stop early, only the number of completed seeds is shown.
-pub(super) fn progress(runner: &Runner, seeds: u64) -> ProgressBar {
+pub(super) fn progress(runner: &Runner, seed_count: u64) -> ProgressBar {
     let template = if runner.deadline.is_some() || runner.until_saturated {
         "{pos} seeds, {per_sec}, {elapsed} {wide_msg}"
     } else {
         "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left {wide_msg}"
     };
-    progress_bar(seeds, template)
+    progress_bar(seed_count, template)
 }
 
 /// Advances the bar. Only the thread that holds the lock on standard error may call this; any other would deadlock.
@@ -44,7 +44,7 @@ pub(super) fn warn_slow_seed(seed: u64, elapsed: std::time::Duration) {
 }
 
 /// A line for each failure and each cause that no earlier seed had.
-fn new_findings(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summary) -> Vec<String> {
+fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summary) -> Vec<String> {
     if args.seeds.count() == 1 || result.is_pending() {
         return Vec::new();
     }
@@ -67,11 +67,11 @@ fn new_findings(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
         })
         .collect();
     if let Some(path) = &result.path {
-        let new = path
+        let first_seen = path
             .new_failure
             .iter()
             .filter(|failure| summary_so_far.new_paths.times(failure) == 0);
-        lines.extend(new.map(|failure| {
+        lines.extend(first_seen.map(|failure| {
             format!(
                 "{prefix} ({}): {}",
                 super::comparison::describe_likely_causes(&failure.likely_causes)
@@ -97,7 +97,7 @@ pub(super) fn report_seed(
     summary_so_far: &Summary,
 ) {
     advance(progress, result, summary_so_far);
-    for line in new_findings(args, result, summary_so_far) {
+    for line in new_failures(args, result, summary_so_far) {
         // If the stream stays broken, printing the summary fails.
         let _ = progress.suspend(|| writeln!(console.err, "{line}").and(console.err.flush()));
     }

@@ -37,12 +37,12 @@ pub(super) fn conclude(
     args.check_jars()?;
     jars::check_used(args, summary)?;
     // Write errors are returned only after the results have been printed.
-    let mut paths = if args.runs_upgrade_paths() {
+    let mut failed_paths = if args.runs_upgrade_paths() {
         path_failures::shrink_all(args, campaign, summary, runner)
     } else {
         Vec::new()
     };
-    let folders = paths
+    let folders = failed_paths
         .iter_mut()
         .filter(|_| args.writes_failures())
         .try_for_each(|path| path.write(args, campaign))
@@ -58,7 +58,7 @@ pub(super) fn conclude(
         campaign,
         (summary, stop_reason, earlier_failures),
         &ledger,
-        (failures, &paths),
+        (failures, &failed_paths),
         console,
     )?;
     let folders = folders?;
@@ -67,9 +67,9 @@ pub(super) fn conclude(
     if let Some(path) = args.campaign_report() {
         let mut html_options = run::html::HtmlOptions::new(exit, Vec::new());
         let runs = if args.runs_upgrade_paths() {
-            html_options.verdict =
-                Some(upgrade::html_verdict(args, (summary, stop_reason), &paths));
-            let replays = upgrade::replays(campaign, summary, paths);
+            let banner = upgrade::html_verdict(args, (summary, stop_reason), &failed_paths);
+            html_options.verdict = Some(banner);
+            let replays = upgrade::replays(campaign, summary, failed_paths);
             replays
                 .iter()
                 .map(|replay| as_scenario::run_as_scenario(args, replay))

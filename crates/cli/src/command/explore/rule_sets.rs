@@ -11,7 +11,7 @@ use super::arguments::ExploreArgs;
 use crate::command::outcomes;
 
 /// At most this many seeds run again without each changed rule.
-const MAX_COMPARED: u64 = 200;
+const MAX_COMPARED_SEEDS: u64 = 200;
 
 /// Warns of lost bootstrap records, and returns the changed rules that made no difference.
 pub(super) fn report(
@@ -34,12 +34,13 @@ pub(super) fn report(
     }
     let releases = args.kafka_releases();
     let changes = outcomes::changed_rules(releases.iter().copied(), &args.quirks.overrides()?);
-    let seed_count = summary.seed_count().min(MAX_COMPARED);
+    let seed_count = summary.seed_count().min(MAX_COMPARED_SEEDS);
     let ids = outcomes::unused_rules(changes, |id| {
-        let mut base = args.clone();
-        base.quirks.mended.push(id);
-        base.quirks.planted.retain(|injected| *injected != id);
-        base.campaign(&releases, &args.selection())
+        let mut reverted = args.clone();
+        reverted.quirks.mended.push(id);
+        reverted.quirks.planted.retain(|injected| *injected != id);
+        reverted
+            .campaign(&releases, &args.selection())
             .ok()
             .is_none_or(|base| differs(summary, &base))
     });
@@ -52,7 +53,7 @@ pub(super) fn report(
 /// rename the release. Coverage is compared too, since hashes omit the files and the source of the bootstrap records.
 fn differs(summary: &Summary, base: &Campaign) -> bool {
     let mut rerun_summary = Summary::default();
-    for (seed, hash) in summary.hashes().take(MAX_COMPARED as usize) {
+    for (seed, hash) in summary.hashes().take(MAX_COMPARED_SEEDS as usize) {
         let result = base.run_seed(seed, &[]);
         if result.hash != hash {
             return true;

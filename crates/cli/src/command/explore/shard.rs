@@ -1,4 +1,4 @@
-//! `explore --shard`: runs a part of the seeds, and keeps its file up to date.
+//! `explore --shard`: runs a subset of the seeds, and periodically saves the results to the shard file.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -34,19 +34,19 @@ fn open_or_create(
         return Err(Diagnosis::new(message)
             .advice("name the seeds of the whole campaign, such as --seeds 1..100001"));
     }
-    let new = ShardFile::new(shard, args.seeds, options(args)?);
+    let requested = ShardFile::new(shard, args.seeds, options(args)?);
     if path.symlink_metadata().is_err() {
-        return new.write(path).map(|()| new);
+        return requested.write(path).map(|()| requested);
     }
     let advice = "name another file with --out; this one was not changed";
-    let old = ShardFile::read(path).map_err(|unreadable| unreadable.advice(advice))?;
-    let difference = old
-        .difference(&new)
-        .or_else(|| (old.shard != shard).then(|| format!("shard {}", old.shard)));
+    let existing = ShardFile::read(path).map_err(|unreadable| unreadable.advice(advice))?;
+    let difference = existing
+        .difference(&requested)
+        .or_else(|| (existing.shard != shard).then(|| format!("shard {}", existing.shard)));
     match difference.or_else(|| {
-        (!old.matches_current_build(campaign)).then(|| "runs of another build".to_owned())
+        (!existing.matches_current_build(campaign)).then(|| "runs of another build".to_owned())
     }) {
-        None => Ok(old),
+        None => Ok(existing),
         Some(difference) => Err(Diagnosis::new("this file belongs to another shard")
             .at(path.display().to_string())
             .found(difference)
@@ -79,17 +79,17 @@ pub(super) fn run(
     }
     let progress = render::progress(runner, remaining.iter().map(|seeds| seeds.count()).sum());
     let mut last_write = Instant::now();
-    let (summary, _) = runner.run(campaign, &remaining, |result, before| {
-        render::report_seed(console, args, &progress, result, before);
+    let (summary, _) = runner.run(campaign, &remaining, |result, so_far| {
+        render::report_seed(console, args, &progress, result, so_far);
         if last_write.elapsed() >= WRITE_INTERVAL {
             // If the error persists, the final write reports it.
-            let _ = save(before);
+            let _ = save(so_far);
             last_write = Instant::now();
         }
     });
     progress.finish_and_clear();
     let file = save(&summary)?;
-    let (range, Summary { failed, new, .. }) = (shard.seed_range(args.seeds), &file.summary);
+    let (range, failed) = (shard.seed_range(args.seeds), file.summary.failed);
     let state = if file.remaining_seeds().is_some() {
         "unfinished, the same command continues it"
     } else {
@@ -97,7 +97,7 @@ pub(super) fn run(
     };
     let result = match args.baseline {
         Some(_) => "which `kraftsim merge` compares with the baseline".to_owned(),
-        None => format!("{failed} failed, {new} with no known cause"),
+        None => format!("{failed} failed, {} with no known cause", file.summary.new),
     };
     let (ran, path) = (file.summary.seed_count(), path.display().to_string());
     writeln!(
@@ -110,6 +110,6 @@ pub(super) fn run(
     Ok(if file.remaining_seeds().is_some() {
         Exit::Interrupted
     } else {
-        Exit::failed_if(*failed)
+        Exit::failed_if(failed)
     })
 }

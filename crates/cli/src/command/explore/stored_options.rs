@@ -17,8 +17,8 @@ use terminal::Diagnosis;
 use super::arguments::ExploreArgs;
 use crate::jars_args::PREFIX;
 
-const FLAGS: [&str; 3] = ["new-only", "beyond", "brokers"];
-const VALUES: [&str; 10] = [
+const BOOLEAN_OPTIONS: [&str; 3] = ["new-only", "beyond", "brokers"];
+const VALUE_OPTIONS: [&str; 10] = [
     "baseline",
     "from",
     "to",
@@ -105,16 +105,16 @@ struct StoredCommand {
 }
 
 /// Restores the arguments of the whole campaign from a shard file. Only the options that [`options`] stores are read.
-pub(super) fn arguments(file: &ShardFile, jars: &[Release]) -> Result<ExploreArgs, String> {
+pub(super) fn arguments(file: &ShardFile, builds: &[Release]) -> Result<ExploreArgs, String> {
     let options = &file.options;
-    let flags = FLAGS
+    let flags = BOOLEAN_OPTIONS
         .iter()
         .filter(|flag| options[flag] == true)
         .map(|flag| format!("--{flag}"));
-    let values = VALUES.iter().flat_map(|key| {
+    let values = VALUE_OPTIONS.iter().flat_map(|key| {
         let values = options[key].as_array().into_iter().flatten();
         values.map(move |value| {
-            let value = with_paths(key, value.as_str().unwrap_or_default(), jars)?;
+            let value = with_paths(key, value.as_str().unwrap_or_default(), builds)?;
             Ok(format!("--{key}={value}"))
         })
     });

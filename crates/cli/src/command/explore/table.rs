@@ -1,4 +1,4 @@
-//! `explore --table`: one campaign for each situation, kind of quorum and release.
+//! `explore --table`: runs one campaign for each combination of release, quorum size, quorum kind and fault situation.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -22,7 +22,7 @@ use crate::output::{join, print_line};
 use crate::output_args::OutputFormat;
 
 const DEFAULT_VOTER_COUNTS: [u64; 2] = [3, 5];
-/// How many failing seeds of a cell are listed.
+/// The maximum number of failing seeds that are listed per cell.
 const MAX_LISTED: usize = 3;
 
 /// One cell of the table: a release set, a quorum size and kind, and a fault situation.

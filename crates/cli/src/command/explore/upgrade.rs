@@ -30,12 +30,12 @@ const OUTCOME_LABELS: [(PathOutcome, &str); 4] = [
 fn table(summary: &Summary) -> Table {
     let rows = std::iter::once(None).chain(UnsupportedOperation::ALL.map(Some));
     let cells = rows.flat_map(|unsupported| {
-        OutcomeKind::ALL.map(|ending| {
+        OutcomeKind::ALL.map(|kind| {
             let key = (
                 unsupported.map(|step| step.name().to_owned()),
-                ending.name().to_owned(),
+                kind.name().to_owned(),
             );
-            (unsupported, ending, summary.endings.times(&key))
+            (unsupported, kind, summary.endings.times(&key))
         })
     });
     cells.filter(|(_, _, count)| *count > 0).collect()
@@ -88,7 +88,7 @@ fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> S
     } else {
         let counts = OUTCOME_LABELS
             .into_iter()
-            .map(|(end, label)| (summary.ends.times(&end), label));
+            .map(|(outcome, label)| (summary.ends.times(&outcome), label));
         let outcomes = counts
             .filter(|(count, _)| *count > 0)
             .map(|(count, label)| format!("{count} {label}"));
@@ -184,7 +184,7 @@ pub(super) fn replays(
         .collect()
 }
 
-/// The number of paths with one outcome. `beyond` names their unsupported operation, and `ending` is the id of `outcome`.
+/// The number of paths with one outcome. `beyond` is their unsupported operation, if any, and `ending` is the id of `outcome`.
 #[derive(Clone, Serialize)]
 struct OutcomeCount {
     beyond: Option<&'static str>,
@@ -254,7 +254,7 @@ pub(super) struct Document<'a> {
     #[serde(rename = "ended")]
     stop_reason: StopReason,
     #[serde(flatten)]
-    ends: Option<ResultCounts>,
+    result_counts: Option<ResultCounts>,
     failed: u64,
     new: u64,
     #[serde(flatten)]
@@ -272,12 +272,14 @@ pub(super) fn document<'a>(
     stop_reason: StopReason,
 ) -> Document<'a> {
     let table = table(summary);
-    let outcomes = table.cells().map(|(beyond, ending, count)| OutcomeCount {
-        beyond: beyond.map(UnsupportedOperation::name),
-        ending: ending.name(),
-        outcome: ending.label(),
-        paths: count,
-    });
+    let outcomes = table
+        .cells()
+        .map(|(unsupported, kind, count)| OutcomeCount {
+            beyond: unsupported.map(UnsupportedOperation::name),
+            ending: kind.name(),
+            outcome: kind.label(),
+            paths: count,
+        });
     let outcomes: Vec<_> = outcomes.collect();
     let reached = summary
         .transitions
@@ -307,7 +309,7 @@ pub(super) fn document<'a>(
             table: UpgradeTable::new(summary),
         });
     let is_profile = upgrade.is_none();
-    let ends = ResultCounts {
+    let result_counts = ResultCounts {
         as_asked: summary.ends.times(&PathOutcome::Completed),
         as_requested: summary.ends.times(&PathOutcome::Completed),
         stated: summary.ends.times(&PathOutcome::Documented),
@@ -328,7 +330,7 @@ pub(super) fn document<'a>(
         ran: summary.seed_count(),
         interrupted: stop_reason == StopReason::Interrupted,
         stop_reason,
-        ends: is_profile.then_some(ends),
+        result_counts: is_profile.then_some(result_counts),
         failed: summary.failed,
         new: summary.new,
         tables: is_profile.then_some(tables),

@@ -7,7 +7,7 @@ use engine::describe::counted;
 use search::upgrade::{Hazard, Outcome, Stage};
 use serde::Serialize;
 
-const WIDTH: usize = 110;
+const WRAP_WIDTH: usize = 110;
 
 #[derive(Serialize)]
 pub(super) struct UpgradeTable {
@@ -18,7 +18,7 @@ pub(super) struct UpgradeTable {
     rollbacks: Vec<RollbackRow>,
     /// The last stage after which rollbacks succeeded; `None` if the runs show no such stage.
     last_reversible_step: Option<&'static str>,
-    /// The paths in which `upgrade --release-version` made a static quorum dynamic.
+    /// The number of paths in which `upgrade --release-version` made a static quorum dynamic.
     made_dynamic: u64,
 }
 
@@ -204,7 +204,7 @@ impl UpgradeTable {
 
 fn wrap_with_label(label: &str, text: &str) -> Vec<String> {
     let indent = " ".repeat(label.len());
-    let options = textwrap::Options::new(WIDTH)
+    let options = textwrap::Options::new(WRAP_WIDTH)
         .initial_indent(label)
         .subsequent_indent(&indent)
         .word_splitter(textwrap::WordSplitter::NoHyphenation);

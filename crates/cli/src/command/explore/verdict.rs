@@ -16,10 +16,10 @@ use crate::output::{join, print_line, strings};
 /// Without `--verbose`, no further entry is printed after this many lines.
 const MAX_LINES: usize = 20;
 
-/// A new failure with its consequences, or all failures with the same known causes.
+/// A failure without a known cause, with its consequences, or all failures with the same known causes.
 struct Entry<'a> {
     invariant_ids: Vec<&'a str>,
-    seeds: u64,
+    seed_count: u64,
     causes: &'a [String],
     likely_causes: &'a [String],
     /// The description of a violation; `None` if its cause is known.
@@ -31,7 +31,7 @@ struct Entry<'a> {
 
 impl Entry<'_> {
     fn lines(&self, console: &Console, args: &ExploreArgs) -> Vec<String> {
-        let seeds = counted(self.seeds, "seed");
+        let seeds = counted(self.seed_count, "seed");
         let heading = format!("{}, {seeds}", self.invariant_ids.join(", "));
         let mut topics: Vec<&str> = self.causes.iter().map(String::as_str).collect();
         if topics.is_empty() {
@@ -71,14 +71,14 @@ fn entries<'a>(
             .map(|failure| failure.violation.id.as_str());
         Entry {
             invariant_ids: ids.filter(|id| seen_ids.insert(*id)).collect(),
-            seeds: group.seeds,
+            seed_count: group.seeds,
             causes: &first.known_bugs,
             likely_causes: &first.likely_causes,
             example: first.known_bugs.is_empty().then_some(&first.what),
             worst: (worst != first).then_some(worst),
             rerun_command: folders
                 .get(at)
-                .and_then(|folder| folder.commands(args))
+                .and_then(|folder| folder.repeat_command(args))
                 .unwrap_or_else(|| args.repeat_command(group.worst.earliest)),
         }
     });
@@ -103,9 +103,9 @@ pub(super) fn print(
     }
     let rest: Vec<Entry<'_>> = entries.collect();
     if !rest.is_empty() {
-        let new = rest.iter().filter(|entry| entry.causes.is_empty()).count();
+        let count = rest.iter().filter(|entry| entry.causes.is_empty()).count();
         let causes: BTreeSet<_> = rest.iter().flat_map(|entry| entry.causes).collect();
-        let unexplained = (new > 0).then(|| format!("{new} with no known cause"));
+        let unexplained = (count > 0).then(|| format!("{count} with no known cause"));
         writeln!(
             console.out,
             "and {} more, which --verbose lists: {}",

@@ -63,7 +63,7 @@ const KRAFTSIM_OPTIONS: [&str; 7] = [
 ];
 const KRAFTSIM_FLAGS: [&str; 1] = ["--json"];
 
-/// Maximum size of all argument files together. Without a limit, a file that names itself would be read forever.
+/// Maximum size of all argument files together. Without a limit, a file that includes itself would be read forever.
 const MAX_BYTES: usize = 1 << 20;
 
 /// Normalizes the arguments after `format` for clap. The error is a usage message in the style of kafka-storage.
@@ -122,7 +122,7 @@ fn split(arguments: Vec<String>) -> (Vec<String>, Vec<String>) {
 struct Parser {
     remaining: VecDeque<String>,
     parsed: Vec<(&'static ToolOption, Option<String>)>,
-    bytes: usize,
+    bytes_read: usize,
     after_separator: bool,
     wants_help: bool,
 }
@@ -154,7 +154,7 @@ impl Parser {
         Ok(())
     }
 
-    /// Names the unknown options, but no values, because a value may be a part of a credential that contains a space.
+    /// The error for unknown arguments. It redacts values, because one may be part of a credential that contains a space.
     fn unrecognized(&self, tokens: &[String]) -> String {
         let is_scram = |(option, _): &(&ToolOption, _)| option.long == "--add-scram";
         if self.parsed.iter().any(is_scram) {
@@ -256,8 +256,8 @@ impl Parser {
                 break;
             }
             let content = read_referenced_file(&file);
-            self.bytes += content.as_ref().map_or(0, Vec::len);
-            let content = content.filter(|_| self.bytes <= MAX_BYTES);
+            self.bytes_read += content.as_ref().map_or(0, Vec::len);
+            let content = content.filter(|_| self.bytes_read <= MAX_BYTES);
             let content =
                 content.ok_or_else(|| format!("Could not read arguments from file '{file}'"))?;
             self.remaining.pop_front();
@@ -287,7 +287,7 @@ enum OptionMatch {
     Unknown,
 }
 
-/// Finds the option that `flag` names, either exactly or as an unambiguous prefix.
+/// Finds the option that `flag` matches, either exactly or as a prefix. Fails if the prefix is ambiguous.
 fn resolve(flag: &str) -> Result<OptionMatch, String> {
     let names =
         |option: &'static ToolOption| [option.long.to_owned(), format!("-{}", option.short)];

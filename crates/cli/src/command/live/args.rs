@@ -36,7 +36,7 @@ pub struct LiveArgs {
     /// The bug and rule overrides.
     #[command(flatten)]
     pub quirks: OverrideArgs,
-    /// Listen on and connect to other addresses than loopback; anyone who reaches the port can change the metadata
+    /// Listen on and connect to non-loopback addresses; anyone who reaches the port can change the metadata
     #[arg(long)]
     pub allow_remote: bool,
     /// Start on a log that Kafka has written, and write to it

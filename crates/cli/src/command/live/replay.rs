@@ -142,10 +142,10 @@ fn replay(
     run: &mut ExternalRun,
     mut server: Server,
     reader: &mut Reader<impl BufRead>,
-    records_states: bool,
+    should_record_states: bool,
 ) -> Result<ReplayResult, RecordingError> {
     let mut result = ReplayResult::default();
-    if records_states {
+    if should_record_states {
         run.observe();
     }
     while let Some(recorded) = reader.next_step()? {
@@ -155,7 +155,7 @@ fn replay(
             }),
             Some(_) => None,
         };
-        if records_states && let Some(step) = &step {
+        if should_record_states && let Some(step) = &step {
             if matches!(recorded.input, Input::Run(_)) {
                 run.observe();
             }

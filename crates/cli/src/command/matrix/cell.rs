@@ -29,12 +29,12 @@ pub(super) struct CellOutcome {
     pub verdict: PhaseVerdict,
     /// The source of the bootstrap records.
     pub source: SourceKind,
-    pub records: usize,
+    pub record_count: usize,
     /// How the bootstrap records were written, if there were any.
     pub write: Option<WriteMode>,
     /// The metadata.version in the bootstrap records.
     pub metadata_version: Option<&'static str>,
-    /// Why the process exited.
+    /// Why the process exited, or `None` if it did not.
     pub refusal: Option<String>,
 }
 
@@ -99,7 +99,7 @@ impl CellOutcome {
             deletes_legacy_file: fixture.is_legacy_file_deleted_on(&node.disk),
             verdict: phase.verdict,
             source,
-            records: records.len(),
+            record_count: records.len(),
             write: Some(write).filter(|_| !records.is_empty()),
             metadata_version: records
                 .iter()
@@ -159,7 +159,7 @@ impl CellOutcome {
             Some(WriteMode::Transaction) => "t",
             Some(WriteMode::AtomicBatch) | None => "",
         };
-        format!("{letter}{}{suffix}", self.records)
+        format!("{letter}{}{suffix}", self.record_count)
     }
 }
 

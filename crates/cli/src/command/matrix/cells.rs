@@ -21,7 +21,7 @@ impl Matrix {
     pub(super) fn compute(releases: &[Release]) -> Result<Self, String> {
         let (mut formatters, mut states) = (Vec::new(), Vec::new());
         for quorum in QuorumKind::ALL {
-            let releases = with_quorum(releases, quorum);
+            let releases = releases_supporting(releases, quorum);
             for formatter in &releases {
                 let fixture = Fixture::format(*formatter, quorum, None)?;
                 for server in &releases {
@@ -70,8 +70,7 @@ fn start_all<T: Send>(starts: Vec<(T, QuorumKind, Release, Fixture)>) -> Vec<Cel
     starts.into_par_iter().map(cell).collect()
 }
 
-/// The releases that support this kind of quorum.
-pub(super) fn with_quorum(releases: &[Release], quorum: QuorumKind) -> Vec<Release> {
+pub(super) fn releases_supporting(releases: &[Release], quorum: QuorumKind) -> Vec<Release> {
     let supports = |release: &Release| {
         quorum == QuorumKind::Static
             || release.base().rules().raft.voter_records != VoterRecords::Unsupported

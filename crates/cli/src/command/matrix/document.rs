@@ -75,7 +75,7 @@ fn cell_document<T>(row: Row, cell: &Cell<T>) -> CellDocument {
         server: cell.server.name(),
         outcome: outcome.verdict.name(),
         bootstrap_source: outcome.source.name(),
-        bootstrap_records: outcome.records,
+        bootstrap_records: outcome.record_count,
         write: outcome.write.map(WriteMode::name),
         metadata_version: outcome.metadata_version,
         loses_formatted_records: outcome.loses_formatted_records,

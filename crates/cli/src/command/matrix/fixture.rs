@@ -19,7 +19,7 @@ const PARTITION: &str = "/kafka/__cluster_metadata-0";
 const ZERO_CHECKPOINT: &str =
     "/kafka/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
 const CLUSTER: &str = "kraftsim-matrix";
-/// The time of the clock during formatting. No result depends on it.
+/// The wall-clock time during formatting. No result depends on it.
 const NOW_MS: i64 = 1_700_000_000_000;
 
 /// The `format` option for a single-controller quorum of this kind.
@@ -194,7 +194,7 @@ impl Fixture {
         &mut self,
         state: DirectoryState,
         quorum: QuorumKind,
-        [legacy, newer]: [&str; 2],
+        [legacy_version, zero_version]: [&str; 2],
     ) -> Result<(), DiskError> {
         let disk = &mut self.disk;
         if disk.size(LEGACY_FILE)?.is_some() {
@@ -208,12 +208,12 @@ impl Fixture {
             disk.remove_dir(PARTITION)?;
         }
         if state.has_legacy_file() {
-            let mut donor = Self::must_format(Release::V3_9_2, quorum, Some(legacy));
+            let mut donor = Self::must_format(Release::V3_9_2, quorum, Some(legacy_version));
             let content = donor.disk.read(LEGACY_FILE)?;
             disk.put(LEGACY_FILE, content);
         }
         let zero_checkpoint = || {
-            let mut donor = Self::must_format(Release::V4_4_0, quorum, Some(newer));
+            let mut donor = Self::must_format(Release::V4_4_0, quorum, Some(zero_version));
             donor.disk.read(ZERO_CHECKPOINT)
         };
         let content = match state {

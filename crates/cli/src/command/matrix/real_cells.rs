@@ -21,11 +21,8 @@ impl JarCellChecks {
                 result.add(&format!("formatted by {}", cell.row), cell);
             }
         }
-        for cell in matrix
-            .states
-            .iter()
-            .filter(|cell| cell.server.runs_on_jars())
-        {
+        let states = matrix.states.iter();
+        for cell in states.filter(|cell| cell.server.runs_on_jars()) {
             result.add(&format!("state {}", cell.row.number()), cell);
         }
         result

@@ -1,4 +1,4 @@
-//! The matrix as an HTML report. Each cell links to a scenario that reproduces its outcome.
+//! The bootstrap matrix (disk states by release) as an HTML report. Each cell links to a scenario that reproduces its outcome.
 
 use std::path::{Path, PathBuf};
 
@@ -13,7 +13,7 @@ use terminal::Diagnosis;
 use viewer::{Grid, GridCell, GridRow};
 
 use super::cell::{Cell, CellOutcome, WriteMode};
-use super::cells::{Matrix, with_quorum};
+use super::cells::{Matrix, releases_supporting};
 use super::fixture::DirectoryState;
 use crate::command::run::report::RunReport;
 use crate::command::run::{self, html};
@@ -33,7 +33,7 @@ struct CellScenario<'a> {
 pub(super) fn save(
     path: &Path,
     matrix: &Matrix,
-    (selected, jars): (&[Release], &[Release]),
+    (selected, jar_releases): (&[Release], &[Release]),
     command_line: &[String],
 ) -> Result<(), Diagnosis> {
     let releases = if selected.is_empty() {
@@ -41,7 +41,7 @@ pub(super) fn save(
     } else {
         selected.to_vec()
     };
-    let kinds = QuorumKind::ALL.map(|quorum| (quorum, with_quorum(&releases, quorum)));
+    let kinds = QuorumKind::ALL.map(|quorum| (quorum, releases_supporting(&releases, quorum)));
     let kinds = kinds.iter().filter(|(_, servers)| !servers.is_empty());
     let mut tables = Vec::new();
     for (quorum, servers) in kinds.clone() {
@@ -59,7 +59,7 @@ pub(super) fn save(
             (format!("state {}: {files}", row.number()), row)
         });
         let title = format!("The states of KIP-1170: {} quorum", quorum.name());
-        let commands = |row, server| prepare(row, *quorum, server);
+        let commands = |row, server| state_commands(row, *quorum, server);
         let rows = table(rows, commands, (*quorum, servers), &matrix.states);
         tables.push((title, rows));
     }
@@ -67,9 +67,9 @@ pub(super) fn save(
     let cells: Vec<&CellScenario<'_>> = cells.flat_map(|(_, cells)| cells).collect();
     let reports: Result<Vec<RunReport>, Diagnosis> = cells
         .into_par_iter()
-        .map(|cell| cell.report(jars))
+        .map(|cell| cell.run(jar_releases))
         .collect();
-    let mut number = 0;
+    let mut next_run_index = 0;
     let grids = tables.iter().map(|(title, rows)| Grid {
         title: title.clone(),
         note: NOTE,
@@ -78,7 +78,10 @@ pub(super) fn save(
             .iter()
             .map(|(name, cells)| GridRow {
                 name: name.clone(),
-                cells: cells.iter().map(|cell| cell.cell(&mut number)).collect(),
+                cells: cells
+                    .iter()
+                    .map(|cell| cell.to_grid_cell(&mut next_run_index))
+                    .collect(),
             })
             .collect(),
     });
@@ -92,7 +95,7 @@ pub(super) fn save(
 }
 
 fn latest_patches() -> Vec<Release> {
-    let releases = with_quorum(&Release::ALL, QuorumKind::Dynamic);
+    let releases = releases_supporting(&Release::ALL, QuorumKind::Dynamic);
     let latest_patch = |rules| {
         let mut candidates = releases.iter().copied();
         candidates.rfind(|release| release.rule_set() == rules)
@@ -134,7 +137,7 @@ fn format_command(release: Release, quorum: QuorumKind, options: &str) -> String
 }
 
 /// The commands that bring a disk into a state. `Fixture::in_state` does the same without a scenario.
-fn prepare(state: DirectoryState, quorum: QuorumKind, server: Release) -> String {
+fn state_commands(state: DirectoryState, quorum: QuorumKind, server: Release) -> String {
     const PARTITION: &str = "1:__cluster_metadata-0";
     let [older, newer] = super::fixture::versions(server);
     let options = format!(" metadata-version {older}");
@@ -161,7 +164,7 @@ fn prepare(state: DirectoryState, quorum: QuorumKind, server: Release) -> String
 
 impl CellScenario<'_> {
     /// Runs the scenario. It must have the same outcome as the cell.
-    fn report(&self, jars: &[Release]) -> Result<RunReport, Diagnosis> {
+    fn run(&self, jar_releases: &[Release]) -> Result<RunReport, Diagnosis> {
         let (title, commands, server) = (&self.title, &self.commands, self.server);
         let text = format!(
             "title \"{title}\"\ncontrollers 1\n{commands}files 1\nstart 1 on {server}\nrun 1s\nlog 1\n"
@@ -179,14 +182,14 @@ impl CellScenario<'_> {
             .advice("this is a bug in kraftsim: please report it")
         };
         let loader = files::loader::Loader::for_scenario(&source.path);
-        let report = run::report_on(source, jars, &viewer::options(), loader)
+        let report = run::report_on(source, jar_releases, &viewer::options(), loader)
             .map_err(|problem| mismatch_error(problem.render(terminal::Style::Plain)))?;
         let actual = outcome_of(&report);
         let expected = match self.outcome.verdict {
             PhaseVerdict::Active => (
                 PhaseVerdict::Active,
                 self.outcome.source,
-                self.outcome.records,
+                self.outcome.record_count,
             ),
             other => (other, SourceKind::None, 0),
         };
@@ -199,9 +202,9 @@ impl CellScenario<'_> {
         }
     }
 
-    fn cell(&self, number: &mut usize) -> GridCell {
-        let run = *number;
-        *number += 1;
+    fn to_grid_cell(&self, next_run_index: &mut usize) -> GridCell {
+        let run = *next_run_index;
+        *next_run_index += 1;
         let outcome = self.outcome;
         let write = outcome.write.map(|write| match write {
             WriteMode::Transaction => "in a transaction",
@@ -209,7 +212,7 @@ impl CellScenario<'_> {
         });
         let records = write.map(|write| {
             let version = outcome.metadata_version.unwrap_or("no metadata.version");
-            format!("{version}, {} records {write}", outcome.records)
+            format!("{version}, {} records {write}", outcome.record_count)
         });
         GridCell {
             text: outcome.label(),

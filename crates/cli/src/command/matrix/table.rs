@@ -10,7 +10,7 @@ use terminal::console::Tone;
 use terminal::{Console, Style};
 
 use super::cell::{Cell, CellOutcome};
-use super::cells::{Matrix, with_quorum};
+use super::cells::{Matrix, releases_supporting};
 use super::fixture::DirectoryState;
 
 const LEGEND: &str = "\
@@ -49,7 +49,8 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
             "{title} (columns: the release of the server{cells})"
         )
     };
-    let kinds = QuorumKind::ALL.map(|quorum| (quorum, with_quorum(&matrix.releases, quorum)));
+    let kinds =
+        QuorumKind::ALL.map(|quorum| (quorum, releases_supporting(&matrix.releases, quorum)));
     let kinds = kinds.iter().filter(|(_, releases)| !releases.is_empty());
     for (quorum, releases) in kinds.clone() {
         title(console, "Formatted by", *quorum)?;
@@ -205,7 +206,7 @@ pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
                 server.name(),
                 outcome.verdict.name(),
                 outcome.source.name(),
-                &outcome.records.to_string(),
+                &outcome.record_count.to_string(),
                 outcome.write.map_or("", super::cell::WriteMode::name),
                 outcome.metadata_version.unwrap_or(""),
                 outcome.refusal.as_deref().unwrap_or(""),

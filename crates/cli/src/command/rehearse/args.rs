@@ -49,17 +49,17 @@ pub struct CopiesArgs {
     pub seed: u64,
     #[command(flatten)]
     pub(in crate::command) defaulted: crate::defaulted_args::DefaultedArgs,
-    /// How many seeds are tried, beginning with --seed; or a range: A..B without B, A..=B with it. Without it, fewer are
+    /// Number of seeds, beginning with --seed; or a range: A..B without B, A..=B with it. Without it, fewer are
     /// tried if brokers with very many partitions restart
     #[arg(long, value_name = "N|A..B", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
     pub seeds: u64,
     /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
     #[arg(long)]
     pub live_copies: bool,
-    /// Confirm the assumptions of this kind that the verdict names
+    /// Confirm the assumptions of this kind that the verdict lists
     #[arg(long, value_name = "KIND", value_parser = clap::builder::PossibleValuesParser::new(Assumption::NAMES))]
     pub assume: Vec<String>,
-    /// How many runs happen at once; the default is the number of processors
+    /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
 }
@@ -90,7 +90,7 @@ pub struct RehearseArgs {
     /// of the nodes, but no secrets without --show-secrets
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// Write the directories that one run per outcome leaves into a new folder
+    /// Write the final directories of one run per outcome into a new folder
     #[arg(long, value_name = "DIR")]
     pub keep: Option<PathBuf>,
     /// Use only runs in which this node wins the first election, if there are any
@@ -103,7 +103,7 @@ pub struct RehearseArgs {
     /// Logging of the model crates.
     #[command(flatten)]
     pub log: LogArgs,
-    /// Show SCRAM keys, passwords and other secrets in the records of --json, and keep them in pages, which then get mode 0600
+    /// Show SCRAM keys, passwords and other secrets in the records of --json, and keep them in HTML reports, which then get mode 0600
     #[arg(long)]
     pub show_secrets: bool,
     /// The output format.

@@ -36,7 +36,7 @@ impl FromStr for Assignment {
     }
 }
 
-/// The releases of one phase, from one option: assignments with commas between them.
+/// The comma-separated assignments of one option.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assignments(pub Vec<Assignment>);
 

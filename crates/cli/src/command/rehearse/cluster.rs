@@ -87,7 +87,7 @@ fn with_archive_defaults(copies: &CopiesArgs, sources: &[InputNode]) -> CopiesAr
     copies
 }
 
-fn convert_reason(reason: UnreadableReason) -> UnreadFolder {
+fn to_unread_folder(reason: UnreadableReason) -> UnreadFolder {
     match reason {
         UnreadableReason::SwapFile => UnreadFolder::SwapFile,
         UnreadableReason::OldFormat => UnreadFolder::OldFormat,
@@ -104,7 +104,7 @@ fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInp
     node.segments = std::mem::take(&mut source.segments);
     let unreadable = std::mem::take(&mut source.unreadable_folders).into_iter();
     node.unread_folders = unreadable
-        .map(|(folder, reason)| (folder, convert_reason(reason)))
+        .map(|(folder, reason)| (folder, to_unread_folder(reason)))
         .collect();
     // A leftover lock file means an unclean stop, so a missing clean-shutdown marker was not lost in copying.
     node.is_complete = source.collection.is_some() || source.has_lock_file;

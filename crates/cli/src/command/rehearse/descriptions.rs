@@ -33,7 +33,7 @@ pub(in crate::command) fn crash(point: CrashPoint) -> String {
     }
 }
 
-/// The finalized features and the voters, if they differ from the previous phase.
+/// Describes how the finalized features and the voters changed since the previous phase. Returns `None` if they did not.
 pub(in crate::command) fn facts(
     previous: Option<&PhaseOutcome>,
     current: &QuorumFacts,

@@ -31,8 +31,7 @@ pub(super) struct HtmlSettings<'a> {
     pub(super) secrets: Secrets,
     /// The command line that repeats the rehearsal.
     pub(super) command_line: &'a [String],
-    /// The releases that run real jars.
-    pub(super) jars: &'a [releases::Release],
+    pub(super) jar_releases: &'a [releases::Release],
 }
 
 impl HtmlSettings<'_> {
@@ -141,7 +140,7 @@ pub(super) fn write(
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
     let write_error = |error: WriteError| error.to_diagnosis("--write");
-    let (reports, verdict) = replays(plans, runs, html, console);
+    let (reports, verdict) = replay_outcomes(plans, runs, html, console);
     create_private_folder(dir, "--write", console, |folder| {
         for (node, name, directory) in directories(&plans[0]) {
             let mut disk = node.disk.clone();
@@ -178,7 +177,7 @@ pub(super) fn report(
     html: &HtmlSettings<'_>,
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
-    let (reports, verdict) = replays(plans, runs, html, console);
+    let (reports, verdict) = replay_outcomes(plans, runs, html, console);
     let access = html.options(&verdict).save(file, &reports)?;
     access.warn(file, console);
     Ok(())
@@ -199,7 +198,7 @@ fn directories(plan: &Plan) -> impl Iterator<Item = (&PlannedNode, String, Strin
 /// Runs one scenario for each outcome. Nothing is written: the directories are in memory.
 ///
 /// A scenario that fails to reproduce its run is omitted, with a note in the returned verdict.
-fn replays(
+fn replay_outcomes(
     plans: &[Plan],
     runs: &Runs,
     html: &HtmlSettings<'_>,
@@ -212,7 +211,7 @@ fn replays(
         let files = files
             .map(|file| (file.name.to_owned(), file.content()))
             .collect();
-        loads.push(load(node.config.node_id(), &name, &directory));
+        loads.push(load_command(node.config.node_id(), &name, &directory));
         input_files.insert(name, files);
         shared.extend(&node.disk.shared_files());
     }
@@ -226,7 +225,7 @@ fn replays(
         };
         let mut loader = Loader::with_files(&source.path, input_files.clone());
         loader.shared = shared.clone();
-        let reason = match run::report_on(source, html.jars, &viewer::options(), loader) {
+        let reason = match run::report_on(source, html.jar_releases, &viewer::options(), loader) {
             Ok(report) if report.outcome.hash == group.example.hash => {
                 reports.push(report);
                 continue;
@@ -244,7 +243,7 @@ fn replays(
     (reports, verdict)
 }
 
-fn load(id: NodeId, from: &str, into: &str) -> Command {
+fn load_command(id: NodeId, from: &str, into: &str) -> Command {
     let action = DiskAction::Load {
         node: Spanned::unspanned(id),
         path: Spanned::unspanned(from.to_owned()),

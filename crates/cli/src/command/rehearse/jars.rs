@@ -15,7 +15,7 @@ pub(super) fn builds(args: &mut RehearseArgs) -> Builds {
     Builds::unify(initial.chain(args.path.steps.iter_mut().flat_map(releases)))
 }
 
-/// The releases of a step that may be jars. The remaining steps come only from path files, which cannot name jars.
+/// The releases of a step that may be jars. The remaining steps come only from path files, which cannot specify jars.
 fn releases(step: &mut StepArg) -> Vec<&mut Release> {
     match step {
         StepArg::Then(list) | StepArg::Roll(list) => {

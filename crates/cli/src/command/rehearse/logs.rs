@@ -9,7 +9,7 @@ use files::given::subject::InputNode;
 use rehearse::PhaseOutcome;
 use terminal::Console;
 
-/// A node's log after a phase (`batches`) and before it (`before`).
+/// A node's log after a phase (the first start, or one upgrade step) in `batches`, and before it in `before`.
 struct Log<'a> {
     source: &'a InputNode,
     batches: LogBatches,

@@ -40,7 +40,6 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
     Ok(())
 }
 
-/// Escapes the characters that are special in Markdown.
 fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {

@@ -16,18 +16,18 @@ use super::args::{CopiesArgs, RehearseArgs};
 use super::scenario_steps::{self, SCENARIO_VERBS, SHARED_VERBS};
 use super::steps::{SCENARIO_STEP, STEP_LOCATION, is_step};
 
-/// Options whose values name files: in a path file they are relative to that file.
+/// Options whose values are file paths. In a path file, they are relative to its folder.
 const FILE_OPTIONS: [&str; 3] = ["config", "then-config", "data"];
 
 /// Replaces each `--path FILE` of `rehearse` or `diagnose` by the options in that file, and a seed range by `--seed` and a
-/// count. Options that `diagnose` ignores are added to `unused`.
+/// count. Options that `diagnose` ignores are added to `ignored`.
 pub(crate) fn expand(
     args: Vec<OsString>,
-    unused: &mut Vec<String>,
+    ignored: &mut Vec<String>,
 ) -> Result<Vec<OsString>, Diagnosis> {
-    let mut unused = match args.get(1).and_then(|command| command.to_str()) {
+    let mut ignored = match args.get(1).and_then(|command| command.to_str()) {
         Some("rehearse") => None,
-        Some("diagnose") => Some(unused),
+        Some("diagnose") => Some(ignored),
         _ => return Ok(args),
     };
     let mut expanded = Vec::with_capacity(args.len());
@@ -40,15 +40,15 @@ pub(crate) fn expand(
             None => None,
         };
         match file {
-            Some(file) => expanded.extend(options_in(Path::new(&file), unused.as_deref_mut())?),
+            Some(file) => expanded.extend(options_in(Path::new(&file), ignored.as_deref_mut())?),
             // This includes a `--path` without a value, which clap rejects later.
             None => expanded.push(arg),
         }
     }
-    with_seed_counts(expanded)
+    expand_seed_range(expanded)
 }
 
-fn with_seed_counts(mut args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis> {
+fn expand_seed_range(mut args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis> {
     let text = |at: usize| {
         args.get(at)
             .and_then(|arg| arg.to_str())
@@ -94,7 +94,7 @@ fn long_names(command: &Command) -> Vec<&str> {
 
 fn options_in(
     file: &Path,
-    mut unused: Option<&mut Vec<String>>,
+    mut ignored: Option<&mut Vec<String>>,
 ) -> Result<Vec<OsString>, Diagnosis> {
     let file_name = file.display().to_string();
     let read_error = |reason: String| {
@@ -125,23 +125,23 @@ fn options_in(
                 None => error.expected("an option without its dashes, such as: roll 4.4.0"),
             });
         }
-        if let Some(unused) = unused.as_mut().filter(|_| !node_options.contains(&name)) {
-            unused.push(name.to_owned());
+        if let Some(ignored) = ignored.as_mut().filter(|_| !node_options.contains(&name)) {
+            ignored.push(name.to_owned());
             continue;
         }
-        if has_steps && unused.is_none() {
+        if has_steps && ignored.is_none() {
             options.push(format!("--{STEP_LOCATION}={file_name}:{}", at + 1).into());
         }
         let argv = arguments(&command, name, value, folder);
         options.extend(argv.map_err(|error| error.at(format!("{file_name}:{}", at + 1)))?);
     }
-    if has_steps && unused.is_none() {
+    if has_steps && ignored.is_none() {
         options.push(format!("--{STEP_LOCATION}=").into());
     }
     Ok(options)
 }
 
-/// Splits a line. A step can end in a comment, unless it names a file, whose name may contain `#`.
+/// Splits a line. A step can end in a comment, unless its value is a file path, which may contain `#`.
 fn name_and_value(line: &str, has_steps: bool) -> (&str, &str) {
     let (mut name, mut value) = line.split_at(line.find(char::is_whitespace).unwrap_or(line.len()));
     // Accept `upgrade --release-version`, the syntax that `kafka-features` uses and `explore` prints.
@@ -220,9 +220,9 @@ fn scenario_line(mut line: String, folder: &Path) -> Result<String, String> {
     scenario_steps::parse(&line).map(|_| line)
 }
 
-/// Why a single option is invalid. Missing and conflicting options are detected later, on the whole command line.
+/// Why a single option is invalid, or `None` if it is valid. Missing and conflicting options are detected later.
 fn option_error(command: &Command, argv: &[OsString]) -> Option<String> {
-    let argv = with_seed_counts(argv.to_vec()).ok()?;
+    let argv = expand_seed_range(argv.to_vec()).ok()?;
     let error = command
         .clone()
         // Make the positional archives an option, so that an extra argument is rejected instead of parsed as an archive.

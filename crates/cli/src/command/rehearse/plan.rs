@@ -19,7 +19,7 @@ use super::assignment::assign;
 use super::step_arg::{RollOrderArg, StepArg};
 
 /// The largest number of nodes for which every roll order is tried.
-const MAX_PERMUTED: usize = 5;
+const MAX_PERMUTED_NODES: usize = 5;
 
 /// Builds a single plan, or one plan per node order for `--roll RELEASE every-order`.
 pub(super) fn plans(
@@ -69,9 +69,9 @@ pub(super) fn plans(
     let Some(at) = permuted_roll else {
         return Ok(vec![plan]);
     };
-    if controllers.len() > MAX_PERMUTED {
+    if controllers.len() > MAX_PERMUTED_NODES {
         let message = format!(
-            "every order of {} nodes, and at most {MAX_PERMUTED} are permuted",
+            "every order of {} nodes, and at most {MAX_PERMUTED_NODES} are permuted",
             controllers.len()
         );
         return Err(
@@ -245,13 +245,13 @@ impl StepBuilder<'_> {
     }
 
     /// The release and configuration changes of a restart. A release without an id applies to `default_nodes`. Other brokers are
-    /// omitted unless named, because their current release is known only at run time.
+    /// omitted unless listed, because their current release is known only at run time.
     fn node_changes(
         &mut self,
         releases: &[super::assignment::Assignment],
         default_nodes: &[NodeId],
     ) -> Result<NodeChanges, Diagnosis> {
-        let is_named = |id: &NodeId| {
+        let is_listed = |id: &NodeId| {
             releases.iter().any(|entry| {
                 entry
                     .node
@@ -259,7 +259,7 @@ impl StepBuilder<'_> {
             })
         };
         let mut node_releases = assign(self.nodes, &self.node_releases, releases)?;
-        node_releases.retain(|id, _| self.controllers.contains(id) || is_named(id));
+        node_releases.retain(|id, _| self.controllers.contains(id) || is_listed(id));
         self.node_releases.extend(&node_releases);
         Ok(NodeChanges {
             releases: node_releases,

@@ -14,19 +14,19 @@ use terminal::{Diagnosis, progress_bar, until_interrupted};
 
 use super::args::CopiesArgs;
 
-/// How many additional seeds are searched for runs in which a wanted node wins the first election.
-const ELECTIONS_TRIED: u64 = 64;
+/// The number of extra seeds to search for runs in which the `--leader` node wins the first election.
+const EXTRA_ELECTION_SEEDS: u64 = 64;
 
 /// Without `--seeds`, the seed count is reduced so that a plan's runs write at most about this many records in total.
 const MAX_RECORDS: u64 = 600_000;
 
 pub(in crate::command) struct Runs {
-    /// The run under the first seed.
+    /// The run with the first seed.
     pub(in crate::command) first: Rehearsal,
     /// The results of each plan that started before Ctrl-C.
     pub(in crate::command) per_plan: Vec<RunResults>,
     /// The number of seeds, if it is lower than the default.
-    pub(in crate::command) reduced_seeds: Option<u64>,
+    pub(in crate::command) reduced_seed_count: Option<u64>,
 }
 
 impl Runs {
@@ -64,7 +64,7 @@ impl Runs {
     }
 
     pub(in crate::command) fn note(&self) -> Option<String> {
-        let seeds = counted(self.reduced_seeds?, "seed");
+        let seeds = counted(self.reduced_seed_count?, "seed");
         let records = self.first.written_records;
         Some(format!(
             "one run writes {records} records, so only {seeds} ran; --seeds asks for more"
@@ -137,12 +137,13 @@ impl<'a> Runner<'a> {
             .inc_length(groups.iter().map(|(_, keys)| keys.len() as u64).sum());
         let (plan, keys) = groups.first()?;
         let first = until_interrupted(|| self.run_once(plan, keys[0], RollbackCheck::Tried))?;
-        let reduced_seeds = max_records
+        let reduced_seed_count = max_records
             .map(|max| (max / first.written_records.max(1)).max(1))
             .filter(|reduced| *reduced < keys.len() as u64);
         let per_plan = groups.iter().enumerate().map(|(at, (plan, keys))| {
             let mut results = RunResults::of((at == 0).then(|| first.clone()));
-            let end = reduced_seeds.map_or(keys.len(), |reduced| keys.len().min(reduced as usize));
+            let end =
+                reduced_seed_count.map_or(keys.len(), |reduced| keys.len().min(reduced as usize));
             self.run_all(plan, &keys[results.count()..end], &mut results);
             results
         });
@@ -150,7 +151,7 @@ impl<'a> Runner<'a> {
         Some(Runs {
             first,
             per_plan,
-            reduced_seeds,
+            reduced_seed_count,
         })
     }
 
@@ -192,7 +193,7 @@ impl<'a> Runner<'a> {
             }) == leader)
                 .then_some(key)
         };
-        let candidates = first_seeds(plan, count + ELECTIONS_TRIED);
+        let candidates = first_seeds(plan, count + EXTRA_ELECTION_SEEDS);
         let chunks = candidates.chunks(self.jobs.count());
         let matching_keys = chunks.flat_map(|keys| self.jobs.map(keys.to_vec(), key_if_elected));
         let matching_keys: Vec<RunKey> = matching_keys

@@ -44,7 +44,7 @@ pub enum StepArg {
 }
 
 impl StepArg {
-    /// The release of a step that names one for all its nodes.
+    /// The release that the step specifies for all its nodes, or `None` if it has no such release.
     pub(super) fn release(&self) -> Option<Release> {
         match self {
             StepArg::RollBrokers(release) => Some(*release),
@@ -57,7 +57,7 @@ impl StepArg {
     }
 }
 
-/// The order in which a rolling restart takes the nodes.
+/// The order of the nodes in a rolling restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RollOrderArg {
     Explicit(Vec<NodeId>),

@@ -64,13 +64,13 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
         "upgrade-feature",
         "FEATURE=LEVEL",
         "Request a higher feature level, such as metadata.version=4.0-IV3",
-        |text| level(text).map(|(feature, level)| StepArg::Upgrade(feature, level)),
+        |text| parse_feature_level(text).map(|(feature, level)| StepArg::Upgrade(feature, level)),
     ),
     (
         "downgrade-feature",
         "FEATURE=LEVEL",
         "Request a lower feature level; with --unsafe after it, even if metadata is lost",
-        |text| level(text).map(|(feature, level)| StepArg::Downgrade(feature, level)),
+        |text| parse_feature_level(text).map(|(feature, level)| StepArg::Downgrade(feature, level)),
     ),
     (
         "unsafe",
@@ -230,8 +230,7 @@ fn node_and_value(text: &str) -> Result<(NodeId, &str), String> {
     Ok((parse_node(id)?, rest))
 }
 
-/// Parses `FEATURE=LEVEL`.
-fn level(text: &str) -> Result<(String, String), String> {
+fn parse_feature_level(text: &str) -> Result<(String, String), String> {
     let (feature, level) = text
         .split_once('=')
         .ok_or_else(|| format!("`{text}` names no level: write FEATURE=LEVEL"))?;

@@ -40,7 +40,7 @@ pub(super) struct Summary {
     pub(super) advice: Vec<String>,
 }
 
-/// The result of one phase, ready to be rendered.
+/// The result of one phase (the first start, or one step), ready to be rendered.
 pub(super) struct PhaseSummary {
     /// A broker roll that the user omitted, and that the simulator inserts before this phase.
     pub(super) implied: Option<String>,
@@ -154,15 +154,15 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
         .filter(|problem| problem.kind.is_top_level())
         .collect();
     problems.sort_by_key(|problem| !is_fault(&problem.kind));
-    let (mut lines, mut damaged) = (Vec::new(), 0);
+    let (mut lines, mut damaged_count) = (Vec::new(), 0);
     for problem in problems {
-        damaged += usize::from(matches!(problem.kind, ProblemKind::Damage(_)));
+        damaged_count += usize::from(matches!(problem.kind, ProblemKind::Damage(_)));
         match &problem.kind {
             ProblemKind::Violation(_) if is_explained => {}
             ProblemKind::Violation(violation) => {
                 lines.push(line(Tone::Bad, visible(&violation.message())));
             }
-            // The headline already names the requirement.
+            // The headline already states the requirement.
             ProblemKind::Unmet(_, reason)
                 if verdict
                     .worst()
@@ -170,17 +170,17 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
             {
                 lines.push(line(Tone::Bad, format!("why: {}", visible(reason))));
             }
-            ProblemKind::Damage(_) if damaged > MAX_DAMAGED_FILES => {}
+            ProblemKind::Damage(_) if damaged_count > MAX_DAMAGED_FILES => {}
             kind if is_fault(kind) => lines.extend(
                 lines_of(problem).map(|detail| line(detail.tone, format!("why: {}", detail.text))),
             ),
             _ => lines.extend(lines_of(problem)),
         }
     }
-    if damaged > MAX_DAMAGED_FILES {
+    if damaged_count > MAX_DAMAGED_FILES {
         lines.push(line(
             Tone::Bad,
-            format!("{damaged} files are damaged in all; --json lists them"),
+            format!("{damaged_count} files are damaged in all; --json lists them"),
         ));
     }
     lines
@@ -243,7 +243,7 @@ impl PhaseSummary {
             let facts = facts.and_then(|facts| descriptions::facts(before, facts));
             lines.extend(facts.map(|text| line(Tone::Faint, text)));
         }
-        lines.extend(faults(results, index));
+        lines.extend(counted_problems(results, index));
         // A problem without a step is attributed to the first phase.
         let problems = || {
             verdict
@@ -286,8 +286,8 @@ impl PhaseSummary {
     }
 }
 
-/// The faults and error responses of a phase. Each line appears once, with the number of runs that have it.
-fn faults(results: &RunResults, index: usize) -> Vec<SummaryLine> {
+/// The findings and error responses of a phase. Each line appears once, with the number of runs that have it.
+fn counted_problems(results: &RunResults, index: usize) -> Vec<SummaryLine> {
     let mut counts: Vec<(SummaryLine, usize)> = Vec::new();
     for group in &results.endings {
         for new in phase_problems(&group.example.phases[index]) {

@@ -1,4 +1,4 @@
-//! `run --baseline`: whether the jars have introduced or fixed the failures of a scenario.
+//! `run --baseline`: compares a patched Kafka build with an unpatched one, to find the failures that the patch introduces or fixes.
 
 use std::collections::BTreeSet;
 

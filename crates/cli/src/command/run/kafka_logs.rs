@@ -46,7 +46,7 @@ impl KafkaLogs {
         traces.join("\n")
     }
 
-    /// The name and the text of each node's log, and of the stack traces.
+    /// The files to write, by name: one log per node, and the stack traces if there are any.
     pub(crate) fn files(&self) -> BTreeMap<String, String> {
         let mut header = String::new();
         if self.changes_run {

@@ -23,7 +23,7 @@ pub(crate) fn check(sources: &[ScenarioText], dir: &Path) -> Result<(), Diagnosi
     let dir = absolute_dir(dir)?;
     let mut taken: BTreeMap<&str, &str> = BTreeMap::new();
     for source in sources {
-        let name = name_of(source)?;
+        let name = folder_name(source)?;
         if let Some(other) = taken.insert(name, &source.name) {
             return Err(Diagnosis::new("two scenarios would be kept in one folder")
                 .at(format!("{other} and {}", source.name))
@@ -40,10 +40,8 @@ pub(crate) fn check(sources: &[ScenarioText], dir: &Path) -> Result<(), Diagnosi
 /// Writes `dir/SCENARIO/node-N` for every node of every scenario. Existing files are not changed.
 pub(crate) fn keep(reports: &[RunReport], dir: &Path) -> Result<(), Diagnosis> {
     let dir = absolute_dir(dir)?;
-    for report in reports {
-        write_scenario(report, &dir)?;
-    }
-    Ok(())
+    let write = |report| write_scenario(report, &dir);
+    reports.iter().try_for_each(write)
 }
 
 /// The permissions for the kept directories of this run. Secrets come only from loaded files and from `set`.
@@ -75,7 +73,7 @@ fn absolute_dir(dir: &Path) -> Result<String, Diagnosis> {
 }
 
 /// The name of a scenario's folder, which is the file name without its suffix.
-fn name_of(source: &ScenarioText) -> Result<&str, Diagnosis> {
+fn folder_name(source: &ScenarioText) -> Result<&str, Diagnosis> {
     let invalid = |reason: String| {
         Diagnosis::new(format!("nothing can be kept of this scenario: {reason}"))
             .at(source.name.as_str())
@@ -100,9 +98,11 @@ fn write_scenario(report: &RunReport, dir: &str) -> Result<(), Diagnosis> {
             .at(report.source.name.as_str())
             .found(error.to_string()),
     };
-    let folder = NewFolder::create_with(Path::new(dir), name_of(&report.source)?, access(report))
-        .map_err(write_error)?;
-    for state in &report.outcome.left {
+    let folder =
+        NewFolder::create_with(Path::new(dir), folder_name(&report.source)?, access(report))
+            .map_err(write_error)?;
+    let final_states = &report.outcome.left;
+    for state in final_states {
         write_node(state, &folder, &format!("node-{}", state.node)).map_err(write_error)?;
     }
     for (name, text) in super::kafka_logs::KafkaLogs::capture(report)?.files() {
@@ -111,16 +111,16 @@ fn write_scenario(report: &RunReport, dir: &str) -> Result<(), Diagnosis> {
     Ok(())
 }
 
-/// Writes the directories of a node with new names, and a `server.properties` next to them.
+/// Writes a node's directories into `node_dir` within `folder`, and a `server.properties` that points to them.
 pub(crate) fn write_node(
     state: &FinalNodeState,
     folder: &NewFolder,
-    node: &str,
+    node_dir: &str,
 ) -> Result<(), WriteError> {
-    let names = names(&state.directories);
+    let names = folder_names(&state.directories);
     let mut disk = state.disk.clone();
     for (directory, name) in &names {
-        let target = format!("{node}/{name}");
+        let target = format!("{node_dir}/{name}");
         if disk.list(directory).is_ok() {
             folder.copy(&mut disk, directory, &target)?;
         } else {
@@ -128,7 +128,7 @@ pub(crate) fn write_node(
         }
     }
     let relocate = |dir: &str| match names.get(dir) {
-        Some(name) => format!("{}/{node}/{name}", folder.path().display()),
+        Some(name) => format!("{}/{node_dir}/{name}", folder.path().display()),
         None => dir.to_owned(),
     };
     let mut properties = Properties::default();
@@ -143,11 +143,11 @@ pub(crate) fn write_node(
         };
         properties.set(key, &value);
     }
-    folder.file(&format!("{node}/{CONFIG_FILE}"), &properties.to_bytes())
+    folder.file(&format!("{node_dir}/{CONFIG_FILE}"), &properties.to_bytes())
 }
 
 /// Maps each directory to a folder name: its path with `-` for `/`, or `directory-N` if that name is taken or invalid.
-fn names(directories: &[String]) -> BTreeMap<String, String> {
+fn folder_names(directories: &[String]) -> BTreeMap<String, String> {
     let mut names: BTreeMap<String, String> = BTreeMap::new();
     for directory in directories {
         let flat_name = disk::path::clean(directory)
@@ -169,13 +169,13 @@ fn names(directories: &[String]) -> BTreeMap<String, String> {
 
 #[cfg(test)]
 mod tests {
-    use super::names;
+    use super::folder_names;
     use crate::output::strings;
 
     #[test]
     fn directory_names_are_unique_and_stay_inside_the_folder() {
         let names_for = |directories: &[&str]| {
-            let names = names(&strings(directories));
+            let names = folder_names(&strings(directories));
             strings(directories.iter().map(|directory| &names[*directory]))
         };
         assert_eq!(names_for(&["/data", "/a/b"]), ["data", "a-b"]);

@@ -232,7 +232,7 @@ pub(crate) fn print_search_warnings(
         .all_statements()
         .into_iter()
         .map(|statement| &statement.command);
-    let new = commands
+    let unprinted = commands
         .filter(|command| {
             let inner = command.value.deferred().unwrap_or(&command.value);
             inner.condition().is_some()
@@ -245,7 +245,7 @@ pub(crate) fn print_search_warnings(
                 format!("in some runs, {}", warning.message),
             )
         });
-    print_warnings(console, source, &new.collect::<Vec<_>>())
+    print_warnings(console, source, &unprinted.collect::<Vec<_>>())
 }
 
 /// Prints the failed expectations, and the commands without effect.

@@ -23,7 +23,7 @@ pub(crate) struct RunReport {
     pub(crate) secrets: Secrets,
     /// The files that its `load` commands found, by path.
     pub(crate) loaded: BTreeMap<String, Files>,
-    /// The events that led to the first violation that the scenario does not expect.
+    /// The causal chain: the events that led to the first unexpected violation.
     pub(crate) cause: Vec<JournalEntry>,
     /// The result of `--seeds`.
     pub(crate) seed_runs: Option<SeedRuns>,
@@ -144,12 +144,12 @@ impl RunReport {
         rows.collect()
     }
 
-    /// The warnings of this run, and of the runs with all other seeds.
+    /// The number of warnings in this run and in those of `--seeds`.
     pub(crate) fn warnings(&self) -> usize {
         self.outcome.warnings.len() + self.seed_runs.as_ref().map_or(0, |seeds| seeds.warnings)
     }
 
-    /// An entry of the journal in the wording of the scenario's version.
+    /// Formats a journal entry as the scenario's language version prints it.
     pub(crate) fn describe(&self, entry: &JournalEntry) -> String {
         entry
             .transcript_line(self.scenario.requires_effects())

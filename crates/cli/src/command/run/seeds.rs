@@ -14,7 +14,6 @@ use crate::command::outcomes;
 
 const MAX_SEEDS: u64 = 1_000_000;
 
-/// Parses a number of seeds, or a range of seeds.
 pub(super) fn parse_seeds(text: &str) -> Result<Seeds, String> {
     let range = if text.contains("..") {
         text.to_owned()
@@ -128,7 +127,7 @@ fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<Scena
             return (Some(SeedFailure { message, causes }), None);
         }
     };
-    // Drop the large fields, because results are buffered until earlier seeds finish.
+    // Drop the journal and the final node states, because results are buffered until earlier seeds finish.
     (outcome.journal, outcome.left) = Default::default();
     let judgement = &mut outcome.judgement;
     ScenarioInputs::new(&scenario, &report.options, &report.loaded)

@@ -13,7 +13,7 @@ use terminal::progress_bar;
 
 use crate::command::outcomes::{self, Tally};
 
-/// How many runs each job gets at a time.
+/// The number of runs per worker thread in each batch.
 const RUNS_PER_JOB: usize = 8;
 
 /// The runs with the same result and the same known causes.
@@ -45,8 +45,7 @@ impl Group<'_> {
 pub(super) struct Results<'a> {
     pub(super) source: &'a ScenarioText,
     pub(super) scenario: &'a Scenario,
-    /// The releases of `--jars`.
-    pub(super) jars: &'a [Release],
+    pub(super) jar_releases: &'a [Release],
     pub(super) sweep: &'a Sweep<'a>,
     /// The passing groups and then the failing groups, each in descending order of size.
     pub(super) groups: Vec<Group<'a>>,
@@ -61,7 +60,7 @@ impl<'a> Results<'a> {
     /// Runs the scenario with a fault at each point, until Ctrl-C.
     pub(super) fn compute(
         (source, scenario): (&'a ScenarioText, &'a Scenario),
-        jars: &'a [Release],
+        jar_releases: &'a [Release],
         sweep: &'a Sweep<'a>,
         points: &[&'a SweepPoint],
         jobs: &Jobs,
@@ -69,7 +68,7 @@ impl<'a> Results<'a> {
         let mut results = Results {
             source,
             scenario,
-            jars,
+            jar_releases,
             sweep,
             groups: Vec::new(),
             outcomes: Tally::default(),
@@ -148,7 +147,7 @@ impl<'a> Results<'a> {
             (self.source, self.scenario),
             self.sweep.options(),
             &insertions,
-        ) + &crate::jars_args::binding_flags(self.jars)
+        ) + &crate::jars_args::binding_flags(self.jar_releases)
     }
 
     pub(super) fn failure_without_fault(&self) -> Option<String> {

@@ -10,7 +10,7 @@ use terminal::console::Tone;
 
 use crate::output::print_line;
 
-/// How many of the first entries of `STEPS` change the release.
+/// The number of leading entries of `STEPS` that can change the release.
 const RELEASE_CHANGING_STEPS: usize = 3;
 
 pub(super) fn print(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
