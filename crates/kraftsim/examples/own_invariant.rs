@@ -8,7 +8,7 @@ use kraftsim::{
     Cluster, Invariant, Logs, Observation, Observed, Problem, QuorumKind, Release, Violation,
 };
 
-/// A roll that restarts the leader last needs one more election, not one for each node.
+/// Limits the number of elections. A rolling restart that restarts the leader last needs only one.
 #[derive(Clone, Debug)]
 struct ElectionLimit {
     elections: u32,

@@ -30,7 +30,7 @@ fn apply_proposal(rules: &mut Rules) {
     rules.controller.empty_log_test = EmptyLogTest::MetadataVersionUnknown;
 }
 
-fn violations(proposal: Option<fn(&mut Rules)>) -> Result<Vec<String>, Problem> {
+fn run_scenario(proposal: Option<fn(&mut Rules)>) -> Result<Vec<String>, Problem> {
     let mut cluster = Cluster::new(1, 3, QuorumKind::Static)?;
     if let Some(change) = proposal {
         cluster.propose(change);
@@ -43,7 +43,7 @@ fn violations(proposal: Option<fn(&mut Rules)>) -> Result<Vec<String>, Problem> 
 }
 
 pub fn main() -> Result<(), Problem> {
-    let before = violations(None)?;
+    let before = run_scenario(None)?;
     println!("{} as it is: {}", Release::V3_9_2, before.join("; "));
     assert!(
         before
@@ -52,7 +52,7 @@ pub fn main() -> Result<(), Problem> {
         "{before:?}"
     );
 
-    let after = violations(Some(apply_proposal))?;
+    let after = run_scenario(Some(apply_proposal))?;
     assert_eq!(after, Vec::<String>::new());
     println!("with the proposal: nothing is violated");
     Ok(())

@@ -58,14 +58,14 @@ impl Cluster {
     /// # Errors
     /// If there is no voter.
     pub fn new(seed: u64, voters: u8, quorum: QuorumKind) -> Result<Self, Problem> {
-        let ids: Vec<String> = (1..=voters).map(|id| id.to_string()).collect();
-        let (ids, name) = (ids.join(" "), quorum.name());
+        let node_ids: Vec<String> = (1..=voters).map(|id| id.to_string()).collect();
+        let (node_ids, name) = (node_ids.join(" "), quorum.name());
         Self::described(&format!(
-            "seed {seed}\ncontrollers {ids}\nquorum {name}\nrandom delays"
+            "seed {seed}\ncontrollers {node_ids}\nquorum {name}\nrandom delays"
         ))
     }
 
-    /// Creates a cluster from the declarations of a scenario, such as `controllers 1 2 3`, `observers 4` and `quorum dynamic`, one per line.
+    /// Creates a cluster from scenario declarations, one per line, such as `controllers 1 2 3`, `observers 4` and `quorum dynamic`.
     ///
     /// # Errors
     /// If a line is not a valid declaration.
@@ -113,7 +113,7 @@ impl Cluster {
             .map_err(|problem| problem.with_line(commands))
     }
 
-    /// Lets [`Self::execute`] name a release that runs real Kafka jars. Methods that take a release bind it automatically.
+    /// Makes a release that runs real Kafka jars available to [`Self::execute`]. Methods that take a release bind it automatically.
     ///
     /// # Errors
     /// If the release's name is already bound to other jars.
@@ -126,9 +126,9 @@ impl Cluster {
         &mut self,
         operation: impl FnOnce(&mut Session<'static, 'static>) -> Result<T, Problem>,
     ) -> Result<Result<T, Problem>, Problem> {
-        let before = self.session.failures().len();
+        let previous_count = self.session.failures().len();
         let result = operation(&mut self.session)?;
-        let failure = self.session.failures().get(before).cloned();
+        let failure = self.session.failures().get(previous_count).cloned();
         Ok(failure.map_or(Ok(result), Err))
     }
 
@@ -177,8 +177,8 @@ impl Cluster {
     /// If a node does not come back within 30 seconds.
     pub fn roll(&mut self, release: Release) -> Result<bool, Problem> {
         self.bind(release)?;
-        let mut ids = self.nodes();
-        ids.sort_unstable();
+        let mut node_ids = self.nodes();
+        node_ids.sort_unstable();
         let restart = |cluster: &mut Self, id| {
             // A timeout is ignored, because a lagging broker may catch up only after this upgrade.
             if let Some(in_sync) = RollingRestart::pending_isr_condition(cluster.session.run(), id)
@@ -202,12 +202,12 @@ impl Cluster {
             cluster.run_until(&Condition::all(facts).to_string(), STEP_TIMEOUT)
         };
         let stopped_at =
-            RollingRestart::leader_last(self.session.run(), ids).run(self, restart, wait)?;
+            RollingRestart::leader_last(self.session.run(), node_ids).run(self, restart, wait)?;
         Ok(stopped_at.is_none())
     }
 
     /// Sends an admin request to the leader: `upgrade-feature metadata.version 4.4-IV2`, `add-voter 4`,
-    /// `describe-quorum`. Returns Kafka's name of the error code, which is `NONE` on success, and the message.
+    /// `describe-quorum`. Returns the name of Kafka's error code (`NONE` on success), followed by any error message.
     ///
     /// # Errors
     /// If the request is not understood, cannot be sent, or gets no response.
@@ -216,10 +216,10 @@ impl Cluster {
     }
 
     fn response_to(&mut self, request: &str) -> Result<Response, Problem> {
-        let sent_at = self.journal().len();
+        let journal_start = self.journal().len();
         let output = self.execute(request)?;
         self.run_until("answered", STEP_TIMEOUT)?;
-        let mut entries = self.journal()[sent_at..].iter().rev();
+        let mut entries = self.journal()[journal_start..].iter().rev();
         let response = entries.find_map(|entry| match (&entry.what, &entry.data) {
             (JournalEvent::Answered { outcome, .. }, EventData::Response(_, code))
                 if *code != ResponseCode::DISCONNECTED =>
@@ -301,17 +301,16 @@ impl Cluster {
 
     // ── Queries ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
-    /// The node whose controller is active.
+    /// The node whose controller is active, or `None` if no controller is active.
     pub fn active(&self) -> Option<NodeId> {
         self.session.active()
     }
 
-    /// The node that leads the highest epoch.
+    /// The leader with the highest epoch, or `None` if no node is a leader.
     pub fn leader(&self) -> Option<NodeId> {
         self.session.leader()
     }
 
-    /// The ids of all nodes.
     pub fn nodes(&self) -> Vec<NodeId> {
         self.session.run().spec().nodes()
     }
@@ -342,8 +341,8 @@ impl Cluster {
         self.session.run_mut().add_invariant(invariant);
     }
 
-    /// Changes the rules of every release, for processes that start from now on, to model a proposed change to Kafka. The scenario of
-    /// the run does not contain the change.
+    /// Models a proposed change to Kafka by editing the [`Rules`] (modelled behaviours) of processes that start from now on.
+    /// [`Self::scenario`] does not contain the change.
     pub fn propose(&mut self, change: fn(&mut Rules)) {
         self.session.add_comment("From here on, a program changes the rules. This file does not, so its output can differ.");
         self.session.run_mut().change_rules(change);

@@ -59,11 +59,11 @@ impl Jars {
         self.release
     }
 
-    /// Like [`judge`](crate::judge()), with these jars wherever the scenario names their release or its [base](Release::base).
+    /// Like [`judge`](crate::judge()), but runs these jars wherever the scenario uses their release or its [base](Release::base).
     /// Failures are not attributed to known Kafka bugs.
     ///
     /// # Errors
-    /// If the text cannot be run, needs the model or starts no real node, or if the jars cannot be driven.
+    /// If the scenario cannot be run, needs a feature that only simulated nodes have, or starts no real node, or if the JVM fails.
     pub fn judge(&self, text: &str) -> Result<Judgement, Problem> {
         let releases = [self.release, self.driver.bind(self.release.base())];
         let judgement = scenario::play_with_jars(text, &releases)?.judgement;

@@ -26,8 +26,8 @@
 //!
 //! * `cli` (default): the program, and [`run`], which executes one command line. Without it, the
 //!   library needs no crate for terminals, archives or JSON.
-//! * `jars` (a part of `cli`): `Jars`, a build of Kafka whose own classes are the controllers.
-//! * `mutants` (default): the injected bugs that test the invariants. Without it, their names are refused.
+//! * `jars` (enabled by `cli`): `Jars`, which runs controllers from real Kafka jars in a JVM.
+//! * `mutants` (default): the injected bugs that test the invariants. Without it, selecting such a bug is an error.
 //! * `proptest` (default): the strategies of [`property`] and [`upgrade`].
 
 mod cluster;

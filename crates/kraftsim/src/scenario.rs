@@ -29,13 +29,16 @@ pub fn play(text: &str) -> Result<ScenarioOutcome, Problem> {
     play_with_jars(text, &[])
 }
 
-/// Like [`play`], but each release in `jars` replaces the modelled release of the same name.
-pub(crate) fn play_with_jars(text: &str, jars: &[Release]) -> Result<ScenarioOutcome, Problem> {
+/// Like [`play`], but each release in `jar_releases` replaces the modelled release of the same name.
+pub(crate) fn play_with_jars(
+    text: &str,
+    jar_releases: &[Release],
+) -> Result<ScenarioOutcome, Problem> {
     let no_files = &mut |path: &str| Err(format!("{path}: only a scenario file can load"));
     let locate = |problem: Problem| problem.with_line(text);
-    let scenario = parse(text).map_err(locate)?.with_jars(jars);
+    let scenario = parse(text).map_err(locate)?.with_jars(jar_releases);
     let mut outcome = run(&scenario, &Options::default(), no_files).map_err(locate)?;
-    if !jars.is_empty() {
+    if !jar_releases.is_empty() {
         outcome.remove_timing_mismatches(&scenario, no_files);
     }
     for problem in outcome.failures.iter_mut().chain(&mut outcome.warnings) {

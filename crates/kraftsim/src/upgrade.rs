@@ -2,7 +2,7 @@
 //! unless they need steps that Kafka does not support.
 //!
 //! `paths`, `any_paths` and `broker_paths` (feature `proptest`) generate paths. [`run`] performs fewer checks than the command: it
-//! skips the audit and the strict properties. [`Outcome::causes`] includes injected bugs. [`Path::verify`] gives the command's verdict:
+//! skips the state audit and the `strict` invariants. [`Outcome::causes`] includes injected bugs. [`Path::verify`] runs all checks:
 //!
 //! ```
 //! use kraftsim::property::Checker;
@@ -37,19 +37,19 @@ pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
 #[allow(deprecated, reason = "kept for backward compatibility")]
 pub use crate::compat::kept;
 
-/// Writes the run as a scenario with its output into `file`, and returns a description of the failure. During shrinking, each shorter path
-/// that fails replaces the one before it.
+/// Writes the run to `file` as a scenario with its output, and returns a description of the outcome. The file is overwritten, so after
+/// shrinking it holds the shortest failing path.
 ///
 /// `kraftsim run` replays the file, and fails only if the run violates a built-in invariant.
 pub fn write_scenario(outcome: &Outcome, file: &str) -> String {
     let text = outcome.scenario().to_string();
-    let with_output = convert_scenario(&text, &Options::default(), Refusals::Allowed, &mut |_| {
+    let annotated = convert_scenario(&text, &Options::default(), Refusals::Allowed, &mut |_| {
         Err(String::new())
     });
     let dir_result = std::path::Path::new(file)
         .parent()
         .map_or(Ok(()), fs::create_dir_all);
-    match dir_result.and_then(|()| fs::write(file, with_output.unwrap_or(text))) {
+    match dir_result.and_then(|()| fs::write(file, annotated.unwrap_or(text))) {
         Ok(()) => format!(
             "{outcome}the run: kraftsim run --trace {}",
             simulator::describe::shell::path(file)

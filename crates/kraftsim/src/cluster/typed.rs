@@ -50,9 +50,9 @@ pub enum Action {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum State {
-    /// A controller is active, and a metadata.version is committed.
+    /// Ready: a controller is active, and a metadata.version is committed.
     Working,
-    /// A controller is active, and all running nodes are registered and have caught up.
+    /// Quiescent: a controller is active, and all running nodes are registered and have caught up.
     Quiet,
     Active(NodeId),
     Running(Target),
@@ -104,7 +104,7 @@ impl Cluster {
     /// If an invariant is violated, if a format or a start is refused, or if the action has no effect, such as a crash of the leader
     /// while there is no leader.
     pub fn apply(&mut self, action: Action) -> Result<(), Error> {
-        let warnings = self.session.warnings().len();
+        let warning_count = self.session.warnings().len();
         let result = match action {
             Action::Format(nodes, release) => self.format(&nodes.to_string(), release),
             Action::Start(nodes, release) => self.start(&nodes.to_string(), release),
@@ -119,7 +119,7 @@ impl Cluster {
         let warning = self
             .session
             .warnings()
-            .get(warnings)
+            .get(warning_count)
             .filter(|_| !matches!(action, Action::Roll(_)));
         let warning = warning.or(self.session.ineffective()).cloned();
         self.check_result(result.and(warning.map_or(Ok(()), Err)))
@@ -208,7 +208,7 @@ impl fmt::Display for State {
 
 impl fmt::Display for Request<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Quoted, so that a name stays one word.
+        // Names are quoted, so that the scenario parser reads each as one token.
         match self {
             Request::UpgradeMetadataVersion(name) => {
                 write!(f, "upgrade-feature metadata.version {name:?}")

@@ -50,6 +50,7 @@ pub struct Shrinking<P = Path> {
     current: P,
     /// Simplifications of the shortest path. The last one is tried next.
     candidates: Vec<P>,
+    /// Returns the simplifications of a path.
     simpler: fn(&P) -> Vec<P>,
 }
 
@@ -66,9 +67,9 @@ impl<P: Clone> Shrinking<P> {
     /// Selects the next untried path. If none is left, restores the shortest one and returns false.
     fn advance(&mut self) -> bool {
         let next = self.candidates.pop();
-        let is_new = next.is_some();
+        let has_next = next.is_some();
         self.current = next.unwrap_or_else(|| self.shortest.clone());
-        is_new
+        has_next
     }
 }
 

@@ -12,7 +12,7 @@ const ZERO_CHECKPOINT: &str = "__cluster_metadata-0/00000000000000000000-0000000
 enum Quorum {
     Static,
     Dynamic,
-    /// The zero checkpoint survives the loss, and with it the voter set.
+    /// A dynamic quorum whose zero checkpoint (the snapshot at offset 0, which holds the voter set) survives the loss.
     DynamicWithVoters,
 }
 
@@ -94,16 +94,16 @@ fn simulate_loss(
     );
     let outcome = play(&text).unwrap();
     assert!(outcome.ineffective.is_empty(), "{text}");
-    let bootstraps = |source| {
+    let bootstrap_count = |source| {
         outcome
             .activations
             .iter()
             .filter(|row| row.source == source)
             .count()
     };
-    if bootstraps(SourceKind::Default) > 0 {
+    if bootstrap_count(SourceKind::Default) > 0 {
         Impact::ResetToDefault
-    } else if bootstraps(SourceKind::LegacyFile) > 1 {
+    } else if bootstrap_count(SourceKind::LegacyFile) > 1 {
         Impact::ResetToFile
     } else if !outcome.violations.is_empty() {
         let mut violations = outcome.violations.iter();
@@ -134,7 +134,7 @@ fn simulate_loss(
 #[test]
 fn the_manual_lists_the_worst_impact_for_every_subset() {
     let manual = read("docs/activation.md");
-    let seeds = std::env::var_os("KRAFTSIM_LONG").map_or(1, |_| 10);
+    let seed_count = std::env::var_os("KRAFTSIM_LONG").map_or(1, |_| 10);
     let releases = [
         Release::V4_4_0,
         rules("after-commit"),
@@ -156,7 +156,7 @@ fn the_manual_lists_the_worst_impact_for_every_subset() {
                 at_activation,
                 at_start,
             ] = releases.map(|release| {
-                let impacts = (1..=seeds).flat_map(|seed| {
+                let impacts = (1..=seed_count).flat_map(|seed| {
                     ["all", lost_ids]
                         .map(|first_ids| simulate_loss(release, quorum, lost_ids, first_ids, seed))
                 });

@@ -6,7 +6,7 @@ use std::fs;
 use crate::workdir::Workdir;
 
 #[test]
-fn without_usable_jars_there_is_no_verdict() {
+fn missing_or_unusable_jars_are_an_input_error() {
     let dir = Workdir::new();
     dir.write(
         "real.scenario",

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::workdir::{PROGRAM, Workdir, list, repo_root};
 
 const LEGACY_WINS: &str = "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
-/// Prepares a disk with both a legacy bootstrap.checkpoint and a zero checkpoint. Only the latter has the SCRAM user alice.
+/// Prepares a disk with a legacy bootstrap.checkpoint and a zero checkpoint (the snapshot at offset 0), which alone has the user alice.
 const BOTH_FILES: &str = "version 2\ncontrollers 1\nformat 1 with 4.3.1 metadata-version 4.0-IV3\ncopy 1:bootstrap.checkpoint as old\n\
                        format 1 with 4.4.0 scram alice again\nput old at 1:bootstrap.checkpoint\n";
 const START: &str = "start 1\nrun 3s\n";
@@ -54,7 +54,7 @@ fn loses_alice(outcome: &Value) -> bool {
 }
 
 #[test]
-fn every_way_to_name_a_rule_set_gives_the_same_outcome() {
+fn every_way_to_select_a_rule_set_gives_the_same_outcome() {
     let scenario = format!("{BOTH_FILES}start 1 on ../my.toml\nrun 3s\n");
     let folder = Folder::new(&[
         ("a.scenario", &format!("{BOTH_FILES}{START}")),
@@ -241,10 +241,10 @@ fn exhaust_checks_the_last_expectations_at_the_end_of_every_path() {
             .run(&format!("exhaust a.scenario --drops 0 {options}"))
             .0
     };
-    let alice = "expect records UserScramCredentialRecord 1\n";
+    let expect_alice = "expect records UserScramCredentialRecord 1\n";
     for version in [1, 2] {
-        assert_eq!(status(version, alice, ""), 0);
-        assert_eq!(status(version, alice, "--kafka my.toml"), 1);
+        assert_eq!(status(version, expect_alice, ""), 0);
+        assert_eq!(status(version, expect_alice, "--kafka my.toml"), 1);
         // This expectation holds on the fault-free path, but not on every path.
         assert_eq!(status(version, "expect epoch at-most 1\n", ""), 1);
     }
@@ -298,7 +298,7 @@ fn a_written_scenario_needs_no_rule_set_file() {
 }
 
 #[test]
-fn rules_that_cannot_run_are_bad_input_everywhere() {
+fn every_command_rejects_invalid_rules() {
     let folder = Folder::new(&[
         ("a.scenario", &format!("{BOTH_FILES}{START}")),
         ("bad.toml", &LEGACY_WINS.replace("4.4.0", "4.0.0")),

@@ -56,7 +56,7 @@ fn a_migrated_roll_waits_for_the_isrs() {
 }
 
 #[test]
-fn the_roll_of_a_cluster_keeps_partitions_online() {
+fn cluster_roll_keeps_partitions_online() {
     for nodes in [
         "controllers 1\nbrokers 11 12 13",
         "controllers 1 2 3\nbrokers 1 2 3",

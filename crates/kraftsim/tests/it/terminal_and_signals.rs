@@ -26,7 +26,7 @@ fn step_without_a_terminal_suggests_run() {
     assert!(stderr.contains("kraftsim run"), "{stderr}");
 }
 
-/// Runs the program in a terminal, sends a key once the screen is drawn, and returns the exit status and the output.
+/// Runs the program in a terminal, sends `key` once `is_ready` accepts the output so far, and returns the exit code and the output.
 #[cfg(target_os = "linux")]
 fn run_in_terminal(
     arguments: &str,
@@ -40,7 +40,7 @@ fn run_in_terminal(
         .args(["--signal=KILL", "300", "script"])
         .args(["--quiet", "--return", "--command", &line, "/dev/null"])
         .env("TERM", "xterm")
-        // The sample cluster names its directories from the root of the repository.
+        // The sample cluster's paths are relative to the repository root.
         .current_dir("../..")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -116,7 +116,7 @@ fn step_exits_when_its_terminal_closes() {
 
 /// The coverage counts are written every few seconds, and the next run resumes from them.
 #[test]
-fn a_run_that_is_killed_loses_only_its_last_seconds() {
+fn a_killed_explore_resumes_from_its_last_saved_counts() {
     let dir = Workdir::new();
     let options = "--profile tiny --kafka 4.4.0 --resume --coverage reached.tsv";
     let explore = |seeds: &str| dir.command(&format!("explore {options} --seeds {seeds}"));

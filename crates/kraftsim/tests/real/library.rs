@@ -1,4 +1,4 @@
-//! Tests the library against Kafka's published jars. The environment variable `JARS_4_4_0` names their directory.
+//! Tests the library against Kafka's published jars. The environment variable `JARS_4_4_0` holds the path of their directory.
 
 use std::num::NonZeroU8;
 use std::time::Duration;

@@ -15,6 +15,7 @@ const ALL_SCENARIOS: &str = "run simulations --json";
 /// A command line, with the exit status and output that the released binary produced.
 #[derive(Deserialize)]
 pub(crate) struct RecordedCommand {
+    /// The test that runs this command.
     pub group: String,
     pub line: String,
     /// The JSON paths whose values must not change; `status` is the exit status.
@@ -26,7 +27,7 @@ pub(crate) struct RecordedCommand {
 }
 
 impl RecordedCommand {
-    /// Loads all recorded commands of a release, in the order in which they ran.
+    /// Loads the recorded commands of a release, in execution order.
     pub(crate) fn load(files: &Fixture) -> Vec<RecordedCommand> {
         serde_json::from_str(&files.read("answers.json")).unwrap()
     }
@@ -46,13 +47,13 @@ impl RecordedCommand {
         let changes = paths.filter_map(|path| {
             let (old, new) = (&old[path], new.get(path).map_or(&[][..], Vec::as_slice));
             // Release 0.1.0 reported only the first violation of a seed, so the `distinct` lists may grow.
-            let new_len = if path.starts_with("distinct.") {
+            let min_compared_len = if path.starts_with("distinct.") {
                 0
             } else {
                 new.len()
             };
-            let index =
-                (0..old.len().max(new_len)).find(|index| old.get(*index) != new.get(*index))?;
+            let index = (0..old.len().max(min_compared_len))
+                .find(|index| old.get(*index) != new.get(*index))?;
             let (old, new) = (old.get(index), new.get(index));
             Some(format!(
                 "{}: value {index} of {path} was {old:?} and is {new:?}",

@@ -1,34 +1,34 @@
-//! Checks that released flags still exist. The command-line interface is described as a list of facts, which are lines such as
-//! `bench --times defaults to 1`. `tests/compat/freeze.py` records the facts of each release.
+//! Checks that released flags still exist. The command-line interface is described by flag specs, which are lines such as
+//! `bench --times defaults to 1`. `tests/compat/freeze.py` records the specs of each release.
 
 use std::collections::BTreeSet;
 
 use clap::{Arg, Command};
 
-/// Returns the lines of `recorded_facts` that do not hold for `cli`. A released name may have become an alias.
-pub(crate) fn missing_facts(recorded_facts: &str, mut cli: Command) -> Vec<&str> {
+/// Returns the lines of `recorded_specs` that do not hold for `cli`. A released name may have become an alias.
+pub(crate) fn missing_flag_specs(recorded_specs: &str, mut cli: Command) -> Vec<&str> {
     cli.build();
-    let mut facts = BTreeSet::new();
-    add_subcommands(&mut facts, "", &cli);
-    recorded_facts
+    let mut specs = BTreeSet::new();
+    add_subcommands(&mut specs, "", &cli);
+    recorded_specs
         .lines()
-        .filter(|fact| !facts.contains(*fact))
+        .filter(|spec| !specs.contains(*spec))
         .collect()
 }
 
-fn add_subcommands(facts: &mut BTreeSet<String>, prefix: &str, parent: &Command) {
+fn add_subcommands(specs: &mut BTreeSet<String>, prefix: &str, parent: &Command) {
     for command in parent.get_subcommands() {
         for name in command.get_all_aliases().chain([command.get_name()]) {
             let name = format!("{prefix}{name}");
-            facts.insert(name.clone());
-            add_subcommands(facts, &format!("{name} "), command);
+            specs.insert(name.clone());
+            add_subcommands(specs, &format!("{name} "), command);
             for arg in command.get_arguments() {
                 let aliases = arg.get_all_aliases().unwrap_or_default();
                 let longs = aliases.into_iter().chain(arg.get_long());
                 let position = arg.get_index().map(|index| format!("#{index}"));
                 for flag in longs.map(|long| format!("--{long}")).chain(position) {
-                    for fact in argument_facts(arg) {
-                        facts.insert(format!("{name} {flag} {fact}"));
+                    for spec in argument_specs(arg) {
+                        specs.insert(format!("{name} {flag} {spec}"));
                     }
                 }
             }
@@ -36,15 +36,15 @@ fn add_subcommands(facts: &mut BTreeSet<String>, prefix: &str, parent: &Command)
     }
 }
 
-fn argument_facts(arg: &Arg) -> Vec<String> {
+fn argument_specs(arg: &Arg) -> Vec<String> {
     let aliases = arg.get_all_short_aliases().unwrap_or_default();
     let shorts = aliases.into_iter().chain(arg.get_short());
-    let mut facts: Vec<String> = shorts.map(|short| format!("is -{short}")).collect();
+    let mut specs: Vec<String> = shorts.map(|short| format!("is -{short}")).collect();
     let count = arg.get_num_args().unwrap();
-    facts.extend(count.takes_values().then(|| "with a value".to_owned()));
-    facts.extend((count.min_values() == 0).then(|| "without a value".to_owned()));
+    specs.extend(count.takes_values().then(|| "with a value".to_owned()));
+    specs.extend((count.min_values() == 0).then(|| "without a value".to_owned()));
     for default in arg.get_default_values() {
-        facts.push(format!("defaults to {}", default.display()));
+        specs.push(format!("defaults to {}", default.display()));
     }
     // A default that is computed later appears only in the help text.
     let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
@@ -52,11 +52,11 @@ fn argument_facts(arg: &Arg) -> Vec<String> {
         .split_once("[default: ")
         .and_then(|(_, rest)| rest.split_once(']'))
     {
-        facts.push(format!("defaults to {default}"));
+        specs.push(format!("defaults to {default}"));
     }
     for value in arg.get_possible_values() {
         let names = value.get_name_and_aliases();
-        facts.extend(names.map(|name| format!("accepts {name}")));
+        specs.extend(names.map(|name| format!("accepts {name}")));
     }
-    facts
+    specs
 }

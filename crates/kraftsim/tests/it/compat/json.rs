@@ -8,7 +8,7 @@ use serde_json::{Deserializer, Value, json};
 /// The values at each path, such as `phases.*.leader`. Arrays and objects are stored as `[]` and `{}`.
 pub(crate) type Paths = BTreeMap<String, Vec<Value>>;
 
-/// The paths of all documents in a text.
+/// Collects the values at each JSON path, from all JSON documents in `text`.
 pub(crate) fn flatten(text: &str) -> Paths {
     let mut paths = Paths::new();
     for document in Deserializer::from_str(text).into_iter() {
@@ -43,7 +43,7 @@ fn add(paths: &mut Paths, path: &str, value: Value) {
     paths.entry(path.to_owned()).or_default().push(leaf);
 }
 
-/// The old paths that are gone, or no longer have one of their types.
+/// Returns the paths in `old` that `new` lacks, or where `new` has no value of a type that `old` had.
 pub(crate) fn missing_paths(old: &Paths, new: &Paths) -> Vec<String> {
     let has_type = |values: &[Value], old: &Value| {
         old.is_null()

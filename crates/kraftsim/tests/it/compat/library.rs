@@ -11,23 +11,23 @@ use crate::workdir::Workdir;
 fn the_programs_of_each_release_pass() {
     let mut incompatibilities = Vec::new();
     for release in &RELEASES {
-        let failures = release
+        let failed_programs = release
             .programs
             .iter()
             .filter(|(_, program)| catch_unwind(program).is_err());
-        let mut failures: Vec<&str> = failures.map(|(name, _)| *name).collect();
+        let mut failed_programs: Vec<&str> = failed_programs.map(|(name, _)| *name).collect();
         for (name, successor) in release.superseded_programs {
-            let mut later = release.later().flat_map(|later| later.programs);
+            let mut later_programs = release.later().flat_map(|later| later.programs);
             assert!(
-                later.any(|(other, _)| other == successor),
+                later_programs.any(|(other, _)| other == successor),
                 "no later release has {successor}"
             );
-            let index = failures.iter().position(|program| program == name);
-            failures.remove(
+            let index = failed_programs.iter().position(|program| program == name);
+            failed_programs.remove(
                 index.unwrap_or_else(|| panic!("{name} passes, but is listed as superseded")),
             );
         }
-        for name in failures {
+        for name in failed_programs {
             incompatibilities.push(format!("{}: {name}", release.name));
         }
     }

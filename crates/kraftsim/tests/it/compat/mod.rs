@@ -24,7 +24,8 @@ use sha2::{Digest as _, Sha256};
 const FAILURE_DIR: &str = "BOOT-1-it-is-active-in-epoch-all-that-it-wrote-is-committed";
 const SCENARIOS_0_SHA256: &str = "1924fff8813351500c60021e89529b055e231898d9bc87ca67850d54331beac0";
 
-/// Runs the commands of a group for each release that has it, and returns each release with its resulting files.
+/// Reruns each release's recorded commands in `group`, and asserts that the output is compatible. Returns the releases that have the
+/// group, each with the files that its commands left.
 fn assert_compatible(group: &str) -> Vec<(&'static Release, Fixture)> {
     let mut results = Vec::new();
     for release in &RELEASES {
@@ -74,7 +75,7 @@ fn scenarios_keep_their_output_and_hashes() {
 }
 
 #[test]
-fn wrong_results_are_corrected() {
+fn results_that_were_wrong_in_a_release_are_now_correct() {
     for release in &RELEASES {
         let files = Fixture::extract(release);
         for (line, corrections) in release.corrected_commands {
@@ -167,18 +168,18 @@ fn a_failure_folder_reproduces_and_keeps_its_layout() {
 #[test]
 fn commands_keep_their_flags() {
     for release in &RELEASES {
-        let recorded_facts = Fixture::extract(release).read("flags.txt");
-        assert!(recorded_facts.contains("run --json"), "{}", release.name);
+        let recorded_flags = Fixture::extract(release).read("flags.txt");
+        assert!(recorded_flags.contains("run --json"), "{}", release.name);
         assert_eq!(
-            flags::missing_facts(&recorded_facts, Cli::command()),
+            flags::missing_flag_specs(&recorded_flags, Cli::command()),
             [""; 0]
         );
     }
 
-    let recorded_facts = Fixture::extract(&RELEASES[0]).read("flags.txt");
+    let recorded_flags = Fixture::extract(&RELEASES[0]).read("flags.txt");
     let missing_after = |change: fn(clap::Arg) -> clap::Arg| {
-        flags::missing_facts(
-            &recorded_facts,
+        flags::missing_flag_specs(
+            &recorded_flags,
             Cli::command().mut_subcommand("bench", |bench| bench.mut_arg("times", change)),
         )
     };

@@ -15,7 +15,7 @@ pub(crate) struct Release {
     /// Commands whose result was wrong, each with substrings of the corrected output.
     pub corrected_commands: &'static [(&'static str, &'static [&'static str])],
     pub programs: &'static [Program],
-    /// Programs that fail today, each with the program of a later release that asserts the opposite.
+    /// Programs that fail with the current library, each with the program of a later release that asserts the new behaviour.
     pub superseded_programs: &'static [(&'static str, &'static str)],
     /// The content of `files.tar.xz`, which is decompressed once for all tests.
     pub tar: OnceLock<Vec<u8>>,
@@ -53,7 +53,7 @@ pub(crate) static RELEASES: [Release; 3] = [
             "d9b19784a31b4133748b2d2b8ca364a2b45773ccec37563715528a9a0ce6840f",
         ],
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_0,
-        // The release passed this seed, although a replica in it loses leader epochs of its log, which DUR-3 now checks. Real servers
+        // The release passed this seed, although a replica loses entries of its leader epoch cache, which DUR-3 now checks. Real servers
         // do so too: tests/reproduced/missing-epochs@4.4.0.json.
         corrected_commands: &[
             (
@@ -127,8 +127,8 @@ const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
         "simulations/findings/observer-of-a-silent-leader.scenario",
         "node 4 is a voter",
     ),
-    // The release counted the majority among the voters that the leader has cached, and so missed that it commits without a
-    // majority of those in its log. Kafka's classes have the same stale voter set:
+    // The release computed the majority from the leader's cached voter set, and so missed that the leader commits without a
+    // majority of the voters in its log. Real Kafka has the same stale voter set:
     // tests/reproduced/voters-after-truncation@4.4.0.json.
     (
         "simulations/findings/voters-after-truncation.scenario",

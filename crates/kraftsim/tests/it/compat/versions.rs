@@ -105,7 +105,7 @@ fn a_transcript_mismatch_is_reported_differently_from_a_failed_expectation() {
 }
 
 #[test]
-fn a_newer_version_is_refused_and_left_alone() {
+fn a_file_of_a_newer_version_is_refused_and_unchanged() {
     let failure = format!("failures/{FAILURE_DIR}/failure.json");
     for (file, line) in [
         ("small.scenario", "run --bless small.scenario"),

@@ -22,7 +22,7 @@ fn password_keys() -> Vec<&'static str> {
     password_keys
 }
 
-fn for_each_key(line: impl Fn(&str) -> String) -> String {
+fn lines_per_key(line: impl Fn(&str) -> String) -> String {
     password_keys().into_iter().map(line).collect()
 }
 
@@ -93,7 +93,7 @@ fn assert_hidden(dir: &Workdir, command: &str, flag_sets: &[&str]) {
     }
 }
 
-fn assert_shown_on_demand(dir: &Workdir, arguments: &str) {
+fn assert_needs_show_secrets(dir: &Workdir, arguments: &str) {
     assert_hidden(dir, arguments, &[""]);
     assert!(
         find_leak(dir, &format!("{arguments} --show-secrets")).is_some(),
@@ -111,8 +111,8 @@ const REHEARSE_OUTPUT_FLAGS: [&str; 4] = [
 #[test]
 fn scenario_commands_are_redacted() {
     let dir = Workdir::new();
-    let settings = for_each_key(|key| format!("set {key} \"{MARKER}\"\n"));
-    let requests = for_each_key(|key| {
+    let settings = lines_per_key(|key| format!("set {key} \"{MARKER}\"\n"));
+    let requests = lines_per_key(|key| {
         let pair = format!("{key} \"{MARKER}\"");
         format!(
             "alter-config broker 11 set {pair}\nalter-config cluster append {pair}\nset-topic-config t {pair}\n\
@@ -134,15 +134,15 @@ fn scenario_commands_are_redacted() {
         " --trace --log ALL",
         " --kafka 4.4.0 --report page.html",
     ] {
-        assert_shown_on_demand(&dir, &format!("run a.scenario{flags}"));
+        assert_needs_show_secrets(&dir, &format!("run a.scenario{flags}"));
     }
     assert_hidden(&dir, "replay a.scenario --kafka 4.3.1", &["", "--json"]);
 
     // The saved metadata log contains the config records that the requests wrote.
     dir.run_ok("run a.scenario --kafka 4.4.0 --keep kept");
     let config = "kept/a/node-1/server.properties";
-    assert_shown_on_demand(&dir, "inspect kept/a/node-1");
-    assert_shown_on_demand(&dir, "inspect kept/a/node-1 --json");
+    assert_needs_show_secrets(&dir, "inspect kept/a/node-1");
+    assert_needs_show_secrets(&dir, "inspect kept/a/node-1 --json");
     assert_hidden(
         &dir,
         &format!("rehearse -c {config} --on 4.4.0 --seeds 1"),
@@ -175,29 +175,29 @@ fn sweep_and_shrink_redact_scenarios() {
         "a.scenario",
         &format!("controllers 1\n{settings}format 1\nstart 1\nrun until active within 10s\n"),
     );
-    assert_shown_on_demand(&dir, "sweep a.scenario --report page.html");
-    let loss = "format all\nisolate 3\nstart 1 2 4\nrun until committed at-least 10 on 2 within 10s\n\
+    assert_needs_show_secrets(&dir, "sweep a.scenario --report page.html");
+    let data_loss = "format all\nisolate 3\nstart 1 2 4\nrun until committed at-least 10 on 2 within 10s\n\
                 crash all\nheal\nwipe 1 2\nformat 1 2\nstart all\nrun 10s\n";
     dir.write(
         "b.scenario",
-        &format!("controllers 1 2 3 4\n{settings}{loss}"),
+        &format!("controllers 1 2 3 4\n{settings}{data_loss}"),
     );
-    assert_shown_on_demand(&dir, "shrink b.scenario --effort 1");
+    assert_needs_show_secrets(&dir, "shrink b.scenario --effort 1");
 }
 
 #[test]
 fn properties_and_scram_credentials_are_redacted() {
     let dir = Workdir::new();
-    let lines = for_each_key(|key| format!("{key}={MARKER}\n"));
+    let lines = lines_per_key(|key| format!("{key}={MARKER}\n"));
     let output = dir.format(
         &lines,
         " --add-scram SCRAM-SHA-256=[name=a,password=ZQXJ,salt=WlFYSi1XVktZLUpYUVo=]",
     );
     assert_no_marker(output);
-    assert_shown_on_demand(&dir, "inspect server.properties");
-    assert_shown_on_demand(&dir, "inspect data --json");
+    assert_needs_show_secrets(&dir, "inspect server.properties");
+    assert_needs_show_secrets(&dir, "inspect data --json");
     let input = "-c server.properties --on 4.4.0 --seeds 1";
-    assert_shown_on_demand(&dir, &format!("rehearse {input} --report page.html"));
+    assert_needs_show_secrets(&dir, &format!("rehearse {input} --report page.html"));
     assert_hidden(&dir, &format!("rehearse {input}"), &REHEARSE_OUTPUT_FLAGS);
     assert_hidden(
         &dir,

@@ -20,7 +20,7 @@ fn a_shard_is_saved_despite_a_stale_temp_file_with_the_same_pid() {
 }
 
 #[test]
-fn a_rehearsal_with_a_line_break_in_a_value_is_written_and_runs_again() {
+fn an_exported_scenario_escapes_a_line_break_in_a_config_value() {
     let dir = Workdir::new();
     dir.format(
         "ssl.principal.mapping.rules=RULE:^CN=(.*?)$/$1/,\\nDEFAULT\n",

@@ -110,7 +110,7 @@ impl History {
         last_change(&self.disks[&1], kind)?.value
     }
 
-    /// Creates the entity, or deletes it if it exists. Partitions and producer ids only grow.
+    /// Creates the entity of this kind, or deletes it if it exists. Partition counts and producer ids are incremented instead.
     pub(super) fn change(&mut self, kind: Kind) {
         let (line, old) = (self.lines.len(), self.value(kind));
         let count = old.unwrap_or(1) + 1;

@@ -43,7 +43,7 @@ impl<'a> Archives<'a> {
     }
 
     /// Rehearses the start of these nodes, asserts that no log reported as `kept` loses a change, and returns the metadata verdict.
-    fn state(&self, nodes: &[u64]) -> String {
+    fn verdict(&self, nodes: &[u64]) -> String {
         let document = self.json("rehearse --require metadata", nodes);
         let (verdict, leader) = (&document["verdict"], &document["phases"][0]["leader"]);
         let context = format!("{}\n{nodes:?} {verdict}", self.history.lines.join("\n"));
@@ -62,10 +62,10 @@ impl<'a> Archives<'a> {
         state.to_owned()
     }
 
-    fn state_without_node(&self, index: usize) -> String {
+    fn verdict_without_node(&self, index: usize) -> String {
         let mut nodes = self.history.nodes();
         nodes.remove(index % nodes.len());
-        self.state(&nodes)
+        self.verdict(&nodes)
     }
 }
 
@@ -101,7 +101,7 @@ fn is_dynamic(seed: u8) -> bool {
     seed.is_multiple_of(3)
 }
 
-/// Starts a cluster, and creates an entity of about half of the kinds.
+/// Starts a cluster, creates entities of about half of the `KINDS`, and adds random steps.
 fn cluster(seed: u8, sampler: &mut Sampler) -> History {
     let settings = ["brokers 11 12", SNAPSHOTS, RETENTION];
     let settings = settings[..=sampler.below(8).min(2)].join("\n");
@@ -138,9 +138,9 @@ fn a_healthy_cluster_is_reported_as_kept_only_if_all_nodes_are_collected() {
         }
         history.add("try kill all");
         let (archives, text) = (Archives::collect(&history), history.lines.join("\n"));
-        assert_eq!(archives.state(&history.nodes()), "kept", "{text}");
+        assert_eq!(archives.verdict(&history.nodes()), "kept", "{text}");
         assert_eq!(
-            archives.state_without_node(seed.into()),
+            archives.verdict_without_node(seed.into()),
             "unknown",
             "{text}"
         );
@@ -183,9 +183,11 @@ fn a_log_reported_as_kept_loses_no_acknowledged_change() {
             );
         }
         let archives = Archives::collect(&history);
-        *states.entry(archives.state(&history.nodes())).or_default() += 1;
+        *states
+            .entry(archives.verdict(&history.nodes()))
+            .or_default() += 1;
         assert_ne!(
-            archives.state_without_node(seed.into()),
+            archives.verdict_without_node(seed.into()),
             "kept",
             "seed {seed}"
         );
@@ -203,7 +205,7 @@ enum LogOverlap {
 }
 
 /// Builds diverged logs. Only node 3 has the last change, because the other nodes were restored from a backup and kept running.
-fn forked_logs(kind: Kind, changes: usize, overlap: LogOverlap, restarts: usize) -> History {
+fn diverged_logs(kind: Kind, changes: usize, overlap: LogOverlap, restarts: usize) -> History {
     let (node_3_secs, other_nodes_secs) = match overlap {
         LogOverlap::Complete => (1, 1),
         LogOverlap::Partial => (125, 125 - 5 * restarts),
@@ -212,17 +214,17 @@ fn forked_logs(kind: Kind, changes: usize, overlap: LogOverlap, restarts: usize)
     };
     let mut history = History::new(0, &format!("{SNAPSHOTS}\n{RETENTION}"), "format all");
     (1..changes).for_each(|_| history.change(kind));
-    let older = history.back_up();
+    let old_backup = history.back_up();
     history.start();
     history.change(kind);
     history.add(format!("run {node_3_secs}s"));
-    let newer = history.back_up();
-    history.restore_all(older);
+    let new_backup = history.back_up();
+    history.restore_all(old_backup);
     history.start();
     (0..restarts).for_each(|_| history.restart());
     history.change(Kind::Quota);
     history.add(format!("run {other_nodes_secs}s\nkill all"));
-    history.restore(newer, 3);
+    history.restore(new_backup, 3);
     history
 }
 
@@ -236,8 +238,8 @@ fn diverged_logs_are_never_reported_as_kept() {
     ] {
         for kind in [Kind::User, Kind::Acl, Kind::Config] {
             for (changes, restarts) in [(1, 0), (1, 2), (2, 0), (2, 2)] {
-                let state = Archives::collect(&forked_logs(kind, changes, overlap, restarts))
-                    .state(&[1, 2, 3]);
+                let state = Archives::collect(&diverged_logs(kind, changes, overlap, restarts))
+                    .verdict(&[1, 2, 3]);
                 let has_gap = !matches!(overlap, LogOverlap::Complete | LogOverlap::Partial);
                 assert!(
                     state == "lost" || has_gap && state == "unknown",
@@ -250,7 +252,7 @@ fn diverged_logs_are_never_reported_as_kept() {
 
 #[test]
 fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
-    let history = forked_logs(Kind::User, 1, LogOverlap::EndsBeforeTheOthers, 2);
+    let history = diverged_logs(Kind::User, 1, LogOverlap::EndsBeforeTheOthers, 2);
     let archives = Archives::collect(&history);
     for command in [
         "rehearse --require no-loss",
@@ -271,7 +273,7 @@ fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
         let headline = verdict["headline"].as_str().unwrap();
         assert_contains(headline, "a loss cannot be ruled out");
     }
-    assert_eq!(archives.state(&[1, 2, 3]), "unknown");
+    assert_eq!(archives.verdict(&[1, 2, 3]), "unknown");
 }
 
 #[test]

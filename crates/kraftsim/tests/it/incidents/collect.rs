@@ -13,7 +13,7 @@ use crate::workdir::{PROGRAM, Workdir, assert_contains};
 
 const REHEARSE: &str = "rehearse --on 4.3.1 --seeds 1 --json";
 const ARCHIVES: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz host-11.tar.gz";
-const NOBODY: u32 = 65534;
+const NOBODY_UID: u32 = 65534;
 
 fn verdict(folder: &Workdir, nodes: &str) -> Value {
     let output = folder.run(&format!("{REHEARSE} {nodes}"));
@@ -167,7 +167,7 @@ fn unreadable_files_leave_messages_unchecked() {
         ));
         let mut command = Command::new(folder.join("kraftsim"));
         if folder.path().metadata().unwrap().uid() == 0 {
-            command.uid(NOBODY);
+            command.uid(NOBODY_UID);
         }
         let output = command
             .args(["collect", "-c", "11.properties", "-o", "-"])
@@ -226,7 +226,7 @@ fn a_damaged_truncated_or_newer_archive_is_refused() {
 }
 
 #[test]
-fn many_folders_show_progress() {
+fn collecting_many_folders_prints_progress() {
     let incident = collect_after("");
     incident.shell("cd data-11; seq -f wide-%g 4100 | xargs mkdir");
     let output = incident.0.run("collect -c 11.properties -o -");

@@ -179,16 +179,16 @@ fn a_log_with_a_missing_or_foreign_batch_is_never_reported_as_kept() {
 /// Kafka exits before it opens a log if `node.id` differs from `meta.properties`, whichever other nodes are in the input.
 #[test]
 fn a_wrong_node_id_is_not_reported_as_data_loss() {
-    for (node, id, withheld) in [(2, 9, 0), (1, 9, 3), (2, 3, 3), (3, 1, 1)] {
+    for (node, id, omitted_node) in [(2, 9, 0), (1, 9, 3), (2, 3, 3), (3, 1, 1)] {
         let incident = Incident::new("seed-6004");
         incident.shell(&format!(
-            "echo node.id={id} >> {node}.properties; rm -f {withheld}.properties"
+            "echo node.id={id} >> {node}.properties; rm -f {omitted_node}.properties"
         ));
         let document = incident.json("diagnose --on 4.4.0 --seeds 1");
         assert_eq!(document["verdict"]["status"], "unhealthy", "{node} {id}");
         assert_eq!(document["verdict"]["messages"]["losses"], json!([]));
         let is_kept = document["ways_out"][0]["then"]["messages"]["state"] == "kept";
-        assert_eq!(is_kept, withheld == 0, "{node} {id}");
+        assert_eq!(is_kept, omitted_node == 0, "{node} {id}");
     }
 }
 

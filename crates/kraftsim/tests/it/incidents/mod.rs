@@ -1,12 +1,12 @@
 //! Runs `diagnose` and `rehearse` on the broken clusters in `tests/incidents`, and compares the results with real Kafka's behaviour.
 #![cfg(feature = "cli")]
 
+mod archive_equivalence;
 mod brokers;
 mod collect;
-mod collected_equals_whole;
-mod equal_damage;
 mod evidence;
-mod less_evidence;
+mod identical_damage;
+mod incomplete_input;
 mod library;
 mod named;
 mod recorded;

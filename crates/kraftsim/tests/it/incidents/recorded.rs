@@ -9,7 +9,7 @@ use super::{Incident, causes, list, read_recording, repo_root, strings};
 
 /// Returns the losses of a real run that `prediction` omits. `prior_losses` lists the partitions that had lost all messages before the run.
 fn unreported_losses(run: &Value, prior_losses: &Value, prediction: &Value) -> Vec<String> {
-    let is_missing = |kind: &str, name: &str| {
+    let predicts_missing = |kind: &str, name: &str| {
         list(&prediction["missing"]).contains(&json!({ "kind": kind, "name": name }))
     };
     let is_reported = |partition: &str, offset: Option<i64>| {
@@ -18,7 +18,7 @@ fn unreported_losses(run: &Value, prior_losses: &Value, prediction: &Value) -> V
                 ..=loss["last_offset"].as_i64().unwrap_or(i64::MAX);
             loss["partition"] == partition && offset.is_none_or(|offset| range.contains(&offset))
         };
-        is_missing("topic", partition.rsplit_once('-').unwrap().0)
+        predicts_missing("topic", partition.rsplit_once('-').unwrap().0)
             || list(&prediction["messages"]["losses"]).iter().any(covers)
     };
     let mut unreported_losses = Vec::new();
@@ -27,7 +27,7 @@ fn unreported_losses(run: &Value, prior_losses: &Value, prediction: &Value) -> V
         ("acls", "acl"),
         ("scram_users", "scram-user"),
     ] {
-        let names = strings(&run["lost"][key]).filter(|name| !is_missing(kind, name));
+        let names = strings(&run["lost"][key]).filter(|name| !predicts_missing(kind, name));
         unreported_losses.extend(names.map(str::to_owned));
     }
     for (partition, range) in run["lost"]["messages"].as_object().unwrap() {
@@ -70,6 +70,7 @@ fn check(name: &str) -> Option<bool> {
     let arguments: Vec<&str> = strings(&recording["arguments"]).collect();
     let incident = Incident::new(name);
     let line = format!("diagnose --seeds 32 --jobs 1 {}", arguments.join(" "));
+    // `plain` is the real start without repair. `held` lists the partitions that had lost all (`gone`) or some (`diminished`) messages.
     let (unrepaired_run, prior_losses) = (&recording["plain"], &recording["held"]["gone"]);
     let output = incident.run(&format!("{line} --json"));
     if output.status.code() == Some(2) {
@@ -148,16 +149,16 @@ fn no_incident_passes_wrongly_or_loses_more_than_reported() {
     let names = folders.map(|entry| entry.unwrap().file_name().into_string().unwrap());
     // Without `KRAFTSIM_LONG`, only the three-digit seeds and these regression cases run.
     let regressions = [1023, 1045, 1117, 4013, 4018, 10005].map(|seed| format!("seed-{seed}"));
-    let is_long = std::env::var_os("KRAFTSIM_LONG").is_some();
+    let is_long_test_run = std::env::var_os("KRAFTSIM_LONG").is_some();
     let results: Vec<bool> = names
         .filter(|name| name.starts_with("seed-"))
-        .filter(|name| is_long || name.len() < 9 || regressions.contains(name))
+        .filter(|name| is_long_test_run || name.len() < 9 || regressions.contains(name))
         .filter_map(|name| check(&name))
         .collect();
-    let count = results.iter().filter(|found_cause| **found_cause).count();
+    let diagnosed_count = results.iter().filter(|found_cause| **found_cause).count();
     assert!(
-        results.len() >= 15 && 5 * count >= 4 * results.len(),
-        "{count} of {}",
+        results.len() >= 15 && 5 * diagnosed_count >= 4 * results.len(),
+        "{diagnosed_count} of {}",
         results.len()
     );
 }

@@ -12,7 +12,7 @@ use super::{Incident, causes, list, strings_at};
 
 const OPTIONS_4_3: &str = "--on 4.3.1 --now 2026-12-29 --seeds 4";
 const OPTIONS_4_4: &str = "--on 4.4.0 --now 2026-12-30 --seeds 2";
-const STRAY: &str = "orders-0.0123456789abcdef0123456789abcdef-stray";
+const STRAY_FOLDER: &str = "orders-0.0123456789abcdef0123456789abcdef-stray";
 
 /// A cleanly stopped node with tiered storage. `orders`, the compacted `state` and the remote `archive` have 40 messages each, in
 /// segments of 10. The script runs in its log directory.
@@ -32,8 +32,8 @@ fn reasons(messages: &Value) -> BTreeSet<&str> {
         .collect()
 }
 
-fn lost_orders(last: i64, held_by: &[i32]) -> Value {
-    json!([{ "partition": "orders-0", "held_by": held_by, "first_offset": 0, "last_offset": last, "certain": true }])
+fn lost_orders(last_offset: i64, held_by: &[i32]) -> Value {
+    json!([{ "partition": "orders-0", "held_by": held_by, "first_offset": 0, "last_offset": last_offset, "certain": true }])
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn messages_are_unchecked_until_replicas_are_compared() {
 #[test]
 fn an_unknown_replica_is_reported_with_a_reason() {
     let replace_folder = format!(
-        "mv orders-0 {STRAY}; mkdir orders-0; touch orders-0/00000000000000000000.log; cp {STRAY}/partition.metadata orders-0; sed -i 's/orders 0 40/orders 0 0/' *-checkpoint"
+        "mv orders-0 {STRAY_FOLDER}; mkdir orders-0; touch orders-0/00000000000000000000.log; cp {STRAY_FOLDER}/partition.metadata orders-0; sed -i 's/orders 0 40/orders 0 0/' *-checkpoint"
     );
     for (script, partition, reason) in [
         (
@@ -109,7 +109,7 @@ fn only_a_tiered_topic_on_a_tiered_broker_may_lack_its_first_segments() {
 
 #[test]
 fn a_stray_folder_with_the_only_copy_is_renamed_back() {
-    let incident = single_node(&format!("mv orders-0 {STRAY}"));
+    let incident = single_node(&format!("mv orders-0 {STRAY_FOLDER}"));
     assert_eq!(messages(&incident, "")["losses"], lost_orders(39, &[1]));
     incident.shell(&incident.text(&format!("diagnose {OPTIONS_4_4} --procedure 1")));
     assert_eq!(messages(&incident, "")["state"], "kept");

@@ -1,4 +1,4 @@
-//! A temporary copy of a folder of `tests/operators`, in which shell commands run.
+//! A test case: a temporary copy of a fixture in `tests/operators`, in which shell commands run.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -21,7 +21,7 @@ impl Report {
         self.0["phases"].as_array().unwrap().last().unwrap()["outcome"] == "active"
     }
 
-    /// The entries of one kind in `problems` or `not_checked`, as JSON text. It is empty if there are none.
+    /// Returns the entries of `kind` in the verdict's `list` (`problems` or `not_checked`) as JSON text, or an empty string.
     pub(super) fn entries(&self, list: &str, kind: &str) -> String {
         let entries = self.0["verdict"][list].as_array().unwrap().iter();
         let entries = entries.filter(|entry| entry["kind"] == kind);

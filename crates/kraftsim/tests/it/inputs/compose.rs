@@ -127,7 +127,7 @@ fn two_clusters_are_not_rehearsed_as_one() {
 }
 
 #[test]
-fn volumes_and_addresses_that_cannot_work_do_not_pass() {
+fn unusable_volumes_and_addresses_are_reported() {
     let case = cluster();
     let options = "-c project/compose.yml --data 3=data-3";
     for (from, to, status, message) in [
@@ -173,10 +173,10 @@ fn volumes_and_addresses_that_cannot_work_do_not_pass() {
         case.write("project/compose.yml", CLUSTER.replace(from, to));
         case.rehearse(options, status, &[message]);
     }
-    let on_host = CLUSTER.replace("    image:", "    network_mode: host\n    image:");
+    let host_network_yaml = CLUSTER.replace("    image:", "    network_mode: host\n    image:");
     case.write(
         "project/compose.yml",
-        on_host.replace("${VOTERS}", "1@one:9093,2@localhost:9093,3@three:9093"),
+        host_network_yaml.replace("${VOTERS}", "1@one:9093,2@localhost:9093,3@three:9093"),
     );
     case.rehearse(options, 0, &[]);
     case.rehearse(
@@ -197,7 +197,7 @@ fn then_config_rejects_a_compose_file_with_a_different_volume() {
 }
 
 #[test]
-fn variables_override_a_mounted_file_only_in_the_image_of_apache() {
+fn variables_override_a_mounted_file_only_in_the_apache_image() {
     let case = Case::new("strimzi-secret-provider");
     for (image, dir, status) in [
         ("apache", "/mnt/shared", 2),

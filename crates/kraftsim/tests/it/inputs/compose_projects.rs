@@ -11,14 +11,15 @@ const NEW_CLUSTER: &str = "-c compose.yml --new-cluster";
 /// The images refuse this variable on a controller.
 const FORBIDDEN_VAR: &str = "KAFKA_ADVERTISED_LISTENERS";
 
-/// A service of a static quorum with the ids from 1 to `voters`. Higher ids are brokers.
-fn service(id: i32, voters: i32, keys: &str) -> String {
-    let (role, listener) = if id <= voters {
+/// The YAML of the service for node `id`, with the extra `keys`. Nodes 1 to `voter_count` are static voters, and the others brokers.
+fn service(id: i32, voter_count: i32, keys: &str) -> String {
+    let (role, listener) = if id <= voter_count {
         ("controller", "CONTROLLER")
     } else {
         ("broker", "PLAINTEXT")
     };
-    let voters: Vec<_> = (1..=voters).map(|id| format!("{id}@n{id}:9093")).collect();
+    let address = |id| format!("{id}@n{id}:9093");
+    let voters: Vec<_> = (1..=voter_count).map(address).collect();
     format!(
         "  n{id}:
     image: apache/kafka
@@ -159,7 +160,7 @@ fn only_mounted_directories_are_read_from_the_host() {
 }
 
 #[test]
-fn a_long_chain_of_extends_is_not_called_a_cycle() {
+fn a_long_chain_of_extends_is_not_reported_as_a_cycle() {
     let mut rest = "  s0: {}\n".to_owned();
     for index in 1..=40 {
         writeln!(rest, "  s{index}: {{extends: s{}}}", index - 1).unwrap();

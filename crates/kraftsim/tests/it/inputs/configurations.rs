@@ -42,7 +42,7 @@ fn a_byte_order_mark_hides_the_first_property_from_kafka() {
 }
 
 #[test]
-fn no_line_of_an_environment_is_dropped() {
+fn no_line_of_an_env_file_is_silently_ignored() {
     let case = Case::new("env-export");
     case.rehearse("-c mixed.env", 2, &["elsewhere: no such directory"]);
     case.rehearse("-c all.env", 0, &[]);

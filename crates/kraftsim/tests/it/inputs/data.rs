@@ -19,7 +19,7 @@ fn combined_node() -> Case {
 }
 
 #[test]
-fn sparse_files_and_hard_links_have_their_content() {
+fn sparse_files_and_hard_links_are_read_from_archives() {
     let case = Case::new("sparse-tar");
     case.expect("kraftsim inspect sparse.tar", 0, &["no damage"]);
     case.sh(
@@ -56,8 +56,8 @@ fn sparse_files_and_hard_links_have_their_content() {
 
 #[test]
 fn the_documented_collect_commands_preserve_the_verdict() {
-    let page = fs::read_to_string(repo_root().join("docs/upgrades.md")).unwrap();
-    let line = |start: &str| page.lines().find(|line| line.starts_with(start)).unwrap();
+    let manual = fs::read_to_string(repo_root().join("docs/upgrades.md")).unwrap();
+    let line = |start: &str| manual.lines().find(|line| line.starts_with(start)).unwrap();
     let case = combined_node();
     let report = |data: &str| case.report(&format!("-c c --data 1={data}"), 0).0;
     let expected = report("data-1");
@@ -185,7 +185,7 @@ fn gzip_is_read_and_other_codecs_are_bad_input() {
 }
 
 #[test]
-fn runs_of_no_ops_are_folded_up_to_a_corrupt_batch_or_a_new_epoch() {
+fn inspect_groups_no_op_batches_until_a_corrupt_batch_or_a_new_epoch() {
     let case = Case::new("gzip-batch");
     let batches = (0..100).flat_map(|offset: u8| {
         let mut batch = [&[0; 61][..], &[20, 0, 0, 0, 1, 8, 1, 20, 0, 0, 0]].concat();

@@ -51,7 +51,7 @@ fn an_error_is_explained_by_its_name_code_exception_line_or_cause() {
 }
 
 #[test]
-fn a_known_message_overrides_its_exception() {
+fn a_known_message_takes_precedence_over_the_exception_class() {
     let case = Case::empty();
     for (line, cause) in [
         (

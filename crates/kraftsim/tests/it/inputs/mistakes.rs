@@ -24,7 +24,7 @@ fn diagnose(case: &Case, options: &str, status: &str, parts: &[&str]) -> String 
     text
 }
 
-/// Creates a Compose project with the services `c1` to `c3`. In the arguments, `#` stands for the node id.
+/// Creates a Compose project with services `c1` to `c3`. `voter` is each voter's host name. In both arguments, `#` is the node id.
 fn project(voter: &str, extra_yaml: &str) -> Case {
     let voters = [1, 2, 3]
         .map(|id| format!("#@{voter}:9093").replace('#', &id.to_string()))
@@ -105,7 +105,7 @@ fn an_unknown_host_name_needs_assume_host_names() {
 
 #[test]
 fn an_ignored_property_gets_one_warning_for_all_services() {
-    for (variable, client, typo) in [
+    for (variable, client_warnings, typo_warnings) in [
         ("SECURITY_PROTOCOL", 1, 0),
         ("FETCH_MIN_BYTES", 1, 0),
         ("NUM_PARTITION", 0, 1),
@@ -115,7 +115,7 @@ fn an_ignored_property_gets_one_warning_for_all_services() {
         let text = case.rehearse("--new-cluster -c compose.yml", 0, &[]);
         let counts =
             ["is a client property", "did you mean"].map(|part| text.matches(part).count());
-        assert_eq!(counts, [client, typo], "{text}");
+        assert_eq!(counts, [client_warnings, typo_warnings], "{text}");
     }
 }
 
@@ -207,10 +207,10 @@ fn the_advice_for_a_broker_among_the_voters_works() {
 #[test]
 #[ignore = "a minute in a debug build"]
 fn diagnose_reports_the_resignation_loop_at_10_000_records() {
-    for (topics, loops) in [(10, true), (9, false)] {
+    for (topic_count, has_loop) in [(10, true), (9, false)] {
         let case = Case::empty();
         let mut scenario = "version 2\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n".to_owned();
-        for topic in 0..topics {
+        for topic in 0..topic_count {
             writeln!(
                 scenario,
                 "create-topic t{topic} partitions 1000 replication-factor 1\nrun 200ms"
@@ -220,7 +220,7 @@ fn diagnose_reports_the_resignation_loop_at_10_000_records() {
         case.write("big.scenario", scenario + "run 2s\n");
         case.sh("kraftsim run big.scenario --keep kept");
         let command = "cd kept/big; kraftsim diagnose --seeds 1 --on 4.4.0 -c node-1/server.properties -c node-11/server.properties";
-        let text = case.expect(command, i32::from(loops), &[]);
-        assert_eq!(text.contains("ten-thousand-records"), loops, "{text}");
+        let text = case.expect(command, i32::from(has_loop), &[]);
+        assert_eq!(text.contains("ten-thousand-records"), has_loop, "{text}");
     }
 }

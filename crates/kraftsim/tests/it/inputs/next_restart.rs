@@ -11,6 +11,7 @@ const NODES: &str =
     "--seeds 1 -c kept/before/node-1/server.properties -c kept/before/node-11/server.properties";
 const CREATE_WITH_CONFIG: &str = "create-topic orders config retention.ms 1000";
 const CREATE: &str = "create-topic orders";
+/// Restarts the controller so that it writes a snapshot after every batch.
 const RESTART: &str = "set 1 metadata.log.max.record.bytes.between.snapshots 1\nrestart 1\nrun 5s";
 const DELETE: &str = "delete-topic orders";
 
@@ -166,8 +167,9 @@ fn a_damaged_broker_passes_after_the_recommended_request() {
     let restart = "set 11 metadata.log.max.snapshot.interval.ms 60000\nrestart 11\nrun 200s\nexpect violation SNAP-3\nexpect violation BRK-1";
     for (history, repair) in REPAIRS {
         for settings in ["create-topic first", retention] {
-            for (last, status) in [("create-topic last", 1), (repair, 0)] {
-                let requests = [&[RESTART, settings], &history[..], &[restart, last]].concat();
+            for (last_request, status) in [("create-topic last", 1), (repair, 0)] {
+                let requests =
+                    [&[RESTART, settings], &history[..], &[restart, last_request]].concat();
                 let case = cluster("4.4.0", 1_000_000, &requests);
                 assert_eq!(has_warning(&case, "4.4.0"), status == 1, "{requests:?}");
                 case.expect(

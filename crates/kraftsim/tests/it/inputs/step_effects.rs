@@ -67,7 +67,7 @@ fn a_configuration_that_no_process_reads_has_no_effect() {
 }
 
 #[test]
-fn an_accepted_update_must_change_the_level() {
+fn an_accepted_feature_update_fails_if_the_level_is_unchanged() {
     let case = static_quorum();
     for (release, has_effect) in [("4.0.2", false), ("4.1.2", true), ("4.4.0", true)] {
         assert_effect(

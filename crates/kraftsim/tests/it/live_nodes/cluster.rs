@@ -54,15 +54,15 @@ fn free_port() -> u16 {
 }
 
 impl LiveCluster {
-    /// Configures and formats a static quorum of `nodes` controllers, without starting them.
-    pub(super) fn new(nodes: i32) -> Self {
-        let ports = (1..=nodes).map(|node| (node, free_port())).collect();
+    /// Configures and formats a static quorum of `node_count` controllers, without starting them.
+    pub(super) fn new(node_count: i32) -> Self {
+        let ports = (1..=node_count).map(|node| (node, free_port())).collect();
         let cluster = LiveCluster {
             folder: tempfile::tempdir().unwrap(),
             ports,
             children: BTreeMap::new(),
         };
-        for node in 1..=nodes {
+        for node in 1..=node_count {
             cluster.configure(node, "");
             let line =
                 format!("format --kafka 4.4.0 -c {node}.properties -t a3JhZnRzaW0tdGVzdHMtMQ");
@@ -149,7 +149,7 @@ impl LiveCluster {
         fs::read_to_string(self.path(&format!("{node}.out"))).unwrap()
     }
 
-    /// Sends a signal, and returns the exit status.
+    /// Sends a signal to a node, and returns its exit code, or `None` if the signal killed it.
     pub(super) fn kill(&mut self, node: i32, signal: &str) -> Option<i32> {
         let mut child = self.children.remove(&node).unwrap();
         Command::new("sh")
@@ -165,7 +165,7 @@ impl LiveCluster {
         stream
     }
 
-    /// Repeats a write until a node confirms it, and returns that node.
+    /// Retries a config write on all nodes until one acknowledges it, and returns that node's id.
     pub(super) fn write(&self, value: &str) -> i32 {
         wait_for("a write", || {
             self.children

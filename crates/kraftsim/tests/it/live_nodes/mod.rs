@@ -112,28 +112,28 @@ fn a_replay_detects_changed_inputs_and_rules() {
 }
 
 #[test]
-fn a_bad_frame_closes_only_its_connection() {
+fn an_invalid_frame_closes_only_its_connection() {
     let mut cluster = LiveCluster::new(1);
     cluster.start(1, "");
     cluster.write("7000001");
-    let mut good_connection = cluster.connect(1);
+    let mut healthy_connection = cluster.connect(1);
     let too_large = (MAX_REQUEST_BYTES as u32 + 1).to_be_bytes();
-    let metadata = b"\0\0\0\x0a\0\x03\0\x01\0\0\0\x01\xff\xff";
+    let metadata_request = b"\0\0\0\x0a\0\x03\0\x01\0\0\0\x01\xff\xff";
     let truncated_vote = b"\0\0\0\x0c\0\x34\0\0\0\0\0\x01\xff\xff\0\x7f";
     for frame in [
         &too_large[..],
         &[0xff; 4],
         &[0; 4],
         b"GET / HTTP/1.1\r\n",
-        metadata,
+        metadata_request,
         truncated_vote,
     ] {
         assert_eq!(exchange(&mut cluster.connect(1), frame), None, "{frame:?}");
-        assert!(try_write(&mut good_connection, "7000002"));
+        assert!(try_write(&mut healthy_connection, "7000002"));
     }
     let idle_connections: Vec<_> = (0..MAX_CONNECTIONS).map(|_| cluster.connect(1)).collect();
     assert!(!try_write(&mut cluster.connect(1), "7000003"));
-    assert!(try_write(&mut good_connection, "7000004"));
+    assert!(try_write(&mut healthy_connection, "7000004"));
     drop(idle_connections);
     cluster.write("7000005");
 }

@@ -18,7 +18,7 @@ use terminal::{Console, Style};
 use super::evidence::strip_segments;
 use super::{Incident, incidents_with, read_recording, strings};
 
-const SEEDS: u64 = 2;
+const SEED_COUNT: u64 = 2;
 /// Incidents that always run, as regression tests. The others run only if `KRAFTSIM_LONG` is set.
 const REGRESSIONS: [&str; 9] = [
     "disk-lost-while-node-down",
@@ -75,7 +75,7 @@ enum Violation {
     UnsafeProcedure(String, BTreeSet<String>),
 }
 
-fn read(arguments: &Arguments) -> Option<Nodes> {
+fn read_nodes(arguments: &Arguments) -> Option<Nodes> {
     let release: Release = arguments.on.parse().unwrap();
     let (mut out, mut err) = (io::sink(), io::sink());
     let mut console = Console::new(&mut out, &mut err, Style::Plain);
@@ -114,9 +114,9 @@ impl IncidentInput {
         for file in &mut arguments.nodes.config {
             *file = incident.0.path().join(&file).display().to_string();
         }
-        let full = read(&arguments)?;
+        let full = read_nodes(&arguments)?;
         strip_segments(&incident, ".");
-        let without_segments = read(&arguments).unwrap();
+        let without_segments = read_nodes(&arguments).unwrap();
         Some(IncidentInput {
             arguments,
             full,
@@ -137,7 +137,7 @@ impl IncidentInput {
 
     fn diagnose(&self, nodes: &Nodes) -> Outcome {
         let inputs = self.inputs(nodes);
-        let plans = (1..=SEEDS).map(|seed| Plan {
+        let plans = (1..=SEED_COUNT).map(|seed| Plan {
             seed,
             ..inputs.plans()[0].clone()
         });
@@ -180,7 +180,7 @@ impl IncidentInput {
             violations.push(Violation::FalseAlarm);
         }
         for procedure in &partial.procedures {
-            let trial = replay(&self.inputs(&self.full), &procedure.steps, SEEDS);
+            let trial = replay(&self.inputs(&self.full), &procedure.steps, SEED_COUNT);
             // Losses that also occur without the procedure do not count against it.
             let unreported_losses =
                 &(&lost_data(&trial) - &lost_data(&procedure.trial)) - &lost_data(&full.baseline);
@@ -207,7 +207,7 @@ impl IncidentInput {
 fn lost_data(trial: &Trial) -> BTreeSet<String> {
     let losses = trial.messages.losses.iter();
     let losses = losses.filter(|loss| !loss.held_by.is_empty());
-    // A node that does not start keeps its folders.
+    // A node that does not start (`left_out`) keeps its partition folders.
     let is_untouched = |entity: &Entity| matches!(entity, Entity::PartitionFolder { node, .. } if trial.left_out.contains(node));
     let entities = trial
         .missing
@@ -246,29 +246,29 @@ fn incomplete_input_never_gives_a_misleading_diagnosis() {
         names.extend(EXTRA_INCIDENTS.map(str::to_owned));
         names.extend(incidents_with("result.json"));
     }
-    let (mut failures, mut reductions, mut procedures) = (Vec::new(), 0, 0);
+    let (mut failures, mut variant_count, mut procedure_count) = (Vec::new(), 0, 0);
     for name in &names {
         let Some(input) = IncidentInput::load(name) else {
             continue;
         };
         let full = input.diagnose(&input.full);
-        for (reduction, nodes) in input.incomplete_variants() {
+        for (variant, nodes) in input.incomplete_variants() {
             let mut partial = input.diagnose(&nodes);
             partial.procedures.retain(|procedure| {
                 nodes.len() == input.full.len() || !presumes_lost_nodes(procedure)
             });
-            reductions += 1;
-            procedures += partial.procedures.len();
+            variant_count += 1;
+            procedure_count += partial.procedures.len();
             for violation in input.violations(&full, &partial) {
-                let line = format!("{name}, {reduction}: {violation:?}");
+                let line = format!("{name}, {variant}: {violation:?}");
                 println!("{line}");
                 failures.push(line);
             }
         }
     }
-    println!("{reductions} reductions, {procedures} procedures");
+    println!("{variant_count} variants, {procedure_count} procedures");
     assert!(failures.is_empty(), "{failures:#?}");
-    assert!(reductions >= 30 && procedures >= 2);
+    assert!(variant_count >= 30 && procedure_count >= 2);
 }
 
 #[test]
