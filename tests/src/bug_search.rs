@@ -50,7 +50,7 @@ const SEED_RANGE_STRIDE: u64 = 100_000;
 /// A bug to search for, and the release to run. Other known bugs are disabled, so that they cannot cause a failure.
 #[derive(Clone, Copy, Debug)]
 pub struct Bug {
-    /// The name for `--with`.
+    /// The bug's id, as `--with` accepts it.
     pub id: &'static str,
     pub release: Release,
 }
@@ -68,7 +68,7 @@ pub struct Hit {
 
 impl Hit {
     /// The number of seeds that were tried in the range, including this one.
-    pub fn seeds(&self) -> u64 {
+    pub fn seed_count(&self) -> u64 {
         self.seed % SEED_RANGE_STRIDE
     }
 }
@@ -93,7 +93,6 @@ pub struct Search {
     pub single_violations: BTreeMap<String, Hit>,
 }
 
-/// The results of searches, by the id of the bug.
 pub type Searches = BTreeMap<String, Search>;
 
 impl Bug {
@@ -108,7 +107,7 @@ impl Bug {
         older.into_iter().chain([self.release]).collect()
     }
 
-    /// The runs of a profile without any known bug, except `injected`.
+    /// Configures random runs of `profile` with all known bugs disabled, except `injected`.
     pub fn exploration(self, profile: &str, injected: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
         let other_bugs = KNOWN_BUGS
@@ -124,14 +123,14 @@ impl Bug {
             with: injected.into_iter().map(str::to_owned).collect(),
             without: other_bugs.map(|bug| bug.id.to_owned()).collect(),
         };
-        let runs = match profile.parse::<Profile>() {
+        let exploration = match profile.parse::<Profile>() {
             Ok(profile) => Exploration::new(profile, &releases, overrides).map_err(Into::into),
             Err(_) => Exploration::from_recipe(bundled_recipe(profile), &releases, overrides),
         };
-        runs.expect("the bug and the profile are known")
+        exploration.expect("the bug and the profile are known")
     }
 
-    /// The invariants that the run of an earlier hit violates now.
+    /// Reruns the seed of `hit`, and returns the ids of the violated invariants.
     pub fn violated_by(self, hit: &Hit) -> Vec<String> {
         self.violated_invariants(&self.run(&hit.profile, hit.seed, Some(self.id)))
     }
@@ -149,12 +148,12 @@ impl Bug {
         self.run(&hit.profile, hit.seed, Some(self.id)).scenario()
     }
 
-    /// The failures in the run of an earlier hit, each with the known bugs that are blamed for it.
+    /// Reruns the seed of `hit`, and returns each failure with the ids of the known bugs that it is attributed to.
     pub fn triage(self, hit: &Hit) -> Vec<(Failure, Vec<&'static str>)> {
-        let runs = self.exploration(&hit.profile, Some(self.id));
-        let outcome = runs.run_seed(hit.seed);
+        let exploration = self.exploration(&hit.profile, Some(self.id));
+        let outcome = exploration.run_seed(hit.seed);
         let ids = |bugs: Vec<&KnownBug>| bugs.iter().map(|bug| bug.id).collect();
-        let causes = runs.known_causes(&outcome).into_iter().map(ids);
+        let causes = exploration.known_causes(&outcome).into_iter().map(ids);
         outcome
             .violations
             .iter()
@@ -165,20 +164,20 @@ impl Bug {
 
     /// The profiles to search. Only the brokers profile can detect a broker mutant.
     fn profiles(self) -> &'static [&'static str] {
-        match Mutant::named(self.id).map(Mutant::damage) {
+        match Mutant::named(self.id).map(Mutant::category) {
             Some(MutantCategory::Brokers) => &[BROKERS_PROFILE],
             _ => &PROFILES,
         }
     }
 
-    /// Runs `limit` seeds and yields the hits. To share time evenly, each run uses the profile with the fewest events so far.
-    fn hits(self, profiles: &[&str], range: usize, limit: u64) -> impl Iterator<Item = Hit> {
+    /// Runs `max_runs` seeds and yields the hits. To share time evenly, each run uses the profile with the fewest events so far.
+    fn hits(self, profiles: &[&str], range: usize, max_runs: u64) -> impl Iterator<Item = Hit> {
         let base_seed = range as u64 * SEED_RANGE_STRIDE;
         let mut profiles: Vec<_> = profiles
             .iter()
             .map(|name| (0, *name, base_seed, Duration::ZERO))
             .collect();
-        (0..limit).filter_map(move |_| {
+        (0..max_runs).filter_map(move |_| {
             let (events, profile, seed, time) = profiles.iter_mut().min()?;
             *seed += 1;
             let start = Instant::now();
@@ -197,15 +196,15 @@ impl Bug {
     }
 
     /// Finds a profile that triggers the bug, trying `profile` first, and then searches every seed range with that profile.
-    pub fn search(self, profile: Option<&str>, ranges: usize, limit: u64) -> Search {
-        let first_hit = |profiles: &[&str], range| self.hits(profiles, range, limit).next();
+    pub fn search(self, profile: Option<&str>, ranges: usize, max_runs: u64) -> Search {
+        let first_hit = |profiles: &[&str], range| self.hits(profiles, range, max_runs).next();
         let first = profile.and_then(|name| first_hit(&[name], 0));
         let mut hits = Vec::new();
         if let Some(first) = first.or_else(|| first_hit(self.profiles(), 0)) {
             hits.extend((1..ranges).filter_map(|range| first_hit(&[&first.profile], range)));
             hits.push(first);
         }
-        hits.sort_by_key(|hit| (hit.seeds(), hit.seed));
+        hits.sort_by_key(|hit| (hit.seed_count(), hit.seed));
         let mut common_commands = None;
         for hit in &hits {
             common_commands = Some(required_commands(
@@ -218,7 +217,7 @@ impl Bug {
             median: hits.get(ranges / 2).cloned(),
             ranges_with_hit: hits.len(),
             ranges,
-            limit,
+            limit: max_runs,
             required_commands: common_commands.unwrap_or_default(),
             single_violations: single_violations
                 .map(|hit| (hit.invariants[0].clone(), hit.clone()))
@@ -226,9 +225,9 @@ impl Bug {
         }
     }
 
-    /// The first of `limit` runs that violates this invariant and no other.
-    pub fn find_single_violation(self, invariant: &str, limit: u64) -> Option<Hit> {
-        self.hits(self.profiles(), 0, limit)
+    /// Returns the first run that violates `invariant` and no other, or `None` if there is none within `max_runs`.
+    pub fn find_single_violation(self, invariant: &str, max_runs: u64) -> Option<Hit> {
+        self.hits(self.profiles(), 0, max_runs)
             .find(|hit| hit.invariants == [invariant])
     }
 }
@@ -268,7 +267,7 @@ fn required_commands(
     needed.map(str::to_owned).collect()
 }
 
-/// Reads a file of the repository with one search in each line.
+/// Reads search results from a JSON Lines file. `file` is relative to the repository root.
 pub fn read_searches(file: &str) -> Result<Searches, String> {
     let text = fs::read_to_string(root().join(file)).map_err(|error| format!("{file}: {error}"))?;
     let read = |(number, line)| {
@@ -289,14 +288,14 @@ pub fn write_searches(file: &str, searches: &Searches) -> Result<(), String> {
 
 /// Searches for several bugs in parallel, and writes the file after each of them. A search begins with the profile that found the bug
 /// last time.
-pub fn search_all(file: &str, bugs: &[Bug], ranges: usize, limit: u64) -> Result<(), String> {
+pub fn search_all(file: &str, bugs: &[Bug], ranges: usize, max_runs: u64) -> Result<(), String> {
     let previous_searches = read_searches(file)?;
     let searches = Mutex::new(previous_searches.clone());
     bugs.iter().par_bridge().try_for_each(|bug| {
-        let last = previous_searches
+        let previous_hit = previous_searches
             .get(bug.id)
             .and_then(|search| search.median.as_ref());
-        let search = bug.search(last.map(|hit| &*hit.profile), ranges, limit);
+        let search = bug.search(previous_hit.map(|hit| &*hit.profile), ranges, max_runs);
         eprintln!("{}: {:?}", bug.id, search.median);
         let mut searches = searches.lock().map_err(|error| error.to_string())?;
         searches.insert(bug.id.to_owned(), search);
@@ -310,7 +309,7 @@ pub fn seeds_until_found(search: Option<&Search>) -> String {
         None => "not searched".to_owned(),
         Some(Search {
             median: Some(hit), ..
-        }) => format!("{} ({})", hit.seeds(), hit.profile),
+        }) => format!("{} ({})", hit.seed_count(), hit.profile),
         Some(search) => format!("not found in {} runs", search.limit),
     }
 }

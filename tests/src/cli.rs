@@ -11,7 +11,7 @@ use crate::agree::{UnpackedCase, cases_in, node_folders, relocate_config};
 use crate::kafka_files::read_archive;
 use crate::repository::{golden, root};
 
-/// The directories of one recorded case in a temporary folder.
+/// The log directories of a golden case (a recording of real Kafka in `tests/golden`), unpacked in a temporary folder.
 pub struct GoldenDir {
     case: UnpackedCase,
 }
@@ -72,7 +72,6 @@ impl GoldenDir {
     }
 }
 
-/// The result of a command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CliOutput {
     pub code: u8,
@@ -124,7 +123,7 @@ pub fn run_line(line: &str) -> CliOutput {
     run_cli(&line.split(' ').collect::<Vec<_>>())
 }
 
-/// Several command lines with their output and their exit status.
+/// A transcript of several command lines, with their output and exit status.
 #[derive(Default)]
 pub struct Session {
     text: String,
@@ -132,7 +131,7 @@ pub struct Session {
 }
 
 impl Session {
-    /// A session whose text contains `<work>` instead of the path of a folder.
+    /// Creates a session whose transcript shows the path of `work` as `<work>`.
     pub fn in_folder(work: &GoldenDir) -> Self {
         Session {
             text: String::new(),
@@ -151,7 +150,7 @@ impl Session {
         write!(self.text, "exit {code}\n\n").expect("writing to a String cannot fail");
     }
 
-    /// The text of the whole session.
+    /// Returns the transcript.
     pub fn finish(self) -> String {
         match self.folder {
             Some(folder) => self.text.replace(&folder, "<work>"),

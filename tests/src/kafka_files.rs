@@ -13,9 +13,9 @@ use crate::repository::{files, root};
 /// A file from the directory of a real controller.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct KafkaFile {
-    /// The case and the path of the file. Equal files appear only once, with the first origin.
+    /// The test case and the path of the file. For identical files, this is the first occurrence.
     pub origin: String,
-    /// Name without folders.
+    /// The file name, without its directory.
     pub name: String,
     pub content: Bytes,
     /// Whether the file may have been corrupted on purpose.

@@ -3,8 +3,8 @@
 //! This crate does not know how kraftsim computes its results. It runs kraftsim like a user (or calls the same
 //! function in this process) and compares the results.
 //!
-//! Modules in reading order: [`repository`] (paths), [`recorded`] (typed recordings of real Kafka), [`agree`] (compares the golden
-//! cases), [`lived`] (replays cluster histories), [`cli`] (runs command lines), [`kafka_files`] (files written by real Kafka),
+//! Modules in reading order: [`repository`] (paths), [`recorded`] (typed recordings of real Kafka), [`agree`] (compares recorded
+//! restarts), [`histories`] (replays cluster histories), [`cli`] (runs command lines), [`kafka_files`] (files written by real Kafka),
 //! [`readers`] (file parsers), [`hostile`] (fuzz inputs), [`museum`] (known Kafka bugs), [`mutants`] (injected bugs), [`bug_search`]
 //! (searches for both kinds of bugs), [`schedules`] (step-by-step comparison with Kafka classes), [`upgrade_paths`] (random upgrades of
 //! real servers), [`tier`] (short or long test runs), [`xtask`] (the tools).
@@ -17,9 +17,9 @@ pub mod agree;
 pub mod bug_search;
 pub mod checksum;
 pub mod cli;
+pub mod histories;
 pub mod hostile;
 pub mod kafka_files;
-pub mod lived;
 pub mod museum;
 pub mod mutants;
 pub mod readers;

@@ -81,9 +81,9 @@ pub fn check_reproduction(bug: &KnownBug, root: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// `docs/generated/known-bugs.md` with a new table of the bugs. All other sections stay.
-pub fn page(old: &str, searches: &Searches) -> String {
-    let (before, rest) = old.split_once(HEADING).unwrap_or((old, ""));
+/// Replaces the bug table in `old_page`, the text of `docs/generated/known-bugs.md`. All other sections are unchanged.
+pub fn page(old_page: &str, searches: &Searches) -> String {
+    let (before, rest) = old_page.split_once(HEADING).unwrap_or((old_page, ""));
     let after = rest.find("\n## ").map_or("", |index| &rest[index..]);
     let rows: String = KNOWN_BUGS.iter().map(|bug| row(bug, searches)).collect();
     let is_found = |bug: &&KnownBug| {

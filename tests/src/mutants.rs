@@ -11,15 +11,15 @@ use crate::bug_search::{Bug, Hit, Searches, is_tested_by_mutants, seeds_until_fo
 /// The file with the results of the searches.
 pub const RESULTS: &str = "tests/mutant-seeds.jsonl";
 
-/// Whether a mutant needs a change of the release or of a feature level, so that upgrade paths test it.
+/// Whether a mutant takes effect only during a release or feature upgrade. Upgrade paths test such mutants instead of random runs.
 pub fn needs_upgrade(mutant: Mutant) -> bool {
     mutant == Mutant::UpgradeWithoutMinIsr || mutant.category() == MutantCategory::Upgrades
 }
 
 /// The mutants that [`RESULTS`] has a run for.
 pub fn searched_mutants() -> Vec<Mutant> {
-    let all = Mutant::ALL.iter().copied();
-    all.filter(|mutant| !needs_upgrade(*mutant)).collect()
+    let mutants = Mutant::ALL.iter().copied();
+    mutants.filter(|mutant| !needs_upgrade(*mutant)).collect()
 }
 
 /// The search target for a mutant: release 4.4.0 with the mutant injected.
@@ -35,7 +35,7 @@ fn tested_invariants() -> impl Iterator<Item = &'static str> {
     ids.filter(|id| is_tested_by_mutants(id))
 }
 
-/// A mutant with a run that violates this invariant and no other.
+/// Finds a mutant with a recorded run that violates `invariant` and no other. Returns `None` if there is no such run.
 pub fn caught_only_by<'a>(invariant: &str, searches: &'a Searches) -> Option<(Mutant, &'a Hit)> {
     Mutant::ALL.iter().find_map(|mutant| {
         Some((
@@ -81,7 +81,7 @@ machine. *Ranges* counts the ranges with a detection. *Requires* lists the fault
 fails. The tests repeat the run of each row, so they fail if a change hides a mutant.
 ";
 
-const SINGLE_VIOLATIONS_HEAD: &str = "
+const SINGLE_VIOLATIONS_INTRO: &str = "
 ## Runs that violate a single invariant
 
 Each run below violates exactly one invariant, which shows that this invariant is not redundant. Other runs with the same mutant can
@@ -91,7 +91,6 @@ violate other invariants too.
 |---|---|---|---|
 ";
 
-/// Renders `docs/generated/mutants.md`.
 pub fn page(searches: &Searches) -> String {
     let mut page = INTRODUCTION.to_owned();
 
@@ -99,10 +98,10 @@ pub fn page(searches: &Searches) -> String {
         .values()
         .filter(|search| search.median.is_some())
         .count();
-    let (all, searched_count) = (Mutant::ALL.len(), searches.len());
+    let (mutant_count, searched_count) = (Mutant::ALL.len(), searches.len());
     write!(
         page,
-        "\nThere are {all} mutants. {searched_count} were searched, and {hit_count} of them were found. The others need an [upgrade path](../upgrade-properties.md).\n"
+        "\nThere are {mutant_count} mutants. {searched_count} were searched, and {hit_count} of them were found. The others need an [upgrade path](../upgrade-properties.md).\n"
     )
     .expect("writing to a String cannot fail");
     for category in MutantCategory::ALL {
@@ -113,7 +112,7 @@ pub fn page(searches: &Searches) -> String {
         let title = category.title();
         write!(page, "\n## {title}\n{TABLE_HEAD}{rows}").expect("writing to a String cannot fail");
     }
-    page.push_str(SINGLE_VIOLATIONS_HEAD);
+    page.push_str(SINGLE_VIOLATIONS_INTRO);
     for id in tested_invariants() {
         let run = match caught_only_by(id, searches) {
             Some((mutant, hit)) => format!("{} | {} | {}", mutant.name(), hit.profile, hit.seed),

@@ -56,7 +56,6 @@ fn errors<T>(parsed: Result<T, Corrupt>) -> Vec<Corrupt> {
     parsed.err().into_iter().collect()
 }
 
-/// The reader with this name.
 pub fn by_name(name: &str) -> Reader {
     let mut all = BATCH_READERS.iter().chain(TEXT_READERS);
     *all.find(|reader| reader.0 == name)
@@ -122,12 +121,12 @@ fn log(bytes: &Bytes) -> Vec<Corrupt> {
     create_result
         .and_then(|()| disk.append(SEGMENT, bytes))
         .expect("memory can be written");
-    let rename = |error: Corrupt| Corrupt {
+    let with_file_name = |error: Corrupt| Corrupt {
         file: FILE.to_owned(),
         ..error
     };
     match MetadataLog::open(&mut disk, "d", LogConfig::default(), 0) {
-        Err(OpenError::Corrupt(error)) => vec![rename(error)],
+        Err(OpenError::Corrupt(error)) => vec![with_file_name(error)],
         Err(error) => panic!("a damaged segment gave {error}"),
         Ok(log) => {
             let reopened_log = MetadataLog::open(&mut disk, "d", LogConfig::default(), 0)
@@ -152,7 +151,7 @@ fn log(bytes: &Bytes) -> Vec<Corrupt> {
     }
 }
 
-/// Corrects the checksum of every batch with a complete frame.
+/// Recomputes the checksum of each batch, up to the first batch with an invalid length.
 pub fn with_valid_checksums(bytes: &[u8]) -> Bytes {
     let mut repaired = bytes.to_vec();
     let mut position = 0;

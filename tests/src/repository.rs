@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-/// The folder of the workspace.
 pub fn root() -> PathBuf {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
     tests

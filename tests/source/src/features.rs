@@ -15,10 +15,10 @@ fn resolved_packages(selection: &str) -> BTreeSet<String> {
 
 /// The packages that any of `selections` compiles with different features than `cargo test --workspace`.
 fn rebuilt_packages(selections: &[String]) -> Vec<String> {
-    let all = resolved_packages("--workspace");
+    let workspace_packages = resolved_packages("--workspace");
     let mut rebuilt = Vec::new();
     for selection in selections {
-        for package in resolved_packages(selection).difference(&all) {
+        for package in resolved_packages(selection).difference(&workspace_packages) {
             rebuilt.push(format!("{selection}: {package}"));
         }
     }

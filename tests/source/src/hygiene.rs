@@ -33,8 +33,8 @@ fn is_test(name: &str) -> bool {
     name.contains("tests/") || name.ends_with("/tests.rs")
 }
 
-/// The first line and the length of each function over `max_lines`. A function ends at the closing brace with its
-/// indentation.
+/// Returns (first line number, line count) for each function longer than `max_lines`. A function ends at the first closing brace
+/// with the same indentation.
 fn long_functions(text: &str, max_lines: usize) -> Vec<(usize, usize)> {
     let lines: Vec<&str> = text.lines().collect();
     let mut too_long = Vec::new();
@@ -163,12 +163,12 @@ fn only_the_releases_crate_matches_on_releases() {
                 .iter()
                 .any(|name| text.starts_with(name))
         };
-        let in_macro = line
+        let macro_args = line
             .split_once("matches!(")
             .and_then(|(_, rest)| rest.split_once(','));
         line.split_once("=>")
             .is_some_and(|(pattern, _)| is_pattern(pattern))
-            || in_macro.is_some_and(|(_, pattern)| is_pattern(pattern))
+            || macro_args.is_some_and(|(_, pattern)| is_pattern(pattern))
             || line
                 .split_once(" | ")
                 .is_some_and(|(_, pattern)| is_pattern(pattern))
@@ -191,7 +191,7 @@ fn only_the_releases_crate_matches_on_releases() {
     assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
-/// Only these crates can read clocks and the environment, and can use threads.
+/// Only these crates may use clocks, the environment and threads. The others are the deterministic core.
 const IO_CRATES: [&str; 8] = [
     "terminal", "files", "campaign", "live", "jvm", "tui", "cli", "kraftsim",
 ];

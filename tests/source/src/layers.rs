@@ -100,7 +100,7 @@ const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
     ("tokio", &["live"]),
 ];
 
-/// The crates without a layer, and the dependencies that are not allowed.
+/// Describes each crate that is missing from `LAYERS`, and each forbidden dependency.
 fn forbidden_dependencies(packages: &[Package]) -> Vec<String> {
     let layer = |name: &str| LAYERS.iter().position(|layer| layer.contains(&name));
     let mut violations = Vec::new();

@@ -84,9 +84,9 @@ impl ModuleGraph {
 
     /// The groups of modules that depend on each other. Among its siblings, a folder counts as one module.
     pub(crate) fn cycles(&self) -> Vec<Vec<String>> {
-        let deepest = self.uses.keys().map(Vec::len).max().unwrap_or(0);
+        let max_depth = self.uses.keys().map(Vec::len).max().unwrap_or(0);
         let mut cycles = BTreeSet::new();
-        for graph in (1..=deepest).map(|depth| self.collapsed_to_depth(depth)) {
+        for graph in (1..=max_depth).map(|depth| self.collapsed_to_depth(depth)) {
             for current in graph.uses.keys() {
                 let reached = graph.reachable_from(current);
                 if reached.contains(current) {
@@ -101,16 +101,16 @@ impl ModuleGraph {
 
     /// The graph in which each module at this depth includes the modules below it.
     fn collapsed_to_depth(&self, depth: usize) -> Self {
-        let merged = |module: &Module| -> Module { module.iter().take(depth).cloned().collect() };
+        let collapse = |module: &Module| -> Module { module.iter().take(depth).cloned().collect() };
         let mut graph = ModuleGraph::default();
         for (current, used) in &self.uses {
             let others = used
                 .iter()
-                .map(merged)
-                .filter(|used| *used != merged(current));
+                .map(collapse)
+                .filter(|used| *used != collapse(current));
             graph
                 .uses
-                .entry(merged(current))
+                .entry(collapse(current))
                 .or_default()
                 .extend(others);
         }
@@ -119,11 +119,11 @@ impl ModuleGraph {
 
     fn reachable_from(&self, start: &Module) -> BTreeSet<Module> {
         let mut reached = BTreeSet::new();
-        let mut next = vec![start];
-        while let Some(current) = next.pop() {
+        let mut stack = vec![start];
+        while let Some(current) = stack.pop() {
             for used in self.uses.get(current).into_iter().flatten() {
                 if reached.insert(used.clone()) {
-                    next.push(used);
+                    stack.push(used);
                 }
             }
         }
@@ -178,7 +178,7 @@ impl ModuleImports {
         source
     }
 
-    /// A path from the root of the crate; `None` for a path into another crate.
+    /// Resolves `segments` to a path from the crate root. Returns `None` for a path into another crate.
     fn absolute_path(&self, segments: &[String]) -> Option<Module> {
         let (first, mut rest) = segments.split_first()?;
         let mut base = match first.as_str() {

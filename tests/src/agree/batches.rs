@@ -40,25 +40,25 @@ fn normalize_timing(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
     let (mut normalized, mut registrations, mut voters) = (Vec::new(), Vec::new(), None);
     for batch in batches {
         let mut as_json = json!(batch);
-        let (new_registrations, rest): (Vec<Record>, Vec<Record>) =
+        let (new_registrations, other_records): (Vec<Record>, Vec<Record>) =
             batch.records.into_iter().partition(Record::is_registration);
         let has_registrations = !new_registrations.is_empty();
         registrations.extend(new_registrations);
-        let Some(first) = rest.first().map(|record| record.kind.clone()) else {
+        let Some(first_kind) = other_records.first().map(|record| record.kind.clone()) else {
             continue;
         };
-        let sets_voters = first == "KRaftVoters";
+        let sets_voters = first_kind == "KRaftVoters";
         let ignored_fields = [
             ("epoch", true),
             (
                 "size",
-                has_registrations || sets_voters || first == "LeaderChange",
+                has_registrations || sets_voters || first_kind == "LeaderChange",
             ),
             ("offset", !registrations.is_empty()),
         ];
         if let Some(fields) = as_json.as_object_mut() {
             fields.retain(|name, _| !ignored_fields.contains(&(name.as_str(), true)));
-            let records = rest.into_iter().map(without_granting_voters);
+            let records = other_records.into_iter().map(without_granting_voters);
             fields.insert("records".to_owned(), records.collect());
         }
         if sets_voters {

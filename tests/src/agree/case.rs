@@ -73,7 +73,6 @@ impl RecordedCase {
 
 /// A case with its unpacked log directories, which are deleted on drop.
 pub struct UnpackedCase {
-    /// The steps of the case.
     pub spec: golden::Spec,
     /// The results of real Kafka.
     pub outcome: golden::Outcome,

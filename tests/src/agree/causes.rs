@@ -9,19 +9,19 @@ use super::kraftsim::Kraftsim;
 use super::phases::{newest_record_time, node_args};
 use crate::cli::unpack_saved;
 use crate::recorded::golden::Phase;
-use crate::recorded::lived::{self, Operation, StartNodes};
+use crate::recorded::histories::{self, Operation, StartNodes};
 use crate::recorded::{self, ReadError};
 
 /// The number of seeds with which `diagnose` simulates the outage and each recovery procedure.
-const SEEDS: &str = "4";
+const SEED_COUNT: &str = "4";
 
 /// An outage with its diagnosis.
 #[derive(Clone, Debug)]
 pub struct DiagnosedOutage {
     pub case_id: String,
-    /// When the outage occurred: `phase N` of a golden case, or the `end` of a cluster history.
+    /// When the outage occurred: `phase N` of a case in `tests/golden`, or the `end` of a cluster history in `tests/lived`.
     pub stage: String,
-    /// The outcome in real Kafka: `no leader`, `exited`, `node 3 exited`.
+    /// The outcome in real Kafka: `no leader`, `exited_nodes`, `node 3 exited`.
     pub outcome: String,
     pub diagnosis: Diagnosis,
     /// Whether real Kafka had a leader after a recovery procedure.
@@ -64,7 +64,7 @@ pub fn diagnose_outages(
 ) -> Result<Vec<DiagnosedOutage>, String> {
     let to_message = |error: ReadError| error.to_string();
     if case.folder().join("controllers.tar.xz").is_file() {
-        let outcome: lived::Outcome =
+        let outcome: histories::Outcome =
             recorded::read(&case.folder().join("result.json")).map_err(to_message)?;
         return final_outage(kraftsim, case, &outcome);
     }
@@ -86,12 +86,12 @@ pub fn diagnose_outages(
 
 /// Describes the outage at the end of a phase; `None` if there was a leader and no server exited.
 fn outage_of(phase: &Phase) -> Option<String> {
-    let exited = phase.nodes.iter().filter(|(_, node)| node.exited);
-    let exited: Vec<&str> = exited.map(|(id, _)| id.as_str()).collect();
-    match (phase.leader, exited.as_slice()) {
+    let exited_nodes = phase.nodes.iter().filter(|(_, node)| node.exited);
+    let exited_nodes: Vec<&str> = exited_nodes.map(|(id, _)| id.as_str()).collect();
+    match (phase.leader, exited_nodes.as_slice()) {
         (Some(_), []) => None,
-        (_, exited) if exited.len() == phase.nodes.len() => Some("exited".to_owned()),
-        (Some(_), exited) => Some(format!("node {} exited", exited.join(", "))),
+        (_, exited_nodes) if exited_nodes.len() == phase.nodes.len() => Some("exited".to_owned()),
+        (Some(_), exited_nodes) => Some(format!("node {} exited", exited_nodes.join(", "))),
         (None, _) => Some("no leader".to_owned()),
     }
 }
@@ -102,7 +102,7 @@ fn recovered_after(case: &UnpackedCase, index: usize) -> bool {
     case.spec.recovery_procedure.is_some() && next.is_some_and(|next| outage_of(next).is_none())
 }
 
-/// The diagnosis of the directories before a phase.
+/// Runs `diagnose` on the log directories as they were before the phase at `index`.
 pub fn diagnose_phase(
     kraftsim: &Kraftsim,
     case: &UnpackedCase,
@@ -118,7 +118,7 @@ pub fn diagnose_phase(
 fn final_outage(
     kraftsim: &Kraftsim,
     case: &RecordedCase,
-    outcome: &lived::Outcome,
+    outcome: &histories::Outcome,
 ) -> Result<Vec<DiagnosedOutage>, String> {
     if outcome
         .actions
@@ -127,7 +127,7 @@ fn final_outage(
     {
         return Ok(Vec::new());
     }
-    let spec: lived::Spec = recorded::read(&case.folder().join("spec.json"))
+    let spec: histories::Spec = recorded::read(&case.folder().join("spec.json"))
         .map_err(|error: ReadError| error.to_string())?;
     let release = outcome
         .actions
@@ -151,7 +151,7 @@ fn final_outage(
 }
 
 fn diagnose(kraftsim: &Kraftsim, base: &Path, node_args: Vec<String>) -> Result<Diagnosis, String> {
-    let mut arguments = ["diagnose", "--json", "--seeds", SEEDS]
+    let mut arguments = ["diagnose", "--json", "--seeds", SEED_COUNT]
         .map(str::to_owned)
         .to_vec();
     arguments.extend(node_args);

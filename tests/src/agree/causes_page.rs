@@ -17,19 +17,19 @@ current:
     cargo xtask agree --causes --table tests/golden tests/lived tests/ways-out
 ";
 
-/// The page that lists all outages.
+/// Renders the Markdown page that lists all outages.
 pub fn causes_page(outages: &[DiagnosedOutage]) -> String {
     let mut page = INTRODUCTION.to_owned();
     let count =
         |predicate: &dyn Fn(&&DiagnosedOutage) -> bool| outages.iter().filter(predicate).count();
-    let [diagnosed_count, with_procedure, verified_count] = [
+    let [diagnosed_count, procedure_count, verified_count] = [
         count(&|outage| outage.has_cause()),
         count(&|outage| !outage.diagnosis.procedures.is_empty()),
         count(&|outage| outage.recovered_in_kafka),
     ];
     let total = outages.len();
     let line = format!(
-        "\n{diagnosed_count} of {total} states have a cause, and {with_procedure} a recovery procedure; {verified_count} procedures were applied to real Kafka.\n\n\
+        "\n{diagnosed_count} of {total} states have a cause, and {procedure_count} a recovery procedure; {verified_count} procedures were applied to real Kafka.\n\n\
          | cause | meaning | states | with a procedure |\n|---|---|--:|--:|\n"
     );
     page.push_str(&line);
@@ -37,14 +37,15 @@ pub fn causes_page(outages: &[DiagnosedOutage]) -> String {
     let groups: Vec<_> = groups.filter(|(_, group)| !group.is_empty()).collect();
     let groups = groups.iter();
     for (cause, group) in groups.clone() {
-        let with_procedure = group
+        let procedure_count = group
             .iter()
-            .filter(|outage| !outage.diagnosis.procedures.is_empty());
+            .filter(|outage| !outage.diagnosis.procedures.is_empty())
+            .count();
         let (name, meaning) = (cause.name(), cause.description());
-        let (total, with_procedure) = (group.len(), with_procedure.count());
+        let total = group.len();
         writeln!(
             page,
-            "| `{name}` | {meaning} | {total} | {with_procedure} |"
+            "| `{name}` | {meaning} | {total} | {procedure_count} |"
         )
         .expect("writing to a String cannot fail");
     }
@@ -71,9 +72,9 @@ fn write_section(page: &mut String, title: &str, group: &[&DiagnosedOutage]) {
     if group.is_empty() {
         return;
     }
-    let head =
+    let table_header =
         "| cases | Kafka | diagnosis | procedure | real Kafka after it |\n|---|---|---|---|---|\n";
-    write!(page, "\n## {title}\n\n{head}").expect("writing to a String cannot fail");
+    write!(page, "\n## {title}\n\n{table_header}").expect("writing to a String cannot fail");
     // Outages with the same diagnosis share a row.
     let mut rows: Vec<(Vec<String>, String)> = Vec::new();
     for outage in group {

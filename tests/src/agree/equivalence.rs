@@ -1,4 +1,4 @@
-//! Compares a recorded value that contains placeholders with a value of kraftsim.
+//! Compares JSON from kraftsim with JSON recorded from real Kafka, in which placeholders such as `<dir-1>` replace random values.
 
 use serde_json::{Map, Value};
 

@@ -38,7 +38,7 @@ impl ExitCounts {
         Err(format!("exceptions {recorded:?}, got {simulated}"))
     }
 
-    /// Compares the exits of a phase. The JSON of `rehearse` has no exceptions, so this uses the library.
+    /// Compares the exceptions of the processes that exited in a phase. `rehearse --json` omits exceptions, so this calls the library.
     pub(super) fn compare_phase(
         &mut self,
         base: &Path,
@@ -48,7 +48,7 @@ impl ExitCounts {
         if !expected.nodes.values().any(|node| node.exited) {
             return Ok(());
         }
-        let rehearsal = rehearse(&plan(base, expected, spec)?);
+        let rehearsal = rehearse(&phase_plan(base, expected, spec)?);
         for (id, simulated_node) in &rehearsal.phases[0].nodes {
             let node = &expected.nodes[&id.to_string()];
             if node.exited && simulated_node.refusal.is_some() {
@@ -90,7 +90,7 @@ fn root_cause(error: &LoggedError) -> Option<&str> {
     class.rsplit('.').next()
 }
 
-fn plan(base: &Path, expected: &Phase, spec: &PhaseSpec) -> Result<Plan, String> {
+fn phase_plan(base: &Path, expected: &Phase, spec: &PhaseSpec) -> Result<Plan, String> {
     let (mut config, mut releases) = (Vec::new(), Vec::new());
     for (id, folder) in node_folders(base) {
         let Some(node) = expected.nodes.get(&id) else {

@@ -16,33 +16,33 @@ pub(super) fn check(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()>
     if !steps.iter().all(|step| step.edits.is_empty()) {
         return Err(Verdict::Skip("edits between formats".to_owned()));
     }
-    let (recorded, actual_dir) = (
+    let (recorded_dir, actual_dir) = (
         case.work_dir().join("formatted"),
         case.work_dir().join("fresh"),
     );
-    let placeholders = PlaceholderValues::collect(&case.outcome.placeholders, &recorded);
-    create_node_folders(&recorded, &actual_dir).or_else(|error| differ(error.to_string()))?;
+    let placeholders = PlaceholderValues::collect(&case.outcome.placeholders, &recorded_dir);
+    create_node_folders(&recorded_dir, &actual_dir).or_else(|error| differ(error.to_string()))?;
     let step_per_format = steps.iter().flat_map(|step| {
-        let times = step.nodes.as_ref().map_or(case.spec.nodes, Vec::len);
-        std::iter::repeat_n(step, times)
+        let node_count = step.nodes.as_ref().map_or(case.spec.nodes, Vec::len);
+        std::iter::repeat_n(step, node_count)
     });
     for (format, step) in case.outcome.formats.iter().zip(step_per_format) {
         let step_cluster_id = step
             .format
             .as_ref()
             .and_then(|format| format.cluster_id.as_ref());
-        let cluster = step_cluster_id.unwrap_or(&case.outcome.cluster_id);
-        replay_format(kraftsim, &actual_dir, format, cluster, &placeholders)?;
+        let cluster_id = step_cluster_id.unwrap_or(&case.outcome.cluster_id);
+        replay_format(kraftsim, &actual_dir, format, cluster_id, &placeholders)?;
     }
-    for (id, node) in node_folders(&recorded) {
+    for (id, node) in node_folders(&recorded_dir) {
         compare_node_files(&id, &node, &actual_dir.join(format!("node-{id}")))?;
     }
     Ok(())
 }
 
 /// Creates a folder for every node, with its configuration and its empty directories.
-fn create_node_folders(recorded: &Path, actual_dir: &Path) -> io::Result<()> {
-    for (id, node) in node_folders(recorded) {
+fn create_node_folders(recorded_dir: &Path, actual_dir: &Path) -> io::Result<()> {
+    for (id, node) in node_folders(recorded_dir) {
         let folder = actual_dir.join(format!("node-{id}"));
         fs::create_dir_all(&folder)?;
         fs::copy(
@@ -70,9 +70,8 @@ fn replay_format(
 ) -> CheckResult<()> {
     let (node, release) = (format.node, format.version.as_str());
     let config = format!("{}/node-{node}/server.properties", actual_dir.display());
-    let mut args: Vec<String> = ["format", "-c", &config, "-t", cluster, "--kafka", release]
-        .map(str::to_owned)
-        .to_vec();
+    let args = ["format", "-c", &config, "-t", cluster, "--kafka", release];
+    let mut args = args.map(str::to_owned).to_vec();
     args.extend(format.args.iter().map(|arg| placeholders.resolve_text(arg)));
     let output = kraftsim.run(&args);
     let expected = format.exit_code;
@@ -87,7 +86,7 @@ fn replay_format(
     ))
 }
 
-fn compare_node_files(id: &str, recorded: &Path, actual_dir: &Path) -> CheckResult<()> {
+fn compare_node_files(id: &str, recorded_dir: &Path, actual_dir: &Path) -> CheckResult<()> {
     let read = |folder: &Path| -> Vec<(String, Vec<u8>)> {
         let files = files_below(folder).into_iter();
         let files = files.filter(|(name, _)| name.rsplit('/').next() != Some(".lock"));
@@ -95,7 +94,7 @@ fn compare_node_files(id: &str, recorded: &Path, actual_dir: &Path) -> CheckResu
             .map(|(name, path)| (name, fs::read(path).unwrap_or_default()))
             .collect()
     };
-    let (expected, actual) = (read(recorded), read(actual_dir));
+    let (expected, actual) = (read(recorded_dir), read(actual_dir));
     let [expected_names, actual_names]: [Vec<_>; 2] =
         [&expected, &actual].map(|files| files.iter().map(|(name, _)| name).collect());
     if expected_names != actual_names {

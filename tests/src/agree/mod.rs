@@ -5,7 +5,7 @@
 //! each of its phases is simulated by `kraftsim rehearse` with the input of the case. If it only formats, the directories are formatted
 //! again.
 //!
-//! `case` reads a case, and `kraftsim` runs commands. `phases` and `formatting` check the two kinds of cases, with the comparisons in
+//! `case` reads a case, and `kraftsim` runs commands. `phases` and `formatting` check the two kinds of cases, using the comparisons in
 //! `batches`, `exceptions` and `equivalence`. `placeholder` resolves placeholders for ids and ports. `table` renders the verdicts.
 //! `causes` and `causes_page` diagnose the recorded outages.
 
@@ -39,7 +39,6 @@ pub enum Verdict {
     Agree,
     /// The first difference.
     Differ(String),
-    /// The reason why the case is skipped.
     Skip(String),
 }
 

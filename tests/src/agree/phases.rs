@@ -69,6 +69,7 @@ struct RehearsedPhase {
 #[derive(Clone, Debug, Deserialize)]
 struct RehearsedNode {
     exited: bool,
+    /// The exit reason, or null if the process kept running.
     refusal: Value,
     bootstrap_source: String,
     bootstrap_records: u64,
@@ -79,7 +80,7 @@ struct RehearsalOutput {
     phases: Vec<RehearsedPhase>,
 }
 
-/// The arguments that name the nodes of a phase and their releases.
+/// Returns the `-c` and `--on` arguments for each node of a phase.
 pub(super) fn node_args(
     base: &Path,
     expected: &Phase,
@@ -98,7 +99,7 @@ pub(super) fn node_args(
     Ok(args)
 }
 
-/// The output of kraftsim for the phase, or an error message.
+/// Runs `kraftsim rehearse` on the input directories of a phase, and parses its output.
 fn rehearse(
     kraftsim: &Kraftsim,
     base: &Path,
@@ -307,7 +308,7 @@ impl Comparison<'_> {
     }
 }
 
-/// The outcome of a recorded phase, as `rehearse --json` names it.
+/// Classifies a recorded phase with the outcome names of `rehearse --json`.
 fn outcome(phase: &Phase) -> &'static str {
     if phase.leader.is_some() {
         "active"
@@ -336,7 +337,7 @@ pub fn source_kind(source: Option<&str>) -> String {
     kind.to_owned()
 }
 
-/// The number in `Appending N bootstrap record(s)`.
+/// Parses N from the log line `Appending N bootstrap record(s)`. Returns `None` for any other line.
 pub fn bootstrap_records(line: &str) -> Option<u64> {
     let rest = line.split_once("Appending ")?.1;
     rest.split_once(" bootstrap record")?.0.parse().ok()

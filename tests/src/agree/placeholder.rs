@@ -14,7 +14,7 @@ use super::case::files_below;
 use crate::recorded::golden::Placeholders;
 use crate::recorded::{Batch, replace_strings, unquoted};
 
-const KINDS: [&str; 9] = [
+const PLACEHOLDER_KINDS: [&str; 9] = [
     "dir",
     "port",
     "broker-port",
@@ -26,16 +26,16 @@ const KINDS: [&str; 9] = [
     "ms",
 ];
 
-const UUID_TEXT: GeneralPurpose = GeneralPurpose::new(
+const UUID_BASE64: GeneralPurpose = GeneralPurpose::new(
     &URL_SAFE,
     GeneralPurposeConfig::new()
         .with_decode_padding_mode(DecodePaddingMode::Indifferent)
         .with_decode_allow_trailing_bits(true),
 );
 
-/// The bytes of a Uuid, if the text is one.
+/// Decodes a base64 Uuid. Returns `None` if `text` is not one.
 pub(super) fn uuid_bytes(text: &str) -> Option<Vec<u8>> {
-    UUID_TEXT
+    UUID_BASE64
         .decode(text)
         .ok()
         .filter(|bytes| bytes.len() == 16)
@@ -50,7 +50,7 @@ pub(super) fn has_placeholder(text: &str) -> bool {
 }
 
 fn is_placeholder(inner: &str) -> bool {
-    KINDS
+    PLACEHOLDER_KINDS
         .iter()
         .any(|kind| inner.strip_prefix(kind).is_some_and(is_numeric_suffix))
 }
@@ -67,7 +67,6 @@ fn is_numeric_suffix(mut text: &str) -> bool {
     text.is_empty()
 }
 
-/// The known values of placeholders.
 #[derive(Clone, Debug, Default)]
 pub struct PlaceholderValues {
     values: BTreeMap<String, Value>,

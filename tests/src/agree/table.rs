@@ -24,7 +24,7 @@ impl Differences {
         Differences::parse(include_str!("../../differences.tsv"))
     }
 
-    /// The reason why a case cannot agree.
+    /// The reason why case `id` differs from Kafka, or `None` if the case is not listed.
     pub fn reason(&self, id: &str) -> Option<&str> {
         self.reasons.get(id).map(String::as_str)
     }
@@ -96,7 +96,6 @@ impl VerdictCounts {
     }
 }
 
-/// Renders the page from the verdicts of all cases.
 pub fn page(verdicts: &[(String, Verdict)], differences: &Differences) -> String {
     let mut groups: BTreeMap<&str, VerdictCounts> = BTreeMap::new();
     let mut all = VerdictCounts::default();
@@ -185,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_counts_by_group_and_names_each_difference() {
+    fn the_page_counts_by_group_and_lists_each_difference() {
         let verdicts = [
             ("a-1".to_owned(), Verdict::Differ("log[1]".to_owned())),
             ("a-2".to_owned(), Verdict::Agree),

@@ -82,7 +82,7 @@ const VALUES: [&str; 40] = [
     "${env:HOME}",
 ];
 
-/// Generates a configuration file whose `log.dirs` is `directory`, unless a mutation overrides it.
+/// Generates a `server.properties` whose `log.dirs` is `directory`, unless a mutation overrides it.
 pub fn properties(sampler: &mut Sampler<'_>, directory: &str) -> Vec<u8> {
     let mut lines = vec![
         "process.roles=controller".to_owned(),

@@ -1,4 +1,4 @@
-/// Makes choices from the bytes of a fuzzer. When all bytes are used, it always makes the first choice.
+/// Derives random choices from a fuzzer's input bytes. Once the input is exhausted, every choice is the first option.
 pub struct Sampler<'a> {
     bytes: &'a [u8],
 }
@@ -27,9 +27,9 @@ impl<'a> Sampler<'a> {
         &choices[self.below(choices.len())]
     }
 
-    /// True with a probability of 1 / `times`.
-    pub fn one_in(&mut self, times: usize) -> bool {
-        self.below(times) == times - 1
+    /// True with a probability of 1 / `denominator`.
+    pub fn one_in(&mut self, denominator: usize) -> bool {
+        self.below(denominator) == denominator - 1
     }
 
     /// Consumes up to `max_len` bytes of the fuzzer's input.

@@ -75,7 +75,7 @@ fn mutate(sampler: &mut Sampler<'_>, value: &mut Value) {
     }
 }
 
-/// Shortens runs, because other tests cover long ones.
+/// Limits the duration of a `run` command, because other tests cover long runs.
 fn shorten(line: &mut Value) {
     for key in ["ms", "step"] {
         if line["cmd"] == "run"
@@ -87,7 +87,7 @@ fn shorten(line: &mut Value) {
     }
 }
 
-/// The lines of a schedule.
+/// Generates the JSON lines of a mutated schedule.
 pub fn schedule(sampler: &mut Sampler<'_>) -> Vec<String> {
     let (inits, others) = &*CORPUS;
     let mut lines = vec![sampler.pick(inits).clone()];

@@ -1,18 +1,16 @@
-//! The recorder's format for batches and records, which is the same in all recordings.
+//! The JSON format in which all recordings of real Kafka store batches and records.
 
 use records::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-/// A batch of a log or of a checkpoint.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Batch {
     /// Offset of the first record.
     pub offset: i64,
-    /// Epoch of the leader.
     pub epoch: i64,
-    /// Whether raft wrote the batch, and not a controller.
+    /// Whether this is a control batch, which the Raft layer writes.
     pub control: bool,
     /// Size in bytes, header included.
     pub size: u64,
@@ -35,7 +33,6 @@ pub struct Record {
     /// `TOPIC_RECORD`, `LeaderChange` and so on.
     #[serde(rename = "type")]
     pub kind: String,
-    /// Version of the schema.
     #[serde(default)]
     pub version: i16,
     #[serde(default)]
@@ -58,7 +55,7 @@ impl Batch {
         batch
     }
 
-    /// The leader whose epoch begins with this batch.
+    /// The leader whose epoch begins with this batch, or `None` unless the first record is a `LeaderChange`.
     pub fn leader(&self) -> Option<NodeId> {
         let first = self.records.first()?;
         first.id("leaderId").filter(|_| first.is_leader_change())

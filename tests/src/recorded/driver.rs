@@ -3,7 +3,6 @@
 use serde::Deserialize;
 use serde_json::Value;
 
-/// The response to a command.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct DriverResponse {
     #[serde(default)]
@@ -11,9 +10,9 @@ pub struct DriverResponse {
     pub error: Option<String>,
     /// The release, in the response to `init`.
     pub kafka: Option<String>,
-    /// The number of the new operation.
+    /// The id of the asynchronous operation that the command started, if any.
     pub op: Option<u64>,
-    /// The states that changed.
+    /// The new state of each node whose state changed.
     #[serde(default)]
     pub changed: Vec<NodeState>,
     /// The steps of a run, such as `deliver 12`.
@@ -23,17 +22,16 @@ pub struct DriverResponse {
     pub sent: Vec<SentMessage>,
 }
 
-/// The state of a node.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct NodeState {
     pub node: i32,
     pub up: bool,
     /// The name of the role; `None` if there is no process.
     pub role: Option<String>,
-    /// The epoch that the node knows.
+    /// The node's current epoch.
     #[serde(default)]
     pub epoch: i32,
-    /// The leader that the node knows; -1 if unknown.
+    /// The id of the current leader; -1 if unknown.
     #[serde(default)]
     pub leader: i32,
     /// The high watermark; -1 if unknown.
@@ -57,7 +55,7 @@ pub struct NodeState {
     /// Whether the node must be polled immediately.
     #[serde(default)]
     pub woken: bool,
-    /// The messages that wait for a poll.
+    /// The ids of the delivered messages that the next poll will handle.
     #[serde(default)]
     pub inbox: Vec<u64>,
     pub controller: Option<ControllerState>,
@@ -88,7 +86,6 @@ pub struct SentMessage {
     pub kind: MessageKind,
     /// `FETCH` and so on.
     pub api: String,
-    /// Node id of the sender.
     pub from: i32,
     pub to: i32,
     /// The version of the request and of its response.
@@ -97,7 +94,6 @@ pub struct SentMessage {
     pub body: Value,
 }
 
-/// Whether a message is a request or a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum MessageKind {

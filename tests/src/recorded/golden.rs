@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use super::Batch;
 
-/// `spec.json`: the steps.
+/// `spec.json`: how the directories were prepared, and which servers ran on them.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Spec {
     /// Number of controllers.
@@ -31,7 +31,7 @@ fn default_node_count() -> usize {
 /// A step that changes directories.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Step {
-    /// Formatting with the release's own tool.
+    /// The options for `kafka-storage format`, if this step formats the directories.
     pub format: Option<Format>,
     /// The nodes of the step; `None` for all nodes.
     pub nodes: Option<Vec<i32>>,
@@ -41,14 +41,12 @@ pub struct Step {
     pub edits: Map<String, Value>,
 }
 
-/// The options for formatting a directory.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Format {
     /// A cluster id that differs from the case's.
     pub cluster_id: Option<String>,
 }
 
-/// A phase in which servers run.
 #[derive(Clone, Debug, Deserialize)]
 pub struct PhaseSpec {
     pub version: Releases,
@@ -61,13 +59,11 @@ pub struct PhaseSpec {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(untagged)]
 pub enum Releases {
-    /// The release of all nodes.
     All(String),
     Each(BTreeMap<String, String>),
 }
 
 impl Releases {
-    /// The release of a node.
     pub fn for_node(&self, node: &str) -> Option<&str> {
         match self {
             Releases::All(version) => Some(version),
@@ -76,11 +72,11 @@ impl Releases {
     }
 }
 
-/// `result.json`: the results.
+/// `result.json`: the behaviour of real Kafka.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Outcome {
     pub cluster_id: String,
-    /// One entry for each formatting of each node.
+    /// One entry for each run of `kafka-storage format`.
     #[serde(default)]
     pub formats: Vec<FormatInvocation>,
     /// The results of the phases with running servers.
@@ -118,7 +114,6 @@ pub struct Phase {
     pub outcome: String,
     /// The node whose controller became active.
     pub leader: Option<i32>,
-    /// The result of each node.
     pub nodes: BTreeMap<String, Server>,
 }
 
@@ -129,7 +124,6 @@ pub struct Server {
     pub version: Option<String>,
     pub exited: bool,
     pub fatal: Option<LoggedError>,
-    /// The errors in the server's log.
     #[serde(default)]
     pub errors: Vec<LoggedError>,
     /// The source of the bootstrap records, as the server's log describes it.
@@ -139,7 +133,6 @@ pub struct Server {
     pub activation: Vec<String>,
 }
 
-/// An error that a server logged.
 #[derive(Clone, Debug, Deserialize)]
 pub struct LoggedError {
     pub message: String,
@@ -157,7 +150,6 @@ impl LoggedError {
     }
 }
 
-/// A segment of a log.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Segment {
     pub batches: Vec<Batch>,

@@ -4,15 +4,14 @@ use std::fmt;
 
 use serde_json::{Map, Value};
 
-/// Defines which values count as equal.
 pub trait Equivalence {
-    /// Whether two values are equal, if this is known without comparing their parts.
+    /// Returns whether two values are equal, or `None` to compare them element by element.
     fn compare_whole(&self, path: &str, expected: &Value, actual: &Value) -> Option<bool>;
 
     /// Whether a field of an object is compared.
     fn is_compared(&self, path: &str, expected: &Map<String, Value>, field: &str) -> bool;
 
-    /// The sort keys for the items of a list, if the list is a set.
+    /// Returns the sort key function for a list that is a set, or `None` if the list's order matters.
     fn sort_keys(&self, path: &str, expected: &[Value]) -> Option<fn(&Value) -> String>;
 
     /// Whether an expected field with this value can be missing.
@@ -55,8 +54,8 @@ pub fn first_mismatch(
         expected: expected.clone(),
         actual: actual.clone(),
     };
-    if let Some(same) = equivalence.compare_whole(path, expected, actual) {
-        return (!same).then(mismatch);
+    if let Some(is_equal) = equivalence.compare_whole(path, expected, actual) {
+        return (!is_equal).then(mismatch);
     }
     match (expected, actual) {
         (Value::Object(fields), Value::Object(actual_value)) => {
@@ -127,7 +126,6 @@ pub fn is_set(items: &[Value]) -> bool {
     })
 }
 
-/// Whether a value is null or empty.
 pub fn is_empty(value: &Value) -> bool {
     match value {
         Value::Null => true,

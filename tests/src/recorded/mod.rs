@@ -1,15 +1,15 @@
-//! Typed recordings of real Kafka: `result.json` and `spec.json` of cases and of cluster histories, and responses of the driver. Output
+//! Typed recordings of real Kafka: the `spec.json` and `result.json` of test cases, and the responses of the Java driver. Output
 //! of kraftsim in the same format is read with the same types.
 //!
 //! Reading order: [`batches`] (batches and records, which are the same in all recordings), [`golden`]
-//! (`tests/golden`), [`lived`] (`tests/lived`), [`driver`] (responses of `kafka-oracle drive` and `kraftsim drive`),
+//! (`tests/golden`), [`histories`] (`tests/lived`), [`driver`] (responses of `kafka-oracle drive` and `kraftsim drive`),
 //! [`json_diff`] (compares two values).
 
 pub mod batches;
 pub mod driver;
 pub mod golden;
+pub mod histories;
 pub mod json_diff;
-pub mod lived;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -59,7 +59,6 @@ pub(crate) fn parse_reasons(text: &str) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// Reads a JSON file.
 pub fn read<T: DeserializeOwned>(path: &Path) -> Result<T, ReadError> {
     let bytes = fs::read(path).map_err(|error| ReadError::Io {
         path: path.to_path_buf(),

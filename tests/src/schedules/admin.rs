@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::Generator;
 use super::brokers::BROKERS;
 
-/// A key, its usual values, and unusual ones.
+/// A config key with its common values and its edge-case values.
 type ConfigKey = (
     &'static str,
     &'static [&'static str],
@@ -128,7 +128,7 @@ impl Generator {
         }
     }
 
-    /// Up to `max_len` items, and rarely none.
+    /// Generates a JSON array of up to `max_len` items, which is rarely empty.
     fn list_of(&mut self, max_len: u64, item: impl Fn(&mut Self) -> Value) -> Value {
         let count = if self.rng.chance(1, 25) {
             0
@@ -157,15 +157,15 @@ impl Generator {
         }
     }
 
-    /// Picks a replica assignment, usually of `factor` distinct brokers.
-    fn replica_assignment(&mut self, factor: usize) -> Vec<i32> {
+    /// Picks a replica assignment, usually of `replication_factor` distinct brokers.
+    fn replica_assignment(&mut self, replication_factor: usize) -> Vec<i32> {
         match self.rng.below(30) {
             0 => self.replicas(),
             1 => self.one_of(&[&[][..], &[99], &[11, 11]]).to_vec(),
             _ => {
                 let mut brokers = BROKERS.to_vec();
                 self.rng.shuffle(&mut brokers);
-                brokers[..factor].to_vec()
+                brokers[..replication_factor].to_vec()
             }
         }
     }
@@ -189,7 +189,7 @@ impl Generator {
         let configs: Value = (0..self.rng.below(4))
             .map(|_| self.config(&TOPIC_KEYS))
             .collect();
-        let (mut partitions, mut factor) = (
+        let (mut partitions, mut replication_factor) = (
             self.pick_biased(&[1, 2, 3, 5, -1], &[0, -2, 10_001]),
             self.pick_biased(&[1, 2, 2, -1], &[0, 3, 5]),
         );
@@ -202,10 +202,11 @@ impl Generator {
                     .push(json!({ "partitionIndex": index, "brokerIds": self.replica_assignment(replicas) }));
             }
             self.rng.shuffle(&mut assignments);
-            (partitions, factor) = self.pick_biased(&[(-1, -1)], &[(partitions, -1), (-1, factor)]);
+            (partitions, replication_factor) =
+                self.pick_biased(&[(-1, -1)], &[(partitions, -1), (-1, replication_factor)]);
         }
         json!({
-            "name": name, "numPartitions": partitions, "replicationFactor": factor,
+            "name": name, "numPartitions": partitions, "replicationFactor": replication_factor,
             "assignments": assignments, "configs": configs,
         })
     }

@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::Generator;
 
-/// A string length that Kafka cannot write, because it is one above the maximum.
-const TOO_LONG: usize = 32_768;
+/// One more than the maximum string length that Kafka can serialize.
+const OVERSIZED_LEN: usize = 32_768;
 
 impl Generator {
     pub(super) fn append(&mut self) {
@@ -77,7 +77,7 @@ impl Generator {
             let Some(node) = self.pick_controller() else {
                 return;
             };
-            let value = "z".repeat(TOO_LONG + self.rng.below(2) as usize - 1);
+            let value = "z".repeat(OVERSIZED_LEN + self.rng.below(2) as usize - 1);
             let command = match self.rng.below(4) {
                 0 => {
                     json!({ "op": "setConfig", "resource": "BROKER", "name": "", "set": { "log.cleaner.io.buffer.size": value } })
@@ -101,7 +101,7 @@ impl Generator {
                 .map(|index| config_record("n", "v", index))
                 .collect();
             let index = self.rng.below(records.len() as u64 + 1) as usize;
-            records.insert(index, config_record("n", &"z".repeat(TOO_LONG), 9));
+            records.insert(index, config_record("n", &"z".repeat(OVERSIZED_LEN), 9));
             if self.profile.has_controllers {
                 records.retain(|record| record["data"]["value"] != "v");
             }
@@ -138,8 +138,8 @@ impl Generator {
             7..9 => {
                 if let Some(node) = self.pick(&self.view.running_nodes()) {
                     let end = self.view.state(node).log_end.max(0) as u64;
-                    let keep = self.rng.below(end + 2);
-                    self.execute(json!({ "cmd": "restart", "node": node, "keep_below": keep }));
+                    let offset = self.rng.below(end + 2);
+                    self.execute(json!({ "cmd": "restart", "node": node, "keep_below": offset }));
                 }
             }
             _ => {

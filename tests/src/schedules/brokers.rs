@@ -50,16 +50,16 @@ impl Generator {
     }
 
     fn epoch_of(&mut self, broker: i32) -> i64 {
-        let known = self.view.broker_epochs.get(&broker).copied();
-        match known {
+        let last_epoch = self.view.broker_epochs.get(&broker).copied();
+        match last_epoch {
             Some(epoch) if !self.rng.chance(1, 20) => epoch,
             _ => self.rng.below(40) as i64,
         }
     }
 
     fn heartbeat(&mut self) -> Value {
-        let registered: Vec<i32> = self.view.broker_epochs.keys().copied().collect();
-        let broker = self.pick(&registered).unwrap_or_else(|| self.broker());
+        let broker_ids: Vec<i32> = self.view.broker_epochs.keys().copied().collect();
+        let broker = self.pick(&broker_ids).unwrap_or_else(|| self.broker());
         let offset = if self.rng.chance(9, 10) {
             100_000
         } else {
@@ -159,9 +159,9 @@ impl Generator {
     }
 
     fn topic_id(&mut self) -> String {
-        let known: Vec<String> = self.view.topics.values().cloned().collect();
-        let unknown = "MDEyMzQ1RjeAAAAAAAAAYw".to_owned();
-        self.rng.pick(&known).cloned().unwrap_or(unknown)
+        let known_ids: Vec<String> = self.view.topics.values().cloned().collect();
+        let unknown_id = "MDEyMzQ1RjeAAAAAAAAAYw".to_owned();
+        self.rng.pick(&known_ids).cloned().unwrap_or(unknown_id)
     }
 
     pub(super) fn replicas(&mut self) -> Vec<i32> {
@@ -213,7 +213,7 @@ impl Generator {
     fn directory_assignment(&mut self) -> Value {
         let broker = self.broker();
         let epoch = self.epoch_of(broker);
-        // The directory id that the driver gives to a broker, or another one.
+        // Either a directory id that the driver assigns to a broker, or an invalid one.
         let directory = match self.rng.below(4) {
             0 => "AAAAAAAAAAgAAAAAAAAADA",
             1 => "AAAAAAAAAAgAAAAAAAAACw",

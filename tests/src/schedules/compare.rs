@@ -27,7 +27,7 @@ impl fmt::Display for Difference {
     }
 }
 
-/// Compares the responses one by one.
+/// Compares the responses pairwise, and returns the first difference, or `None` if the lists are equivalent.
 pub fn first_difference(kafka: &[Value], simulated: &[Value]) -> Option<Difference> {
     let mut pairs = kafka.iter().zip(simulated).enumerate();
     let difference = pairs.find_map(|(index, (kafka, simulated))| {
@@ -67,7 +67,7 @@ impl Equivalence for ResponseEquivalence {
             return Some(prefix_before(':', kafka) == prefix_before(':', simulated));
         }
         if is_error {
-            // Errors inside a response are compared if both begin with the name of a class.
+            // A nested error is compared only if both texts begin with an exception class name.
             let (kafka, simulated) = (prefix_before(':', kafka), prefix_before(':', simulated));
             let are_classes =
                 kafka.starts_with("org.apache.kafka.common.errors.") && simulated.contains('.');

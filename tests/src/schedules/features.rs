@@ -17,7 +17,7 @@ const FEATURE_NAMES: [&str; 8] = [
 
 impl Generator {
     /// Upgrades `kraft.version` after every controller has registered. Sometimes the request goes to a controller
-    /// whose replica does not lead any more.
+    /// whose Raft client has just resigned.
     pub(super) fn upgrade_kraft_version(&mut self) {
         let Some(node) = self.pick_controller() else {
             return;

@@ -21,7 +21,7 @@ pub struct Generator {
     session: ScheduleSession,
     pub(super) view: ClusterView,
     pub(super) late: LateMessages,
-    /// Nodes that are unreachable for a while.
+    /// Nodes that are partitioned from all others until the next connectivity change.
     isolated: Vec<i32>,
     pub(super) has_low_fault_rate: bool,
     /// Whether controllers delay some work, such as writing no-op records when idle.
@@ -175,14 +175,14 @@ impl Generator {
     }
 
     fn take_single_step(&mut self) {
-        let roll = self.rng.below(100);
-        let busy = self.view.busy_nodes();
-        if !self.view.in_flight.is_empty() && roll < 52 {
+        let percentile = self.rng.below(100);
+        let busy_nodes = self.view.busy_nodes();
+        if !self.view.in_flight.is_empty() && percentile < 52 {
             self.handle_message();
-        } else if !busy.is_empty() && roll < 88 {
-            let node = self.one_of(&busy);
+        } else if !busy_nodes.is_empty() && percentile < 88 {
+            let node = self.one_of(&busy_nodes);
             self.execute(json!({ "cmd": "poll", "node": node }));
-        } else if roll < 92 {
+        } else if percentile < 92 {
             if let Some(node) = self.pick(&self.view.running_nodes()) {
                 self.execute(json!({ "cmd": "poll", "node": node }));
             }
@@ -224,10 +224,10 @@ impl Generator {
         } = self.view.in_flight[&id];
         let is_partitioned =
             from != to && (self.isolated.contains(&from) || self.isolated.contains(&to));
-        let reliability = if self.has_low_fault_rate { 97 } else { 80 };
+        let delivery_percent = if self.has_low_fault_rate { 97 } else { 80 };
         let verb = if is_partitioned {
             self.one_of(&["fail", "drop", "drop"])
-        } else if self.rng.chance(reliability, 100) {
+        } else if self.rng.chance(delivery_percent, 100) {
             "deliver"
         } else {
             self.one_of(&["fail", "drop"])
@@ -259,10 +259,10 @@ impl Generator {
             // These times make sessions expire and periodic tasks run.
             choices.extend([190, 700, 1130, 1510]);
         }
-        let waits = self.view.poll_delays();
-        if let Some(soonest) = waits.iter().min() {
-            choices.extend([*soonest; 5]);
-            choices.extend(self.pick(&waits));
+        let poll_delays = self.view.poll_delays();
+        if let Some(min_delay) = poll_delays.iter().min() {
+            choices.extend([*min_delay; 5]);
+            choices.extend(self.pick(&poll_delays));
         }
         let ms = self.one_of(&choices);
         self.move_clock(ms);

@@ -17,7 +17,7 @@ pub struct Kafka {
     jvm: Option<Jvm>,
 }
 
-/// The responses of real Kafka, and whether there is one for every command.
+/// The responses of real Kafka to a schedule, and how the run ended.
 #[derive(Clone, Debug)]
 pub struct ScheduleOutput {
     /// One response for each command that ran.
@@ -25,14 +25,12 @@ pub struct ScheduleOutput {
     pub termination: Termination,
 }
 
-/// How a schedule ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Termination {
     /// There is a response to every command.
     Completed,
-    /// The last response says that its command never ends, because Kafka's own code loops.
+    /// The last command never finished, because Kafka's own code loops forever.
     InfiniteLoop,
-    /// The JVM died.
     Died,
 }
 
@@ -42,7 +40,6 @@ pub enum KafkaError {
     /// The process or its pipes failed.
     #[error("the driver of Kafka's classes: {0}")]
     Io(#[from] std::io::Error),
-    /// A response is not JSON.
     #[error("the driver of Kafka's classes answered {0}")]
     Json(String),
     /// The JVM exited without any response.
@@ -53,7 +50,6 @@ pub enum KafkaError {
 }
 
 impl Kafka {
-    /// Starts the JVM.
     pub fn start(release: Release) -> Result<Self, KafkaError> {
         Self::start_version(release.name())
     }
@@ -66,7 +62,6 @@ impl Kafka {
         })
     }
 
-    /// Runs a schedule and returns the responses.
     pub fn run(&mut self, schedule: &[Value]) -> Result<ScheduleOutput, KafkaError> {
         let mut jvm = match self.jvm.take() {
             Some(jvm) => jvm,
@@ -116,7 +111,7 @@ impl Jvm {
             // The responses are read while the schedule is written, because a pipe cannot hold a whole schedule.
             let writer = scope.spawn(move || write(stdin, schedule));
             let responses = read(stdout, schedule.len(), is_alive);
-            let written = writer.join().map_err(|_| KafkaError::JvmExited)?;
+            let write_result = writer.join().map_err(|_| KafkaError::JvmExited)?;
             let responses = responses?;
             let termination = match responses.last() {
                 Some(last) if reports_infinite_loop(last) => Termination::InfiniteLoop,
@@ -124,7 +119,7 @@ impl Jvm {
                 _ => Termination::Completed,
             };
             if termination == Termination::Completed && *is_alive {
-                written?;
+                write_result?;
             }
             Ok(ScheduleOutput {
                 responses,
@@ -134,7 +129,7 @@ impl Jvm {
     }
 }
 
-/// Whether a response says that its command never ends.
+/// Whether a response reports that its command loops forever.
 pub fn reports_infinite_loop(response: &Value) -> bool {
     response["error"]
         .as_str()

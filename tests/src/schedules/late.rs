@@ -7,12 +7,12 @@ use serde_json::json;
 use super::Generator;
 use crate::recorded::driver::{DriverResponse, MessageKind, SentMessage};
 
-const MAX_REQUESTS: usize = 60;
+const MAX_RECENT_REQUESTS: usize = 60;
 
 /// The messages to deliver late, and the requests that can be duplicated.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LateMessages {
-    /// Messages that are not delivered yet.
+    /// The ids of the messages that are held back.
     delayed: BTreeSet<u64>,
     /// The sent requests in order.
     requests: Vec<SentMessage>,
@@ -33,7 +33,7 @@ impl LateMessages {
             response.sent.iter().filter(is_request).cloned().collect();
         requests.retain(|sent| sent.api != "API_VERSIONS");
         self.requests.extend(requests);
-        let excess = self.requests.len().saturating_sub(MAX_REQUESTS);
+        let excess = self.requests.len().saturating_sub(MAX_RECENT_REQUESTS);
         self.requests.drain(..excess);
     }
 }
@@ -53,8 +53,8 @@ impl Generator {
     /// Sends a request to the same node again, as if a client had sent it. The response is ignored.
     fn send_duplicate(&mut self) {
         let count = self.late.requests.len();
-        let recent = if self.rng.chance(1, 2) { 8 } else { count };
-        let requests = &self.late.requests[count.saturating_sub(recent)..];
+        let window = if self.rng.chance(1, 2) { 8 } else { count };
+        let requests = &self.late.requests[count.saturating_sub(window)..];
         let Some(sent) = self.rng.pick(requests).cloned() else {
             return;
         };

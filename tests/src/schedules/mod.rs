@@ -2,9 +2,9 @@
 //! the same responses.
 //!
 //! Reading order: [`compare`] (the comparison of responses), [`Recording`] (recorded responses of real Kafka), [`simulate_schedule`]
-//! (runs a schedule with kraftsim), [`Kafka`] (runs a schedule with real Kafka), [`Generator`] (makes schedules from
+//! (runs a schedule with kraftsim), [`Kafka`] (runs a schedule with real Kafka), [`Generator`] (generates schedules from
 //! seeds: `profile` and `settings` choose the cluster and the kinds of commands; `processes`, `appends`, `features`,
-//! `brokers`, `admin`, `late` and `rare_commands` make the commands, with `request_builder` and `random_records`), [`shrink`]
+//! `brokers`, `admin`, `late` and `rare_commands` generate the commands, with `request_builder` and `random_records`), [`shrink`]
 //! (removes commands while the difference remains).
 
 mod admin;
@@ -45,7 +45,7 @@ pub fn simulate_schedule(release: Release, schedule: &[Value]) -> Vec<Value> {
         .collect()
 }
 
-/// Whether a response says that the model does not support the command.
+/// Whether a response reports that the model does not support the command.
 pub fn is_unavailable(response: &Value) -> bool {
     response["error"]
         .as_str()

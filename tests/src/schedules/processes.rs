@@ -8,13 +8,14 @@ use super::request_builder::directory_id;
 
 impl Generator {
     pub(super) fn crash_random_node(&mut self) {
-        let up = self.view.running_nodes();
+        let running = self.view.running_nodes();
         let all = self.profile.all_nodes();
-        if up.len() < all.len() && self.rng.chance(1, 2) {
+        if running.len() < all.len() && self.rng.chance(1, 2) {
             return self.start_stopped_node();
         }
         let leaders = self.view.leaders();
-        let candidates = if self.rng.chance(1, 2) { leaders } else { up };
+        let only_leaders = self.rng.chance(1, 2);
+        let candidates = if only_leaders { leaders } else { running };
         if let Some(node) = self.pick(&candidates) {
             self.kill(node);
         }
@@ -42,9 +43,9 @@ impl Generator {
     }
 
     pub(super) fn start_stopped_node(&mut self) {
-        let mut down = self.profile.all_nodes();
-        down.retain(|node| !self.view.is_up(*node));
-        if let Some(node) = self.pick(&down) {
+        let mut stopped_nodes = self.profile.all_nodes();
+        stopped_nodes.retain(|node| !self.view.is_up(*node));
+        if let Some(node) = self.pick(&stopped_nodes) {
             let mut command = json!({ "cmd": "restart", "node": node });
             if self.rng.chance(1, 20) {
                 command["wipe"] = true.into();
@@ -123,7 +124,7 @@ impl Generator {
         }
     }
 
-    /// Makes several changes in quick succession. A process may crash between them.
+    /// Sends several voter changes in quick succession. A process may crash between them.
     pub(super) fn change_voters_quickly(&mut self) {
         for _ in 0..=self.rng.below(3) {
             self.change_voters();

@@ -9,6 +9,7 @@ use super::settings;
 /// The kind of cluster for a schedule, and the kinds of events.
 #[derive(Clone, Debug)]
 pub struct Profile {
+    /// The initial voters.
     pub nodes: Vec<i32>,
     /// The nodes that are not voters.
     pub observers: Vec<i32>,
@@ -42,7 +43,6 @@ pub enum StepMode {
     Runs,
 }
 
-/// A kind of event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EventKind {
     /// Messages arrive late, and requests are repeated.
@@ -57,7 +57,6 @@ pub enum EventKind {
     Features,
     /// Brokers, topics and configurations.
     Brokers,
-    /// The clock jumps.
     Clock,
     /// Batches with many records or many bytes.
     LargeBatches,
@@ -120,28 +119,29 @@ impl EventKind {
 }
 
 impl Profile {
-    /// The profile of a seed. If `only` is not empty, the cluster suits these kinds of events, and there are no
-    /// others.
-    pub fn from_seed(seed: u64, only: &[EventKind]) -> Self {
+    /// Derives a profile from a seed. If `required_kinds` is not empty, the profile has exactly these event kinds, and a cluster that
+    /// supports them.
+    pub fn from_seed(seed: u64, required_kinds: &[EventKind]) -> Self {
         let mut rng = Rng::from_seed(seed).fork("profile");
-        let event_kinds = if only.is_empty() {
+        let event_kinds = if required_kinds.is_empty() {
             random_event_kinds(&mut rng)
         } else {
-            only.to_vec()
+            required_kinds.to_vec()
         };
         let includes = |kind: EventKind| event_kinds.contains(&kind);
         let has_brokers = includes(EventKind::Brokers) || includes(EventKind::Admin);
-        let upgrades = includes(EventKind::KraftVersion);
-        let is_dynamic =
-            !upgrades && (includes(EventKind::Voters) || rng.chance(1, 2)) || rng.chance(1, 20);
-        let counts: &[i32] = match (has_brokers, rng.chance(1, 4)) {
+        let upgrades_kraft_version = includes(EventKind::KraftVersion);
+        let is_dynamic = !upgrades_kraft_version
+            && (includes(EventKind::Voters) || rng.chance(1, 2))
+            || rng.chance(1, 20);
+        let voter_counts: &[i32] = match (has_brokers, rng.chance(1, 4)) {
             // Brokers need a controller that stays active.
             (true, false) => &[1, 1, 2, 3, 3],
             (true, true) => &[3, 4, 5],
             (false, false) => &[1, 1, 2, 3, 3, 3, 3, 4, 5, 5],
             (false, true) => &[6, 7, 7, 8, 9, 9],
         };
-        let count = *rng.pick(counts).unwrap_or(&3);
+        let count = *rng.pick(voter_counts).unwrap_or(&3);
         let observers: &[i32] = if is_dynamic {
             &[0, 1, 1, 2, 2, 3]
         } else {
@@ -169,7 +169,7 @@ impl Profile {
         }
     }
 
-    /// The same cluster with another number of voters.
+    /// Sets the number of voters, and renumbers the observers.
     #[must_use]
     pub fn with_voters(mut self, count: i32) -> Self {
         let observers = self.observers.len() as i32;
@@ -183,7 +183,6 @@ impl Profile {
         [self.nodes.as_slice(), &self.observers].concat()
     }
 
-    /// Whether this kind of event happens.
     pub fn has(&self, kind: EventKind) -> bool {
         self.event_kinds.contains(&kind)
     }

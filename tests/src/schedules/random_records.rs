@@ -1,4 +1,4 @@
-//! Makes random records of any type.
+//! Generates random metadata records of any type.
 
 use determinism::Rng;
 use records::feature::Line;

@@ -19,12 +19,12 @@ impl Generator {
     }
 
     fn send_synthetic_request(&mut self) {
-        let up = self.view.running_nodes();
+        let running_nodes = self.view.running_nodes();
         let leaders = self.view.leaders();
         let candidates = if self.rng.chance(1, 2) && !leaders.is_empty() {
             leaders
         } else {
-            up
+            running_nodes
         };
         let Some(node) = self.pick(&candidates) else {
             return;
@@ -49,7 +49,7 @@ impl Generator {
         }
         if self.rng.chance(1, 2) {
             let node = self.pick(&all);
-            let rules = [
+            let drop_rules = [
                 json!({ "node": node }),
                 json!({ "from": node }),
                 json!({ "to": node, "kind": "request" }),
@@ -57,7 +57,7 @@ impl Generator {
                 json!({ "api": "VOTE", "kind": "response" }),
                 json!({ "kind": "response", "data": false, "node": node }),
             ];
-            let rule = self.rng.pick(&rules).cloned();
+            let rule = self.rng.pick(&drop_rules).cloned();
             command["drop"] = json!([rule]);
         }
         if self.rng.chance(1, 3) {

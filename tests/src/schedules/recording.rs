@@ -35,10 +35,8 @@ pub enum RecordingError {
     /// Neither the first response nor the file name contains a known release.
     #[error("it does not say which release answered: {0}")]
     Release(String),
-    /// The file does not contain exactly one recording.
     #[error("{0} recordings in one file")]
     NotExactlyOne(usize),
-    /// The number of responses does not match the number of commands.
     #[error("{commands} commands, {responses} answers")]
     Count { commands: usize, responses: usize },
 }
@@ -51,7 +49,6 @@ impl Recording {
         Ok(recording)
     }
 
-    /// Reads all recordings of a file.
     pub fn read_all(path: &Path) -> Result<Vec<Self>, RecordingError> {
         let bytes = fs::read(path)?;
         let mut text = String::new();

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::view::ClusterView;
 
-/// Makes requests for a node, based on its current state.
+/// Builds requests to a node, based on its current state.
 pub(super) struct RequestBuilder<'a> {
     pub rng: &'a mut Rng,
     pub view: &'a ClusterView,
@@ -20,7 +20,7 @@ pub(super) struct RequestBuilder<'a> {
 const TOPIC: &str = "__cluster_metadata";
 const TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 
-/// The directory id that the driver gives to a node.
+/// The directory id that `kraftsim drive` and its Java counterpart assign to a node.
 pub(super) fn directory_id(node: i32) -> String {
     use base64::Engine as _;
     let mut bytes = [0; 16];
@@ -47,19 +47,19 @@ impl RequestBuilder<'_> {
                 ApiKey::DescribeQuorum,
             ])
             .unwrap_or(&ApiKey::Vote);
-        // Before 3.9 there are no changes of the voters.
+        // Releases before 3.9 lack the voter change APIs.
         let is_supported = api.latest_version(&self.rules.raft) >= 0;
         let api = if is_supported {
             api
         } else {
             ApiKey::DescribeQuorum
         };
-        let latest = api.latest_version(&self.rules.raft);
-        let lowest = if api == ApiKey::Fetch { 12 } else { 0 };
+        let max_version = api.latest_version(&self.rules.raft);
+        let min_version = if api == ApiKey::Fetch { 12 } else { 0 };
         let version = if self.rng.chance(6, 10) {
-            latest
+            max_version
         } else {
-            lowest + self.rng.below((latest - lowest + 1) as u64) as i16
+            min_version + self.rng.below((max_version - min_version + 1) as u64) as i16
         };
         let body = match api {
             ApiKey::Vote => self.vote(node, version),

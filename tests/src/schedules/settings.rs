@@ -21,8 +21,8 @@ pub(super) fn base_properties(profile: &Profile, rng: &mut Rng) -> Value {
     if profile.has(EventKind::Brokers) {
         let timeouts = ["1500", "1501", "3001", "9000", "9001"];
         set(1, 1, "broker.session.timeout.ms", &timeouts, rng);
-        let seconds = "leader.imbalance.check.interval.seconds";
-        set(1, 2, seconds, &["1", "2"], rng);
+        let interval_key = "leader.imbalance.check.interval.seconds";
+        set(1, 2, interval_key, &["1", "2"], rng);
         set(1, 5, "min.insync.replicas", &["2"], rng);
         set(1, 6, "unclean.leader.election.enable", &["true"], rng);
     }
@@ -33,7 +33,6 @@ pub(super) fn base_properties(profile: &Profile, rng: &mut Rng) -> Value {
     props
 }
 
-/// Adds unusual settings to a cluster.
 pub(super) fn add_unusual(profile: &Profile, line: Line, init: &mut Value, rng: &mut Rng) {
     add_unusual_properties(line, &mut init["props"], rng);
     if rng.chance(3, 10) {
@@ -90,12 +89,12 @@ fn add_unusual_properties(line: Line, props: &mut Value, rng: &mut Rng) {
     set(3, &quorum("request.timeout.ms"), &request, rng);
     set(3, &quorum("retry.backoff.ms"), &["0", "5", "100"], rng);
     set(3, &quorum("append.linger.ms"), &["0", "10", "200"], rng);
-    let segment = if line <= Line::V4_0 {
+    let segment_key = if line <= Line::V4_0 {
         "metadata.log.segment.bytes"
     } else {
         "internal.metadata.log.segment.bytes"
     };
-    set(6, segment, &["500", "1200", "9000"], rng);
+    set(6, segment_key, &["500", "1200", "9000"], rng);
     set(3, "metadata.log.segment.ms", &["100", "2000"], rng);
     set(4, "metadata.max.retention.bytes", &["400", "1500"], rng);
     set(4, "metadata.max.retention.ms", &["100", "2000"], rng);

@@ -2,23 +2,23 @@
 
 use serde_json::Value;
 
-/// Removes commands as long as `still_differs` returns true. It makes at most `budget` attempts.
+/// Removes commands as long as `still_differs` returns true, which is called at most `attempts_left` times.
 ///
 /// It first removes half of the schedule at once, and then smaller parts. The first command always stays.
 pub fn shrink(
     schedule: &[Value],
-    mut budget: usize,
+    mut attempts_left: usize,
     mut still_differs: impl FnMut(&[Value]) -> bool,
 ) -> Vec<Value> {
     let mut shortest = schedule.to_vec();
-    let mut chunk = shortest.len() / 2;
-    while chunk > 0 && budget > 0 {
+    let mut chunk_len = shortest.len() / 2;
+    while chunk_len > 0 && attempts_left > 0 {
         let mut start = 1;
         let mut removed_any = false;
-        while start < shortest.len() && budget > 0 {
-            let end = (start + chunk).min(shortest.len());
+        while start < shortest.len() && attempts_left > 0 {
+            let end = (start + chunk_len).min(shortest.len());
             let candidate = [&shortest[..start], &shortest[end..]].concat();
-            budget -= 1;
+            attempts_left -= 1;
             if still_differs(&candidate) {
                 shortest = candidate;
                 removed_any = true;
@@ -26,8 +26,8 @@ pub fn shrink(
                 start = end;
             }
         }
-        if !removed_any || chunk > 1 {
-            chunk /= 2;
+        if !removed_any || chunk_len > 1 {
+            chunk_len /= 2;
         }
     }
     shortest

@@ -14,12 +14,12 @@ pub(super) struct ClusterView {
     pub in_flight: BTreeMap<u64, InFlight>,
     /// The epoch of the last successful registration of each broker.
     pub broker_epochs: BTreeMap<i32, i64>,
-    /// The ids of the known topics.
+    /// The id of each created topic, by name.
     pub topics: BTreeMap<String, String>,
+    /// The broker id of each pending registration, by operation id.
     registrations: BTreeMap<u64, i32>,
 }
 
-/// An undelivered message.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InFlight {
     pub from: i32,
@@ -33,10 +33,10 @@ impl ClusterView {
     pub(super) fn observe(&mut self, command: &Value, response: &Value) -> DriverResponse {
         let response =
             DriverResponse::deserialize(response).expect("kraftsim answers in the driver's form");
-        if let (Some("registerBroker"), Some(number), Some(broker)) =
+        if let (Some("registerBroker"), Some(operation_id), Some(broker)) =
             (command["op"].as_str(), response.op, command["id"].as_i64())
         {
-            self.registrations.insert(number, broker as i32);
+            self.registrations.insert(operation_id, broker as i32);
         }
         if matches!(command["cmd"].as_str(), Some("deliver" | "drop" | "fail"))
             && let Some(id) = command["id"].as_u64()

@@ -9,7 +9,7 @@ use releases::Release;
 use simulator::rehearse::{NodeChanges, RollOrder, StartOrder, Step};
 use simulator::upgrade::{Checkpoints, Path, PathStep, Scope, Start};
 
-/// The releases of real servers: the newest of each line.
+/// The releases that are recorded on real servers, one for each minor version.
 pub const RELEASES: [Release; 6] = [
     Release::V3_9_2,
     Release::V4_0_2,
@@ -109,7 +109,7 @@ fn node_changes(releases: BTreeMap<NodeId, Release>) -> NodeChanges {
     }
 }
 
-/// The recorded release to which `changes` moves all nodes.
+/// The release in [`RELEASES`] for the minor version to which `changes` upgrades all nodes.
 fn common_release(changes: &NodeChanges) -> Release {
     let first = changes.releases.values().next();
     recorded_release(*first.expect("a generated path names every node's release"))

@@ -12,9 +12,9 @@ use simulator::upgrade::Path;
 
 use super::outcome::PathOutcome;
 use super::spec::path_of;
-use crate::lived::Recording;
-use crate::lived::header::header;
-use crate::lived::names::IdPlaceholders;
+use crate::histories::Recording;
+use crate::histories::header::header;
+use crate::histories::id_placeholders::IdPlaceholders;
 
 /// How long the recorder waited for the real servers.
 const PHASE_LIMIT: Time = Time::from_secs(40);
@@ -25,9 +25,9 @@ pub struct PathVerdict {
     pub path: Path,
     /// The outcome on real Kafka.
     pub recorded_outcome: PathOutcome,
-    /// The first timing with the same outcome.
+    /// The first timing whose simulated outcome matches the recording, or `None` if none does.
     pub predicted_by: Option<Timing>,
-    /// The differences from the closest outcome, if no timing has the same one.
+    /// The differences from the most similar simulated outcome. Empty if a timing matches.
     pub differences: Vec<String>,
 }
 
@@ -98,7 +98,7 @@ pub fn compare_path(recording: &Recording, max_seed: u64) -> Result<PathVerdict,
     Ok(verdict)
 }
 
-/// The plan for a path, with the recorded format options and addresses, and the names of its directory ids.
+/// Builds the rehearsal plan for a path, with the recorded format options and addresses. Also returns its directory id placeholders.
 fn plan(path: &Path, recording: &Recording) -> Result<(Plan, IdPlaceholders), String> {
     let mut load = |file: &str| Err(format!("{file}: a path gives no files"));
     let mut format = "format all".to_owned();
@@ -110,12 +110,12 @@ fn plan(path: &Path, recording: &Recording) -> Result<(Plan, IdPlaceholders), St
         format.push_str(&level_name(METADATA_VERSION, version.0));
     }
     let session = Session::begin(&header(recording), &mut load);
-    let formatted = session.and_then(|mut session| {
+    let format_result = session.and_then(|mut session| {
         session.execute(&format)?;
         let machines = session.world().machines().cloned();
         Ok(machines.collect::<Vec<Machine>>())
     });
-    let machines = formatted.map_err(|problem| problem.to_string())?;
+    let machines = format_result.map_err(|problem| problem.to_string())?;
     let mut id_placeholders = IdPlaceholders::default();
     let nodes = machines.iter().map(|machine| {
         id_placeholders.add_machine(machine);

@@ -7,13 +7,13 @@ use serde::Deserialize;
 use simulator::SimDisk;
 use simulator::rehearse::{PhaseOutcome, Rehearsal, level_name};
 
-use crate::lived::Recording;
-use crate::lived::log::{Log, batches_on, shared_placeholders, simulated_batch};
-use crate::lived::names::IdPlaceholders;
-use crate::lived::tools::field;
-use crate::recorded::lived::{Operation, RecordedAction};
+use crate::histories::Recording;
+use crate::histories::id_placeholders::IdPlaceholders;
+use crate::histories::log::{Log, batches_on, shared_placeholders, simulated_batch};
+use crate::histories::tools::field;
+use crate::recorded::histories::{Operation, RecordedAction};
 
-/// The outcome of a path, without its random parts: the leader, epochs, no-ops, registrations of controllers.
+/// The outcome of an upgrade path, without the timing-dependent parts: leader ids, epochs, no-ops and controller registrations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PathOutcome {
     /// A summary of the cluster state after the first start and after each step.
@@ -77,17 +77,17 @@ impl PathOutcome {
         }
         let nodes = phases.iter().flat_map(|phase| &phase.nodes);
         let exited_nodes = nodes.filter(|(_, node)| node.refusal.is_some());
-        let last = phases.last();
-        let facts = last.and_then(|phase| phase.facts.as_ref());
-        let version = facts.and_then(|facts| facts.metadata_version);
+        let last_phase = phases.last();
+        let quorum = last_phase.and_then(|phase| phase.facts.as_ref());
+        let version = quorum.and_then(|state| state.metadata_version);
         let version = version.map(|level| ("metadata.version".to_owned(), level));
-        let levels = facts.into_iter().flat_map(|facts| facts.features.clone());
+        let levels = quorum.into_iter().flat_map(|state| state.features.clone());
         let levels = version.into_iter().chain(levels).map(|(name, level)| {
             let level = level_name(&name, level);
             (name, level)
         });
         let mut log = Log::default();
-        let disk = last.and_then(reference_disk);
+        let disk = last_phase.and_then(reference_disk);
         for batch in disk.into_iter().flat_map(batches_on) {
             log.push(&simulated_batch(&id_placeholders, &batch));
         }
@@ -95,7 +95,7 @@ impl PathOutcome {
             phases: phases.iter().map(rehearsed_phase).collect(),
             exited_nodes: exited_nodes.map(|(id, _)| *id).collect(),
             features: comparable_levels(levels),
-            voters: facts.map(|facts| facts.voters.clone()).unwrap_or_default(),
+            voters: quorum.map(|state| state.voters.clone()).unwrap_or_default(),
             log: records(&log),
         }
     }
@@ -140,9 +140,9 @@ impl PathOutcome {
     }
 }
 
-fn recorded_phase(last: &RecordedAction) -> String {
-    let is_request = matches!(&last.action.operation, Operation::Tool(_));
-    phase(last.leader.is_some(), is_request.then_some(last.ok))
+fn recorded_phase(action: &RecordedAction) -> String {
+    let is_request = matches!(&action.action.operation, Operation::Tool(_));
+    phase(action.leader.is_some(), is_request.then_some(action.ok))
 }
 
 fn rehearsed_phase(outcome: &PhaseOutcome) -> String {
@@ -166,11 +166,11 @@ fn phase(is_active: bool, succeeded: Option<bool>) -> String {
 }
 
 /// The disk whose log is compared: the leader's, or else the one with the longest log of the newest epoch.
-fn reference_disk(last: &PhaseOutcome) -> Option<&SimDisk> {
-    if let Some(leader) = last.leader {
-        return last.nodes.get(&leader).map(|node| &node.disk);
+fn reference_disk(last_phase: &PhaseOutcome) -> Option<&SimDisk> {
+    if let Some(leader) = last_phase.leader {
+        return last_phase.nodes.get(&leader).map(|node| &node.disk);
     }
-    let disks = last.nodes.values().map(|node| &node.disk);
+    let disks = last_phase.nodes.values().map(|node| &node.disk);
     disks.max_by_key(|disk| {
         let end = batches_on(disk).pop();
         end.map(|batch| (batch.leader_epoch(), batch.next_offset()))

@@ -6,14 +6,13 @@ use simulator::rehearse::{RollOrder, Step};
 use simulator::upgrade::Path;
 
 use super::judge::PathVerdict;
-use crate::lived::KnownDifferences;
+use crate::histories::KnownDifferences;
 
 /// The accepted differences from real Kafka.
 pub fn known_differences() -> KnownDifferences {
     KnownDifferences::parse(include_str!("../../path-differences.tsv"))
 }
 
-/// The verdicts as a page: `docs/generated/agreement-paths.md`.
 pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> String {
     let matching_paths = verdicts.iter().filter(|(_, verdict)| verdict.agrees());
     let matching_paths = matching_paths.count();

@@ -12,9 +12,9 @@ use simulator::run::action::{QuorumKind, UpgradeType};
 use simulator::upgrade::{Checkpoints, Path, Start};
 
 use super::generator::{CONTROLLERS, path_steps, restart_step, roll_step};
-use crate::lived::Recording;
-use crate::lived::tools::flag_value;
-use crate::recorded::lived::{Nodes, Operation, RecordedAction, StartNodes, StopNodes, Tool};
+use crate::histories::Recording;
+use crate::histories::tools::flag_value;
+use crate::recorded::histories::{Nodes, Operation, RecordedAction, StartNodes, StopNodes, Tool};
 
 /// Makes Kafka's tools time out if there is no leader.
 const ADMIN_TIMEOUTS: &str = "default.api.timeout.ms=40000\nrequest.timeout.ms=15000\n";
@@ -24,7 +24,7 @@ const RAFT_TIMEOUTS_MS: [(&str, u32); 3] = [
     ("controller.quorum.fetch.timeout.ms", 8_000),
     ("controller.quorum.request.timeout.ms", 8_000),
 ];
-/// How many seconds a start may take until there is a leader.
+/// Maximum time from a start until a leader is elected.
 const START_TIMEOUT_SECS: u32 = 240;
 const ADMIN_CONFIG_ARGS: [&str; 2] = ["--command-config", "@FILES@/admin.properties"];
 /// The number of actions at the end of a recording that query the quorum and the finalized features.
@@ -62,7 +62,8 @@ pub fn spec(id: &str, path: &Path) -> Value {
     })
 }
 
-/// Each format gives a node a new directory id. Maps a node to the (current, voter set's) generation of that id, counted from 1.
+/// Counts the directory ids of each node from 1; every reformat creates a new one. Each entry is (generation on the disk, generation in
+/// the voter set or `None` for a non-voter).
 #[derive(Default)]
 struct DirectoryGenerations(BTreeMap<NodeId, (u32, Option<u32>)>);
 
@@ -117,15 +118,15 @@ fn actions_of(
             vec![tool("features", &args)]
         }
         Step::AddVoter(id) => {
-            let (newest, voter) = directories.entry(*id);
-            voter.get_or_insert(*newest);
+            let (on_disk, in_voter_set) = directories.entry(*id);
+            in_voter_set.get_or_insert(*on_disk);
             let config = format!("@WORK@/node-{id}/server.properties");
             let args = ["--command-config", &config, "add-controller"];
             vec![json!({"tool": "metadata-quorum", "args": args, "to": "controllers", "quiet": 2})]
         }
         Step::RemoveVoter(id) => {
-            let (newest, voter) = directories.entry(*id);
-            let directory = format!("@DIR-{id}.{}@", voter.take().unwrap_or(*newest));
+            let (on_disk, in_voter_set) = directories.entry(*id);
+            let directory = format!("@DIR-{id}.{}@", in_voter_set.take().unwrap_or(*on_disk));
             let args = [
                 "remove-controller",
                 "--controller-id",
@@ -202,7 +203,7 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[RecordedActi
     Some((path, phases))
 }
 
-/// The next step, and the number of its actions.
+/// Parses the step at the start of `actions`. Returns it with the number of actions that it spans, or `None` if no step matches.
 fn step_of(actions: &[RecordedAction]) -> Option<(Step, usize)> {
     let kind_at = |index: usize| actions.get(index).map(|entry| &entry.action.operation);
     Some(match (kind_at(0)?, kind_at(1)) {

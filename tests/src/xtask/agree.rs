@@ -11,17 +11,17 @@ use crate::agree::{
     DiagnosedOutage, Differences, ExitCounts, Invocation, Kraftsim, RecordedCase, Verdict,
     cases_in, causes_page, compare_and_count_exits, diagnose_outages, page,
 };
-use crate::lived::{self, HistoryVerdict, KnownDifferences, Recording};
+use crate::histories::{self, HistoryVerdict, KnownDifferences, Recording};
 use crate::recorded::ReadError;
 
 /// Compares kraftsim with recordings of real Kafka, and prints the first difference of each case
 #[derive(clap::Parser)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(super) struct Args {
-    /// Print the page for docs/generated instead
+    /// Print the Markdown table for docs/generated instead
     #[arg(long)]
     table: bool,
-    /// Also name the cases that agree
+    /// Also list the cases that agree
     #[arg(short, long)]
     verbose: bool,
     /// Only cases whose name contains this
@@ -143,7 +143,7 @@ fn run_histories(args: &Args, cases: &[RecordedCase]) -> TaskResult {
         .par_iter()
         .map(|case| {
             let recording = Recording::read(case.folder())?;
-            Ok((case.id(), lived::compare_history(&recording)))
+            Ok((case.id(), histories::compare_history(&recording)))
         })
         .collect();
     let verdicts = results?;
@@ -166,15 +166,15 @@ fn run_histories(args: &Args, cases: &[RecordedCase]) -> TaskResult {
 fn report_histories(args: &Args, verdicts: &[(String, HistoryVerdict)]) -> io::Result<()> {
     let mut out = io::stdout().lock();
     if args.table {
-        return out.write_all(lived::page(verdicts, &KnownDifferences::load()).as_bytes());
+        return out.write_all(histories::page(verdicts, &KnownDifferences::load()).as_bytes());
     }
     for (id, verdict) in verdicts {
-        let (actions, matching_action_count) =
+        let (action_count, matching_action_count) =
             (verdict.actions.len(), verdict.matching_action_count());
         if !verdict.agrees() || args.verbose {
             writeln!(
                 out,
-                "{id}: {matching_action_count} of {actions} actions agree"
+                "{id}: {matching_action_count} of {action_count} actions agree"
             )?;
         }
         for difference in verdict.differences() {
@@ -183,8 +183,8 @@ fn report_histories(args: &Args, verdicts: &[(String, HistoryVerdict)]) -> io::R
     }
     let exits: ExitCounts = verdicts.iter().map(|(_, verdict)| verdict.exits).sum();
     writeln!(out, "{exits}")?;
-    let agree = verdicts.iter().filter(|(_, verdict)| verdict.agrees());
-    let actions: usize = verdicts
+    let matching_histories = verdicts.iter().filter(|(_, verdict)| verdict.agrees());
+    let action_count: usize = verdicts
         .iter()
         .map(|(_, verdict)| verdict.actions.len())
         .sum();
@@ -194,8 +194,8 @@ fn report_histories(args: &Args, verdicts: &[(String, HistoryVerdict)]) -> io::R
         .sum();
     writeln!(
         out,
-        "{} of {} clusters agree in everything, {matching_action_count} of {actions} actions",
-        agree.count(),
+        "{} of {} clusters agree in everything, {matching_action_count} of {action_count} actions",
+        matching_histories.count(),
         verdicts.len()
     )
 }

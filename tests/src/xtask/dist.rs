@@ -33,13 +33,13 @@ fn output(command: &mut Command) -> Result<String, Box<dyn Error>> {
 }
 
 /// The training workload for profile-guided optimisation. Each command must succeed.
-const TRAINING: [&str; 3] = [
+const PGO_WORKLOAD: [&str; 3] = [
     "bench activate3 idle3 chaos3 swarm rig",
     "explore --profile all --seeds 1..223 --new-only --no-failures",
     "rehearse --path simulations/upgrades/to-4.4.path",
 ];
 
-/// Builds the program, with this flag for the compiler.
+/// Builds the program for the `host` target, with an optional extra rustc `flag`.
 fn build(host: &str, flag: Option<String>) -> Result<(), String> {
     let mut flags = Vec::from_iter(flag);
     flags.extend(cfg!(target_os = "linux").then(|| "-Ctarget-feature=+crt-static".to_owned()));
@@ -76,7 +76,7 @@ fn build_optimised(host: &str, program: &Path) -> Result<(), Box<dyn Error>> {
     let profiles = program.with_file_name("profiles");
     let generate_flag = format!("-Cprofile-generate={}", profiles.display());
     build(host, Some(generate_flag))?;
-    for line in TRAINING {
+    for line in PGO_WORKLOAD {
         output(
             Command::new(program)
                 .args(line.split(' '))
@@ -138,7 +138,7 @@ pub(super) fn run() -> TaskResult {
             kraftsim(&["man", name])?,
         )?;
     }
-    // This command fails in a build without the in-page simulator.
+    // Check that the build embeds the WebAssembly simulator; `playground` fails without it.
     kraftsim(&[
         "playground",
         &staging_dir.path().join("check.html").to_string_lossy(),

@@ -15,20 +15,20 @@ pub(super) struct Args {
     /// First run up to N seeds for each bug, and write the results to tests/museum-seeds.jsonl
     #[arg(long, value_name = "N")]
     explore: Option<u64>,
-    /// Run these seeds only for this bug
+    /// With --explore: search only for this bug
     #[arg(long, value_name = "ID")]
     only: Vec<String>,
 }
 
 pub(super) fn run(Args { explore, only }: Args) -> TaskResult {
-    if let Some(seeds) = explore {
+    if let Some(max_runs) = explore {
         let is_selected = |id: &str| only.is_empty() || only.iter().any(|name| name == id);
         let bugs: Vec<_> = KNOWN_BUGS
             .iter()
             .filter(|bug| is_selected(bug.id) && !bug.is_outside_fault_model())
             .map(search_target)
             .collect();
-        search_all(RESULTS, &bugs, 1, seeds)?;
+        search_all(RESULTS, &bugs, 1, max_runs)?;
     }
     let old_page = fs::read_to_string(root().join("docs/generated/known-bugs.md"))?;
     print!("{}", page(&old_page, &read_searches(RESULTS)?));

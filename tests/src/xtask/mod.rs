@@ -12,7 +12,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 
-/// Whether everything passed, or why the task could not run.
+/// `Ok(true)` if all checks passed, `Ok(false)` if one failed, and an error if the task could not run.
 type TaskResult = Result<bool, Box<dyn std::error::Error>>;
 
 /// The tools of the kraftsim repository

@@ -24,7 +24,7 @@ pub(super) struct Args {
 }
 
 pub(super) fn run(args: &Args) -> TaskResult {
-    let (seeds, only) = (args.search, &args.only);
+    let (max_runs, only) = (args.search, &args.only);
     let is_selected = |mutant: &Mutant| {
         only.is_empty()
             || only
@@ -32,9 +32,9 @@ pub(super) fn run(args: &Args) -> TaskResult {
                 .any(|word| mutant.name().contains(&word.to_uppercase()))
     };
     let selected: Vec<Mutant> = searched_mutants().into_iter().filter(is_selected).collect();
-    if let Some(seeds) = seeds {
+    if let Some(max_runs) = max_runs {
         let bugs: Vec<_> = selected.iter().copied().map(mutant_target).collect();
-        search_all(RESULTS, &bugs, args.ranges.max(1), seeds)?;
+        search_all(RESULTS, &bugs, args.ranges.max(1), max_runs)?;
     }
     let mut searches = read_searches(RESULTS)?;
     if let Some(limit) = args.single_violation_runs {
@@ -43,5 +43,5 @@ pub(super) fn run(args: &Args) -> TaskResult {
     }
     print!("{}", page(&searches));
     let all_found = searches.values().all(|search| search.median.is_some());
-    Ok(all_found || seeds.is_none())
+    Ok(all_found || max_runs.is_none())
 }

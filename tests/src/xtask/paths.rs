@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::TaskResult;
 use crate::agree::cases_in;
-use crate::lived::Recording;
+use crate::histories::Recording;
 use crate::recorded;
 use crate::repository::root;
 use crate::upgrade_paths::{
@@ -22,11 +22,11 @@ use crate::upgrade_paths::{
 /// Simulates recorded upgrade paths, and prints the outcomes that no seed predicts
 #[derive(clap::Args)]
 pub(super) struct Args {
-    /// Only the paths with these numbers. Real servers first run those that are not in DIR, in one to two minutes each: this
+    /// Only the paths generated from these seeds. Paths missing from DIR are first recorded, in one to two minutes each: this
     /// needs Java, and oracle/ with the releases 3.9.2 4.0.2 4.1.2 4.2.1 4.3.1 4.4.0 fetched
     #[arg(long = "draw", value_name = "A..B")]
     path_seeds: Option<Seeds>,
-    /// Rehearse each path with at most N seeds, and with as many in which the first leaders are cut off
+    /// Simulate each path with at most N seeds, and with N more in which the first leaders are isolated
     #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..))]
     timings: u64,
     /// Print docs/generated/agreement-paths.md instead
@@ -37,18 +37,18 @@ pub(super) struct Args {
     folder: PathBuf,
 }
 
-fn case_name(number: u64) -> String {
-    format!("path-{number:03}")
+fn case_name(seed: u64) -> String {
+    format!("path-{seed:03}")
 }
 
 /// Runs the path of a seed on real servers, and stores the recording.
-fn record_path(number: u64, folder: &Path) -> Result<(), Box<dyn Error>> {
-    let id = case_name(number);
+fn record_path(seed: u64, folder: &Path) -> Result<(), Box<dyn Error>> {
+    let id = case_name(seed);
     let case = folder.join(&id);
     if case.join("result.json").is_file() {
         return Ok(());
     }
-    let path = generate_path(number);
+    let path = generate_path(seed);
     eprintln!("{id}: {}", describe_path(&path));
     let work = tempfile::tempdir()?;
     let spec_path = work.path().join("spec.json");
@@ -87,12 +87,12 @@ fn relevant_fields(mut result: Value) -> Value {
 }
 
 fn verdicts(args: &Args) -> Result<Vec<(String, PathVerdict)>, Box<dyn Error>> {
-    let numbers = args.path_seeds.map_or(0..0, |range| range.from..range.to);
-    for number in numbers.clone() {
-        record_path(number, &args.folder)?;
+    let seeds = args.path_seeds.map_or(0..0, |range| range.from..range.to);
+    for seed in seeds.clone() {
+        record_path(seed, &args.folder)?;
     }
     let mut cases = cases_in(&args.folder).map_err(|error| error.to_string())?;
-    let selected_ids: Vec<String> = numbers.map(case_name).collect();
+    let selected_ids: Vec<String> = seeds.map(case_name).collect();
     cases.retain(|case| selected_ids.is_empty() || selected_ids.contains(&case.id()));
     let verdicts = cases.par_iter().map(|case| {
         let recording = Recording::read(case.folder()).map_err(|error| error.to_string())?;
@@ -113,11 +113,11 @@ fn report(verdicts: &[(String, PathVerdict)]) -> io::Result<()> {
             writeln!(out, "  {difference}")?;
         }
     }
-    let agree = verdicts
+    let match_count = verdicts
         .iter()
         .filter(|(_, verdict)| verdict.agrees())
         .count();
-    writeln!(out, "{agree} of {} paths agree", verdicts.len())
+    writeln!(out, "{match_count} of {} paths agree", verdicts.len())
 }
 
 pub(super) fn run(args: &Args) -> TaskResult {

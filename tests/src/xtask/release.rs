@@ -33,13 +33,13 @@ pub(super) struct Args {
     /// With --cases: also record this case
     #[arg(long, value_name = "ID", requires = "cases")]
     case: Vec<String>,
-    /// A schedule is made from each seed
+    /// The seeds; each generates one schedule
     #[arg(long, value_name = "A..B", default_value = "0..100")]
     seeds: Seeds,
-    /// The length of a schedule
+    /// The number of generator steps per schedule
     #[arg(long, value_name = "N", default_value_t = 300)]
     steps: usize,
-    /// The folder of the recordings; by default target/releases/RELEASE. A later call uses them again
+    /// The folder of the recordings; by default target/releases/RELEASE. Later runs reuse them
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
@@ -56,19 +56,19 @@ fn version(text: &str) -> Result<String, &'static str> {
     valid_version.ok_or("expected three numbers, such as 4.2.2")
 }
 
-/// The modelled release in the nearest line with the nearest patch number. Ties go to the older release.
+/// The modelled release with the nearest minor version, and then the nearest patch number. Ties go to the older release.
 fn nearest_release(version: &str) -> Option<Release> {
     let [major, minor, patch] = version_parts(version)?;
     let distances = Release::ALL.into_iter().filter_map(|release| {
         let [model_major, model_minor, model_patch] = version_parts(release.name())?;
-        let lines = (major - model_major) * 10 + minor - model_minor;
+        let minor_distance = (major - model_major) * 10 + minor - model_minor;
         // A new minor version is closest to the last patch release of the previous minor version.
-        let patches = if lines == 0 {
+        let patch_distance = if minor_distance == 0 {
             (patch - model_patch).abs()
         } else {
-            -model_patch * lines.signum()
+            -model_patch * minor_distance.signum()
         };
-        Some(((lines.abs(), patches), release))
+        Some(((minor_distance.abs(), patch_distance), release))
     });
     distances.min().map(|(_, release)| release)
 }

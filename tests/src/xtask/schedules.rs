@@ -26,10 +26,10 @@ pub(super) struct Args {
         required_unless_present = "recorded"
     )]
     releases: Vec<Release>,
-    /// A schedule is made from each seed
+    /// The seeds; each generates one schedule
     #[arg(long, value_name = "A..B", default_value = "0..20")]
     seeds: Seeds,
-    /// The length of a schedule
+    /// The number of generator steps per schedule
     #[arg(long, value_name = "N", default_value_t = 300)]
     steps: usize,
     /// The number of voters; by default the seed chooses 1 to 9
@@ -41,13 +41,13 @@ pub(super) struct Args {
     /// Run this schedule or recording instead, or all of a folder
     #[arg(long, value_name = "PATH")]
     replay: Option<PathBuf>,
-    /// Keep the responses of real Kafka
+    /// Save the responses of real Kafka in DIR
     #[arg(long, value_name = "DIR")]
     record: Option<PathBuf>,
     /// Compare with the recordings in DIR, named NAME@RELEASE.jsonl or .jsonl.gz. This needs no Java
     #[arg(long, value_name = "DIR")]
     recorded: Option<PathBuf>,
-    /// Keep the schedules that differ
+    /// Save the schedules that differ in DIR
     #[arg(long, value_name = "DIR")]
     differing: Option<PathBuf>,
     /// Remove commands from a differing schedule in up to N tries
@@ -66,7 +66,7 @@ fn commands(path: &Path) -> Result<Vec<Value>, String> {
     Ok(lines.into_iter().map(command).collect())
 }
 
-/// Writes a recording, if there is a folder for it.
+/// Writes a recording to `folder`. Does nothing if `folder` is `None`.
 fn save_recording(
     folder: Option<&PathBuf>,
     name: &str,
@@ -96,7 +96,7 @@ impl Comparison<'_> {
         let mut simulated = simulate_schedule(self.release, schedule);
         let output = self.kafka.run(schedule);
         let output = output.map_err(|error| format!("{name}: {error}"))?;
-        let (responses, end) = (output.responses, output.termination);
+        let (responses, termination) = (output.responses, output.termination);
         simulated.truncate(responses.len());
         let difference = first_difference(&responses, &simulated);
         let schedule = &schedule[..responses.len()];
@@ -109,7 +109,7 @@ impl Comparison<'_> {
         if difference.is_some() {
             save_recording(self.args.differing.as_ref(), name, &recording)?;
         }
-        Ok((difference, end))
+        Ok((difference, termination))
     }
 
     fn minimize(&mut self, schedule: &[Value], difference: &Difference) -> Vec<Value> {
@@ -134,7 +134,7 @@ fn compare_with_jvm(args: &Args, out: &mut impl io::Write) -> TaskResult {
             release: *release,
             kafka,
         };
-        let mut count = Tally::default();
+        let mut tally = Tally::default();
         let replay_files = match &args.replay {
             Some(path) if path.is_dir() => files(path, &[".jsonl"]),
             Some(path) => vec![path.clone()],
@@ -155,20 +155,21 @@ fn compare_with_jvm(args: &Args, out: &mut impl io::Write) -> TaskResult {
                 };
                 Generator::schedule(*release, profile, seed, args.steps).0
             };
-            count.commands += schedule.len();
-            let (difference, end) = comparison.compare(&format!("{seed}@{release}"), &schedule)?;
-            if end != Termination::Completed {
-                count.unfinished += 1;
+            tally.commands += schedule.len();
+            let (difference, termination) =
+                comparison.compare(&format!("{seed}@{release}"), &schedule)?;
+            if termination != Termination::Completed {
+                tally.unfinished += 1;
                 writeln!(
                     out,
                     "{release} seed {seed}: real Kafka did not get to the end"
                 )?;
             }
             let Some(difference) = difference else {
-                count.agreed += usize::from(end == Termination::Completed);
+                tally.agreed += usize::from(termination == Termination::Completed);
                 continue;
             };
-            count.differed += 1;
+            tally.differed += 1;
             let command = shortened(schedule.get(difference.index).unwrap_or(&Value::Null));
             writeln!(out, "{release} seed {seed}: {command}\n{difference}")?;
             if args.shrink_attempts > 0 {
@@ -179,8 +180,8 @@ fn compare_with_jvm(args: &Args, out: &mut impl io::Write) -> TaskResult {
                 }
             }
         }
-        all_agree &= count.differed == 0 && count.unfinished == 0;
-        writeln!(out, "{}", count.line(*release))?;
+        all_agree &= tally.differed == 0 && tally.unfinished == 0;
+        writeln!(out, "{}", tally.line(*release))?;
     }
     Ok(all_agree)
 }
@@ -209,26 +210,26 @@ fn compare_recorded(
     differing: Option<&PathBuf>,
     out: &mut impl io::Write,
 ) -> TaskResult {
-    let mut counts: BTreeMap<Release, Tally> = BTreeMap::new();
+    let mut tallies: BTreeMap<Release, Tally> = BTreeMap::new();
     for path in repository::files(folder, &[".jsonl", ".jsonl.gz"]) {
         let file_name = path.display();
         let recordings =
             Recording::read_all(&path).map_err(|error| format!("{file_name}: {error}"))?;
         for (index, recording) in recordings.iter().enumerate() {
             let simulated = simulate_schedule(recording.release, &recording.schedule);
-            let count = counts.entry(recording.release).or_default();
-            count.commands += recording.schedule.len();
-            count.unfinished += usize::from(
+            let tally = tallies.entry(recording.release).or_default();
+            tally.commands += recording.schedule.len();
+            tally.unfinished += usize::from(
                 recording
                     .responses
                     .last()
                     .is_some_and(reports_infinite_loop),
             );
             let Some(difference) = first_difference(&recording.responses, &simulated) else {
-                count.agreed += 1;
+                tally.agreed += 1;
                 continue;
             };
-            count.differed += 1;
+            tally.differed += 1;
             let command = shortened(&recording.schedule[difference.index]);
             writeln!(
                 out,
@@ -240,10 +241,10 @@ fn compare_recorded(
             save_recording(differing, &name, recording)?;
         }
     }
-    for (release, count) in &counts {
-        writeln!(out, "{}", count.line(*release))?;
+    for (release, tally) in &tallies {
+        writeln!(out, "{}", tally.line(*release))?;
     }
-    Ok(counts.values().all(|count| count.differed == 0))
+    Ok(tallies.values().all(|tally| tally.differed == 0))
 }
 
 /// The command for a report. It can contain thousands of records, so it is shortened.

@@ -20,13 +20,13 @@ enum Coverage {
 
 /// Files up to this size are damaged at every byte in every run. Such a file has space for a header, a few records
 /// and a footer.
-const SMALL_BYTES: usize = 300;
+const SMALL_FILE_BYTES: usize = 300;
 /// Number of damaged positions in any larger file.
 const SAMPLED_POSITIONS: usize = 16;
 /// Maximum memory per input byte. Decoding can expand a record of a dozen bytes to hundreds of bytes.
 const MAX_MEMORY_PER_BYTE: u64 = 128;
 /// Memory that a reader needs for a file of any size: names, messages, and an empty log.
-const OVERHEAD: u64 = 32 * 1024;
+const OVERHEAD_BYTES: u64 = 32 * 1024;
 
 /// One file for each extension and size. Files that share both differ mostly in ids and timestamps.
 fn distinct_by_size(name_filter: fn(&str) -> bool) -> Vec<KafkaFile> {
@@ -55,7 +55,7 @@ fn batch_files() -> Vec<KafkaFile> {
 fn positions(file: &KafkaFile, coverage: Coverage) -> impl Iterator<Item = usize> {
     let size = file.content.len();
     let step = match coverage {
-        Coverage::Sample if size > SMALL_BYTES => size.div_ceil(SAMPLED_POSITIONS),
+        Coverage::Sample if size > SMALL_FILE_BYTES => size.div_ceil(SAMPLED_POSITIONS),
         Coverage::Sample | Coverage::Everything => 1,
     };
     (0..size).step_by(step)
@@ -66,7 +66,7 @@ fn read((name, reader): &Reader, bytes: &Bytes, context: &str) -> Vec<Corrupt> {
     let mut errors = Vec::new();
     let allocations = allocation_counter::measure(|| errors = reader(bytes));
     let size = bytes.len() as u64;
-    let limit = MAX_MEMORY_PER_BYTE * size + OVERHEAD;
+    let limit = MAX_MEMORY_PER_BYTE * size + OVERHEAD_BYTES;
     assert!(
         allocations.bytes_max <= limit,
         "{context}: {name} took {} bytes for {size}",
@@ -111,20 +111,20 @@ fn check_bit_flips(coverage: Coverage) {
             let mut bytes = file.content.to_vec();
             bytes[position] ^= [0x01, 0x80, 0xff, 0x40][position % 4];
             let context = format!("{} flipped at byte {position}", file.origin);
-            let flipped = Bytes::from(bytes);
-            read_damaged_batches(&flipped, &context);
+            let flipped_bytes = Bytes::from(bytes);
+            read_damaged_batches(&flipped_bytes, &context);
             // The checksum does not cover the offset and epoch of a batch. All other changes must be found.
-            let errors = read(&readers::by_name("batches"), &flipped, &context);
+            let errors = read(&readers::by_name("batches"), &flipped_bytes, &context);
             assert_eq!(
                 errors.is_empty(),
-                outside_checksum(file, position),
+                is_outside_checksum(file, position),
                 "{context}: {errors:?}"
             );
         }
     });
 }
 
-fn outside_checksum(file: &KafkaFile, position: usize) -> bool {
+fn is_outside_checksum(file: &KafkaFile, position: usize) -> bool {
     let mut start = 0;
     for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
         if position < start + batch.size() {
@@ -194,10 +194,10 @@ fn check_text_file_damage(coverage: Coverage) {
         for position in positions(file, coverage) {
             let context = format!("{} damaged at byte {position}", file.origin);
             let (before, after) = file.content.split_at(position);
-            let mut flipped = file.content.to_vec();
-            flipped[position] ^= [0x01, 0x80, 0xff, 0x40][position % 4];
+            let mut flipped_bytes = file.content.to_vec();
+            flipped_bytes[position] ^= [0x01, 0x80, 0xff, 0x40][position % 4];
             for bytes in [
-                Bytes::from(flipped),
+                Bytes::from(flipped_bytes),
                 file.content.slice(..position),
                 Bytes::from([before, b"9999999999", after].concat()),
                 Bytes::from([before, b"[[[[[[[[{\"\\u", after].concat()),

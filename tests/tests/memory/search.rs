@@ -4,7 +4,7 @@ use releases::Release;
 use simulator::explore::{BugOverrides, Exploration, Profile};
 
 #[test]
-fn an_event_needs_few_allocations() {
+fn allocations_per_event_are_bounded() {
     let releases = [Release::V4_4_0];
     let bug_overrides = || BugOverrides::default().without_known_bugs(&releases);
     let built_in = |profile| Exploration::new(profile, &releases, bug_overrides()).unwrap();
@@ -14,7 +14,7 @@ fn an_event_needs_few_allocations() {
         bug_overrides(),
     )
     .unwrap();
-    let per_event = [
+    let allocations_per_event = [
         built_in(Profile::Bootstrap),
         with_clients,
         built_in(Profile::Metadata),
@@ -27,10 +27,10 @@ fn an_event_needs_few_allocations() {
         allocations.count_total / events
     });
     assert!(
-        per_event
+        allocations_per_event
             .iter()
             .zip([12, 18, 60])
             .all(|(count, limit)| *count <= limit),
-        "{per_event:?}"
+        "{allocations_per_event:?}"
     );
 }

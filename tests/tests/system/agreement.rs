@@ -5,7 +5,7 @@ use kraftsim_tests::repository::{golden, root};
 use rayon::prelude::*;
 
 #[test]
-fn every_golden_case_agrees_and_the_page_is_current() {
+fn every_golden_case_matches_and_agreement_md_is_current() {
     let cases = cases_in(&golden()).expect("the repository carries its cases");
     let verdicts: Vec<_> = cases
         .par_iter()

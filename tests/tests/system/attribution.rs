@@ -67,7 +67,7 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
 }
 
 #[test]
-fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
+fn no_known_bug_is_blamed_for_a_mutant_on_an_upgrade_path() {
     let paths = (1..=4).map(|seed| (seed, Path::generate(seed, Scope::Supported)));
     let paths: Vec<_> = paths
         .filter(|(seed, path)| run(path, *seed).is_as_requested())
@@ -98,7 +98,7 @@ fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
 /// The upgrade paths of these seeds have one request that is correctly refused, and one accepted request whose record the
 /// mutant does not write.
 #[test]
-fn a_refusal_excuses_only_its_own_request() {
+fn an_expected_rejection_does_not_hide_another_failed_request() {
     for seed in [8, 20] {
         let line = format!("explore --profile upgrade --beyond --seeds {seed}");
         assert_exit(&line, 0);
@@ -157,16 +157,16 @@ fn the_causal_slice_has_the_triggering_event() {
                 && matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. }))
         };
         let trigger = journal[..violation].iter().rposition(is_input);
-        (slice.len() < 2 || trigger.is_some_and(|at| !slice.contains(&at)))
+        (slice.len() < 2 || trigger.is_some_and(|index| !slice.contains(&index)))
             .then(|| format!("{slice:?} lacks {trigger:?}"))
     });
 
     let text =
         "controllers 1 2 3 4 5\nwith MUTANT-VOTE-NOT-STORED\nformat all\nstart all\nrun 2s\n";
     let journal = journal_with_messages(&parse(text).unwrap());
-    let is_vote = |at: &usize| {
+    let is_vote = |index: &usize| {
         matches!(
-            journal[*at].what,
+            journal[*index].what,
             JournalEvent::Saw(TraceEvent::Arrived {
                 kind: "vote-request",
                 ..
@@ -197,7 +197,7 @@ fn other_seeds_expose_a_timing_dependency() {
 }
 
 #[test]
-fn an_unreadable_scenario_leaves_no_report() {
+fn an_invalid_scenario_produces_no_html_report() {
     let folder = Workdir::new();
     let report = folder.join("a.html");
     for (text, code) in [("controllers 1\nstrat 1\n", 2), ("controllers 1\n", 0)] {

@@ -1,5 +1,5 @@
-//! Compares our batches with the kafka-protocol crate. Each side must be able to read the batches of the other, and
-//! both must read the same from all batches of real Kafka.
+//! Compares kraftsim's record batches with the kafka-protocol crate. Each must decode the batches that the other encodes, and
+//! both must decode every batch of real Kafka to the same records.
 
 use std::collections::BTreeSet;
 
@@ -86,8 +86,8 @@ proptest! {
         for value in &values {
             builder.append_value(value);
         }
-        let our_batch = builder.finish();
-        prop_assert_eq!(decode_with_kafka_protocol(our_batch.bytes()), decode_with_kraftsim(&our_batch));
+        let batch = builder.finish();
+        prop_assert_eq!(decode_with_kafka_protocol(batch.bytes()), decode_with_kraftsim(&batch));
 
         let record = |(index, value): (usize, &Vec<u8>)| Record {
             transactional: false,
@@ -109,6 +109,6 @@ proptest! {
         let options = RecordEncodeOptions { version: 2, compression: Compression::None };
         let mut encoded = BytesMut::new();
         RecordBatchEncoder::encode(&mut encoded, &records, &options).expect("it can be encoded");
-        prop_assert_eq!(encoded.freeze(), our_batch.bytes().clone());
+        prop_assert_eq!(encoded.freeze(), batch.bytes().clone());
     }
 }

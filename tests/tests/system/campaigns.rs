@@ -87,7 +87,7 @@ fn missing_duplicate_and_foreign_shards_are_reported() {
 }
 
 #[test]
-fn a_shard_never_replaces_another_file() {
+fn a_shard_never_overwrites_an_unrelated_file() {
     let folder = run_shards();
     folder.write("notes", "mine");
     for name in ["1", "notes"] {

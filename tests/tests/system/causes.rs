@@ -15,7 +15,7 @@ fn cases(folder: &str) -> Vec<RecordedCase> {
 }
 
 #[test]
-fn the_page_lists_the_cause_of_every_outage() {
+fn causes_md_lists_the_cause_of_every_outage() {
     let cases: Vec<RecordedCase> = ["golden", "lived", "ways-out"]
         .into_iter()
         .flat_map(cases)

@@ -7,7 +7,7 @@ use kraftsim_tests::cli::{Session, unpack_golden};
 use crate::support::assert_snapshot;
 
 #[test]
-fn help() {
+fn help_output() {
     let mut session = Session::default();
     session.run(&["--help"]);
     for command in ["rehearse", "matrix", "completions", "man"] {
@@ -31,13 +31,13 @@ fn invalid_arguments() {
 fn rehearse_refuses_bad_input() {
     let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
     let config = tmp.config("phase-1/node-1");
-    let broken = tmp.write(
+    let invalid_config = tmp.write(
         "broken.properties",
         "process.roles=controller\nnode.id=one\n",
     );
     let mut session = Session::in_folder(&tmp);
     session.run(&["rehearse", "-c", "no-such.properties", "--on", "4.4.0"]);
-    session.run(&["rehearse", "-c", &broken, "--on", "4.4.0"]);
+    session.run(&["rehearse", "-c", &invalid_config, "--on", "4.4.0"]);
     session.run(&["rehearse", "-c", &config, "--on", "2=4.4.0"]);
     session.run(&["rehearse", "-c", &config, "--on", "4.4.0", "--leader", "2"]);
     session.run(&["rehearse", "-c", &config, "-c", &config, "--on", "4.4.0"]);
@@ -96,7 +96,7 @@ fn a_trace_shows_messages_and_disk_operations_when_asked() {
 }
 
 #[test]
-fn matrix() {
+fn matrix_output() {
     let mut session = Session::default();
     session.run(&["matrix"]);
     assert_snapshot("matrix", session.finish());

@@ -1,5 +1,5 @@
 //! Compares control records with the `kafka-protocol` crate, an independent implementation of Kafka's messages. It
-//! must read the same values from our bytes, and write the same bytes.
+//! must decode kraftsim's bytes to the same values, and re-encode them to the same bytes.
 
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::messages as theirs;
@@ -143,7 +143,7 @@ proptest! {
     }
 
     #[test]
-    fn small_control_records_agree(
+    fn snapshot_and_kraft_version_records_agree(
         last_contained_log_timestamp in any::<i64>(),
         kraft_version in any::<i16>(),
         unknown_tags in tags(),

@@ -53,7 +53,7 @@ fn assert_metadata_kept(output: &CliOutput) {
     output.assert_code(0);
 }
 
-/// Packs a node's log directory as `name`, like `tar cz` on a host.
+/// Archives a node's log directory under `name`, like `tar cz` on a host. Returns the `--data` value for the archive.
 fn pack(folder: &Path, node: u32, name: &str) -> String {
     let path = folder.join(format!("{node}.tar.gz"));
     let gzip = flate2::write::GzEncoder::new(
@@ -69,8 +69,8 @@ fn pack(folder: &Path, node: u32, name: &str) -> String {
 #[test]
 fn hosts_may_use_the_same_log_dirs_path() {
     let (folder, configs) = configurations("");
-    let in_place = [1, 2, 3].map(|node| format!("{node}={}", data_dir(node)));
-    assert_metadata_kept(&rehearse(&configs, &in_place));
+    let data_args = [1, 2, 3].map(|node| format!("{node}={}", data_dir(node)));
+    assert_metadata_kept(&rehearse(&configs, &data_args));
     // An archive may be relative to the root directory of the host, or to the parent of the log directory.
     for name in [HOST_LOG_DIR, "data"] {
         let archives = [1, 2, 3].map(|node| pack(folder.path(), node, name));
@@ -93,7 +93,7 @@ fn a_data_path_without_a_log_directory_is_an_error() {
 
 /// With port mapping, the address of a voter matches its advertised listener instead of its bound listener.
 #[test]
-fn mapped_ports() {
+fn a_voter_address_may_match_an_advertised_listener() {
     let (_folder, configs) = configurations(
         "advertised.listeners=CONTROLLER://outside:1909{n}\n\
          controller.quorum.voters=1@outside:19091,2@outside:19092,3@outside:19093",

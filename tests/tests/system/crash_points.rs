@@ -27,10 +27,9 @@ struct Progress {
     /// All batches that were appended since the last truncation, in order.
     appended: Vec<Batch>,
     /// The end offset of the last completed flush.
-    flushed: i64,
-    /// The completed checkpoints.
-    frozen: Vec<OffsetAndEpoch>,
-    /// The last epoch that was synced, and the epoch that was being synced.
+    flushed_offset: i64,
+    frozen_snapshots: Vec<OffsetAndEpoch>,
+    /// The epochs in `quorum-state`: (last completely written, last attempted).
     epochs: (i32, i32),
 }
 
@@ -52,8 +51,8 @@ fn append(
 
 fn flush(log: &mut MetadataLog, disk: &mut SimDisk, progress: &mut Progress) -> Result<(), Crash> {
     log.flush(disk)?;
-    progress.flushed = log.end_offset();
-    log.update_high_watermark(progress.flushed);
+    progress.flushed_offset = log.end_offset();
+    log.update_high_watermark(progress.flushed_offset);
     Ok(())
 }
 
@@ -81,7 +80,7 @@ fn snapshot(
     writer.append(disk, &[VersionedRecord::new(0, NoOpRecord::default())], 0)?;
     writer.freeze(disk, 0)?;
     log.on_snapshot_frozen(id);
-    progress.frozen.push(id);
+    progress.frozen_snapshots.push(id);
     Ok(())
 }
 
@@ -121,7 +120,7 @@ fn run_workload(
     Ok(())
 }
 
-/// The remaining log must open, and must be a complete prefix with at least all flushed batches.
+/// Asserts that the log reopens as a gapless prefix of the appended batches, and includes every flushed batch.
 fn assert_recovers(disk: &mut SimDisk, progress: &Progress, context: &str) {
     let log = MetadataLog::open(disk, DIR, CONFIG, 0)
         .unwrap_or_else(|error| panic!("{context}: the log does not open: {error}"));
@@ -143,7 +142,7 @@ fn assert_recovers(disk: &mut SimDisk, progress: &Progress, context: &str) {
         "{context}: the log holds what was never appended"
     );
     assert!(
-        log.end_offset() >= progress.flushed,
+        log.end_offset() >= progress.flushed_offset,
         "{context}: what was flushed is lost"
     );
     assert!(
@@ -159,7 +158,7 @@ fn assert_recovers(disk: &mut SimDisk, progress: &Progress, context: &str) {
         next = batch.next_offset();
     }
     assert_eq!(next, log.end_offset(), "{context}");
-    if let Some(latest) = progress.frozen.last() {
+    if let Some(latest) = progress.frozen_snapshots.last() {
         assert!(
             log.snapshot_ids().any(|id| id == *latest),
             "{context}: a frozen checkpoint is lost"
@@ -175,12 +174,12 @@ fn assert_recovers(disk: &mut SimDisk, progress: &Progress, context: &str) {
 }
 
 #[test]
-fn a_log_crashed_at_every_operation_opens_again() {
-    let mut uncrashed = SimDisk::new();
+fn the_log_recovers_from_a_crash_at_any_disk_operation() {
+    let mut intact_disk = SimDisk::new();
     let mut progress = Progress::default();
-    run_workload(&mut uncrashed, &mut progress, CONFIG).expect("nothing fails without a crash");
-    let operations = uncrashed.operations();
-    assert_recovers(&mut uncrashed, &progress, "at the end");
+    run_workload(&mut intact_disk, &mut progress, CONFIG).expect("nothing fails without a crash");
+    let operations = intact_disk.operations();
+    assert_recovers(&mut intact_disk, &progress, "at the end");
     assert!(operations > 80, "{operations} operations");
     for number in 0..operations {
         for crash_scope in ["the process", "the machine"] {
@@ -227,11 +226,11 @@ fn a_crash_at_any_point_of_recovery_is_recoverable() {
         disk.sync_all();
         disk
     };
-    let mut uncrashed = damaged_disk();
-    let before = uncrashed.operations();
-    let recovered = MetadataLog::open(&mut uncrashed, DIR, CONFIG, 0).expect("it recovers");
+    let mut intact_disk = damaged_disk();
+    let before = intact_disk.operations();
+    let recovered = MetadataLog::open(&mut intact_disk, DIR, CONFIG, 0).expect("it recovers");
     assert!(!recovered.recovery().is_empty());
-    for number in before..uncrashed.operations() {
+    for number in before..intact_disk.operations() {
         let mut disk = damaged_disk();
         disk.crash_at_operation(number);
         assert!(MetadataLog::open(&mut disk, DIR, CONFIG, 0).is_err());

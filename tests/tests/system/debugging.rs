@@ -115,12 +115,12 @@ fn the_causal_trace_includes_the_injected_fault() {
         );
         let journal = outcome.unwrap().journal;
         let is_command =
-            |at: &usize| journal[*at].what == JournalEvent::Acted(format!("{fault} leader"));
+            |index: &usize| journal[*index].what == JournalEvent::Acted(format!("{fault} leader"));
         let causes = cause_of_violation(&journal);
         let command = causes.iter().position(is_command).unwrap();
         let effect = causes[command + 1..]
             .iter()
-            .map(|at| &journal[*at])
+            .map(|index| &journal[*index])
             .find(|entry| {
                 matches!(
                     entry.what,
@@ -153,10 +153,10 @@ fn rule_descriptions_do_not_answer_open_questions_with_yes_or_no() {
             .iter()
             .any(|word| row.question.starts_with(word));
         for answer in row.behaviours.iter().map(|behaviour| behaviour.sentence) {
-            let is_closed = yes_no_prefixes
+            let is_yes_or_no = yes_no_prefixes
                 .iter()
                 .any(|prefix| answer.starts_with(prefix));
-            assert!(!(is_open && is_closed), "{} {answer}", row.question);
+            assert!(!(is_open && is_yes_or_no), "{} {answer}", row.question);
             assert!(!answer.contains("[`"), "a link of rustdoc: {answer}");
         }
     }

@@ -1,4 +1,4 @@
-//! Tests limits, typing errors, secrets, control characters, and a reader that closes the pipe.
+//! Tests size limits, typos, secrets, control characters, and a closed stdout pipe.
 
 use std::fs;
 use std::io::{self, Write};
@@ -15,7 +15,7 @@ use crate::support::{assert_bad_input, assert_contains, run_scenario, split_args
 fn oversized_input_is_refused_early_with_its_limit() {
     let node_ids: Vec<String> = (1..=2000).map(|id| id.to_string()).collect();
     let node_ids = node_ids.join(" ");
-    let started = Instant::now();
+    let start_time = Instant::now();
     for (text, limit) in [
         (
             format!("controllers {node_ids}\nformat all\nstart all\nrun 1s\n"),
@@ -70,9 +70,9 @@ fn oversized_input_is_refused_early_with_its_limit() {
         &[],
     );
     assert!(
-        started.elapsed() < Duration::from_mins(1),
+        start_time.elapsed() < Duration::from_mins(1),
         "{:?}",
-        started.elapsed()
+        start_time.elapsed()
     );
 }
 
@@ -219,46 +219,48 @@ fn no_output_shows_a_secret() {
 }
 
 /// Collects the salts and keys in a document.
-fn collect_secrets(value: &Value, into: &mut Vec<String>) {
+fn collect_secrets(value: &Value, secrets: &mut Vec<String>) {
     match value {
         Value::Object(fields) => {
             for (name, value) in fields {
                 match value.as_str() {
                     Some(text) if ["salt", "storedKey", "serverKey"].contains(&name.as_str()) => {
-                        into.push(text.to_owned());
+                        secrets.push(text.to_owned());
                     }
-                    _ => collect_secrets(value, into),
+                    _ => collect_secrets(value, secrets),
                 }
             }
         }
-        Value::Array(items) => items.iter().for_each(|item| collect_secrets(item, into)),
+        Value::Array(items) => items.iter().for_each(|item| collect_secrets(item, secrets)),
         _ => {}
     }
 }
 
 #[test]
 fn a_name_with_control_characters_is_shown_escaped() {
-    const EVIL: &str = "\u{1b}]0;x\u{7}\u{9b}31m\r\u{202e}";
+    const ESCAPES: &str = "\u{1b}]0;x\u{7}\u{9b}31m\r\u{202e}";
     let folder = tempfile::tempdir().unwrap();
-    let root = folder.path().join(format!("root{EVIL}"));
+    let root = folder.path().join(format!("root{ESCAPES}"));
     fs::create_dir(&root).unwrap();
     let path_of = |name: &str| root.join(name).display().to_string();
-    let name = format!("{EVIL}.scenario");
+    let name = format!("{ESCAPES}.scenario");
     write_file(
         root.join(&name),
-        format!("title \"{EVIL}\"\nshows \"{EVIL}\"\ncontrollers 1\nset 1 x.{EVIL} {EVIL}\n"),
+        format!(
+            "title \"{ESCAPES}\"\nshows \"{ESCAPES}\"\ncontrollers 1\nset 1 x.{ESCAPES} {ESCAPES}\n"
+        ),
     );
     write_file(
         path_of("bad.scenario"),
-        format!("controllers 1\nfrobnicate {EVIL}\n"),
+        format!("controllers 1\nfrobnicate {ESCAPES}\n"),
     );
     write_file(
         path_of("odd.scenario"),
-        format!("controllers 1\nload 1 from {EVIL}.tar\n"),
+        format!("controllers 1\nload 1 from {ESCAPES}.tar\n"),
     );
-    write_file(path_of(&format!("{EVIL}.log")), "x");
+    write_file(path_of(&format!("{ESCAPES}.log")), "x");
     let properties =
-        format!("process.roles=controller\nnode.id=1\nlisteners={EVIL}\nlog.dirs={EVIL}\n");
+        format!("process.roles=controller\nnode.id=1\nlisteners={ESCAPES}\nlog.dirs={ESCAPES}\n");
     let config = path_of("server.properties");
     write_file(&config, properties);
     let commands: [&[&str]; 10] = [
@@ -266,10 +268,10 @@ fn a_name_with_control_characters_is_shown_escaped() {
         &["run", &path_of(&name), "--json", "--trace"],
         &["run", &path_of("bad.scenario")],
         &["run", &path_of("odd.scenario")],
-        &["run", &path_of(EVIL)],
+        &["run", &path_of(ESCAPES)],
         &["inspect", &path_of("")],
         &["inspect", &path_of(""), "--diff", &path_of("")],
-        &["inspect", &path_of(EVIL)],
+        &["inspect", &path_of(ESCAPES)],
         &["rehearse", "-c", &config, "--on", "4.4.0"],
         &["info", "-c", &config, "--kafka", "4.4.0"],
     ];
@@ -332,7 +334,6 @@ fn a_closed_pipe_does_not_change_the_exit_status() {
     }
 }
 
-/// The hash at the end of the output.
 fn hash_in(text: &str) -> String {
     let start = text.rfind("hash ").expect(text) + "hash ".len();
     text[start..start + 16].to_owned()
@@ -361,7 +362,7 @@ fn a_run_has_one_hash_in_every_output() {
 }
 
 #[test]
-fn a_scenario_that_cannot_be_read_has_no_table() {
+fn an_invalid_scenario_prints_nothing_to_stdout() {
     let output = run_scenario("controllers 1\nfrobnicate\n", &[]);
     assert_eq!((output.code, output.out.as_str()), (2, ""), "{output:?}");
 }

@@ -1,4 +1,4 @@
-//! Tests `kraftsim exhaust` from the command line.
+//! Tests `kraftsim exhaust`, which checks every combination of faults up to a bound.
 
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::repository::root;

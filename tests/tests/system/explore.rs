@@ -1,4 +1,4 @@
-//! Tests `kraftsim explore` from the command line.
+//! Tests `kraftsim explore`, which runs seeded random simulations.
 
 use kraftsim::Exit;
 use simulator::explore::Workload;
@@ -12,8 +12,8 @@ fn explore(args: &[&str]) -> (Exit, String) {
 fn run_without_warnings(args: &[&str]) -> (Exit, String) {
     let (exit, out, err) = run_captured(args);
     let is_one_seed = |pair: &[&str]| pair[0] == "--seeds" && !pair[1].contains("..");
-    let notes = usize::from(args.windows(2).any(is_one_seed));
-    let expected = err.matches("note: --seeds").take(notes).count();
+    let allowed_notes = usize::from(args.windows(2).any(is_one_seed));
+    let expected = err.matches("note: --seeds").take(allowed_notes).count();
     assert_eq!(expected, err.lines().count(), "{err}");
     (exit, out)
 }
@@ -113,7 +113,7 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
 
 /// The failure folder holds the original and the shrunk scenario. A second run must not change the folder.
 #[test]
-fn a_failure_is_written_once_and_named_by_its_known_bug() {
+fn a_failure_is_written_once_and_attributed_to_its_known_bug() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path().to_str().unwrap();
     let command_line = ["explore", "--failures", dir, "--effort", "200000", "--jobs"];
@@ -272,7 +272,7 @@ fn output_paths_are_checked_before_the_first_seed() {
 }
 
 #[test]
-fn saturation_is_reported() {
+fn until_saturated_reports_that_coverage_still_grows() {
     let tiny = ["--profile", "tiny", "--kafka", "4.4.0", "--until-saturated"];
     let (_, printed) = explore(&[&tiny[..], &["--seeds", "1"]].concat());
     assert_contains(
@@ -421,7 +421,7 @@ fn a_profile_can_be_a_file() {
 
 /// A simultaneous power loss on all nodes exceeds the faults that a cluster must recover from, so liveness is not checked.
 #[test]
-fn a_run_outside_of_the_fault_contract_is_judged_by_safety_only() {
+fn only_safety_is_checked_outside_the_fault_model() {
     let folder = Workdir::new();
     let profile = "voters = [3]\nfaults-for = [\"10s\", \"20s\"]\nlongest-pause = \"1s\"\npower-fails-everywhere = true\n\n[faults]\npower-loss = 1\n";
     let file = folder.write("outside.toml", profile);

@@ -31,6 +31,7 @@ struct Response {
 struct Step {
     line: usize,
     running: Vec<i32>,
+    /// The scenario conditions that held on real Kafka after this step, such as `voter 1`.
     facts: BTreeSet<String>,
 }
 
@@ -42,11 +43,11 @@ fn read(scenario: &Path) -> (String, Recording) {
     )
 }
 
-/// Adds `expect` lines after each step: the facts recorded for the step must hold, and facts recorded only for other steps
+/// Adds `expect` lines after each step: the conditions recorded for the step must hold, and those recorded only for other steps
 /// must not. Quotas are skipped, because scenarios cannot assert them.
 fn with_expectations(scenario: &str, steps: &[Step]) -> String {
-    let mut facts: BTreeSet<&String> = steps.iter().flat_map(|step| &step.facts).collect();
-    facts.retain(|fact| !fact.starts_with("quota "));
+    let mut conditions: BTreeSet<&String> = steps.iter().flat_map(|step| &step.facts).collect();
+    conditions.retain(|condition| !condition.starts_with("quota "));
     let mut lines = Vec::new();
     for (index, line) in scenario.lines().enumerate() {
         lines.push(line.to_owned());
@@ -56,17 +57,17 @@ fn with_expectations(scenario: &str, steps: &[Step]) -> String {
         for node in &step.running {
             lines.push(format!("expect running {node}"));
         }
-        for fact in &facts {
-            let negation = if step.facts.contains(*fact) {
+        for condition in &conditions {
+            let negation = if step.facts.contains(*condition) {
                 ""
             } else {
                 "no "
             };
-            if fact.starts_with("voter ") {
-                lines.push(format!("expect {negation}{fact}"));
+            if condition.starts_with("voter ") {
+                lines.push(format!("expect {negation}{condition}"));
             } else {
                 for node in &step.running {
-                    lines.push(format!("expect {negation}{fact} on {node}"));
+                    lines.push(format!("expect {negation}{condition} on {node}"));
                 }
             }
         }
@@ -139,8 +140,8 @@ fn paths_agree_with_real_servers() {
             let (scenario, recording) = read(&file);
             let mismatches = differences(&scenario, &recording);
             assert!(mismatches.is_empty(), "{}: {mismatches:#?}", file.display());
-            let audits = scenario.lines().filter(|line| *line == "audit").count();
-            assert_eq!(recording.steps.len(), audits, "{}", file.display());
+            let audit_count = scenario.lines().filter(|line| *line == "audit").count();
+            assert_eq!(recording.steps.len(), audit_count, "{}", file.display());
             assert!(recording.stuck.is_none() && recording.exits.is_empty());
             count += 1;
         }

@@ -78,7 +78,7 @@ fn the_kafka_flag_and_the_on_flag_are_aliases() {
 }
 
 #[test]
-fn a_range_of_seeds_is_a_first_seed_and_a_count() {
+fn a_seed_range_is_equivalent_to_a_first_seed_and_a_count() {
     let rehearse = |seeds| stdout_of_success(&format!("rehearse --path {PATH_FILE} {seeds}"));
     let expected = rehearse("--seed 5 --seeds 2");
     assert_eq!(rehearse("--seeds 5..7"), expected);
@@ -97,7 +97,7 @@ fn a_range_of_seeds_is_a_first_seed_and_a_count() {
 }
 
 #[test]
-fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
+fn diagnose_lists_the_ignored_steps_of_a_path_file() {
     let output = run_line(&format!(
         "diagnose --path {SIMULATIONS}/upgrades/to-4.4.path --seeds 1..3"
     ));
@@ -109,7 +109,7 @@ fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
 }
 
 #[test]
-fn explore_has_defaults_and_says_that_a_number_is_one_seed() {
+fn explore_notes_that_a_single_number_selects_one_seed() {
     let CliOutput { out, err, .. } = run_line("explore --seeds 1000");
     assert_contains(&out, "bootstrap, 4.4.0: 1 seed");
     assert!(err.contains("--seeds 1..=1000"), "{err}");

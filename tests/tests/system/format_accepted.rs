@@ -29,7 +29,7 @@ fn fixtures() -> Vec<Value> {
     fixtures
 }
 
-/// Real Kafka must write the same log from a directory of kraftsim and from a directory of the release's own tool.
+/// Real Kafka must write the same log whether kraftsim or `kafka-storage` formatted the directory (`as_its_own` in the fixture).
 #[test]
 fn real_kafka_activates_with_the_same_records() {
     let mut compared_count = 0;
@@ -60,7 +60,7 @@ fn real_kafka_activates_with_the_same_records() {
 
 /// With the ids and times of a directory from kafka-storage, kraftsim must write the same bytes.
 #[test]
-fn kafka_storage_made_the_same_bytes() {
+fn format_writes_the_same_bytes_as_kafka_storage() {
     for fixture in fixtures() {
         let (release, quorum) = (text(&fixture["release"]), text(&fixture["quorum"]));
         let recorded = &fixture["same_bytes"];

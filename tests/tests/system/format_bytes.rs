@@ -1,4 +1,4 @@
-//! Formats the directories of real Kafka again, with the recorded ids, times and salts. Every file must have the same
+//! Repeats each recorded `kafka-storage format` with kraftsim, using the recorded ids, times and salts. Every file must have the same
 //! bytes, including comment lines.
 
 use std::collections::VecDeque;
@@ -52,17 +52,17 @@ fn every_formatted_directory_is_the_same_byte_for_byte() {
 fn formatted_folder(case: &UnpackedCase) -> Option<std::path::PathBuf> {
     let only_formats = case.spec.steps.iter().all(|step| step.edits.is_empty());
     let phases = &case.spec.phases;
-    let edited = phases.first().is_some_and(|phase| !phase.before.is_empty());
+    let is_edited = phases.first().is_some_and(|phase| !phase.before.is_empty());
     let formats = &case.outcome.formats;
-    let has_repeated_format = formats.iter().enumerate().any(|(at, format)| {
-        formats[..at]
+    let has_repeated_format = formats.iter().enumerate().any(|(index, format)| {
+        formats[..index]
             .iter()
             .any(|earlier| earlier.node == format.node)
     });
     let succeeded = formats
         .iter()
         .all(|format| format.exit_code == 0 && format.into == "node");
-    if !only_formats || edited || has_repeated_format || !succeeded || formats.is_empty() {
+    if !only_formats || is_edited || has_repeated_format || !succeeded || formats.is_empty() {
         return None;
     }
     let name = if case.outcome.phases.is_empty() {
@@ -134,13 +134,13 @@ fn compare(case: &UnpackedCase, folder: &Path, id: &str, node: &Path) -> Result<
     for (path, bytes) in &written {
         let (_, expected) = recorded.iter().find(|(other, _)| other == path).unwrap();
         if expected != bytes {
-            let at = expected
+            let index = expected
                 .iter()
                 .zip(bytes)
                 .take_while(|(a, b)| a == b)
                 .count();
             return Err(format!(
-                "{path} differs at byte {at} ({} bytes, got {})",
+                "{path} differs at byte {index} ({} bytes, got {})",
                 expected.len(),
                 bytes.len()
             ));
@@ -191,14 +191,14 @@ fn request(
         nodes.is_none_or(|nodes| nodes.contains(&format.node))
     });
     let step_cluster_id = step.and_then(|step| step.format.as_ref()?.cluster_id.as_ref());
-    let cluster = step_cluster_id.unwrap_or(&case.outcome.cluster_id);
+    let cluster_id = step_cluster_id.unwrap_or(&case.outcome.cluster_id);
     let base_args = [
         "kraftsim",
         "format",
         "-c",
         "x",
         "-t",
-        cluster,
+        cluster_id,
         "--kafka",
         &format.version,
     ]
@@ -251,7 +251,7 @@ impl ValueSource for Replay<'_> {
     }
 }
 
-/// The salts of all credentials in order. If a salt was given as an argument, it is never requested.
+/// The salts of all SCRAM credentials, in order. A salt that was passed as an argument is never read from this queue.
 fn salts(recorded: &[(String, Bytes)]) -> VecDeque<Vec<u8>> {
     let checkpoints = recorded
         .iter()
@@ -326,12 +326,12 @@ fn parse_date_ms(bytes: &[u8]) -> Result<i64, String> {
     let number = |text: &str| text.parse::<i64>().map_err(|error| error.to_string());
     let (day, year) = (number(day)?, number(year)?);
     // The days of whole years since 1970, and then of whole months.
-    let leap = |year: i64| (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
+    let is_leap = |year: i64| (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
     let mut days: i64 = (1970..year)
-        .map(|year| if leap(year) { 366 } else { 365 })
+        .map(|year| if is_leap(year) { 366 } else { 365 })
         .sum();
-    let lengths = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
-    days += i64::from(month > 1 && leap(year));
-    days += lengths[..month as usize].iter().sum::<i64>() + day - 1;
+    let month_lengths = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
+    days += i64::from(month > 1 && is_leap(year));
+    days += month_lengths[..month as usize].iter().sum::<i64>() + day - 1;
     Ok((((days * 24 + number(hour)?) * 60 + number(minute)?) * 60 + number(second)?) * 1000)
 }

@@ -1,4 +1,4 @@
-//! Formats every case of `facts/format_matrix.tsv` again. The outcome, the metadata.version, the kinds of
+//! Repeats each `kafka-storage format` run in `tests/facts/format_matrix.tsv`. The outcome, the metadata.version, the kinds of
 //! directories, the files with their sizes, and the reason for a refusal must be the same.
 
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use kraftsim_tests::agree::files_below;
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::repository;
 
-const CLUSTER: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
+const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
 /// One row of the table.
 struct Case<'a> {
@@ -159,10 +159,10 @@ fn check_equal(label: &str, expected: &str, actual: &str) -> Result<(), String> 
 }
 
 fn format(case: &Case, config: &Path) -> CliOutput {
-    let cluster = match case.name {
+    let cluster_id = match case.name {
         "static-badcluster" => "x",
         "static-controller-again#4" => "b3RoZXItY2x1c3Rlci0wMQ",
-        _ => CLUSTER,
+        _ => CLUSTER_ID,
     };
     let config = config.display().to_string();
     let mut args = vec![
@@ -170,7 +170,7 @@ fn format(case: &Case, config: &Path) -> CliOutput {
         "-c",
         &config,
         "-t",
-        cluster,
+        cluster_id,
         "--kafka",
         case.release,
     ];

@@ -1,5 +1,5 @@
-//! Random configurations, arguments and directories, with the results of the real kafka-storage of each release.
-//! `tests/format-sweep` recorded them in `tests/fixtures/format-sweep`. This test compares them with kraftsim.
+//! Compares `kraftsim format` with each release's real `kafka-storage`, on random configurations, arguments and directories.
+//! `tests/format-sweep` recorded the real results in `tests/fixtures/format-sweep`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -76,12 +76,12 @@ fn kind_of(kinds: &[RefusalKind], stderr: &str) -> String {
 
 /// Whether two results of [`kind_of`] match. kraftsim may report `node.id` where Kafka reports `broker.id`. An invalid-value error
 /// for which Kafka reports no key matches any key.
-fn is_same_refusal(kafka: &str, ours: &str) -> bool {
-    let ours = match kafka {
-        "value broker.id" => ours.replace("node.id", "broker.id"),
-        _ => ours.to_owned(),
+fn is_same_refusal(kafka_kind: &str, kraftsim_kind: &str) -> bool {
+    let kraftsim_kind = match kafka_kind {
+        "value broker.id" => kraftsim_kind.replace("node.id", "broker.id"),
+        _ => kraftsim_kind.to_owned(),
     };
-    kafka == ours || (kafka == "value" && ours.starts_with("value "))
+    kafka_kind == kraftsim_kind || (kafka_kind == "value" && kraftsim_kind.starts_with("value "))
 }
 
 fn latin1(text: &str) -> Vec<u8> {
@@ -89,7 +89,7 @@ fn latin1(text: &str) -> Vec<u8> {
     text.chars().map(byte).collect()
 }
 
-/// A working directory with the files that every case has, and a configuration next to it.
+/// A temporary working directory with the files and symlinks that all cases share, and a `server.properties` next to it.
 struct Sandbox {
     root: tempfile::TempDir,
 }

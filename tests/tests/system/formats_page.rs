@@ -20,7 +20,7 @@ fn documented_bytes_match_the_files() {
             .iter()
             .find(|(path, _)| path == name)
             .expect("the file is in it");
-        let digits: String = lines
+        let hex_digits: String = lines
             .lines()
             .flat_map(|line| {
                 line.split('#')
@@ -29,7 +29,7 @@ fn documented_bytes_match_the_files() {
                     .split_whitespace()
             })
             .collect();
-        let pairs = digits
+        let pairs = hex_digits
             .as_bytes()
             .chunks(2)
             .map(|pair| String::from_utf8_lossy(pair));

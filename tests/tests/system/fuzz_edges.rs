@@ -35,7 +35,7 @@ fn run_checked(args: &[&str]) -> CliOutput {
     output
 }
 
-fn names(folder: &Path) -> Vec<String> {
+fn file_names(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).unwrap().flatten();
     let mut names: Vec<String> = entries
         .map(|entry| entry.file_name().to_string_lossy().into_owned())
@@ -80,7 +80,7 @@ fn archives() {
             }
             let _ = fs::remove_dir_all(folder.join("keep"));
             assert_eq!(
-                names(folder.path()),
+                file_names(folder.path()),
                 ["a.scenario", "server.properties", "x.tar"]
             );
         });
@@ -95,9 +95,9 @@ fn unpack(tar: &Path, to: &Path) -> bool {
     let Ok(Some((_, tree))) = open_result else {
         return false;
     };
-    let parts = tree.into_parts();
+    let tree_parts = tree.into_parts();
     fs::create_dir(to).unwrap();
-    for file in &parts.0 {
+    for file in &tree_parts.0 {
         // Strip the prefix up to `data/`, so that the files of any node land in the target directory.
         let name = match file.path.find("data/") {
             Some(start) => &file.path[start + "data/".len()..],
@@ -165,6 +165,6 @@ fn configurations() {
                 "rehearse --unformatted 1",
                 &["-c", &path, "--on", release],
             ));
-            assert_eq!(names(folder.path()), ["server.properties"]);
+            assert_eq!(file_names(folder.path()), ["server.properties"]);
         });
 }

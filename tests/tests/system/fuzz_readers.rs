@@ -1,4 +1,4 @@
-//! Fuzz targets for all readers of files. `cargo test` runs each of them with its corpus and a limited number of
+//! Fuzz targets for all file parsers. `cargo test` runs each of them with its corpus and a limited number of
 //! random inputs. `cargo bolero test fuzz_readers::…` runs one target without a limit.
 
 use bytes::Bytes;

@@ -5,12 +5,12 @@ use std::fs;
 use std::sync::OnceLock;
 
 use kraftsim_tests::agree::cases_in;
-use kraftsim_tests::lived::{
+use kraftsim_tests::histories::{
     HistoryVerdict, KnownDifferences, Recording, compare_against, compare_brokers, compare_history,
     page,
 };
 use kraftsim_tests::recorded::Batch;
-use kraftsim_tests::recorded::lived::{Outcome, RecordedAction};
+use kraftsim_tests::recorded::histories::{Outcome, RecordedAction};
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 use serde_json::json;
@@ -46,7 +46,7 @@ fn histories_agree_or_differ_for_a_known_reason() {
 }
 
 #[test]
-fn the_page_is_the_output_of_the_command() {
+fn the_generated_table_is_current() {
     let expected = page(verdicts(), &KnownDifferences::load());
     let path = root().join("docs/generated/agreement-lived.md");
     let stored = fs::read_to_string(path).unwrap_or_default();
@@ -223,10 +223,10 @@ fn a_changed_state_of_a_broker_or_partition_is_detected() {
             batches(&mut modified_recording.outcome).flat_map(|batch| &mut batch.records);
         records.find(|record| record.kind == kind).unwrap().data[field] = value;
         drop(records);
-        let differences = compare_brokers(&modified_recording)
+        let difference = compare_brokers(&modified_recording)
             .unwrap()
             .difference
             .unwrap();
-        assert!(differences.contains(expected_text), "{differences}");
+        assert!(difference.contains(expected_text), "{difference}");
     }
 }

@@ -8,11 +8,11 @@ use bytes::Bytes;
 use config::ServerConfig;
 use config::properties::Properties;
 use determinism::Time;
+use kraftsim_tests::histories::{Recording, batches_on};
 use kraftsim_tests::kafka_files::read_archive;
-use kraftsim_tests::lived::{Recording, batches_on};
 use kraftsim_tests::recorded;
 use kraftsim_tests::recorded::golden::Outcome;
-use kraftsim_tests::recorded::lived::Operation;
+use kraftsim_tests::recorded::histories::Operation;
 use kraftsim_tests::repository::{files, root};
 use node::NodeConfig;
 use raft_log::batch::{Batch, read_batches};
@@ -113,7 +113,7 @@ impl SavedDirectory {
             })
     }
 
-    /// The current voters, from the log or else from its newest checkpoint.
+    /// The current voters as `id@directory`, from the log or else from the newest checkpoint. `None` for a static quorum.
     fn voters(&self) -> Option<BTreeSet<String>> {
         let checkpoints = self.files.iter().filter(|(path, _)| {
             path.strip_suffix(".checkpoint")
@@ -191,7 +191,7 @@ fn assert_opens(name: &str, id: NodeId, saved_dir: &SavedDirectory, release: Rel
         .last()
         .map_or(replica.log_end_offset(), Batch::next_offset);
     let is_sole_voter = replica.voters().len() == 1;
-    // A single voter leads immediately and writes.
+    // A sole voter elects itself and appends to the log at startup.
     assert!(
         replica.log_end_offset() == end || is_sole_voter && replica.log_end_offset() > end,
         "{name} on {release}: the log ends at {}, not {end}",
@@ -222,7 +222,7 @@ fn assert_opens(name: &str, id: NodeId, saved_dir: &SavedDirectory, release: Rel
     }
 }
 
-/// The last release of a recorded case's controllers.
+/// The Kafka release with which a recorded cluster was last started.
 fn last_release(recording: &Recording) -> Release {
     let actions = recording.actions().iter().rev();
     let mut release_names = actions.filter_map(|action| match &action.action.operation {
@@ -277,12 +277,12 @@ fn assert_cluster_resumes(case: &str, directories: &[(NodeId, SavedDirectory)], 
         world.start(*id);
     }
     let mut run = Run::with_world(world, ClusterSpec::default());
-    let active = |run: &Run| {
+    let has_active_controller = |run: &Run| {
         let mut nodes = run.world().machines().filter_map(Machine::node);
         nodes.any(node::Node::is_active)
     };
     assert!(
-        run.run_until(Time::from_secs(60), active),
+        run.run_until(Time::from_secs(60), has_active_controller),
         "{case} on {release}: nobody is active"
     );
     run.run_for(Time::from_secs(15));
@@ -294,7 +294,7 @@ fn assert_cluster_resumes(case: &str, directories: &[(NodeId, SavedDirectory)], 
         );
     }
     assert!(
-        active(&run),
+        has_active_controller(&run),
         "{case} on {release}: nobody is active any more"
     );
     let longest = directories.iter().map(|(_, saved_dir)| saved_dir.batches());
@@ -353,13 +353,13 @@ fn compare_final_files(archive: &Path) -> usize {
     let phases = &outcome.phases;
     let last = &phases[phases.len() - 1].nodes;
     let directories = read_directories(archive);
-    let before = format!("phase-{}", phases.len());
+    let input_label = format!("phase-{}", phases.len());
     let mut world = World::new(1);
     for ((label, id), saved_dir) in &directories {
         let release_name = last
             .get(&id.to_string())
             .and_then(|node| node.version.as_ref());
-        if let Some(release) = release_name.filter(|_| *label == before) {
+        if let Some(release) = release_name.filter(|_| *label == input_label) {
             saved_dir.put_into(&mut world, *id, release.parse().unwrap());
             world.start(*id);
         }
@@ -375,16 +375,19 @@ fn compare_final_files(archive: &Path) -> usize {
             continue;
         }
         let file = |name: &str| {
-            let theirs = real
+            let real_file = real
                 .files
                 .get(&format!("__cluster_metadata-0/{name}"))
                 .cloned();
-            (theirs, machine.disk().peek(&format!("{PARTITION}/{name}")))
+            (
+                real_file,
+                machine.disk().peek(&format!("{PARTITION}/{name}")),
+            )
         };
-        let (theirs, ours) = file("quorum-state");
+        let (recorded, simulated) = file("quorum-state");
         assert_eq!(
-            theirs.as_ref().map(masked_quorum_state),
-            ours.as_ref().map(masked_quorum_state),
+            recorded.as_ref().map(masked_quorum_state),
+            simulated.as_ref().map(masked_quorum_state),
             "{case}, node {id}"
         );
         for (source, epochs, batches) in [

@@ -20,8 +20,8 @@ fn rehearse(config: &str) -> CliOutput {
 }
 
 fn format(config: &str) -> CliOutput {
-    let cluster = "a3JhZnRzaW0tb3JhY2xlMQ";
-    run_cli(&["format", "-c", config, "-t", cluster, "--kafka", "4.4.0"])
+    let cluster_id = "a3JhZnRzaW0tb3JhY2xlMQ";
+    run_cli(&["format", "-c", config, "-t", cluster_id, "--kafka", "4.4.0"])
 }
 
 fn comma_list(count: usize, item: impl Fn(usize) -> String) -> String {
@@ -104,7 +104,7 @@ fn invalid_cases(folder: &Path) -> Vec<(String, &'static str)> {
 }
 
 #[test]
-fn hostile_input_is_refused_quickly_and_briefly() {
+fn malicious_input_is_rejected_quickly_with_a_short_error() {
     let folder = Workdir::new();
     folder.write("large", "#".repeat(1 << 20));
     folder.write("larger", "#".repeat((1 << 20) + 1));

@@ -1,4 +1,4 @@
-//! Runs `kraftsim inspect` on all files of real Kafka, whole and damaged.
+//! Runs `kraftsim inspect` on all files recorded from real Kafka, both intact and damaged.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -114,10 +114,10 @@ fn damaged_archives_give_a_report_or_a_clear_error() {
         .enumerate()
         .for_each(|(number, path)| {
             let bytes = std::fs::read(path).expect("an archive of the repository can be read");
-            let at = 1 + number * (bytes.len() - 2) / 100;
+            let index = 1 + number * (bytes.len() - 2) / 100;
             let mut flipped = bytes.clone();
-            flipped[at] ^= 0xff;
-            for (damage_kind, damaged) in [("cut", &bytes[..at]), ("flipped", &flipped[..])] {
+            flipped[index] ^= 0xff;
+            for (damage_kind, damaged) in [("cut", &bytes[..index]), ("flipped", &flipped[..])] {
                 let copy = folder.path().join(format!("{number}-{damage_kind}.tar.gz"));
                 write_file(&copy, damaged);
                 let (exit, out, err) = inspect(&[&copy.display().to_string(), "--brief"]);
@@ -126,25 +126,27 @@ fn damaged_archives_give_a_report_or_a_clear_error() {
                     Exit::SUCCESS => {
                         assert!(
                             damage_kind == "flipped" && err.is_empty(),
-                            "{damage_kind} at {at}: {out}"
+                            "{damage_kind} at {index}: {out}"
                         );
                     }
                     Exit::BadInput if out.is_empty() => assert!(
                         err.starts_with("error: ") && err.contains(".tar.gz"),
-                        "{damage_kind} at {at}: {err}"
+                        "{damage_kind} at {index}: {err}"
                     ),
                     Exit::BadInput => assert!(
                         out.starts_with("NOT READ COMPLETELY") && err.is_empty(),
-                        "{damage_kind} at {at}: {out}{err}"
+                        "{damage_kind} at {index}: {out}{err}"
                     ),
-                    Exit::Failed | Exit::Interrupted => panic!("{damage_kind} at {at}: {out}{err}"),
+                    Exit::Failed | Exit::Interrupted => {
+                        panic!("{damage_kind} at {index}: {out}{err}")
+                    }
                 }
             }
         });
 }
 
 #[test]
-fn secrets_are_shown_on_demand_only() {
+fn secrets_are_shown_only_with_show_secrets() {
     let archive = golden().join("d-scram1-4.3.1/input.tar.gz");
     let path = archive.display().to_string();
     for format_args in [&[][..], &["--json"]] {
@@ -173,12 +175,12 @@ fn diff_compares_two_directories() {
     let (exit, out, _) = inspect(&[&first, "--diff", &other, "--json"]);
     assert_eq!(exit, Exit::Failed);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
-    let legacy = elements(&report["files"]).find(|file| {
+    let legacy_file = elements(&report["files"]).find(|file| {
         file["path"]
             .as_str()
             .is_some_and(|path| path.ends_with("bootstrap.checkpoint"))
     });
-    let differences = &legacy.expect("both have the legacy file")["differences"];
+    let differences = &legacy_file.expect("both have the legacy file")["differences"];
     let level = differences
         .as_array()
         .into_iter()
@@ -303,10 +305,10 @@ fn with_last_offset_delta(segment: &[u8], delta: i32) -> Vec<u8> {
     let batches: Vec<_> = read_batches("", &bytes, 0).map_while(Result::ok).collect();
     let last = batches.last().expect("a segment has batches").size();
     let mut changed = segment.to_vec();
-    let at = changed.len() - last;
-    changed[at + 23..at + 27].copy_from_slice(&delta.to_be_bytes());
-    let checksum = crc32c::crc32c(&changed[at + 21..]);
-    changed[at + 17..at + 21].copy_from_slice(&checksum.to_be_bytes());
+    let index = changed.len() - last;
+    changed[index + 23..index + 27].copy_from_slice(&delta.to_be_bytes());
+    let checksum = crc32c::crc32c(&changed[index + 21..]);
+    changed[index + 17..index + 21].copy_from_slice(&checksum.to_be_bytes());
     changed
 }
 
@@ -334,7 +336,7 @@ fn an_invalid_last_offset_delta_is_reported_as_damage() {
 }
 
 #[test]
-fn a_comparison_lists_many_differences_and_counts_the_rest() {
+fn diff_lists_up_to_max_differences_and_counts_the_rest() {
     let batch = |offset: i64, epoch: i32| {
         let mut batch = BatchBuilder::data(offset, epoch, 0);
         batch.append_value(b"");

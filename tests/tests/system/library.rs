@@ -45,8 +45,8 @@ fn false_expectations_and_timeouts_are_errors() {
             .is_err()
     );
     assert!(new_cluster().expect(State::Voter(NodeId(9))).is_err());
-    let refused = new_cluster().request(Request::UpgradeMetadataVersion("4.4-IV2"));
-    assert!(matches!(refused, Err(Error::Refused(_))), "{refused:?}");
+    let result = new_cluster().request(Request::UpgradeMetadataVersion("4.4-IV2"));
+    assert!(matches!(result, Err(Error::Refused(_))), "{result:?}");
 
     let mut cluster = new_cluster();
     cluster.execute("never down 1").unwrap();
@@ -85,8 +85,8 @@ fn a_feature_can_be_upgraded_after_a_roll() {
 fn errors_carry_line_numbers() {
     let problem = kraftsim::play("controllers 1\nformat 1\nstrat 1\n").unwrap_err();
     assert_eq!(problem.line, Some(3));
-    let failed = running_cluster(1, QuorumKind::Static).execute("run 1s\nexpect down all");
-    assert_eq!(failed.unwrap_err().line, Some(2));
+    let result = running_cluster(1, QuorumKind::Static).execute("run 1s\nexpect down all");
+    assert_eq!(result.unwrap_err().line, Some(2));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! `docs/limits.md` must contain all constants for limits with their values.
+//! Tests that `docs/limits.md` lists every limit constant with its current value.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -12,7 +12,7 @@ macro_rules! by_path {
     ($($limit:path,)*) => { BTreeMap::from([$((stringify!($limit), $limit.to_string())),*]) };
 }
 
-/// All limits with the names that the page uses. Times are in seconds.
+/// The value of each limit constant, by its path in `docs/limits.md`. Times are in seconds.
 fn constants() -> BTreeMap<&'static str, String> {
     let mut limits = by_path![
         live::limits::MAX_REQUEST_BYTES,
@@ -51,10 +51,10 @@ fn constants() -> BTreeMap<&'static str, String> {
         simulator::scenario::limits::MAX_TRACE_EVENTS,
         simulator::scenario::limits::MAX_PRINTED_BYTES,
     ];
-    let idle = live::limits::MAX_IDLE.as_secs();
-    let time = scenario::MAX_TIME.as_millis() / 1000;
-    limits.insert("live::limits::MAX_IDLE", idle.to_string());
-    limits.insert("simulator::scenario::limits::MAX_TIME", time.to_string());
+    let idle_secs = live::limits::MAX_IDLE.as_secs();
+    let secs = scenario::MAX_TIME.as_millis() / 1000;
+    limits.insert("live::limits::MAX_IDLE", idle_secs.to_string());
+    limits.insert("simulator::scenario::limits::MAX_TIME", secs.to_string());
     limits
 }
 
@@ -87,8 +87,8 @@ fn documented_limits_match_the_constants() {
         Vec::<&&str>::new(),
         "the page leaves these out"
     );
-    let times = format!("or {MAX_COMPRESSION_RATIO} times its size");
-    assert!(page.contains(&times), "{times}");
+    let ratio_text = format!("or {MAX_COMPRESSION_RATIO} times its size");
+    assert!(page.contains(&ratio_text), "{ratio_text}");
 }
 
 /// Checks that [`constants`] has an entry for each limit that the source files define.

@@ -17,7 +17,6 @@ fn load(folder: &Path, source: &str) -> CliOutput {
     run_cli(&["run", scenario.to_str().unwrap()])
 }
 
-/// Packs the subfolder `from`.
 fn pack(folder: &Path, from: &str) {
     let mut archive = Builder::new(fs::File::create(folder.join("a.tar")).unwrap());
     archive.append_dir_all(from, folder.join(from)).unwrap();

@@ -116,9 +116,9 @@ fn most_requests_of_the_metadata_profile_are_checked() {
 
 #[test]
 fn a_run_warns_about_skipped_checks() {
-    let warned_lines = |first: &str, rest: &str| {
+    let warned_lines = |declaration: &str, commands: &str| {
         let text = format!(
-            "controllers 1\n{first}\nformat all\nstart all\nrun 1s\nregister-broker 11\nrun 1s\n{rest}\nrun 1s\n"
+            "controllers 1\n{declaration}\nformat all\nstart all\nrun 1s\nregister-broker 11\nrun 1s\n{commands}\nrun 1s\n"
         );
         let outcome =
             simulator::scenario::run::run(&parse(&text).unwrap(), &Options::default(), &mut |_| {

@@ -15,7 +15,7 @@ fn code_spans(page: &str) -> impl Iterator<Item = &str> {
 }
 
 #[test]
-fn the_page_and_the_folder_name_the_same_scenarios() {
+fn the_doc_and_the_folder_have_the_same_scenarios() {
     let root = repository::root();
     let page = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
     let documented_names: BTreeSet<&str> = code_spans(&page)
@@ -23,15 +23,15 @@ fn the_page_and_the_folder_name_the_same_scenarios() {
         .filter(|name| !name.is_empty())
         .collect();
     let paths = repository::files(&root.join("simulations/museum"), &[".scenario"]);
-    let on_disk: BTreeSet<&str> = paths
+    let file_names: BTreeSet<&str> = paths
         .iter()
         .filter_map(|path| path.file_name()?.to_str())
         .collect();
-    assert_eq!(documented_names, on_disk);
+    assert_eq!(documented_names, file_names);
 }
 
 #[test]
-fn everything_that_the_page_names_exists() {
+fn every_path_that_the_doc_cites_exists() {
     let root = repository::root();
     let page = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
     let is_path =
@@ -50,7 +50,7 @@ fn everything_that_the_page_names_exists() {
 }
 
 #[test]
-fn the_page_lists_the_known_bugs() {
+fn the_bug_table_is_current() {
     let root = repository::root();
     let stored_page = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
     assert!(
@@ -113,7 +113,7 @@ fn the_recorded_seeds_still_find_their_bugs() {
             .map(|(failure, _)| failure.id)
             .eq(&hit.invariants);
         let is_attributed = |(failure, causes): &(Failure, Vec<&str>)| match bug.id {
-            // The waits of these seeds time out under other schedules even without the bug, so they are reported as new.
+            // Under other schedules these seeds time out even without the bug, so attribution fails and only the symptom is checked.
             "KAFKA-12181" | "KAFKA-14145" | "KAFKA-19354" | "KAFKA-20247" => {
                 Signature::of(bug).matches(failure)
             }

@@ -1,4 +1,4 @@
-//! Random runs must find the mutants (deliberately injected bugs), and `docs/generated/mutants.md` must name all of them.
+//! Random runs must find the mutants (deliberately injected bugs), and `docs/generated/mutants.md` must list all of them.
 
 use kraftsim_tests::bug_search::{is_tested_by_mutants, read_searches};
 use kraftsim_tests::mutants::{RESULTS, caught_only_by, mutant_target, page, searched_mutants};
@@ -8,7 +8,7 @@ use simulator::invariants::Invariants;
 use crate::support::read_repo_file;
 
 #[test]
-fn the_page_names_every_mutant() {
+fn mutants_md_is_current() {
     let stored = read_repo_file("docs/generated/mutants.md");
     assert!(
         stored == page(&read_searches(RESULTS).unwrap()),

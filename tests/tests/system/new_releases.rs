@@ -16,7 +16,7 @@ fn cases(folder: &str) -> Vec<RecordedCase> {
 }
 
 #[test]
-fn every_sample_agrees() {
+fn every_sampled_release_matches_real_kafka() {
     let cases = cases("samples");
     for case in &cases {
         let verdict = compare_case(&Kraftsim::in_process(), case);
@@ -29,7 +29,7 @@ fn every_sample_agrees() {
 }
 
 #[test]
-fn a_restart_on_old_directories_agrees() {
+fn a_restart_on_old_directories_matches_real_kafka() {
     let cases = cases("old-directories");
     assert_eq!(cases.len(), 4, "one for each minor release from 3.3 to 3.6");
     for case in &cases {
@@ -48,7 +48,7 @@ fn a_lost_old_log_is_detected() {
 }
 
 #[test]
-fn random_runs_need_no_dynamic_quorum_before_3_9() {
+fn explore_uses_only_static_quorums_before_3_9() {
     let explore = |options: &str| {
         let line =
             format!("explore --kafka 3.7.2,3.8.1,4.4.0 --seeds 1..4 --no-failures {options}");

@@ -1,4 +1,4 @@
-//! Real Kafka opened the directories of three simulated controllers. `tests/opened-by-kafka/record` recorded the
+//! Tests that real Kafka can start on the directories of three simulated controllers. `tests/opened-by-kafka/record` recorded the
 //! results in `tests/fixtures/opened-by-kafka`. This test compares them with the current kraftsim.
 
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use crate::support::{Workdir, run_captured, text};
 
 /// The failure message for simulated files that differ from the recorded files.
-const ADVICE: &str = "real Kafka has not seen these bytes: let it open them, which needs Java, by \
+const RERECORD_HINT: &str = "real Kafka has not seen these bytes: let it open them, which needs Java, by \
      `cargo build --release -p kraftsim && tests/opened-by-kafka/record target/release/kraftsim --write`";
 
 fn tests_dir() -> PathBuf {
@@ -36,20 +36,20 @@ fn number(value: &Value) -> i64 {
     value.as_i64().unwrap()
 }
 
-/// Size and SHA-256 of the files that the nodes leave, by node and name.
+/// Runs a scenario, and returns the size and SHA-256 of each resulting file, by node and file name.
 fn simulated_file_hashes(
     scenario: &str,
     release: &str,
 ) -> BTreeMap<String, BTreeMap<String, String>> {
     let path = tests_dir().join(format!("opened-by-kafka/{scenario}.scenario"));
     let recorded = fs::read_to_string(path).unwrap();
-    let changed = recorded.lines().map(|line| match line {
+    let lines = recorded.lines().map(|line| match line {
         line if line.starts_with("release ") => format!("release {release}\n"),
         line => format!("{line}\n"),
     });
     let folder = tempfile::tempdir().unwrap();
     let copy = folder.path().join(format!("{scenario}.scenario"));
-    fs::write(&copy, changed.collect::<String>()).unwrap();
+    fs::write(&copy, lines.collect::<String>()).unwrap();
     let output_dir = folder.path().join("kept");
     let (copy, output_dir) = (copy.display().to_string(), output_dir.display().to_string());
     let (exit, out, _) = run_captured(&["run", &copy, "--kafka", release, "--keep", &output_dir]);
@@ -70,7 +70,7 @@ fn simulated_file_hashes(
 }
 
 #[test]
-fn the_bytes_are_those_that_real_kafka_opened() {
+fn simulated_files_equal_those_that_real_kafka_opened() {
     fixtures().par_iter().for_each(|fixture| {
         let (scenario, release) = (text(&fixture["scenario"]), text(&fixture["release"]));
         let nodes = simulated_file_hashes(scenario, release);
@@ -86,12 +86,12 @@ fn the_bytes_are_those_that_real_kafka_opened() {
             .collect();
         assert!(
             changed_files.is_empty(),
-            "{scenario} {release}: {changed_files:?}; {ADVICE}"
+            "{scenario} {release}: {changed_files:?}; {RERECORD_HINT}"
         );
         assert_eq!(
             fixture["simulated"],
             json!(nodes),
-            "{scenario} {release}; {ADVICE}"
+            "{scenario} {release}; {RERECORD_HINT}"
         );
     });
 }
@@ -136,7 +136,7 @@ fn the_scenarios_pass() {
 
 /// The table in `docs/generated/opened-by-kafka.md` must match the fixtures. `UPDATE_EXPECT=1` writes it again.
 #[test]
-fn the_page_matches_the_fixtures() {
+fn the_generated_table_matches_the_fixtures() {
     let mut table = String::from(
         "| scenario | release | equal files, batches, records | last simulated epoch | epoch of the real leader | batches kept \
          | single voter | kraftsim afterwards |\n|---|---|--:|--:|--:|--:|---|--:|\n",

@@ -1,5 +1,5 @@
-//! Tests that `run --keep` writes only inside its target folder and overwrites nothing, and that `run --bless` updates
-//! scenarios safely.
+//! Tests that `run --keep` writes only inside its target folder and overwrites nothing, and that `run --bless` safely updates
+//! a scenario's expected output.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -39,15 +39,15 @@ fn archive(path: &Path, members: &[(&str, EntryType, &[u8])]) {
     fs::write(path, builder.into_inner().unwrap()).unwrap();
 }
 
-fn run_and_keep(folder: &Workdir, scenario: &str, keep: &str) -> CliOutput {
-    run_cli(&["run", &folder.arg(scenario), "--keep", &folder.arg(keep)])
+fn run_and_keep(folder: &Workdir, scenario: &str, target: &str) -> CliOutput {
+    run_cli(&["run", &folder.arg(scenario), "--keep", &folder.arg(target)])
 }
 
 #[test]
 fn archive_members_cannot_escape() {
     let meta: (&str, EntryType, &[u8]) = ("meta.properties", EntryType::Regular, b"version=1\n");
     let file = EntryType::Regular;
-    let long = format!("x\n{}\n", "a/".repeat(40));
+    let long_name = format!("x\n{}\n", "a/".repeat(40));
     for (name, kind) in [
         ("../../../outside", file),
         ("a/../../../../outside", file),
@@ -56,7 +56,7 @@ fn archive_members_cannot_escape() {
         ("link", EntryType::Symlink),
         ("hard", EntryType::Link),
         ("a\u{1b}[2J/../..", file),
-        (long.as_str(), file),
+        (long_name.as_str(), file),
     ] {
         let folder = Workdir::new();
         archive(&folder.join("evil.tar"), &[meta, (name, kind, b"")]);
@@ -71,14 +71,14 @@ fn archive_members_cannot_escape() {
         assert_eq!(folder.read("outside"), "kept");
         let after = all_paths(folder.path());
         let keep_dir = format!("{}/in/keep", folder.path().display());
-        let new: Vec<&String> = after.iter().filter(|path| !before.contains(path)).collect();
+        let new_paths: Vec<&String> = after.iter().filter(|path| !before.contains(path)).collect();
         assert!(
-            new.iter().all(|path| path.starts_with(&keep_dir)),
-            "{name:?}: {new:?}"
+            new_paths.iter().all(|path| path.starts_with(&keep_dir)),
+            "{name:?}: {new_paths:?}"
         );
-        if name != long {
+        if name != long_name {
             assert_eq!(output.code, 2, "{name:?}: {output:?}");
-            assert!(new.is_empty(), "{name:?}: {new:?}");
+            assert!(new_paths.is_empty(), "{name:?}: {new_paths:?}");
         }
         assert!(!output.err.contains('\u{1b}'), "{output:?}");
         assert!(!Path::new("/tmp/kraftsim-outside").exists());
@@ -145,11 +145,11 @@ fn existing_files_are_not_overwritten() {
     symlink("../elsewhere", folder.join("dangling/a")).unwrap();
     fs::create_dir_all(folder.join("target")).unwrap();
     symlink("../target", folder.join("linked/a")).unwrap();
-    for keep in ["file", "full", "linked", "dangling"] {
+    for target in ["file", "full", "linked", "dangling"] {
         let before = all_paths(folder.path());
-        let output = run_and_keep(&folder, "a.scenario", keep);
-        assert_eq!(output.code, 2, "{keep}: {output:?}");
-        assert_eq!(all_paths(folder.path()), before, "{keep}");
+        let output = run_and_keep(&folder, "a.scenario", target);
+        assert_eq!(output.code, 2, "{target}: {output:?}");
+        assert_eq!(all_paths(folder.path()), before, "{target}");
     }
     assert_eq!(folder.read("file"), "kept");
 
@@ -187,9 +187,9 @@ fn a_saved_config_points_to_the_saved_directories() {
     }
     folder.write("a,b.scenario", "controllers 1\n");
     folder.write("a.scenario", "controllers 1\n");
-    for (scenario, keep) in [("a,b.scenario", "keep"), ("a.scenario", "keep,it")] {
-        run_and_keep(&folder, scenario, keep).assert_err(2, "a comma in its name");
-        assert!(!folder.join(keep).exists());
+    for (scenario, target) in [("a,b.scenario", "keep"), ("a.scenario", "keep,it")] {
+        run_and_keep(&folder, scenario, target).assert_err(2, "a comma in its name");
+        assert!(!folder.join(target).exists());
     }
 }
 
@@ -212,7 +212,7 @@ fn blessing_respects_permissions_and_hard_links() {
 }
 
 #[test]
-fn blessing_writes_the_scenario_whole_or_not_at_all() {
+fn blessing_follows_a_symlink_and_leaves_no_temp_file() {
     let folder = Workdir::new();
     let scenario = folder.write("a.scenario", "controllers 1\nformat 1\n");
     let link = folder.join("link.scenario");

@@ -158,7 +158,7 @@ fn final_node_states_match_real_kafka() {
 }
 
 #[test]
-fn derived_fixes_work() {
+fn proposed_fixes_make_the_cluster_healthy() {
     let mut fixed_count = 0;
     let default_mechanism = variant(
         "plain-super-user",
@@ -173,7 +173,7 @@ fn derived_fixes_work() {
             case.config
                 .extend(parse_properties("super.users=User:ANONYMOUS"));
         }
-        let before = case.node_config.clone();
+        let original_config = case.node_config.clone();
         for problem in case.run().configuration_problems() {
             let Fix::Change(changes) = problem.fix else {
                 continue;
@@ -187,7 +187,7 @@ fn derived_fixes_work() {
                     .insert(change.key, value);
             }
         }
-        if case.node_config != before {
+        if case.node_config != original_config {
             assert_healthy(&case.run(), &case.id);
             fixed_count += 1;
         }

@@ -1,4 +1,4 @@
-//! The commands that README.md names must exist, and its figures must equal their sources. `scenario_pages` checks its examples.
+//! Tests that the commands in README.md exist, and that its figures match their sources. `scenario_pages` checks its examples.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::support::split_args;
 
-/// Unpacks the broken cluster, and returns the options that name its configurations.
+/// Unpacks a broken cluster, and returns a `--config` option for each node.
 fn unpack(archive: &Path, folder: &Path) -> Vec<String> {
     tar::Archive::new(GzDecoder::new(fs::File::open(archive).unwrap()))
         .unpack(folder)
@@ -21,10 +21,10 @@ fn unpack(archive: &Path, folder: &Path) -> Vec<String> {
     let configs = (1..=3).map(|node| folder.join(format!("{node}.properties")));
     let options = configs.filter(|config| config.exists()).map(|config| {
         let text = fs::read_to_string(&config).unwrap();
-        let absolute = directory.replace_all(&text, |name: &Captures| {
+        let absolute_text = directory.replace_all(&text, |name: &Captures| {
             folder.join(&name[0]).display().to_string()
         });
-        fs::write(&config, &*absolute).unwrap();
+        fs::write(&config, &*absolute_text).unwrap();
         format!("--config={}", config.display())
     });
     options.collect()

@@ -6,7 +6,7 @@ use kraftsim::Exit;
 use kraftsim_tests::agree::{RecordedCase, cases_in};
 use kraftsim_tests::cli::unpack_saved;
 use kraftsim_tests::kafka_files::read_archive;
-use kraftsim_tests::recorded::lived::Spec;
+use kraftsim_tests::recorded::histories::Spec;
 use kraftsim_tests::recorded::{self};
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
@@ -30,7 +30,7 @@ truncate 1:__cluster_metadata-0/00000000000000000000.log to 3 batches and 1 reco
 ";
 
 #[test]
-fn a_mutant_that_violates_an_invariant_is_reported() {
+fn a_violation_caused_by_an_injected_bug_is_reported() {
     let folder = Workdir::new();
     let scenario = folder.write("died-twice.scenario", CRASHED_TWICE);
     let output_dir = folder.join("kept");

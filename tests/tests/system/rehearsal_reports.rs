@@ -18,7 +18,7 @@ use regex::bytes::Regex;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::pages::runs;
+use crate::html_reports::runs;
 use crate::support::elements;
 
 const SEGMENT: &str = "data/__cluster_metadata-0/00000000000000000000.log";
@@ -171,7 +171,7 @@ fn mode(path: PathBuf) -> u32 {
 }
 
 #[test]
-fn a_report_begins_with_the_verdict_of_the_terminal() {
+fn a_report_begins_with_the_verdict_printed_on_stdout() {
     let node = Node::with_no_ops(0);
     for (release, code) in [("4.4.0", 0), ("3.9.2", 1)] {
         let (output, html) = node.report(&format!(
@@ -195,7 +195,7 @@ fn a_report_begins_with_the_verdict_of_the_terminal() {
 }
 
 #[test]
-fn a_report_holds_secrets_only_on_request() {
+fn a_report_contains_secrets_only_with_show_secrets() {
     let node = Node::with_no_ops(0);
     for command in [REHEARSE, "run @/a.scenario"] {
         let (output, html) = node.report(command);
@@ -228,7 +228,7 @@ fn the_redacted_files_give_the_same_events() {
 }
 
 #[test]
-fn damage_reveals_no_secret() {
+fn a_corrupt_log_leaks_no_secret() {
     let node = Node::with_no_ops(0);
     let log = fs::read(node.path(SEGMENT)).unwrap();
     // Corrupt the length of the user name, so that the name extends over the salt.
@@ -278,7 +278,7 @@ fn a_report_does_not_grow_with_the_log() {
     }
 }
 
-/// Scenarios hold no passwords, so they cannot repeat a failed login.
+/// Exported scenarios contain no passwords, so they cannot reproduce a failed authentication.
 #[test]
 fn a_run_that_cannot_be_exported_is_omitted() {
     for (password, is_shown) in [("DUMMYRIGHT", true), ("DUMMYWRONG", false)] {

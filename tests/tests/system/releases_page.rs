@@ -8,7 +8,7 @@ use snapbox::{Data, assert_data_eq};
 use crate::support::run_captured;
 
 #[test]
-fn the_page_matches_explain() {
+fn releases_md_matches_the_output_of_explain() {
     let (exit, out, err) = run_captured(&["explain", "--page"]);
     assert_eq!((exit, err.as_str()), (Exit::SUCCESS, ""));
     assert_data_eq!(

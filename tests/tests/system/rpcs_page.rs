@@ -1,4 +1,4 @@
-//! The table of `docs/rpcs.md` must agree with the APIs of the code, and the page's claims about `drive` must hold.
+//! Tests that the table in `docs/rpcs.md` lists exactly the implemented APIs, and that its `drive` example works.
 
 use kraftsim_tests::schedules::simulate_schedule;
 use protocol::wire::Api;
@@ -11,7 +11,7 @@ fn page() -> String {
     read_repo_file("docs/rpcs.md")
 }
 
-/// The name, key and server of each RPC that a page calls modelled.
+/// Returns [name, API key, server] for each RPC that the table marks as modelled.
 fn documented_apis(page: &str) -> Vec<[String; 3]> {
     let rows = page
         .lines()

@@ -50,7 +50,7 @@ fn the_model_uses_every_rule() {
 }
 
 #[test]
-fn activation_on_an_empty_log() {
+fn activation_rules_match_the_recorded_records() {
     let is_yes = |text: &str| text.starts_with("yes");
     let mut count = 0;
     for row in fact_table("metadata_versions.tsv") {
@@ -69,20 +69,20 @@ fn activation_on_an_empty_log() {
             },
             "{context}"
         );
-        let zk = match rules.controller.zk_state_record {
+        let has_zk_state = match rules.controller.zk_state_record {
             ZkStateRecord::InTransaction => transaction,
             ZkStateRecord::Never => false,
         };
         assert_eq!(
             is_yes(&row["zk_state_record_at_activation"]),
-            zk,
+            has_zk_state,
             "{context}"
         );
         let elr = rules.features.feature(ELIGIBLE_LEADER_REPLICAS_VERSION);
-        let by_default = elr.is_some_and(|elr| elr.default_level(version) > 0);
+        let is_elr_default = elr.is_some_and(|elr| elr.default_level(version) > 0);
         let min_isr = match rules.controller.elr_config_record {
             ElrConfigRecord::Never => false,
-            ElrConfigRecord::WhenElrEnabled => by_default,
+            ElrConfigRecord::WhenElrEnabled => is_elr_default,
         };
         assert_eq!(
             is_yes(&row["min_isr_config_written_at_activation"]),
@@ -108,22 +108,22 @@ fn release_specific_settings_match_the_rules() {
             auto_join,
             "{line}"
         );
-        let configured = rules.raft.fetch_limit == FetchLimit::Configured;
+        let is_configurable = rules.raft.fetch_limit == FetchLimit::Configured;
         for key in ["fetch.max.bytes", "fetch.snapshot.max.bytes"] {
             let key = format!("controller.quorum.{key}");
-            assert_eq!(has_config(&key, line), configured, "{line}");
+            assert_eq!(has_config(&key, line), is_configurable, "{line}");
         }
-        let zk = has_config("zookeeper.metadata.migration.enable", line);
+        let has_zk_state = has_config("zookeeper.metadata.migration.enable", line);
         assert_eq!(
             rules.controller.zk_state_record == ZkStateRecord::InTransaction,
-            zk,
+            has_zk_state,
             "{line}"
         );
     }
 }
 
 #[test]
-fn defaults_of_a_configuration() {
+fn config_defaults_match_the_jars() {
     let settings = fact_table("config_defaults.tsv");
     let mut compared_count = 0;
     for (line, rules) in release_lines() {
@@ -206,10 +206,10 @@ fn storage_tool_rules_match_the_facts() {
         .iter()
         .filter(|row| row["case"] == "static-controller")
     {
-        let legacy = row["files_and_sizes"].contains("bootstrap.checkpoint");
+        let writes_legacy_file = row["files_and_sizes"].contains("bootstrap.checkpoint");
         assert_eq!(
             rules(row).storage.bootstrap_file == BootstrapFile::LegacyFile,
-            legacy,
+            writes_legacy_file,
             "{}",
             row["release"]
         );
@@ -219,7 +219,7 @@ fn storage_tool_rules_match_the_facts() {
 /// The rules must predict the bootstrap source that real servers logged in the recorded cases `b0-*` and `b3-*`.
 #[test]
 fn rules_match_the_golden_cases() {
-    let mut sources = 0;
+    let mut source_count = 0;
     for case in kraftsim_tests::agree::cases_in(&repository::golden()).unwrap() {
         let id = case.id();
         if !id.starts_with("b0-") && !id.starts_with("b3-") {
@@ -239,17 +239,18 @@ fn rules_match_the_golden_cases() {
         let Some(source) = result["phases"][0]["nodes"]["1"]["bootstrap_source"].as_str() else {
             continue;
         };
-        let from_zero = rules.listener.zero_checkpoint == ZeroCheckpointCallback::LoadBootstrap
+        let uses_zero_checkpoint = rules.listener.zero_checkpoint
+            == ZeroCheckpointCallback::LoadBootstrap
             && rules.storage.bootstrap_file != BootstrapFile::LegacyFile;
         let expected = match rules.bootstrap.default_source {
-            _ if id.starts_with("b3-") && from_zero => "bootstrap",
+            _ if id.starts_with("b3-") && uses_zero_checkpoint => "bootstrap",
             DefaultSource::Configured => "configured",
             DefaultSource::NewestProduction => "default",
         };
         assert!(source.contains(expected), "{id}: {source}");
-        sources += 1;
+        source_count += 1;
     }
-    assert!(sources >= 8, "{sources} cases with a source");
+    assert!(source_count >= 8, "{source_count} cases with a source");
 }
 
 #[test]

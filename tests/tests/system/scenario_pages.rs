@@ -20,7 +20,7 @@ use crate::support::run_captured;
 
 const LANGUAGE_PAGES: [&str; 2] = ["docs/scenarios.md", "docs/brokers.md"];
 
-/// All commands of the language that this build executes, by their first words.
+/// The first words of every scenario command. Each must have an example in `LANGUAGE_PAGES`.
 const COMMANDS: [&str; 84] = [
     "try ",
     "refused ",
@@ -120,8 +120,8 @@ fn blocks(page: &str) -> Vec<Block> {
     for kind in ["scenario", "console"] {
         let fence = format!("\n```{kind}\n");
         let mut from = 0;
-        while let Some(at) = page[from..].find(&fence) {
-            let start = from + at + fence.len();
+        while let Some(offset) = page[from..].find(&fence) {
+            let start = from + offset + fence.len();
             let end = start + page[start..].find("\n```\n").expect("a block has an end") + 1;
             blocks.push(Block {
                 kind,
@@ -247,16 +247,16 @@ fn every_example_prints_what_its_page_shows() {
         let mut updated = page.clone();
         for (number, block) in blocks(&page).into_iter().enumerate() {
             let line = page[..block.span.start].lines().count();
-            let (result, blessed) = if block.kind == "console" {
+            let (result, updated_block) = if block.kind == "console" {
                 check_console(&block)
             } else {
                 check_scenario(&block, number)
             };
             if update {
                 // Earlier replacements have moved the block, but not relative to the end of the page.
-                let shift = |at| updated.len() - (page.len() - at);
+                let shift = |offset| updated.len() - (page.len() - offset);
                 let span = shift(block.span.start)..shift(block.span.end);
-                updated.replace_range(span, &blessed);
+                updated.replace_range(span, &updated_block);
             } else if let Err(error) = result {
                 errors.push(format!("{name}:{line}: {error}"));
             }
@@ -313,13 +313,13 @@ fn every_command_has_an_example() {
 }
 
 #[test]
-fn every_page_is_in_the_book() {
+fn every_doc_is_listed_in_summary_md() {
     let docs = repository::root().join("docs");
     let summary = fs::read_to_string(docs.join("SUMMARY.md")).unwrap();
     let pages = repository::files(&docs, &[".md"]).into_iter();
-    let missing: Vec<PathBuf> = pages
+    let unlisted_pages: Vec<PathBuf> = pages
         .filter_map(|page| Some(page.strip_prefix(&docs).ok()?.to_owned()))
         .filter(|page| !summary.contains(&format!("]({})", page.display())))
         .collect();
-    assert_eq!(missing, [PathBuf::from("SUMMARY.md")]);
+    assert_eq!(unlisted_pages, [PathBuf::from("SUMMARY.md")]);
 }

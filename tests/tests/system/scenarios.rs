@@ -97,15 +97,15 @@ fn a_known_bug_reproduces_only_on_affected_releases() {
 
 /// KIP-1170 lists five states of a formatted directory. Each state must use the expected source of bootstrap records.
 #[test]
-fn the_states_of_kip_1170_have_the_sources_of_its_table() {
+fn bootstrap_sources_match_the_table_in_kip_1170() {
     let (default, legacy, zero) = ("default", "legacy-file", "zero-checkpoint");
     for kind in ["static", "dynamic"] {
-        for (release, table) in [
+        for (release, sources) in [
             ("4.3.1", [default, legacy, legacy, default, legacy]),
             ("4.4.0", [default, legacy, legacy, zero, zero]),
             ("kip-1170", [default, legacy, legacy, zero, zero]),
         ] {
-            for (state, source) in table.into_iter().enumerate() {
+            for (state, source) in sources.into_iter().enumerate() {
                 // A dynamic quorum does not activate in states 0 and 1.
                 let source = (kind == "static" || state >= 2).then_some(source);
                 let name =

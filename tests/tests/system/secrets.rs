@@ -1,4 +1,4 @@
-//! A possible credential must be hidden unless the user asks for it, whatever its key is.
+//! Tests that any value that may be a credential is redacted, unless `--show-secrets` is set.
 
 use std::fs;
 
@@ -9,7 +9,7 @@ use crate::support::{Workdir, assert_contains, write_file};
 
 const SECRET: &str = "hunter2";
 
-/// Keys whose values may be secret: known keys, typing errors, and keys of plugins.
+/// Keys whose values may be secret: known keys, misspelled keys, and plugin keys.
 const KEYS: [&str; 5] = [
     "ssl.keystore.password",
     "ssl.keystore.passwrod",
@@ -19,7 +19,7 @@ const KEYS: [&str; 5] = [
 ];
 
 #[test]
-fn properties_that_no_release_knows_are_hidden_in_every_report() {
+fn unknown_properties_are_redacted_in_every_output() {
     let tmp = unpack_golden("c-restart-static-4.4.0");
     let config = tmp.config("phase-2/node-1");
     let original_text = fs::read_to_string(&config).unwrap();
@@ -53,7 +53,7 @@ fn properties_that_no_release_knows_are_hidden_in_every_report() {
 
 /// Replays a recorded config record that was changed to set a broker password, and prints the log and the image.
 #[test]
-fn records_of_configurations_are_hidden_in_scenarios() {
+fn config_records_are_redacted_in_scenario_output() {
     let recorded = root().join("tests/lived/l3-autojoin-4.4.0/result.json");
     let recorded = fs::read_to_string(recorded).unwrap();
     let metric =

@@ -162,7 +162,7 @@ fn envelope(inner: Bytes) -> kafka::EnvelopeRequest {
 #[test]
 fn api_versions_lists_exactly_what_is_served() {
     let harness = Harness::leader();
-    let advertised = harness.clone().send(&api_versions(), 4);
+    let api_response = harness.clone().send(&api_versions(), 4);
     for (key, version) in
         (0..100_i16).flat_map(|key| (0..20_i16).map(move |version| (key, version)))
     {
@@ -171,7 +171,7 @@ fn api_versions_lists_exactly_what_is_served() {
             harness.clone().exchange(prefix.into()),
             Err(Rejection::NotServed { .. })
         );
-        let is_listed = advertised.api_keys.iter().any(|api| {
+        let is_listed = api_response.api_keys.iter().any(|api| {
             api.api_key == key && (api.min_version..=api.max_version).contains(&version)
         });
         assert_eq!(
@@ -181,11 +181,11 @@ fn api_versions_lists_exactly_what_is_served() {
         );
     }
     assert_eq!(
-        advertised.api_keys.len(),
+        api_response.api_keys.len(),
         served_apis(harness.node.rules()).count()
     );
     assert!(
-        advertised
+        api_response
             .finalized_features
             .iter()
             .any(|feature| &*feature.name == "metadata.version")
@@ -197,7 +197,7 @@ fn api_versions_lists_exactly_what_is_served() {
             .any(|feature| &*feature.name == "kraft.version")
     };
     assert!(
-        has_kraft_version(advertised)
+        has_kraft_version(api_response)
             && !has_kraft_version(harness.clone().send(&api_versions(), 3))
     );
     let too_new = harness
@@ -261,10 +261,10 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
 }
 
 #[test]
-fn a_broker_gets_the_results_of_its_requests() {
+fn a_broker_can_register_heartbeat_and_manage_topics() {
     let mut leader = Harness::leader();
-    let advertised = leader.send(&api_versions(), 4).supported_features;
-    let features = advertised.into_iter().map(|feature| {
+    let supported_features = leader.send(&api_versions(), 4).supported_features;
+    let features = supported_features.into_iter().map(|feature| {
         kafka::broker_registration_request::Feature::default()
             .with_name(feature.name)
             .with_min_supported_version(feature.min_version)
@@ -368,7 +368,7 @@ fn every_valid_request_gets_a_response_from_the_leader_and_from_a_standby() {
 /// Each frame of a corrupted stream must get exactly one response or be rejected. A rejected frame must not reach the node.
 #[test]
 fn fuzzed_streams() {
-    let (harness, valid) = (
+    let (harness, frames) = (
         std::panic::AssertUnwindSafe(Harness::leader()),
         valid_frames(),
     );
@@ -376,7 +376,7 @@ fn fuzzed_streams() {
         .with_iterations(sample_or_full(600, 3_000))
         .for_each(|bytes: &[u8]| {
             let mut sampler = Sampler::new(bytes);
-            let frame = sampler.pick(&valid);
+            let frame = sampler.pick(&frames);
             let mut stream = BytesMut::from(&(frame.len() as u32).to_be_bytes()[..]);
             stream.extend_from_slice(frame);
             for _ in 0..sampler.below(4) {

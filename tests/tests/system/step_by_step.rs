@@ -45,7 +45,7 @@ fn oracle_schedules_match_their_recorded_responses() {
 }
 
 #[test]
-fn random_schedules_recorded_from_real_kafka() {
+fn random_schedules_match_their_recorded_responses() {
     let folder: PathBuf = repository::root().join("tests/fixtures/schedules");
     let files = repository::files(&folder, &[".jsonl.gz"]);
     assert!(files.len() >= 10, "recordings are missing");
@@ -94,7 +94,7 @@ fn the_controller_resigns_on_exactly_ten_thousand_records() {
 }
 
 #[test]
-fn a_known_bug_breaks_an_invariant_in_a_schedule_too() {
+fn a_known_bug_violates_an_invariant_in_a_schedule() {
     let path = repository::root().join("oracle/schedules/kafka-20839.jsonl");
     let schedule = std::fs::read_to_string(path).unwrap();
     let violated_invariants = |release: Release| {

@@ -11,7 +11,7 @@ use simulator::scenario::run::{Options, run};
 use crate::support::Workdir;
 
 #[test]
-fn each_check_can_fail() {
+fn each_invariant_detects_an_injected_bug() {
     for (invariant, id, profile, seed) in [
         ("DUR-3", "MISSING-EPOCHS", "storage", 114),
         ("EXIT-1", "KAFKA-16541", "bootstrap", 39),
@@ -146,7 +146,7 @@ fn rare_situations_are_not_reported_as_new_failures() {
 }
 
 #[test]
-fn a_thread_that_never_waits_is_paused_and_reported() {
+fn a_busy_loop_is_paused_and_reported() {
     let violations_with = |setting: &str, start: &str| {
         let text = format!(
             "controllers 1 2 3\nstrict\nset {setting}\nset controller.quorum.retry.backoff.ms 0\nformat all\n{start}\nrun 1min\n"
@@ -204,7 +204,7 @@ fn a_topic_whose_records_do_not_fit_into_a_batch_may_be_refused() {
 }
 
 #[test]
-fn a_topic_that_only_a_snapshot_has_may_be_changed() {
+fn a_topic_loaded_from_a_snapshot_can_be_changed() {
     let folder = Workdir::new();
     let scenario = |name: &str, text: &str, options: &[&str]| {
         let file = folder.write(name, text);

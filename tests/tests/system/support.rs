@@ -68,13 +68,11 @@ pub(crate) fn assert_snapshot(name: &str, printed: String) {
     assert_data_eq!(printed, Data::read_from(&path, None));
 }
 
-/// Asserts that `text` contains `expected`.
 #[track_caller]
 pub(crate) fn assert_contains(text: &str, expected: &str) {
     assert!(text.contains(expected), "no `{expected}` in:\n{text}");
 }
 
-/// Asserts that `text` starts with `prefix`.
 #[track_caller]
 pub(crate) fn assert_starts_with(text: &str, prefix: &str) {
     assert!(text.starts_with(prefix), "no leading `{prefix}`:\n{text}");

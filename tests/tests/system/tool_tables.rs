@@ -1,5 +1,5 @@
-//! Compares `version-mapping` and `feature-dependencies` with the fact tables, and the complete output of the
-//! kafka-storage commands with files.
+//! Compares `version-mapping` and `feature-dependencies` with the real tool's output in `tests/facts`, and the complete output of the
+//! storage commands with the snapshots in `tests/cli`.
 
 use std::fs;
 
@@ -90,10 +90,10 @@ fn table_output_matches_its_snapshot() {
 fn format_output_matches_its_snapshot() {
     let tmp = unpack_golden("d-scram-dup-4.3.1");
     let config = tmp.config("formatted/node-1");
-    let unformatted = fs::read_to_string(&config)
+    let unformatted_config = fs::read_to_string(&config)
         .unwrap()
         .replace("/data", "/fresh");
-    let unformatted = tmp.write("fresh.properties", &unformatted);
+    let unformatted_config = tmp.write("fresh.properties", &unformatted_config);
     let ids = [
         "--directory-id",
         "rKbpSS2gSkUD5MsL3sIKaQ",
@@ -106,7 +106,7 @@ fn format_output_matches_its_snapshot() {
         session.run(&[&args[..], options].concat());
     };
     let mut session = Session::in_folder(&tmp);
-    session.run(&["info", "-c", &unformatted, "--kafka", "4.3.1"]);
+    session.run(&["info", "-c", &unformatted_config, "--kafka", "4.3.1"]);
     format(&mut session, &config, "4.3.1", &[]);
     format(&mut session, &config, "4.3.1", &["--ignore-formatted"]);
     for options in [
@@ -116,12 +116,12 @@ fn format_output_matches_its_snapshot() {
         &["--directory-id", "/elsewhere=rKbpSS2gSkUD5MsL3sIKaQ"],
         &["-s", "-N"],
     ] {
-        format(&mut session, &unformatted, "4.3.1", options);
+        format(&mut session, &unformatted_config, "4.3.1", options);
     }
     let scram = "SCRAM-SHA-256=[name=alice,iterations=8192,salt=\"MWx2NHBkbnc0ZndxN25vdGN4bTB5Y2o=\",password=alice-secret]";
     let options = [&ids[..], &["--add-scram", scram, "--json"]].concat();
-    format(&mut session, &unformatted, "4.4.0", &options);
-    session.run(&["info", "-c", &unformatted, "--kafka", "4.4.0"]);
+    format(&mut session, &unformatted_config, "4.4.0", &options);
+    session.run(&["info", "-c", &unformatted_config, "--kafka", "4.4.0"]);
     format(&mut session, &config, "4.3.9", &[]);
     assert_snapshot("format", session.finish());
 }

@@ -1,4 +1,4 @@
-//! Typing errors: an unknown word must be refused or cause a warning, with an explanation.
+//! Tests that typos and ineffective input cause an error or a warning with an explanation.
 
 use kraftsim::drive::{ScheduleLine, ScheduleSession};
 use kraftsim_tests::cli::{run_cli, run_line};

@@ -79,7 +79,7 @@ const UNREADABLE_ENTRIES: [UnreadableEntry; 8] = [
 ];
 
 /// This variable is set when root runs a test again as the user nobody.
-const AS_NOBODY: &str = "KRAFTSIM_TEST_AS_NOBODY";
+const AS_NOBODY_VAR: &str = "KRAFTSIM_TEST_AS_NOBODY";
 
 /// Files of a controller that are replaced by an [`UnreadableEntry`].
 const REPLACED_FILES: [&str; 4] = [
@@ -186,13 +186,17 @@ fn inspect_lists_unreadable_files_first_and_fails() {
 
 /// Root can read files of mode 000, so root runs the test again as the user nobody.
 fn rerun_as_nobody(test: &str) {
-    const NOBODY: u32 = 65_534;
-    assert_eq!(std::env::var_os(AS_NOBODY), None, "already rerun as nobody");
+    const NOBODY_ID: u32 = 65_534;
+    assert_eq!(
+        std::env::var_os(AS_NOBODY_VAR),
+        None,
+        "already rerun as nobody"
+    );
     let rerun = Command::new(std::env::current_exe().unwrap())
         .args(["--exact", test])
-        .env(AS_NOBODY, "1")
-        .uid(NOBODY)
-        .gid(NOBODY)
+        .env(AS_NOBODY_VAR, "1")
+        .uid(NOBODY_ID)
+        .gid(NOBODY_ID)
         .output()
         .expect("root can run a program as nobody");
     let printed = String::from_utf8_lossy(&rerun.stdout).into_owned();
@@ -210,13 +214,13 @@ fn an_inaccessible_path_is_not_reported_as_missing() {
     let outputs = locked_dirs.map(|folder| {
         let config = tmp.write("server.properties", &fs::read_to_string(&config).unwrap());
         fs::set_permissions(folder, PermissionsExt::from_mode(0o000)).unwrap();
-        let readable = fs::read_dir(folder).is_ok();
+        let is_readable = fs::read_dir(folder).is_ok();
         let outputs = [
             run_with_timeout(&["run", &scenario]),
             run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]),
         ];
         fs::set_permissions(folder, PermissionsExt::from_mode(0o755)).unwrap();
-        (!readable).then_some(outputs)
+        (!is_readable).then_some(outputs)
     });
     for output in outputs {
         let Some([load, info]) = output else {
@@ -244,9 +248,9 @@ fn a_file_without_read_permission_is_an_error() {
         }
         let before = fs::metadata(&path).unwrap().permissions();
         fs::set_permissions(&path, PermissionsExt::from_mode(0o000)).unwrap();
-        let readable = fs::File::open(&path).is_ok();
+        let is_readable = fs::File::open(&path).is_ok();
         let data = data.display().to_string();
-        let outputs = (!readable).then(|| {
+        let outputs = (!is_readable).then(|| {
             [
                 rehearse(&config),
                 run_with_timeout(&["inspect", &data]),
@@ -378,7 +382,7 @@ fn traversal_terminates_on_root_links_and_link_loops() {
 }
 
 #[test]
-fn configurations_and_scenarios_are_regular_files_of_a_reasonable_size() {
+fn special_or_huge_config_and_scenario_files_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     for (description, create_entry, _) in UNREADABLE_ENTRIES {
         let path = folder.path().join("input.scenario");
@@ -418,8 +422,8 @@ fn formatting_never_blocks() {
     let meta = tmp.path().join("phase-1/node-1/data/meta.properties");
     fs::remove_file(&meta).unwrap();
     fifo(&meta);
-    let cluster = ["-t", "a3JhZnRzaW0tb3JhY2xlMQ", "--kafka", "4.4.0"];
-    run_with_timeout(&[&["format", "-c", &config][..], &cluster].concat()).assert_err(1, "a FIFO");
+    let options = ["-t", "a3JhZnRzaW0tb3JhY2xlMQ", "--kafka", "4.4.0"];
+    run_with_timeout(&[&["format", "-c", &config][..], &options].concat()).assert_err(1, "a FIFO");
     run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]).assert_out(1, "a FIFO");
 }
 

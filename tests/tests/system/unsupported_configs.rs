@@ -1,4 +1,4 @@
-//! Releases with KAFKA-19851 drop the dynamic configs that they do not define.
+//! Tests that releases with the KAFKA-19851 change drop the dynamic configs that they do not define.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -59,8 +59,8 @@ fn names_after(releases: &[&str]) -> BTreeSet<String> {
 #[test]
 fn a_snapshot_has_the_configs_that_real_kafka_keeps() {
     let real_names = names_in(&fixture_dir().join("real-4.4.0.checkpoint"));
-    for path in [&["4.2.1"][..], &["4.4.0"], &["4.4.0", "3.9.2"]] {
-        assert_eq!(names_after(path), real_names, "{path:?}");
+    for releases in [&["4.2.1"][..], &["4.4.0"], &["4.4.0", "3.9.2"]] {
+        assert_eq!(names_after(releases), real_names, "{releases:?}");
     }
     assert_eq!(
         names_after(&["4.2.0"])

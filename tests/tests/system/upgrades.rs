@@ -26,7 +26,7 @@ fn rehearse_line(configs: &[String], options: &str) -> CliOutput {
     rehearse(configs, &options.split(' ').collect::<Vec<_>>())
 }
 
-const TO_4_4: [&str; 8] = [
+const UPGRADE: [&str; 8] = [
     "--on",
     "3.9.2",
     "--roll",
@@ -38,9 +38,9 @@ const TO_4_4: [&str; 8] = [
 ];
 
 #[test]
-fn a_rolling_upgrade_fits_on_one_screen_and_names_the_point_of_no_return() {
+fn an_upgrade_report_is_short_and_identifies_the_irreversible_step() {
     let (_tmp, configs) = three_controllers();
-    let output = rehearse(&configs, &TO_4_4);
+    let output = rehearse(&configs, &UPGRADE);
     assert_eq!(output.code, 0, "{}{}", output.out, output.err);
     let lines: Vec<&str> = output.out.lines().collect();
     assert!(lines.len() <= 30, "{}", output.out);
@@ -61,7 +61,7 @@ fn requirements_set_the_exit_status() {
     let (_tmp, configs) = three_controllers();
     let exit_code = |options: &[&str]| {
         let quick_args = ["--seeds", "2", "--json"];
-        rehearse(&configs, &[&TO_4_4[..], &quick_args[..], options].concat()).code
+        rehearse(&configs, &[&UPGRADE[..], &quick_args[..], options].concat()).code
     };
     assert_eq!(
         exit_code(&["--require", "active", "--require", "no-loss"]),
@@ -74,7 +74,7 @@ fn requirements_set_the_exit_status() {
 fn an_incomplete_rolling_restart_is_reported_first() {
     let (_tmp, configs) = three_controllers();
     let rollback_args = ["--roll", "4.0.2", "--seeds", "2", "--require", "active"];
-    let output = rehearse(&configs, &[&TO_4_4[..], &rollback_args].concat());
+    let output = rehearse(&configs, &[&UPGRADE[..], &rollback_args].concat());
     output.assert_code(1);
     let first = output.out.lines().next().unwrap();
     assert_contains(first, "a rolling restart stops halfway");
@@ -83,7 +83,7 @@ fn an_incomplete_rolling_restart_is_reported_first() {
 #[test]
 fn a_path_file_is_equivalent_to_options() {
     let (tmp, configs) = three_controllers();
-    let from_options = rehearse(&configs, &[&TO_4_4[..], &["--seeds", "2"]].concat());
+    let from_options = rehearse(&configs, &[&UPGRADE[..], &["--seeds", "2"]].concat());
     let text = "# one option a line\nconfig node-1/server.properties\nconfig node-2/server.properties\n\
                 config node-3/server.properties\n\non 3.9.2\nroll 4.0.2\nroll 4.4.0\nupgrade-feature metadata.version=4.4-IV2\n\
                 seeds 2\n";
@@ -184,8 +184,8 @@ fn the_start_order_decides_who_leads() {
 fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
     let (tmp, configs) = expanded_quorum();
     let output_dir = tmp.path().join("kept-scenarios");
-    let page = tmp.path().join("rehearsal.html");
-    let (folder, file) = (output_dir.to_str().unwrap(), page.to_str().unwrap());
+    let report_path = tmp.path().join("rehearsal.html");
+    let (folder, file) = (output_dir.to_str().unwrap(), report_path.to_str().unwrap());
     let output = rehearse(
         &configs,
         &[
@@ -208,13 +208,13 @@ fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
             file.display()
         );
     }
-    // The `--report` page has the same runs as the `--write` page. Only the former records the command that made it.
-    let exported_page = fs::read_to_string(output_dir.join("report.html")).unwrap();
-    let standalone = fs::read_to_string(&page).unwrap();
-    let runs = |page: &str| page[page.find("id=\"run-0\"").unwrap()..].to_owned();
-    assert!(runs(&standalone) == runs(&exported_page));
+    // `--report` and `--write` produce HTML reports with the same runs. Only the former records its command line.
+    let exported_html = fs::read_to_string(output_dir.join("report.html")).unwrap();
+    let standalone = fs::read_to_string(&report_path).unwrap();
+    let runs = |html: &str| html[html.find("id=\"run-0\"").unwrap()..].to_owned();
+    assert!(runs(&standalone) == runs(&exported_html));
     assert!(standalone.contains("\"made_by\":\"kraftsim rehearse "));
-    assert!(exported_page.contains("\"made_by\":null"));
+    assert!(exported_html.contains("\"made_by\":null"));
     let second_run = rehearse(&configs, &["--on", "4.0.2", "--write", folder]);
     assert_eq!(second_run.code, 2, "an existing folder is left alone");
 }
@@ -242,12 +242,12 @@ fn a_crash_at_every_point_of_a_restart_loses_nothing() {
     let output = rehearse_line(&configs, "--on 3.9.2 --crash-each");
     output.assert_code(0);
     let first = output.out.lines().next().unwrap();
-    let count: Vec<u32> = first
+    let numbers: Vec<u32> = first
         .split(' ')
         .filter_map(|word| word.parse().ok())
         .collect();
     assert!(
-        count[0] > 100 && first.contains("metadata is kept"),
+        numbers[0] > 100 && first.contains("metadata is kept"),
         "{first}"
     );
 }
@@ -255,7 +255,7 @@ fn a_crash_at_every_point_of_a_restart_loses_nothing() {
 #[test]
 fn junit_and_markdown_reports_have_an_entry_per_phase() {
     let (_tmp, configs) = three_controllers();
-    let quick_args = [&TO_4_4[..], &["--seeds", "1"]].concat();
+    let quick_args = [&UPGRADE[..], &["--seeds", "1"]].concat();
     let junit = rehearse(&configs, &[&quick_args[..], &["--junit"]].concat());
     assert!(junit.out.starts_with("<?xml"), "{}", junit.out);
     assert_eq!(junit.out.matches("<testcase ").count(), 4, "{}", junit.out);

@@ -1,4 +1,4 @@
-//! The workarounds of `docs/findings` work in the simulator.
+//! Tests that the workarounds for the Kafka bugs in `docs/findings` succeed in the simulator.
 
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::root;

@@ -151,7 +151,7 @@ fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
 }
 
 #[test]
-fn a_scenario_that_cannot_be_shorter_stays_as_it_is() {
+fn shrink_without_effort_leaves_a_scenario_unchanged() {
     let tmp = tempfile::tempdir().unwrap();
     let root = tmp.path();
     let museum = kraftsim_tests::repository::root().join("simulations/museum");

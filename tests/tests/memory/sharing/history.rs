@@ -151,17 +151,17 @@ impl History {
         self
     }
 
-    /// The path and the content of a checkpoint of the first `count` batches.
-    fn checkpoint(&self, count: usize) -> (String, Bytes) {
+    /// The path and the content of a checkpoint of the first `batch_count` batches.
+    fn checkpoint(&self, batch_count: usize) -> (String, Bytes) {
         let dialect = Dialect::from_rules(&Release::V3_9_2.rules());
         let mut image = MetadataImage::empty();
-        for batch in &self.batches[..count] {
+        for batch in &self.batches[..batch_count] {
             for record in batch.data_records().expect("the batch was built here") {
                 // A history may have invalid records on purpose.
                 let _ = image.apply(&record, &dialect, &mut Delta::default());
             }
         }
-        let last = &self.batches[count - 1];
+        let last = &self.batches[batch_count - 1];
         let id = OffsetAndEpoch::new(last.next_offset(), last.leader_epoch());
         let records = image
             .snapshot_records(MetadataVersion(METADATA_VERSION), &dialect)
@@ -190,7 +190,7 @@ impl History {
                 concat(&self.batches[*start..end]),
             );
         }
-        if let Some((path, content)) = checkpoint.map(|count| self.checkpoint(count)) {
+        if let Some((path, content)) = checkpoint.map(|batch_count| self.checkpoint(batch_count)) {
             disk.put(&path, content);
         }
         let release = Release::V3_9_2;

@@ -37,7 +37,7 @@ fn voters_with(history: &History) -> [PlannedNode; 3] {
 
 /// Formats a rehearsal for comparison. File contents are replaced by their checksums.
 fn describe(mut rehearsal: Rehearsal) -> String {
-    // The remarks differ, because they report that shared batches are not replayed one by one.
+    // The lists of performed and skipped checks differ, because shared batches are not replayed one by one.
     rehearsal.remarks.skipped.clear();
     rehearsal.remarks.checked.clear();
     let nodes = rehearsal
@@ -116,15 +116,15 @@ fn random_node(id: i32, mut history: History, rng: &mut Rng) -> PlannedNode {
         _ => {}
     }
     let first = below(2) * below(500);
-    let starts = [first, first + 1 + below(1500)];
+    let segment_starts = [first, first + 1 + below(1500)];
     let checkpoint = (first > 0 || below(2) == 0).then(|| 600 + below(1400));
-    let mut node = history.node(id, &starts[..=below(2)], checkpoint);
+    let mut node = history.node(id, &segment_starts[..=below(2)], checkpoint);
     let files = node.disk.files_below(PARTITION_DIR);
     let (name, content) = &files[below(files.len())];
-    let (mut content, at) = (content.to_vec(), below(content.len()));
+    let (mut content, position) = (content.to_vec(), below(content.len()));
     match below(8) {
-        0 => content.truncate(at),
-        1 | 2 => content[at] ^= 1 << below(8),
+        0 => content.truncate(position),
+        1 | 2 => content[position] ^= 1 << below(8),
         _ => return node,
     }
     node.disk
@@ -180,7 +180,7 @@ fn mutants_are_found_after_a_correct_run_on_the_same_files() {
 }
 
 #[test]
-fn one_wrong_batch_deep_in_a_log_is_found() {
+fn one_diverged_batch_deep_in_a_log_is_detected() {
     let history_with = |record| {
         History::new(500)
             .append(&[record])
@@ -198,9 +198,9 @@ fn one_wrong_batch_deep_in_a_log_is_found() {
         "{actual:?}"
     );
 
-    let too_new = roll_plan(voters_with(&history_with(isr_change(2, 1, vec![11]))));
+    let too_new_plan = roll_plan(voters_with(&history_with(isr_change(2, 1, vec![11]))));
     assert_eq!(
-        violation_ids(&assert_sharing_is_neutral("record version", &too_new)),
+        violation_ids(&assert_sharing_is_neutral("record version", &too_new_plan)),
         ["FEAT-2"]
     );
 }

@@ -9,7 +9,7 @@ const THREE_VOTERS: &str = "controllers 1 2 3\nformat all\nstart all\nrun until 
 const ROLLBACK: &str = "upgrade 3 to 4.0.2\nrun 5s\n";
 const SOLE_VOTER: &str = "controllers 1\nrelease 3.9.2\nset metadata.max.idle.interval.ms 0\nformat 1\nstart 1\nrun 5s\n";
 
-/// The numbers of passed and of failed runs.
+/// Returns [passed runs, failed runs] from the JSON output of `sweep`, whose `endings` groups the runs by outcome.
 fn counts(sweep: &Value) -> [u64; 2] {
     [false, true].map(|failed| {
         let rows = sweep["endings"].as_array().unwrap().iter();
@@ -40,7 +40,7 @@ fn an_unexpected_exit_is_a_warning_in_version_2_and_fails_in_version_3() {
 }
 
 #[test]
-fn an_expectation_covers_one_exit() {
+fn an_expected_exit_does_not_allow_further_exits() {
     for line in ["expect exited 3", "expect violation EXIT-1"] {
         let expected = format!("version 3\n{THREE_VOTERS}{ROLLBACK}{line}\n");
         for (extra_lines, passes) in [

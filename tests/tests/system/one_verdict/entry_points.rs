@@ -31,7 +31,7 @@ pub(super) fn results(checks: &Checks) -> Results {
     results.collect()
 }
 
-/// The results under the key `checks` of a document.
+/// Reads the `checks` object of a command's JSON output.
 pub(super) fn json_results(document: &Value) -> Results {
     let results = document["checks"]
         .as_object()

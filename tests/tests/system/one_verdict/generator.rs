@@ -1,4 +1,4 @@
-//! Generates scenarios as people write them: a small cluster, and a few of the manual's commands.
+//! Generates scenarios that resemble hand-written ones: a small cluster and a few documented commands.
 
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
@@ -34,7 +34,7 @@ const RISKY_STEPS: &[&str] = &[
 ];
 
 /// Pairs of scenario text and an equivalent replacement.
-const RESPELLINGS: &[(&str, &str)] = &[
+const EQUIVALENT_SYNTAX: &[(&str, &str)] = &[
     (
         " metadata-version",
         " cluster-id MkU3OEVBNTcwNTJENDM2Qg metadata-version",
@@ -57,18 +57,18 @@ const RESPELLINGS: &[(&str, &str)] = &[
 #[derive(Clone, Debug)]
 pub(super) struct GeneratedScenario {
     pub(super) text: String,
-    /// The same scenario with some of [`RESPELLINGS`] applied.
-    pub(super) respelled: String,
+    /// The same scenario with some of [`EQUIVALENT_SYNTAX`] applied.
+    pub(super) rewritten: String,
     /// Whether the scenario has only harmless steps, and so must pass.
     pub(super) is_healthy: bool,
 }
 
-/// Generates `count` scenarios deterministically. Each has one of the node lists in `voters`, up to `steps` harmless steps,
+/// Generates `count` scenarios deterministically. Each has one of the node lists in `node_lists`, up to `max_steps` harmless steps,
 /// and at most one risky step.
 pub(super) fn scenarios(
     count: usize,
-    voters: &'static [&'static str],
-    steps: usize,
+    node_lists: &'static [&'static str],
+    max_steps: usize,
 ) -> Vec<GeneratedScenario> {
     let versions = select(&["version 3", "version 3", "version 2\nstrict", "version 2"][..]);
     let releases = select(
@@ -80,7 +80,7 @@ pub(super) fn scenarios(
             ("4.4.0", "4.4-IV2"),
         ][..],
     );
-    let header = (versions, 1..100_u32, select(voters), releases, any::<bool>()).prop_map(
+    let header = (versions, 1..100_u32, select(node_lists), releases, any::<bool>()).prop_map(
         |(version, seed, voters, (release, level), is_dynamic)| {
             let (quorum, option) = if is_dynamic && level != "3.3-IV0" { ("dynamic", " initial-controllers") } else { ("static", "") };
             format!(
@@ -89,22 +89,22 @@ pub(super) fn scenarios(
             )
         },
     );
-    let harmless = prop::collection::vec(select(HARMLESS_STEPS), 0..=steps);
+    let harmless = prop::collection::vec(select(HARMLESS_STEPS), 0..=max_steps);
     let risky = prop::option::weighted(0.6, select(RISKY_STEPS));
-    let respellings = subsequence(RESPELLINGS, 4..RESPELLINGS.len());
-    let strategy = (header, harmless, risky, respellings).prop_map(
-        |(header, harmless, risky, respellings)| {
+    let replacements = subsequence(EQUIVALENT_SYNTAX, 4..EQUIVALENT_SYNTAX.len());
+    let strategy = (header, harmless, risky, replacements).prop_map(
+        |(header, harmless, risky, replacements)| {
             let lines = ["run until quiet within 20s"]
                 .into_iter()
                 .chain(harmless)
                 .chain(risky);
             let text = lines.fold(header, |text, line| text + line + "\n");
-            let respelled = respellings
+            let rewritten = replacements
                 .iter()
                 .fold(text.clone(), |text, (old, new)| text.replace(old, new));
             GeneratedScenario {
                 text,
-                respelled,
+                rewritten,
                 is_healthy: risky.is_none(),
             }
         },

@@ -1,4 +1,4 @@
-//! Every entry point gives the same verdict on the same run.
+//! Tests that every command and library function gives the same verdict (pass or fail, with causes) for the same run.
 
 mod cases;
 mod entry_points;

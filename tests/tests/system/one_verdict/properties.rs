@@ -40,12 +40,12 @@ fn case_count(quick_count: usize) -> usize {
 /// Scenarios without a mutant, and then one with each mutant.
 fn with_mutants(
     unmutated_count: usize,
-    voters: &'static [&'static str],
-    steps: usize,
+    node_lists: &'static [&'static str],
+    max_steps: usize,
 ) -> Vec<GeneratedScenario> {
-    let mut all = scenarios(unmutated_count + Mutant::ALL.len(), voters, steps);
+    let mut all = scenarios(unmutated_count + Mutant::ALL.len(), node_lists, max_steps);
     for (generated, mutant) in all[unmutated_count..].iter_mut().zip(Mutant::ALL) {
-        for text in [&mut generated.text, &mut generated.respelled] {
+        for text in [&mut generated.text, &mut generated.rewritten] {
             *text = text.replace("format all", &format!("with {}\nformat all", mutant.name()));
         }
         generated.is_healthy = false;
@@ -90,7 +90,9 @@ fn every_mutant_fails_in_every_entry_point() {
             .median
             .iter()
             .chain(search.single_violations.values());
-        let hit = hits.min_by_key(|hit| hit.millis / hit.seeds()).unwrap();
+        let hit = hits
+            .min_by_key(|hit| hit.millis / hit.seed_count())
+            .unwrap();
         let exploration = mutant_target(mutant).exploration(&hit.profile, Some(mutant.name()));
         let judgement = cross_check_with_explore(exploration, hit.seed);
         assert!(
@@ -177,7 +179,7 @@ fn all_entry_points_agree_on_generated_scenarios() {
 }
 
 #[test]
-fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
+fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
     let (mut recovery_count, mut outage_count) = (0, 0);
     let cases = with_mutants(case_count(60), NODE_LISTS, 1);
     for (number, case) in cases.into_iter().enumerate() {
@@ -238,7 +240,7 @@ fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
 }
 
 #[test]
-fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
+fn each_exhaust_path_has_the_same_verdict_as_its_exported_scenario() {
     let mut statuses = BTreeSet::new();
     for (number, GeneratedScenario { text, .. }) in with_mutants(case_count(10), &["1"], 0)
         .into_iter()
@@ -282,14 +284,14 @@ fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
 
 #[test]
 fn equivalent_syntax_gives_the_same_verdict() {
-    let mut exits = 0;
+    let mut exit_count = 0;
     for GeneratedScenario {
-        text, respelled, ..
+        text, rewritten, ..
     } in with_mutants(case_count(120), NODE_LISTS, 2)
     {
-        let [first, second] = [&text, &respelled].map(|text| {
+        let [first, second] = [&text, &rewritten].map(|text| {
             let judgement = kraftsim::judge(text).unwrap();
-            exits += judgement.exits().len();
+            exit_count += judgement.exits().len();
             (
                 judgement.passed(),
                 judgement.causes(),
@@ -297,9 +299,9 @@ fn equivalent_syntax_gives_the_same_verdict() {
                 judgement.checks(),
             )
         });
-        assert_eq!(first, second, "{text}\n{respelled}");
+        assert_eq!(first, second, "{text}\n{rewritten}");
     }
-    assert!(exits > 20, "{exits}");
+    assert!(exit_count > 20, "{exit_count}");
 }
 
 #[test]

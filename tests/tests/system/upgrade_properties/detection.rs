@@ -13,7 +13,7 @@ const MAX_PATHS: u64 = 600;
 
 /// The known problems of supported upgrades and rollbacks: the name, the old release, the new release, and the first triggering
 /// seed.
-const HAZARDS: &[(&str, Release, Release, u64)] = &[
+const KNOWN_HAZARDS: &[(&str, Release, Release, u64)] = &[
     ("ELR-NOT-IN-SNAPSHOT", V3_9_2, V4_4_0, 42),
     ("KAFKA-18281", V3_8_1, V3_9_0, 2),
     ("KAFKA-18979", V3_9_2, V4_4_0, 19),
@@ -72,7 +72,7 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
 
 #[test]
 fn every_upgrade_hazard_is_reported_and_shrinks_to_five_steps() {
-    for (name, from, to, seed) in HAZARDS {
+    for (name, from, to, seed) in KNOWN_HAZARDS {
         assert!(*seed <= MAX_PATHS);
         let path = Generator::new([*from], [*to]).generate(*seed).unwrap();
         let hazards = Checker::accepting_known_hazards()
@@ -203,7 +203,7 @@ fn the_initial_cluster_has_the_requested_history() {
 }
 
 #[test]
-fn every_known_bug_runs_or_is_refused() {
+fn only_two_known_bugs_cannot_be_injected_into_a_path() {
     let path = UpgradePath::builder(V4_4_0)
         .voters(1)
         .finalize()
@@ -212,17 +212,17 @@ fn every_known_bug_runs_or_is_refused() {
         .build()
         .unwrap();
     let is_refused = |id: &&str| Checker::strict().with_bug(id).verdict(&path).is_err();
-    let refused: Vec<_> = releases::KNOWN_BUGS
+    let rejected_bugs: Vec<_> = releases::KNOWN_BUGS
         .iter()
         .map(|bug| bug.id)
         .filter(is_refused)
         .collect();
-    assert_eq!(refused, ["KAFKA-18281", "KAFKA-16842"]);
+    assert_eq!(rejected_bugs, ["KAFKA-18281", "KAFKA-16842"]);
 }
 
 #[test]
 fn a_rule_override_fails_the_same_paths_as_the_buggy_release() {
-    let (checker, mut hits) = (Checker::accepting_known_hazards(), 0);
+    let (checker, mut hit_count) = (Checker::accepting_known_hazards(), 0);
     let modified_release: Release = "4.0.1+legacy_file_level=CheckedAtStart".parse().unwrap();
     for seed in 1..=tier::sample_or_full(40, MAX_PATHS) {
         let check = |to| {
@@ -239,7 +239,7 @@ fn a_rule_override_fails_the_same_paths_as_the_buggy_release() {
             .iter()
             .any(|hazard| hazard.name == "KAFKA-19192");
         assert_eq!(check(modified_release).is_err(), is_hit, "seed {seed}");
-        hits += u32::from(is_hit);
+        hit_count += u32::from(is_hit);
     }
-    assert!(hits > 0);
+    assert!(hit_count > 0);
 }

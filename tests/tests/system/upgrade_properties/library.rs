@@ -80,7 +80,7 @@ fn a_path_shrinks_for_a_custom_invariant() {
 fn an_unsupported_step_is_an_error() {
     let from_3_9 = || UpgradePath::builder(V3_9_2);
     let dynamic = from_3_9().quorum(QuorumKind::Dynamic);
-    for (builder, number, expected) in [
+    for (builder, step_number, expected) in [
         (
             from_3_9()
                 .roll(V4_4_0)
@@ -115,7 +115,7 @@ fn an_unsupported_step_is_an_error() {
     ] {
         let result = builder.build();
         assert!(
-            matches!(result, Err(Error::UnsupportedStep { step, reason }) if (step, reason) == (number, expected)),
+            matches!(result, Err(Error::UnsupportedStep { step, reason }) if (step, reason) == (step_number, expected)),
             "{result:?}"
         );
     }

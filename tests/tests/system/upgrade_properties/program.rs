@@ -34,18 +34,18 @@ fn the_program_and_the_library_agree_on_every_path() {
         ),
     ] {
         let mut failure_count = 0;
-        // The document lists a limited number of failures.
-        for first in (1..=tier::sample_or_full(20, 1_000)).step_by(20) {
+        // The JSON output lists a limited number of failures, so compare 20 seeds at a time.
+        for first_seed in (1..=tier::sample_or_full(20, 1_000)).step_by(20) {
             let (mut failures, mut passed_count) = (Vec::new(), 0);
-            for seed in first..first + 20 {
+            for seed in first_seed..first_seed + 20 {
                 match checker.check(&Generator::new([V3_9_2], [V4_4_0]).generate(seed).unwrap()) {
                     Ok(verdict) => passed_count += u64::from(verdict.outcome() == Outcome::Passed),
                     Err(error) => failures.push(json!([seed, format!("{error}\n")])),
                 }
             }
             let (status, result) = run_json(&format!(
-                "explore --from 3.9.2 --to 4.4.0 --seeds {first}..{} --no-failures {options}",
-                first + 20
+                "explore --from 3.9.2 --to 4.4.0 --seeds {first_seed}..{} --no-failures {options}",
+                first_seed + 20
             ));
             let mut reported_failures: Vec<_> = elements(&result["failures"])
                 .map(|failure| json!([failure["seed"], failure["outcome"]]))
@@ -66,8 +66,8 @@ fn the_program_and_the_library_agree_on_every_path() {
 }
 
 #[test]
-fn the_last_reversible_step_comes_from_rollbacks_that_ran() {
-    for (options, last) in [
+fn the_last_reversible_step_is_derived_from_simulated_rollbacks() {
+    for (options, expected_step) in [
         ("--from 3.9.2 --to 4.4.0", json!("roll")),
         ("--from 4.0.2 --to 4.1.2", json!("roll")),
         ("--from 4.4.0 --to kip-1170", json!("finalization")),
@@ -81,7 +81,7 @@ fn the_last_reversible_step_comes_from_rollbacks_that_ran() {
             "explore {options} --seeds 1..41 --voters 1 --no-failures"
         ));
         assert_eq!(
-            result["last_reversible_step"], last,
+            result["last_reversible_step"], expected_step,
             "{options}: {}",
             result["rollbacks"]
         );
@@ -144,13 +144,13 @@ fn merged_shards_and_the_html_report_match_an_unsharded_run() {
 
 #[test]
 fn the_profile_counts_its_unfired_faults() {
-    let unfired = (1..11).map(|seed| {
+    let unfired_counts = (1..11).map(|seed| {
         let path = kraftsim::Path::generate(seed, kraftsim::upgrade::Scope::Supported);
         kraftsim::upgrade::run(&path, seed).unfired_faults().len()
     });
     assert_eq!(
         run_json("explore --profile upgrade --seeds 1..11 --no-failures").1["faults"]["unfired"],
-        unfired.sum::<usize>()
+        unfired_counts.sum::<usize>()
     );
 }
 

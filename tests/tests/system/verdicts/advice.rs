@@ -54,7 +54,7 @@ fn a_directory_with_partitions_is_added_back_to_log_dirs() {
 }
 
 #[test]
-fn a_renamed_log_gets_its_name_back() {
+fn a_renamed_log_directory_is_moved_back() {
     let env = TestEnv::combined();
     env.shell("cd data-1 && mv __cluster_metadata-0 __cluster_metadata-0.bak");
     env.check(DIAGNOSE, 1, &["LOSS", "topic orders"]);

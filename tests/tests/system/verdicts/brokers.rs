@@ -1,4 +1,4 @@
-//! Rehearsals with brokers, on the files of real clusters (`tests/broker-paths`).
+//! Tests `rehearse` with brokers, on the files of real clusters in `tests/broker-paths`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -29,8 +29,8 @@ fn difference(real: &Value, simulated: &Value) -> Option<String> {
         .as_i64()
         .unwrap_or(0) as i16;
     let version = table.metadata_version(records::feature::MetadataVersion(level));
-    let fenced = nodes.values().filter(|state| *state == "waiting").count();
-    let expected = json!({ "exited": exited, "fenced": fenced });
+    let fenced_count = nodes.values().filter(|state| *state == "waiting").count();
+    let expected = json!({ "exited": exited, "fenced": fenced_count });
     let actual = [
         ("exited", simulated["exited"].clone()),
         (
@@ -50,10 +50,10 @@ fn difference(real: &Value, simulated: &Value) -> Option<String> {
         ),
     ];
     actual.into_iter().find_map(|(key, actual)| {
-        let real_value = expected.get(key).or(real.get(key))?;
-        (*real_value != actual).then(|| {
+        let recorded_value = expected.get(key).or(real.get(key))?;
+        (*recorded_value != actual).then(|| {
             format!(
-                "{}: {key} is {real_value} in Kafka, but {actual} in kraftsim",
+                "{}: {key} is {recorded_value} in Kafka, but {actual} in kraftsim",
                 real["step"]
             )
         })

@@ -1,4 +1,4 @@
-//! Tests the verdicts and recovery procedures for the cases in `tests/operators`. Most tests are named after their case.
+//! Tests the verdicts and recovery procedures for the misconfigured clusters in `tests/operators`.
 
 use super::env::{TestEnv, VOTERS_KEY, assert_output, get_property, list, strings_at};
 
@@ -11,7 +11,7 @@ fn assert_repairs(case: &str, release: &str, index: usize) -> TestEnv {
 }
 
 #[test]
-fn moved_metadata_dir() {
+fn a_moved_metadata_dir_has_two_working_repairs() {
     let procedures =
         &TestEnv::from_case("moved-metadata-dir").json("diagnose --on 3.9.2")["procedures"];
     assert_eq!(
@@ -30,7 +30,7 @@ fn moved_metadata_dir() {
 }
 
 #[test]
-fn changed_node_id() {
+fn a_changed_node_id_is_reverted() {
     let env = TestEnv::from_case("changed-node-id");
     assert_eq!(
         strings_at(&env.json("diagnose --on 3.9.2")["procedures"], "kind"),
@@ -74,7 +74,7 @@ fn a_damaged_log_is_reported_as_loss() {
 }
 
 #[test]
-fn bootstrap_dropped() {
+fn bootstrap_records_that_an_older_release_ignores_are_a_loss() {
     let env = TestEnv::from_case("bootstrap-dropped");
     let format = "format -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.4.0 -r 4.3 -S SCRAM-SHA-256=[name=alice,password=dummy]";
     assert_eq!(env.run(format).code, 0);
@@ -92,7 +92,7 @@ fn bootstrap_dropped() {
 }
 
 #[test]
-fn removed_topic_configs() {
+fn topic_configs_that_an_upgrade_drops_are_a_loss() {
     let env = TestEnv::from_case("removed-topic-configs");
     let phrases = [
         "LOSS",
@@ -105,7 +105,7 @@ fn removed_topic_configs() {
 }
 
 #[test]
-fn live_copies() {
+fn lagging_logs_pass_only_with_live_copies() {
     let mut env = TestEnv::from_case("live-copies");
     env.shell("tar xf live-copies.tar.xz && mv live/node-* .");
     (1..=3).for_each(|id| env.add_configs(&format!("node-{id}")));
@@ -128,7 +128,7 @@ fn live_copies() {
 }
 
 #[test]
-fn two_voters() {
+fn two_voters_lose_the_quorum_during_a_restart() {
     let output = TestEnv::from_case("two-voters")
         .run("rehearse --on 3.9.2 --kill 1 --roll 4.0.2 --require active");
     let phrases = [
@@ -158,14 +158,14 @@ fn a_procedure_must_not_crash_nodes() {
                 && list(&procedure["then"]["left_out"]).is_empty())
     );
     assert!(!strings_at(procedures, "kind").contains(&"shrink-quorum"));
-    let copy = strings_at(procedures, "kind")
+    let copy_index = strings_at(procedures, "kind")
         .iter()
         .position(|kind| *kind == "copy-log");
-    assert_repairs("way-out-kills-nodes", "3.9.1", copy.unwrap());
+    assert_repairs("way-out-kills-nodes", "3.9.1", copy_index.unwrap());
 }
 
 #[test]
-fn authorizer_blocks_votes() {
+fn an_authorizer_that_blocks_votes_is_repaired() {
     let output = TestEnv::from_case("authorizer-blocks-votes").run("diagnose --on 3.9.2");
     assert_output(
         &output,
@@ -176,7 +176,7 @@ fn authorizer_blocks_votes() {
 }
 
 #[test]
-fn scram_between_controllers() {
+fn scram_between_controllers_is_diagnosed() {
     TestEnv::from_case("scram-between-controllers").check(
         "diagnose --on 4.0.2",
         1,
@@ -185,7 +185,7 @@ fn scram_between_controllers() {
 }
 
 #[test]
-fn voters_share_an_address() {
+fn a_shared_voter_address_is_diagnosed() {
     TestEnv::from_case("voters-share-an-address").check(
         "diagnose --on 3.9.2",
         1,
@@ -194,7 +194,7 @@ fn voters_share_an_address() {
 }
 
 #[test]
-fn removed_class() {
+fn a_removed_class_fails_the_upgrade() {
     TestEnv::from_case("removed-class").check(
         "rehearse --on 3.9.2 --roll 4.0.2 --require active",
         1,
@@ -208,7 +208,7 @@ fn removed_class() {
 }
 
 #[test]
-fn old_broker_feature() {
+fn a_feature_upgrade_requires_upgraded_brokers() {
     let line = "rehearse --on 3.9.2 --roll 4.4.0 --upgrade-feature metadata.version=4.4-IV2 --require active";
     let phrases = [
         "needs upgraded brokers",
@@ -220,7 +220,7 @@ fn old_broker_feature() {
 }
 
 #[test]
-fn small_segments_upgrade() {
+fn a_segment_size_below_the_new_minimum_fails_the_upgrade() {
     let output = TestEnv::from_case("small-segments-upgrade")
         .run("rehearse --on 3.9.2 --roll 4.4.0 --require active");
     let phrases = "topic small segment.bytes=10000, below the minimum of 1048576";

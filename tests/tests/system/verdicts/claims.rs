@@ -1,4 +1,4 @@
-//! Tests that a verdict or a recovery procedure is called lossless only if the input metadata logs prove it.
+//! Tests that a verdict or a recovery procedure is reported as lossless only if the input metadata logs prove it.
 
 use super::env::{TestEnv, assert_output, list, strings_at};
 
@@ -28,7 +28,7 @@ const DIVERGED_LOGS_WITH_GAP: &str = "version 2
     kill 1 2";
 
 #[test]
-fn a_gap_between_logs_is_not_called_lossless() {
+fn a_gap_between_logs_is_not_reported_as_lossless() {
     let env = TestEnv::from_scenario(DIVERGED_LOGS_WITH_GAP);
     for command in ["rehearse --require no-loss", "diagnose"] {
         let output = env.run(&format!("{command} --on 4.4.0 --seeds 2"));

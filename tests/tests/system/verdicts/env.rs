@@ -41,11 +41,11 @@ pub(super) fn get_property(file: impl AsRef<Path>, key: &str) -> Option<String> 
 
 pub(super) fn set_property(file: impl AsRef<Path>, key: &str, value: &str) {
     let text = fs::read_to_string(&file).unwrap();
-    let others: Vec<&str> = text
+    let other_lines: Vec<&str> = text
         .lines()
         .filter(|line| !line.starts_with(&format!("{key}=")))
         .collect();
-    fs::write(file, format!("{}\n{key}={value}\n", others.join("\n"))).unwrap();
+    fs::write(file, format!("{}\n{key}={value}\n", other_lines.join("\n"))).unwrap();
 }
 
 pub(super) fn metadata_dir(config: impl AsRef<Path>) -> PathBuf {
@@ -116,7 +116,7 @@ impl TestEnv {
         env
     }
 
-    /// The cluster of a folder in `tests/broker-paths`.
+    /// Unpacks the recorded cluster `tests/broker-paths/<name>`.
     pub(super) fn with_brokers(name: &str) -> TestEnv {
         let mut env = TestEnv::new(TempDir::new().unwrap());
         let archive = root().join(format!("tests/broker-paths/{name}/input.tar.gz"));

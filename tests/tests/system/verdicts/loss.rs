@@ -69,8 +69,8 @@ fn every_entity_kind_after_a_corrupt_batch_is_reported_missing() {
 
 /// Flips a bit in several fields of the last batch, both inside and outside the range that the CRC covers.
 #[test]
-fn a_changed_byte_is_never_taken_for_a_torn_write() {
-    for field in [7, 10, 15, 16, 18, 62] {
+fn a_bit_flip_is_never_mistaken_for_a_torn_write() {
+    for field_offset in [7, 10, 15, 16, 18, 62] {
         let env = TestEnv::combined();
         env.shell("rm data-1/__cluster_metadata-0/*.snapshot");
         edit_file(&files(&env.log(0), ".log")[0], |bytes| {
@@ -78,7 +78,7 @@ fn a_changed_byte_is_never_taken_for_a_torn_write() {
                 .last()
                 .unwrap()
                 .unwrap();
-            let index = bytes.len() - last.size() + field;
+            let index = bytes.len() - last.size() + field_offset;
             bytes[index] ^= 1;
         });
         env.check("rehearse --on 3.9.2 --seeds 1", 1, &["is damaged"]);
@@ -115,7 +115,7 @@ fn a_deleted_segment_is_loss() {
 }
 
 #[test]
-fn partition_folders_need_their_topic_and_their_broker() {
+fn a_partition_folder_without_its_topic_or_broker_is_a_loss() {
     let wiped = TestEnv::combined();
     fs::remove_dir_all(wiped.log(0)).unwrap();
     let renumbered = TestEnv::from_case("changed-node-id");
@@ -138,14 +138,14 @@ fn partition_folders_need_their_topic_and_their_broker() {
 
 #[test]
 fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
-    for (formatted_with_user, code, headline) in [
+    for (nodes_with_user, code, headline) in [
         (1, 1, "the SCRAM user bob"),
         (2, 0, "starts as a new cluster"),
     ] {
         let env = TestEnv::from_case("two-voters");
         env.shell("rm -r data-1 data-2");
         for (index, config) in env.configs.chunks(1).enumerate() {
-            let user = (index < formatted_with_user)
+            let user = (index < nodes_with_user)
                 .then_some("--add-scram=SCRAM-SHA-512=[name=bob,password=x]");
             let line = "format -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.4.0";
             assert_eq!(env.run_with(line, config, user.as_slice()).code, 0);
@@ -222,7 +222,7 @@ fn stray_folders_are_reported() {
     );
 }
 
-/// A healthy quorum of three combined nodes, on hosts of their own.
+/// A healthy quorum of three combined nodes on separate hosts.
 fn three_hosts() -> TestEnv {
     let mut env = TestEnv::combined();
     let input = kraftsim_tests::repository::root()
@@ -292,7 +292,7 @@ fn logs_that_are_all_torn_may_hide_a_loss() {
 }
 
 #[test]
-fn every_verdict_says_that_all_logs_are_torn() {
+fn every_verdict_reports_that_all_logs_are_torn() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
     for node in 0..3 {
         append_torn_batch(&env, node);
@@ -384,24 +384,24 @@ fn the_procedure_for_diverged_logs_repairs_them() {
 }
 
 /// A scenario in which node 1 has a different ACL record than nodes 2 and 3, at the same offset and epoch.
-const FORK: &str = "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 30s\nstop all\nback-up 1 as b1\nback-up 2 as \
+const DIVERGED_LOGS: &str = "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 30s\nstop all\nback-up 1 as b1\nback-up 2 as \
     b2\nback-up 3 as b3\nstart all\nrun until quiet within 30s\ncreate-acl allow User:alice read topic orders\nrun 2s\nstop \
     all\nback-up 1 as a1\nrestore b1 to 1\nrestore b2 to 2\nrestore b3 to 3\nstart all\nrun until quiet within 30s\ncreate-acl \
     allow User:evely read topic orders\nrun 2s\nstop all\nrestore a1 to 1\n";
 
 #[test]
 fn divergence_within_an_epoch_requires_replacing_the_log() {
-    let diagnosis = TestEnv::from_scenario(FORK).json("diagnose --on 4.4.0 --seeds 4");
+    let diagnosis = TestEnv::from_scenario(DIVERGED_LOGS).json("diagnose --on 4.4.0 --seeds 4");
     let mut kinds = strings_at(&diagnosis["procedures"], "kind");
     kinds.dedup();
     assert_eq!(kinds, ["copy-log", "resync"]);
 }
 
 #[test]
-fn a_fork_that_only_the_snapshots_show_is_a_loss() {
+fn divergence_visible_only_in_snapshots_is_a_loss() {
     let cleaning = "set metadata.log.max.record.bytes.between.snapshots 500\nset metadata.max.retention.bytes 1\n\
         set metadata.log.segment.ms 5000\nstart 2 3\nrun until active within 20s\nstart 1\nrun 200s\nstop 1\nrun 2s\nstop all\n";
-    let env = TestEnv::from_scenario(&format!("{FORK}{cleaning}"));
+    let env = TestEnv::from_scenario(&format!("{DIVERGED_LOGS}{cleaning}"));
     let verdict = &env.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
     assert_eq!(verdict["lossless"], false);
 }

@@ -49,18 +49,18 @@ fn entities(log: &Path) -> BTreeSet<String> {
             let _ = image.apply(&record, &dialect, &mut Delta::default());
         }
     }
-    let mut all = BTreeSet::new();
+    let mut entities = BTreeSet::new();
     let topics = image.topics().iter();
-    all.extend(topics.map(|topic| {
+    entities.extend(topics.map(|topic| {
         let partitions = topic.partitions().count();
         format!("{} {} {partitions}", topic.name(), topic.id())
     }));
-    all.extend(image.configs().iter().map(|config| format!("{config:?}")));
-    all.extend(image.acls().iter().map(|acl| format!("{acl:?}")));
+    entities.extend(image.configs().iter().map(|config| format!("{config:?}")));
+    entities.extend(image.acls().iter().map(|acl| format!("{acl:?}")));
     let (users, quotas) = (image.scram().iter(), image.client_quotas().iter());
-    all.extend(users.map(|user| format!("{} {}", user.name, user.mechanism)));
-    all.extend(quotas.map(|quota| format!("{quota:?}")));
-    all
+    entities.extend(users.map(|user| format!("{} {}", user.name, user.mechanism)));
+    entities.extend(quotas.map(|quota| format!("{quota:?}")));
+    entities
 }
 
 const MISTAKE_KINDS: u64 = 12;
@@ -72,7 +72,7 @@ fn inject_mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Opt
         dir.join(LOG),
         Some(dir.join("meta.properties")).filter(|file| file.exists())?,
     );
-    let new = format!("{}-new", dir.display());
+    let new_dir = format!("{}-new", dir.display());
     let mut random_file = |suffix: &str| rng.pick(&files(&log, suffix)).cloned();
     match kind {
         0 | 1 => {
@@ -87,12 +87,12 @@ fn inject_mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Opt
         4 => fs::remove_file(meta).unwrap(),
         5 => fs::write(log.join("quorum-state"), "garbage").ok()?,
         6 => {
-            fs::create_dir(&new).ok()?;
-            set_property(config, "metadata.log.dir", &new);
+            fs::create_dir(&new_dir).ok()?;
+            set_property(config, "metadata.log.dir", &new_dir);
         }
         7 => {
-            fs::create_dir(&new).ok()?;
-            set_property(config, "log.dirs", &format!("{new},{}", dir.display()));
+            fs::create_dir(&new_dir).ok()?;
+            set_property(config, "log.dirs", &format!("{new_dir},{}", dir.display()));
         }
         8 => set_property(meta, "cluster.id", "BBBBBBBBBBBBBBBBBBBBBQ"),
         9 => {
@@ -191,8 +191,8 @@ fn check(seed: u64) -> Vec<String> {
     };
     let (expected, mut rng) = (entities(&env.log(0)), Rng::from_seed(seed));
     assert!(!expected.is_empty());
-    let second = rng.chance(1, 3).then(|| rng.below(MISTAKE_KINDS));
-    for kind in std::iter::once(seed % MISTAKE_KINDS).chain(second) {
+    let second_mistake = rng.chance(1, 3).then(|| rng.below(MISTAKE_KINDS));
+    for kind in std::iter::once(seed % MISTAKE_KINDS).chain(second_mistake) {
         let first = rng.below(env.configs.len() as u64) as usize;
         for (index, config) in env.configs.iter().enumerate().skip(first) {
             inject_mistake(kind, config, index > 0 || seed.is_multiple_of(5), &mut rng);
@@ -217,8 +217,8 @@ fn check(seed: u64) -> Vec<String> {
         .iter()
         .map(|config| get_property(config, "node.id").unwrap())
         .collect();
-    let messages = || env.shell("find data-1/orders-0 -type f -exec cksum {} + | sort");
-    let (before, procedures) = (messages(), list(&diagnosis["procedures"]));
+    let message_checksums = || env.shell("find data-1/orders-0 -type f -exec cksum {} + | sort");
+    let (before, procedures) = (message_checksums(), list(&diagnosis["procedures"]));
     env.shell("mkdir .broken && cp -R ./* .broken");
     for procedure in procedures {
         assert_eq!(
@@ -227,7 +227,7 @@ fn check(seed: u64) -> Vec<String> {
         );
         env.shell("rm -rf ./* && cp -R .broken/* .");
         env.apply_procedure(procedure);
-        assert_eq!(messages(), before, "seed {seed}: {procedure:#}");
+        assert_eq!(message_checksums(), before, "seed {seed}: {procedure:#}");
         if procedure["lossless"] == true {
             let (verdict, is_intact) = start_after(&env, &ids, procedure, &expected);
             assert!(

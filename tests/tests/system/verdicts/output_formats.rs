@@ -69,7 +69,7 @@ fn a_follower_that_exits_is_in_the_first_line() {
 }
 
 #[test]
-fn several_orders_are_one_junit_document() {
+fn all_roll_orders_share_one_junit_document() {
     let output = TestEnv::from_case("two-voters")
         .run("rehearse --on 3.9.2 --roll 4.0.2 every-order --junit");
     assert_eq!(
@@ -79,7 +79,7 @@ fn several_orders_are_one_junit_document() {
 }
 
 #[test]
-fn the_number_of_jobs_changes_nothing() {
+fn output_does_not_depend_on_the_number_of_jobs() {
     let env = TestEnv::from_case("way-out-kills-nodes");
     let run_with_jobs = |jobs: u8| {
         env.run(&format!(

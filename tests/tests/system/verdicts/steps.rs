@@ -19,7 +19,7 @@ fn three_controllers(release: &str, format_options: &str) -> TestEnv {
     ))
 }
 
-/// Three controllers of 3.9.2. Of the brokers 11 and 12, only the first has a replica, and both configs are omitted.
+/// Three controllers of 3.9.2, and brokers 11 (with a replica) and 12 (without). The brokers' configs are not part of the input.
 fn with_brokers(extra_commands: &str) -> TestEnv {
     let mut env = TestEnv::from_scenario(&format!(
         "seed 1000\ncontrollers 1 2 3\nbrokers 11 12\nrelease 3.9.2\nformat all\nstart all\nrun 15s\ncreate-topic orders on 11\nrun 2s\n{extra_commands}\nrun 3s\ncrash 1 2 3\n"
@@ -112,7 +112,7 @@ fn release_version_makes_a_static_quorum_dynamic_from_4_1_on() {
 #[test]
 fn every_output_format_warns_that_the_change_is_irreversible() {
     let env = three_controllers("4.1.2", "");
-    let (page, warning) = (
+    let (html_path, warning) = (
         env.path("a.html"),
         "step 3 makes the quorum dynamic, which cannot be undone",
     );
@@ -120,7 +120,7 @@ fn every_output_format_warns_that_the_change_is_irreversible() {
         "json",
         "junit",
         "markdown",
-        &format!("report {}", page.display()),
+        &format!("report {}", html_path.display()),
     ] {
         let output = run(
             &env,
@@ -128,7 +128,7 @@ fn every_output_format_warns_that_the_change_is_irreversible() {
         );
         assert_output(&output, 1, &[warning, "KAFKA-21426"]);
     }
-    assert!(fs::read_to_string(page).unwrap().contains(warning));
+    assert!(fs::read_to_string(html_path).unwrap().contains(warning));
 }
 
 #[test]
@@ -223,7 +223,7 @@ fn a_controller_is_replaced_by_a_new_one() {
 }
 
 #[test]
-fn a_decommissioned_broker_blocks_until_it_is_unregistered() {
+fn a_decommissioned_broker_blocks_an_upgrade_until_unregistered() {
     let env = with_brokers("stop 12");
     let upgrade = "roll to 4.4.0; upgrade-feature metadata.version 4.4";
     assert_eq!(problems(&env.json("diagnose --on 3.9.2")), [LEFTOVER]);

@@ -29,7 +29,7 @@ fn snapshot_tree(folder: &Path) -> Vec<(String, SystemTime, Vec<u8>)> {
 }
 
 #[test]
-fn nothing_is_written() {
+fn rehearse_does_not_modify_its_input() {
     for case in ["b4-static-s4.4.0", "c-downgrade-static-4.4.0-4.3.1"] {
         let tmp = unpack_golden(case);
         let config = tmp.config("phase-1/node-1");

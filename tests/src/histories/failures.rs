@@ -1,4 +1,4 @@
-//! Repeats the recorded failures of leaders: a leader was killed while writing, or could not complete its activation.
+//! Replays the recorded failures of leaders: a leader was killed while writing, or could not complete its activation.
 
 use records::NodeId;
 use simulator::observer::JournalEvent;
@@ -7,7 +7,7 @@ use super::actions::is_registration_of;
 use super::header::ids;
 use super::player::{Player, StepResult, has_active_controller};
 use super::recording::{LogEffect, log_effects};
-use crate::recorded::lived::{KillDuring, RecordedAction};
+use crate::recorded::histories::{KillDuring, RecordedAction};
 use crate::recorded::{Batch, Record};
 
 impl Player<'_, '_, '_> {
@@ -31,7 +31,7 @@ impl Player<'_, '_, '_> {
             .filter(|batch| !batch.control && !batch.records.iter().all(Record::is_registration))
             .map(|batch| batch.offset)
             .collect();
-        let end = self
+        let log_end_offset = self
             .session
             .node(killed)
             .map(|node| node.replica().log_end_offset());
@@ -67,7 +67,7 @@ impl Player<'_, '_, '_> {
         }
         self.await_catch_up()?;
         if !tail.is_empty() {
-            self.check_truncation(killed, end);
+            self.check_truncation(killed, log_end_offset);
         }
         Ok(())
     }
@@ -80,17 +80,17 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    /// Checks that the node's log was truncated to the end offset before the records that were never committed.
-    fn check_truncation(&mut self, id: NodeId, end: Option<i64>) {
+    /// Checks that the node's last truncation was to `log_end_offset`, its end offset before the uncommitted records.
+    fn check_truncation(&mut self, id: NodeId, log_end_offset: Option<i64>) {
         let truncated_to = self.session.journal().iter().rev().find_map(|entry| {
             let JournalEvent::Truncated { to, .. } = entry.what else {
                 return None;
             };
             (entry.node == Some(id)).then_some(to)
         });
-        if truncated_to != end {
+        if truncated_to != log_end_offset {
             self.report_difference(format!(
-                "node {id} should cut its log to {end:?}, and last cut it to {truncated_to:?}"
+                "node {id} should cut its log to {log_end_offset:?}, and last cut it to {truncated_to:?}"
             ));
         }
     }
@@ -99,15 +99,15 @@ impl Player<'_, '_, '_> {
     pub(super) fn interrupt_activation(&mut self, entry: &RecordedAction) -> StepResult<()> {
         let effects = log_effects(entry);
         let leaders = effects.iter().take_while(|effect| effect.is_election());
-        let count = leaders.count();
+        let election_count = leaders.count();
         self.execute("drop data-fetch-response")?;
-        let all = self.recording.voters();
-        self.execute(&format!("start {}", ids(&all)))?;
-        for id in &all {
+        let voters = self.recording.voters();
+        self.execute(&format!("start {}", ids(&voters)))?;
+        for id in &voters {
             self.register_directory_id(*id);
         }
         self.delay_pending_registrations(&effects)?;
-        for (index, effect) in effects[..count].iter().enumerate() {
+        for (index, effect) in effects[..election_count].iter().enumerate() {
             let LogEffect::NewLeader(candidate, batch) = effect else {
                 continue;
             };
@@ -129,13 +129,13 @@ impl Player<'_, '_, '_> {
         }
         self.run_until("active and no writable", 10, has_active_controller)?;
         self.heal()?;
-        self.await_effects(&effects[count..])?;
+        self.await_effects(&effects[election_count..])?;
         self.execute("run 5s").map(|_| ())
     }
 }
 
-/// Whether there are records of the epoch that a batch begins, truncated or not.
+/// Whether the action wrote any data batch in the epoch of `batch`, including batches that were later truncated.
 fn has_data_in_epoch(entry: &RecordedAction, batch: &Batch) -> bool {
-    let mut all = entry.records.iter().chain(&entry.truncated);
-    all.any(|other| !other.control && other.epoch == batch.epoch)
+    let mut batches = entry.records.iter().chain(&entry.truncated);
+    batches.any(|other| !other.control && other.epoch == batch.epoch)
 }

@@ -1,6 +1,6 @@
-//! Repeats a recorded history with simulated brokers.
+//! Replays a cluster history recorded from real Kafka, with simulated brokers.
 //!
-//! Only the records of administrators' tools are taken from the recording. Registrations, fencing, elections and ISR changes come
+//! Only the records that admin tools caused are injected from the recording. Registrations, fencing, elections and ISR changes come
 //! from the simulated brokers and controllers. Their order and batching depend on timing, so states are compared, not logs: after each
 //! action, the simulated cluster must reach the recorded state of every broker and partition.
 
@@ -18,22 +18,21 @@ use simulator::scenario::run::Session;
 use super::header::{Quorum, header, ids, quorum_setting, quoted};
 use super::player::StepResult;
 use super::recording::Recording;
-use super::replay::apply_record;
+use super::snapshot_model::apply_record;
 use super::{features, tools};
-use crate::recorded::lived::{FormatNodes, Nodes, Operation, RecordedAction, Tool, Wait};
+use crate::recorded::histories::{FormatNodes, Nodes, Operation, RecordedAction, Tool, Wait};
 use crate::recorded::{Batch, Record};
 
 /// Long enough for two broker session timeouts and an election.
 const STATE_TIMEOUT: Time = Time::from_secs(20);
 
-/// The result for one history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BrokerVerdict {
     /// Number of actions before the first difference.
     pub actions: usize,
     /// Number of recorded broker and partition records that were not injected, and that the simulation had to generate.
     pub generated: usize,
-    /// The replay ends at the first action that differs, because later states depend on it.
+    /// The first difference, or `None` if all actions match. The replay ends there, because later states depend on it.
     pub difference: Option<String>,
 }
 
@@ -106,7 +105,7 @@ pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
         kraftsim::recorded::batches(&file.borrow(), path.trim_start_matches("result.json/"))
     };
     let mut verdict = BrokerVerdict::default();
-    let replayed = Session::begin(&declarations(recording), &mut load).and_then(|session| {
+    let replay_result = Session::begin(&declarations(recording), &mut load).and_then(|session| {
         let mut replay = Replay {
             recording,
             session,
@@ -116,7 +115,7 @@ pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
         };
         replay.run(&mut verdict)
     });
-    verdict.difference = replayed
+    verdict.difference = replay_result
         .unwrap_or_else(|problem| Some(format!("action {}: {problem}", verdict.actions + 1)));
     Some(verdict)
 }
@@ -238,7 +237,7 @@ impl Replay<'_, '_, '_> {
         self.session.execute(command).map(drop)
     }
 
-    /// Runs until the active controller has this state, and then replaces `before` by its image.
+    /// Runs until the active controller's state is `expected`, and stores its image in `before`. On a timeout, returns the difference.
     fn await_state(
         &mut self,
         expected: &State,
@@ -301,7 +300,7 @@ impl Replay<'_, '_, '_> {
     fn replay_action(
         &mut self,
         entry: &RecordedAction,
-        generated: &mut usize,
+        generated_count: &mut usize,
     ) -> StepResult<Option<String>> {
         let tool_batches = tool_batches(entry);
         let generated_records = entry
@@ -309,7 +308,7 @@ impl Replay<'_, '_, '_> {
             .iter()
             .filter(|batch| !tool_batches.contains(batch))
             .flat_map(|batch| &batch.records);
-        *generated += generated_records
+        *generated_count += generated_records
             .filter(|record| is_broker_record(record) || changes_partition(record))
             .count();
         match &entry.action.operation {

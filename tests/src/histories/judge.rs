@@ -16,9 +16,8 @@ use super::processes;
 use super::recording::{Recording, is_injected, updates_features};
 use crate::agree::ExitCounts;
 use crate::recorded::Record;
-use crate::recorded::lived::Operation;
+use crate::recorded::histories::Operation;
 
-/// The result for one action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActionVerdict {
     /// Number of the action, counted from 1.
@@ -36,9 +35,9 @@ pub struct HistoryVerdict {
     pub global_differences: Vec<String>,
     /// Number of records from the recording that were injected into the simulated cluster.
     pub injected: usize,
-    /// Number of records that the simulated cluster made itself, including registrations.
+    /// Number of records that the simulated cluster generated, including controller registrations.
     pub generated: usize,
-    /// The number of recorded checkpoints that the simulation wrote (identically, at another offset).
+    /// The numbers of recorded checkpoints that the simulation wrote: (at the same offset, at a different offset).
     pub checkpoints: (usize, usize),
     pub exits: ExitCounts,
     /// The second replay, with simulated brokers. Its difference is also in `global_differences`.
@@ -69,19 +68,19 @@ impl HistoryVerdict {
     }
 }
 
-/// Repeats a recorded history, and compares the results.
+/// Replays a recorded history, and compares the simulation with the recording.
 pub fn compare_history(recording: &Recording) -> HistoryVerdict {
     let mut verdict = compare_against(recording, recording);
     let mut load = |path: &str| load_batches(recording, path);
     // Migrate the scenario to the current format, whose stricter checks expose known Kafka bugs, and expect those violations.
-    let current = migrate_scenario(&verdict.scenario, VERSION, &mut load).and_then(|text| {
+    let migrated = migrate_scenario(&verdict.scenario, VERSION, &mut load).and_then(|text| {
         let outcome = run(&parse(&text)?, &Options::default(), &mut load)?;
         let violated = outcome
             .unexpected_violations()
             .map(|violation| violation.id);
         Ok(with_expected_violations(&text, &violated.collect()))
     });
-    match current {
+    match migrated {
         Ok(text) => verdict.scenario = text,
         Err(problem) => verdict
             .global_differences
@@ -97,7 +96,7 @@ pub fn compare_history(recording: &Recording) -> HistoryVerdict {
     verdict
 }
 
-/// Repeats a recorded history, and compares the results with another recording of the same actions.
+/// Replays `recording`, and compares the simulation with `other`, a recording of the same actions.
 pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdict {
     let mut load = |path: &str| load_batches(recording, path);
     let session = match Session::begin(&header(recording), &mut load) {
@@ -113,7 +112,7 @@ pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdi
     let mut verdicts = Vec::new();
     let mut global_differences = Vec::new();
     let mut action_ends = Vec::new();
-    let mut saved = Vec::new();
+    let mut saved_dirs = Vec::new();
     for (entry, expected_action) in recording.actions().iter().zip(other.actions()) {
         let number = entry.number;
         let description = &entry.action.description;
@@ -126,7 +125,7 @@ pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdi
         player.collect_committed(&expected_action.records);
         player.compare_voters();
         if let Operation::Save(save) = &entry.action.operation {
-            saved.push(player.capture_directories(&save.save));
+            saved_dirs.push(player.capture_directories(&save.save));
         }
         action_ends.push(player.recorded.entries.len());
         verdicts.push(ActionVerdict {
@@ -141,14 +140,14 @@ pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdi
         &mut verdicts,
         &mut global_differences,
     );
-    saved.push(player.capture_directories("final"));
+    saved_dirs.push(player.capture_directories("final"));
     let checkpoints = player.checkpoints.compare(
         other,
         &player.id_placeholders,
         &player.recorded,
         &player.simulated,
     );
-    for saved in saved {
+    for saved in saved_dirs {
         global_differences.extend(player.compare_directories(other, saved, &checkpoints.matched));
     }
     global_differences.extend(checkpoints.differences);
@@ -157,9 +156,9 @@ pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdi
         &processes::simulated_processes(player.session.journal()),
     ));
     let injected = recording.actions().iter().flat_map(|entry| {
-        let updates = updates_features(entry);
+        let is_feature_update = updates_features(entry);
         let batches = entry.records.iter();
-        let injected = batches.filter(move |batch| is_injected(batch, updates));
+        let injected = batches.filter(move |batch| is_injected(batch, is_feature_update));
         injected.flat_map(|batch| &batch.records)
     });
     let injected = injected.filter(|record| !record.is_registration()).count();
@@ -204,7 +203,7 @@ fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
     differences
 }
 
-/// The batches for a path of the scenario, taken from the recording.
+/// Loads the recorded batches that a scenario's `write` command refers to by `path`.
 fn load_batches(recording: &Recording, path: &str) -> Result<Files, String> {
     let (_, batch_path) = path
         .split_once("result.json/")
@@ -212,7 +211,7 @@ fn load_batches(recording: &Recording, path: &str) -> Result<Files, String> {
     recorded::batches(&recording.file, batch_path)
 }
 
-/// Compares the whole logs. Each difference counts for the action that wrote the recorded record.
+/// Compares the complete logs. Each difference is attributed to the action that wrote the recorded record.
 fn compare_logs(
     player: &mut Player<'_, '_, '_>,
     action_ends: &[usize],

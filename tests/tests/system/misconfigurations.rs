@@ -160,21 +160,21 @@ fn a_cluster_id_with_a_leading_dash_needs_an_equals_sign() {
 
 #[test]
 fn config_validation_depends_on_the_release() {
-    let old = [
+    let before_4_2 = [
         "3.9.1", "3.9.2", "4.0.0", "4.0.1", "4.0.2", "4.1.1", "4.1.2",
     ];
-    let new = ["4.2.0", "4.2.1", "4.3.0", "4.3.1", "4.4.0"];
-    let all = [&old[..], &new[..]].concat();
-    let one_port = "process.roles=broker,controller\nlisteners=PLAINTEXT://h:9093,CONTROLLER://h:9093\n\
+    let since_4_2 = ["4.2.0", "4.2.1", "4.3.0", "4.3.1", "4.4.0"];
+    let all = [&before_4_2[..], &since_4_2[..]].concat();
+    let shared_port = "process.roles=broker,controller\nlisteners=PLAINTEXT://h:9093,CONTROLLER://h:9093\n\
                     log.dirs=@W@/data\n";
     let empty_item =
         "process.roles=controller\nlisteners=CONTROLLER://h:9093\nlog.dirs=@W@/data,\n";
     let duplicate_role = "process.roles=controller,controller\nlisteners=CONTROLLER://h:9093\n\
                  log.dirs=@W@/data\n";
     for (lines, rejecting_releases) in [
-        (one_port, &all[..]),
-        (empty_item, &new[..]),
-        (duplicate_role, &old[..]),
+        (shared_port, &all[..]),
+        (empty_item, &since_4_2[..]),
+        (duplicate_role, &before_4_2[..]),
     ] {
         for release in &all {
             let fixture = Fixture::new();
@@ -246,7 +246,7 @@ fn a_broker_without_controllers_is_refused() {
 
 /// Duplicated batches in an input log are external corruption, so they must not be reported as an invariant violation.
 #[test]
-fn a_damaged_log_breaks_no_invariant() {
+fn a_damaged_log_violates_no_invariant() {
     for from in [0, 91, 200] {
         let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
         let config = tmp.config("final/node-1");
@@ -279,7 +279,6 @@ fn get_property(tmp: &Path, file: &str, key: &str) -> String {
     value.unwrap().to_owned()
 }
 
-/// Swaps the directory ids of nodes 1 and 2.
 fn swap_directory_ids(tmp: &Path) {
     let [first, second] = ["node-1/data/meta.properties", "node-2/data/meta.properties"];
     let ids = [first, second].map(|file| get_property(tmp, file, "directory.id"));
@@ -287,7 +286,6 @@ fn swap_directory_ids(tmp: &Path) {
     set_property(tmp, second, "directory.id", &ids[0]);
 }
 
-/// Removes the cluster id of node 2.
 fn remove_cluster_id(tmp: &Path) {
     let path = tmp.join("node-2/data/meta.properties");
     let text = fs::read_to_string(&path).unwrap();

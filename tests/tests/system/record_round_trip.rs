@@ -1,4 +1,4 @@
-//! Reads and writes all records in the logs and checkpoints of the recorded cases. The bytes must be the same.
+//! Decodes and re-encodes every record in the logs and checkpoints recorded from real Kafka. The bytes must be identical.
 
 use std::io::Read as _;
 use std::path::Path;
@@ -66,19 +66,19 @@ fn check_archive(archive: &Path) -> u64 {
 }
 
 #[test]
-fn every_recorded_record_is_written_as_it_was_read() {
+fn every_record_round_trips() {
     let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("golden");
-    let mut cases = 0;
-    let mut records = 0;
+    let mut case_count = 0;
+    let mut record_count = 0;
     for case in std::fs::read_dir(golden).expect("tests/golden").flatten() {
         let archive = case.path().join("input.tar.gz");
         if archive.is_file() {
-            cases += 1;
-            records += check_archive(&archive);
+            case_count += 1;
+            record_count += check_archive(&archive);
         }
     }
     assert!(
-        cases > 500 && records > 13_000,
-        "{cases} cases, {records} records"
+        case_count > 500 && record_count > 13_000,
+        "{case_count} cases, {record_count} records"
     );
 }

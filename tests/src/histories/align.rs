@@ -2,7 +2,6 @@
 
 use super::log::Entry;
 
-/// One element of the diff between the two logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DiffOp {
     /// The indexes of a recorded and a simulated record that correspond. The two records may differ.
@@ -36,15 +35,15 @@ pub(super) fn align(recorded: &[Entry], simulated: &[Entry]) -> Vec<DiffOp> {
             continue;
         }
         let is_in_sync = |recorded_index: usize, simulated_index: usize| {
-            let (rest, other) = (
+            let (recorded_tail, simulated_tail) = (
                 &recorded[recorded_index.min(recorded.len())..],
                 &simulated[simulated_index.min(simulated.len())..],
             );
-            let pairs = rest.iter().zip(other).take(RESYNC_MATCHES);
-            let end_together = rest.is_empty() == other.is_empty();
+            let pairs = recorded_tail.iter().zip(simulated_tail);
+            let end_together = recorded_tail.is_empty() == simulated_tail.is_empty();
             end_together
                 && pairs
-                    .into_iter()
+                    .take(RESYNC_MATCHES)
                     .all(|(entry, other)| entries_match(entry, other))
         };
         let skips = (1..=MAX_SKIPPED)
@@ -118,9 +117,9 @@ mod tests {
                 DiffOp::OnlySimulated(3, 3)
             ]
         );
-        let other = align(&log("abcdef"), &log("abxyzdef"));
+        let ops = align(&log("abcdef"), &log("abxyzdef"));
         assert_eq!(
-            other[2..4],
+            ops[2..4],
             [DiffOp::OnlyRecorded(2), DiffOp::OnlySimulated(2, 2)]
         );
         assert_eq!(align(&log(""), &log("")), []);

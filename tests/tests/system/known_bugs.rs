@@ -14,7 +14,7 @@ fn run_json(line: &str) -> Value {
 }
 
 #[test]
-fn explain_knows_every_cited_ticket() {
+fn explain_accepts_every_cited_jira_id() {
     let (ticket, mut cited_tickets) = (Regex::new(r"KAFKA-[0-9]{4,5}").unwrap(), BTreeSet::new());
     let folders = ["crates", "docs", "oracle", "reproducers", "simulations"];
     let paths = folders.map(|folder| {
@@ -73,10 +73,10 @@ fn the_limits_profile_fails_only_for_known_bugs() {
         "explore --profile limits --seeds 1..{} --no-failures",
         sample_or_full(31, 501)
     );
-    for (options, is_excused) in [("--accept all", true), ("--new-only", false)] {
+    for (options, has_accepted_failures) in [("--accept all", true), ("--new-only", false)] {
         let report = run_json(&format!("{line} {options}"));
         assert_eq!(report["passed"], true, "{}", report["distinct"]);
-        assert_eq!(report["excused"] != json!({}), is_excused);
+        assert_eq!(report["excused"] != json!({}), has_accepted_failures);
     }
 }
 

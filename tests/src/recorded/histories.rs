@@ -17,7 +17,7 @@ pub struct Spec {
     /// The default release.
     #[serde(default = "default_release")]
     pub version: String,
-    /// How controllers learn the voters: `static`, or an option of the storage tool.
+    /// `static`, or the `kafka-storage format` option of a dynamic quorum, such as `standalone`.
     #[serde(default)]
     pub quorum: String,
     /// Initial number of controllers.
@@ -38,7 +38,7 @@ pub struct Spec {
     /// Properties of controllers.
     #[serde(default)]
     pub controller_config: Map<String, Value>,
-    /// Properties of single nodes.
+    /// Per-node properties, by node id.
     #[serde(default)]
     pub node_config: BTreeMap<String, Map<String, Value>>,
 }
@@ -51,10 +51,9 @@ fn default_controller_count() -> i32 {
     1
 }
 
-/// `result.json`: the results.
+/// `result.json`: the behaviour of real Kafka.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Outcome {
-    /// The actions in order.
     pub actions: Vec<RecordedAction>,
     /// Checkpoint files, in the order in which they were first found.
     #[serde(default)]
@@ -71,7 +70,6 @@ pub struct Outcome {
     pub placeholders: Placeholders,
 }
 
-/// An action with its results.
 #[derive(Clone, Debug, Deserialize)]
 pub struct RecordedAction {
     /// Number of the action, counted from 1.
@@ -80,7 +78,6 @@ pub struct RecordedAction {
     pub action: Action,
     /// Whether the tool was successful.
     pub ok: bool,
-    /// The output of the tool.
     #[serde(default, rename = "said")]
     pub output: Vec<String>,
     /// The leader after the action.
@@ -93,10 +90,8 @@ pub struct RecordedAction {
     pub truncated: Vec<Batch>,
 }
 
-/// An action on the cluster.
 #[derive(Clone, Debug)]
 pub struct Action {
-    /// The kind of action with its parameters.
     pub operation: Operation,
     /// After the action, the recorder waited until the log had been idle for this many seconds.
     pub idle_secs: Option<f64>,
@@ -104,7 +99,6 @@ pub struct Action {
     pub description: String,
 }
 
-/// The kind of an action.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(untagged)]
 pub enum Operation {
@@ -114,7 +108,6 @@ pub enum Operation {
     Signal(SignalNodes),
     /// Files were deleted.
     Wipe(WipeNodes),
-    /// Properties were changed.
     Configure(ConfigureNodes),
     Wait(WaitFor),
     /// The leader was killed while a tool was running.
@@ -126,7 +119,6 @@ pub enum Operation {
     Save(Save),
 }
 
-/// The nodes of an action.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(untagged)]
 pub enum Nodes {
@@ -176,7 +168,6 @@ operations! {
         stop: Nodes,
         /// `term` or `kill9`.
         #[serde(rename = "how")] signal: Option<String>,
-        /// The nodes that were stopped.
         #[serde(default)] stopped: Vec<i32>,
         /// Whether another leader is then elected.
         #[serde(default)] elect: bool,
@@ -196,7 +187,6 @@ operations! {
     /// `{"configure": NODES, …}`
     ConfigureNodes {
         configure: Nodes,
-        /// The changed properties.
         #[serde(default)] config: Map<String, Value>,
         /// The new quorum kind, as in [`Spec::quorum`].
         quorum: Option<String>,
@@ -269,7 +259,6 @@ pub enum Wait {
     /// This many snapshots have been written.
     Snapshots {
         snapshots: u64,
-        /// Maximum number of seconds.
         timeout: Option<u64>,
     },
 }
@@ -281,17 +270,16 @@ impl<'de> Deserialize<'de> for Action {
         let description = describe(&fields);
         fields.remove("note");
         let idle_secs = fields.remove("quiet").and_then(|seconds| seconds.as_f64());
-        let kind = Operation::deserialize(Value::Object(fields))
+        let operation = Operation::deserialize(Value::Object(fields))
             .map_err(|error| D::Error::custom(format!("{description}: {error}")))?;
         Ok(Action {
-            operation: kind,
+            operation,
             idle_secs,
             description,
         })
     }
 }
 
-/// Describes an action on one line.
 fn describe(action: &Map<String, Value>) -> String {
     let fields = action.iter().map(|(key, value)| {
         let value = match value {
@@ -316,7 +304,6 @@ pub struct CheckpointFile {
     pub content_key: String,
 }
 
-/// The content of a checkpoint file.
 #[derive(Clone, Debug, Deserialize)]
 pub struct DecodedCheckpoint {
     pub batches: Vec<Batch>,

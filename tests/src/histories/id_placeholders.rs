@@ -33,7 +33,7 @@ impl IdPlaceholders {
         }
     }
 
-    /// Adds a directory id of a node. Each further id gets a new placeholder.
+    /// Adds a directory id of a node. Each new id gets the node's next placeholder.
     pub fn add_directory(&mut self, node: NodeId, id: &str) {
         if id.is_empty() || self.placeholders_by_id.contains_key(id) {
             return;

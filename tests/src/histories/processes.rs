@@ -9,7 +9,6 @@ use simulator::observer::{JournalEntry, JournalEvent};
 use super::recording::Recording;
 use crate::agree::{ExitCounts, bootstrap_records, source_kind};
 
-/// The results of one process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Process {
     /// The exit reason, if the process exited on its own.
@@ -115,7 +114,7 @@ impl Exceptions {
     }
 }
 
-/// Reads a text such as `…, 6 bootstrap records from the zero checkpoint, …`.
+/// Parses (record count, source) from a text such as `…, 6 bootstrap records from the zero checkpoint, …`.
 fn parse_bootstrap(text: &str) -> Option<(u64, String)> {
     let part = text
         .split(", ")
@@ -131,7 +130,6 @@ fn parse_bootstrap(text: &str) -> Option<(u64, String)> {
     Some((count.parse().ok()?, source.to_owned()))
 }
 
-/// The differences between the processes of both sides.
 pub(super) fn differences(recorded: &Processes, simulated: &Processes) -> Vec<String> {
     let mut differences = Vec::new();
     for (id, expected) in recorded {

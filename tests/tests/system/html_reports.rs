@@ -1,4 +1,4 @@
-//! Tests the run data that `--report` embeds in its HTML page. The JavaScript of the page is tested in `tests/page`.
+//! Tests the run data that `--report` embeds in an HTML report. `tests/page` tests the report's JavaScript.
 
 use std::fs;
 
@@ -11,9 +11,9 @@ use serde_json::Value;
 
 use crate::support::{Workdir, assert_contains, elements, text};
 
-/// All runs of a page, in order.
-pub(crate) fn runs(page: &str) -> Vec<Value> {
-    let texts = (0..).map_while(|number| element(page, "text/plain", &format!("run-{number}")));
+/// Decodes the runs that an HTML report embeds, in order.
+pub(crate) fn runs(html: &str) -> Vec<Value> {
+    let texts = (0..).map_while(|number| element(html, "text/plain", &format!("run-{number}")));
     let decoded_runs = texts.map(|text| {
         let bytes = BASE64_STANDARD.decode(text).unwrap();
         serde_json::from_reader(GzDecoder::new(bytes.as_slice())).unwrap()
@@ -21,14 +21,14 @@ pub(crate) fn runs(page: &str) -> Vec<Value> {
     decoded_runs.collect()
 }
 
-/// The page's summary of all runs.
-fn summary(page: &str) -> Value {
-    serde_json::from_str(element(page, "application/json", "about").unwrap()).unwrap()
+/// Parses an HTML report's summary of all runs.
+fn summary(html: &str) -> Value {
+    serde_json::from_str(element(html, "application/json", "about").unwrap()).unwrap()
 }
 
 /// The content of a script element.
-fn element<'a>(page: &'a str, kind: &str, id: &str) -> Option<&'a str> {
-    let (_, rest) = page.split_once(&format!(r#"<script type="{kind}" id="{id}">"#))?;
+fn element<'a>(html: &'a str, kind: &str, id: &str) -> Option<&'a str> {
+    let (_, rest) = html.split_once(&format!(r#"<script type="{kind}" id="{id}">"#))?;
     Some(rest.split_once("</script>")?.0)
 }
 
@@ -41,50 +41,50 @@ fn events<'a>(run: &'a Value, kind: &str) -> Vec<&'a Value> {
 }
 
 #[test]
-fn a_page_holds_the_runs_and_replaces_no_file() {
+fn a_report_embeds_its_runs_and_overwrites_no_file() {
     let folder = Workdir::new();
     let file = folder.arg("run.html");
     let scenario = root().join("simulations/museum/KAFKA-20839.scenario");
     let args = ["run", scenario.to_str().unwrap(), "--report", &file];
     let output = run_cli(&args);
     output.assert_code(0);
-    let page = fs::read_to_string(&file).unwrap();
-    let runs = runs(&page);
+    let html = fs::read_to_string(&file).unwrap();
+    let runs = runs(&html);
     let hash = runs[0]["hash"].as_str().unwrap();
     assert_contains(&output.out, &format!("hash {hash}"));
     assert_eq!(runs[0]["violations"][0]["id"], "BOOT-1");
     assert_eq!(events(&runs[0], "violation").len(), 1);
     for pattern in ["src=", "href=\"http", "@import", "url(http", "fetch("] {
         assert!(
-            !page.contains(pattern),
+            !html.contains(pattern),
             "the page loads something: {pattern}"
         );
     }
 
     run_cli(&args).assert_err(2, "--report creates a new file");
-    assert_eq!(fs::read_to_string(&file).unwrap(), page);
+    assert_eq!(fs::read_to_string(&file).unwrap(), html);
 }
 
 #[test]
-fn a_page_holds_no_secrets() {
+fn a_report_contains_no_secrets() {
     let folder = Workdir::new();
     let text = "controllers 1\nset 1 ssl.key.password hunter2\nformat 1\nstart 1\nrun 1s\n";
     let scenario = folder.write("a.scenario", text);
     let file = folder.arg("run.html");
     run_cli(&["run", &scenario, "--report", &file]);
-    let page = fs::read_to_string(file).unwrap();
-    let run = runs(&page)[0].to_string();
+    let html = fs::read_to_string(file).unwrap();
+    let run = runs(&html)[0].to_string();
     assert!(run.contains("ssl.key.password"));
-    assert!(!run.contains("hunter2") && !page.contains("hunter2"));
+    assert!(!run.contains("hunter2") && !html.contains("hunter2"));
 }
 
 #[test]
-fn each_cell_of_the_matrix_opens_its_run() {
+fn each_matrix_cell_links_to_its_run() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("matrix.html");
     run_cli(&["matrix", "--report", file.to_str().unwrap()]).assert_code(0);
-    let page = fs::read_to_string(file).unwrap();
-    let (runs, grids) = (runs(&page), &summary(&page)["grids"]);
+    let html = fs::read_to_string(file).unwrap();
+    let (runs, grids) = (runs(&html), &summary(&html)["grids"]);
     let rows = elements(grids).flat_map(|grid| elements(&grid["rows"]));
     let cells: Vec<&Value> = rows.flat_map(|row| elements(&row["cells"])).collect();
     assert_eq!(cells.len(), runs.len());
@@ -120,11 +120,11 @@ fn a_sweep_shows_the_first_run_of_each_outcome() {
         .filter(|entry| entry["held"] == true || entry["failed"] == true)
         .map(|entry| entry["outcome"].as_str().unwrap())
         .collect();
-    let page = fs::read_to_string(file).unwrap();
-    let runs = runs(&page);
+    let html = fs::read_to_string(file).unwrap();
+    let runs = runs(&html);
     assert!(!runs.is_empty());
-    let page_titles: Vec<&str> = runs.iter().map(|run| text(&run["title"])).collect();
-    assert_eq!(page_titles, titles);
+    let report_titles: Vec<&str> = runs.iter().map(|run| text(&run["title"])).collect();
+    assert_eq!(report_titles, titles);
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn playground_embeds_scenarios_or_prints_a_build_hint() {
         return;
     }
     output.assert_code(0);
-    let page = fs::read_to_string(file).unwrap();
-    let text = summary(&page)["runs"][0]["text"].clone();
+    let html = fs::read_to_string(file).unwrap();
+    let text = summary(&html)["runs"][0]["text"].clone();
     assert_eq!(text.as_str(), fs::read_to_string(tour).ok().as_deref());
 }

@@ -8,12 +8,12 @@ use records::NodeId;
 use serde_json::{Value, json};
 use simulator::World;
 
+use super::id_placeholders::IdPlaceholders;
 use super::log::{Log, PARTITION, normalize, shared_placeholders, simulated_batch};
-use super::names::IdPlaceholders;
 use super::recording::Recording;
-use super::replay;
+use super::snapshot_model;
 use crate::recorded::Record;
-use crate::recorded::lived::Placeholders;
+use crate::recorded::histories::Placeholders;
 
 /// All checkpoints that were ever on the simulated disks, by node and name.
 #[derive(Clone, Debug, Default)]
@@ -21,7 +21,6 @@ pub(super) struct Checkpoints {
     files: BTreeMap<(NodeId, String), Bytes>,
 }
 
-/// The result of comparing the checkpoints of both sides.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CheckpointsVerdict {
     /// Number of recorded checkpoints that the simulation wrote with the same offset and content.
@@ -37,7 +36,7 @@ pub(super) struct CheckpointsVerdict {
 type CheckpointRecords = BTreeMap<(NodeId, i64, usize), Vec<Value>>;
 
 impl Checkpoints {
-    /// Reads the checkpoints that are on the disks now.
+    /// Records the checkpoints that are currently on the disks of `controllers`.
     pub(super) fn observe(&mut self, world: &World, controllers: &[NodeId]) {
         for id in controllers {
             let Some(machine) = world.machine(*id) else {
@@ -69,7 +68,7 @@ impl Checkpoints {
         let mut previous_offsets: BTreeMap<NodeId, i64> = BTreeMap::new();
         for (key, records) in &expected {
             let (node, offset, _) = key;
-            let since = previous_offsets.insert(*node, *offset).unwrap_or(0);
+            let start = previous_offsets.insert(*node, *offset).unwrap_or(0);
             match actual.get(key) {
                 Some(simulated) if simulated == records => {
                     verdict.equal_count += 1;
@@ -80,7 +79,7 @@ impl Checkpoints {
                     first_mismatch(records, simulated)
                 )),
                 // Snapshot offsets can differ, because Kafka's metadata loader may publish several batches at once.
-                None if replay::is_snapshot_due(recording, since, *offset) => {
+                None if snapshot_model::is_snapshot_due(recording, start, *offset) => {
                     verdict.shifted_count += 1;
                 }
                 None => verdict.differences.push(format!(
@@ -91,8 +90,10 @@ impl Checkpoints {
         let mut previous_offsets: BTreeMap<NodeId, i64> = BTreeMap::new();
         for key in actual.keys() {
             let (node, offset, _) = key;
-            let since = previous_offsets.insert(*node, *offset).unwrap_or(0);
-            if !expected.contains_key(key) && !replay::is_snapshot_due(recording, since, *offset) {
+            let start = previous_offsets.insert(*node, *offset).unwrap_or(0);
+            if !expected.contains_key(key)
+                && !snapshot_model::is_snapshot_due(recording, start, *offset)
+            {
                 verdict.differences.push(format!(
                     "node {node}: a checkpoint of offset {offset} here, which was not due"
                 ));
@@ -114,7 +115,7 @@ impl Checkpoints {
             let batches = read_batches(name, bytes, 0).map_while(Result::ok);
             let batch_records =
                 batches.flat_map(|batch| simulated_batch(id_placeholders, &batch).records);
-            Some(((*node, offset, epoch_rank), records(batch_records)))
+            Some(((*node, offset, epoch_rank), normalize_all(batch_records)))
         });
         checkpoints.collect()
     }
@@ -135,8 +136,8 @@ fn content_differences(recording: &Recording) -> Vec<String> {
             &recording.outcome.placeholders,
         );
         let simulated = replayed_by_offset.entry(offset).or_insert_with(|| {
-            Some(records(
-                replay::checkpoint_records(recording, offset)?.into_iter(),
+            Some(normalize_all(
+                snapshot_model::checkpoint_records(recording, offset)?.into_iter(),
             ))
         });
         match simulated {
@@ -155,7 +156,7 @@ fn content_differences(recording: &Recording) -> Vec<String> {
 fn decoded_records(recording: &Recording, label: &str, placeholders: &Placeholders) -> Vec<Value> {
     let decoded = recording.outcome.checkpoints.get(label).into_iter();
     let batches = decoded.flat_map(|decoded| &decoded.batches);
-    records(batches.flat_map(|batch| placeholders.resolve_batch(batch).records))
+    normalize_all(batches.flat_map(|batch| placeholders.resolve_batch(batch).records))
 }
 
 fn first_mismatch(expected: &[Value], actual: &[Value]) -> String {
@@ -190,7 +191,7 @@ fn recorded_checkpoints(recording: &Recording, recorded: &Log) -> CheckpointReco
 
 /// The records of a checkpoint in a comparable form. Incarnation ids are random, so they are removed. Kafka
 /// iterates over maps whose order depends on identity hashes, so metadata records are sorted.
-fn records(all: impl Iterator<Item = Record>) -> Vec<Value> {
+fn normalize_all(all: impl Iterator<Item = Record>) -> Vec<Value> {
     let records = all.map(|mut record| {
         if record.is_registration() {
             record.data.shift_remove("incarnationId");
@@ -207,7 +208,7 @@ fn records(all: impl Iterator<Item = Record>) -> Vec<Value> {
     records.into_iter().map(|(_, record)| record).collect()
 }
 
-/// Offset and epoch in the name of a checkpoint.
+/// Parses (offset, epoch) from a checkpoint's file name. Returns `None` for any other name.
 pub(super) fn parse_snapshot_id(name: &str) -> Option<(i64, i64)> {
     let (offset, epoch) = name.strip_suffix(".checkpoint")?.split_once('-')?;
     Some((offset.parse().ok()?, epoch.parse().ok()?))

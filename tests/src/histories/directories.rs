@@ -10,7 +10,7 @@ use super::checkpoints::parse_snapshot_id;
 use super::log::Log;
 use super::player::Player;
 use super::recording::Recording;
-use crate::recorded::lived::SavedFile;
+use crate::recorded::histories::SavedFile;
 
 /// The parts of a directory that must agree.
 #[derive(Debug, Default)]
@@ -23,7 +23,6 @@ struct DirectorySummary {
     checkpoints: BTreeSet<(i64, String)>,
     /// The epochs with their start offsets.
     epochs: Vec<(String, i64)>,
-    /// The start offset of the log.
     start: i64,
 }
 
@@ -33,10 +32,12 @@ impl DirectorySummary {
         self.segments.retain(|base| *base > start || start == 0);
         self.checkpoints.retain(|(offset, _)| *offset >= start);
         let later_epochs = self.epochs.iter().skip(1);
-        let removed = later_epochs.take_while(|(_, from)| *from <= start).count();
-        self.epochs.drain(..removed);
-        if let Some((_, from)) = self.epochs.first_mut() {
-            *from = (*from).max(start);
+        let removed_count = later_epochs
+            .take_while(|(_, offset)| *offset <= start)
+            .count();
+        self.epochs.drain(..removed_count);
+        if let Some((_, offset)) = self.epochs.first_mut() {
+            *offset = (*offset).max(start);
         }
     }
 
@@ -53,7 +54,7 @@ impl DirectorySummary {
             );
         }
         let epochs = self.epochs.iter();
-        let epochs = epochs.map(|(epoch, from)| format!("{epoch} from {from}"));
+        let epochs = epochs.map(|(epoch, offset)| format!("{epoch} from {offset}"));
         parts.insert(
             "leader-epoch-checkpoint".to_owned(),
             epochs.collect::<Vec<_>>().join(", "),
@@ -62,7 +63,7 @@ impl DirectorySummary {
     }
 }
 
-/// The simulated directories at a certain moment of the recording.
+/// The simulated log directories at the `save` action with this `label`, or at the end of the recording.
 #[derive(Debug, Default)]
 pub(super) struct SavedDirectories {
     label: String,
@@ -83,8 +84,8 @@ impl Player<'_, '_, '_> {
         }
     }
 
-    /// Compares the directories with the recorded ones of the same label. Only checkpoints that both sides made are
-    /// compared.
+    /// Compares `saved` with the recorded directories of the same label. A checkpoint is compared only if its (node, offset) is in
+    /// `matched`.
     pub(super) fn compare_directories(
         &self,
         recording: &Recording,
@@ -176,7 +177,7 @@ fn add_file(files: &mut DirectorySummary, name: &str, lines: &[String], log: &Lo
         "quorum-state" => quorum_state(lines, log),
         "leader-epoch-checkpoint" => {
             files.epochs = leader_epochs(lines, log);
-            files.start = files.epochs.first().map_or(0, |(_, from)| *from);
+            files.start = files.epochs.first().map_or(0, |(_, offset)| *offset);
             return;
         }
         "partition.metadata" => lines.join(" "),

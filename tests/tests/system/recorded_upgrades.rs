@@ -1,16 +1,16 @@
-//! Rehearsals predict the outcomes of random upgrades on real servers, and the generated page is up to date.
+//! Tests that simulations predict the recorded outcomes of random upgrades on real servers, and that their generated table is current.
 
 use std::fs;
 use std::sync::OnceLock;
 
 use kraftsim_tests::agree::cases_in;
-use kraftsim_tests::lived::Recording;
+use kraftsim_tests::histories::Recording;
 use kraftsim_tests::repository::root;
 use kraftsim_tests::upgrade_paths::{PathVerdict, compare_path, known_differences, page};
 use rayon::prelude::*;
 use records::NodeId;
 
-/// The number of seeds that the page generator uses for each upgrade path.
+/// The number of seeds that `cargo xtask paths` tries for each upgrade path.
 const SEED_COUNT: u64 = 32;
 
 fn verdicts() -> &'static [(String, PathVerdict)] {

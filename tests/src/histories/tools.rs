@@ -1,4 +1,4 @@
-//! Repeats the requests of administrators' tools, and compares the responses.
+//! Replays the recorded requests of Kafka's admin tools, and compares the responses.
 
 use quorum_controller::ControllerResponse;
 use raft::message::{DescribeQuorumResponse, Errors, ReplicaStateInfo, Response};
@@ -8,7 +8,7 @@ use simulator::AdminResponse;
 
 use super::player::{Player, StepResult};
 use super::recording::LogEffect;
-use crate::recorded::lived::{Placeholders, RecordedAction, Tool};
+use crate::recorded::histories::{Placeholders, RecordedAction, Tool};
 
 /// A replica in `kafka-metadata-quorum describe` output: (node id, directory id placeholder, remaining columns).
 type Row = (i32, String, Vec<String>);
@@ -74,11 +74,11 @@ impl Player<'_, '_, '_> {
         pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
         let end = described_end(entry).unwrap_or(i64::MAX);
-        let later = pending.iter().position(|effect| match effect {
+        let first_unseen = pending.iter().position(|effect| match effect {
             LogEffect::NewLeader(_, batch) | LogEffect::Generated(batch) => batch.end() > end,
             LogEffect::Injected(_, _, to) => *to >= end,
         });
-        let rest = pending.split_off(later.unwrap_or(pending.len()));
+        let rest = pending.split_off(first_unseen.unwrap_or(pending.len()));
         let before = std::mem::replace(pending, rest);
         self.await_effects(&before)?;
         if !pending.is_empty() {
@@ -118,14 +118,14 @@ impl Player<'_, '_, '_> {
         command: &str,
         pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
-        let next = pending
+        let election = pending
             .iter()
             .enumerate()
             .find_map(|(index, effect)| match *effect {
                 LogEffect::NewLeader(candidate, batch) => Some((index, candidate, batch)),
                 _ => None,
             });
-        if let Some((_, candidate, _)) = next {
+        if let Some((_, candidate, _)) = election {
             self.favour_candidate(candidate)?;
         }
         let response_index = self.session.responses().len();
@@ -139,7 +139,7 @@ impl Player<'_, '_, '_> {
         if expected != code {
             self.report_difference(format!("the answer was {expected} there, {code} here"));
         }
-        if let Some((index, candidate, batch)) = next {
+        if let Some((index, candidate, batch)) = election {
             self.await_new_epoch(candidate, batch)?;
             self.heal()?;
             pending.remove(index);
@@ -200,15 +200,15 @@ impl Player<'_, '_, '_> {
             .map(|state| state.log_end_offset)
             .min();
         let lag = end - min_end.unwrap_or(end);
-        let shift = self.ends.recorded - self.ends.simulated;
+        let offset_delta = self.ends.recorded - self.ends.simulated;
         // If the leader has never heard from a voter, the voter's offset is −1. Its lag is then the leader's end
         // offset plus one.
-        let lag = lag + if min_end == Some(-1) { shift } else { 0 };
+        let lag = lag + if min_end == Some(-1) { offset_delta } else { 0 };
         for (name, simulated) in [
             ("LeaderId:", simulated.leader_id.to_string()),
             (
                 "HighWatermark:",
-                (simulated.high_watermark + shift).to_string(),
+                (simulated.high_watermark + offset_delta).to_string(),
             ),
             ("MaxFollowerLag:", lag.to_string()),
         ] {
@@ -259,7 +259,7 @@ impl Player<'_, '_, '_> {
             return;
         };
         let controllers = self.recording.controllers();
-        let shift = self.ends.recorded - self.ends.simulated;
+        let offset_delta = self.ends.recorded - self.ends.simulated;
         let leader_end = simulated.current_voters.iter().chain(&simulated.observers);
         let leader_end = leader_end.filter(|state| state.replica.id.0 == simulated.leader_id);
         let leader_end = leader_end
@@ -275,7 +275,7 @@ impl Player<'_, '_, '_> {
             let end = state.log_end_offset;
             let lag = leader_end - end;
             let columns = [
-                (end + shift).to_string(),
+                (end + offset_delta).to_string(),
                 lag.to_string(),
                 status.to_owned(),
             ];
@@ -314,7 +314,7 @@ impl Player<'_, '_, '_> {
     }
 }
 
-/// The end offset of the log when the quorum was described.
+/// The highest offset in the output of `kafka-metadata-quorum describe`, or `None` if the output has none.
 fn described_end(entry: &RecordedAction) -> Option<i64> {
     let ends = entry.output.iter().filter_map(|line| {
         let status = line.strip_prefix("HighWatermark:").map(str::trim);
@@ -351,7 +351,7 @@ pub(crate) fn flag_value<'a>(args: &[&'a str], flag: &str) -> Option<&'a str> {
     args.get(index + 1).copied()
 }
 
-/// The node whose `server.properties` was given to a tool.
+/// The id of the node whose `server.properties` was passed as `--command-config`.
 fn node_of_config(args: &[&str]) -> Option<i32> {
     let path = flag_value(args, "--command-config")?;
     let (_, rest) = path.split_once("/node-")?;

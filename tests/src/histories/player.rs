@@ -11,8 +11,8 @@ use simulator::{Machine, World};
 
 use super::checkpoints::Checkpoints;
 use super::header::ids;
+use super::id_placeholders::IdPlaceholders;
 use super::log::{Log, batches_on, shared_placeholders, simulated_batch};
-use super::names::IdPlaceholders;
 use super::processes::Exceptions;
 use super::recording::Recording;
 use crate::recorded::Batch;
@@ -27,7 +27,6 @@ pub(super) struct Player<'r, 'l, 's> {
     /// The records that the simulated cluster has committed so far.
     pub simulated: Log,
     pub(super) ends: EndOffsets,
-    /// The checkpoints that were on the simulated disks.
     pub checkpoints: Checkpoints,
     /// Controllers whose registrations are delayed, because they came later in the recording.
     delayed_nodes: BTreeSet<NodeId>,
@@ -112,7 +111,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Ok(())
     }
 
-    /// Waits until the node leads. If it already leads, waits until it leads in a new epoch.
+    /// Waits until `candidate` is the leader, in a new epoch if it leads already. Returns `false` on a timeout.
     pub(super) fn await_leader(&mut self, candidate: NodeId) -> StepResult<bool> {
         if self.session.leader() == Some(candidate) {
             self.await_resignation(candidate)?;
@@ -134,7 +133,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Ok(())
     }
 
-    /// Waits until the node is no longer the leader.
+    /// Waits until the node is no longer the leader. Returns `false` on a timeout.
     pub(super) fn await_resignation(&mut self, id: NodeId) -> StepResult<bool> {
         let has_resigned = |world: &World| leader(world) != Some(id);
         self.run_until(&format!("no leader {id}"), 60, has_resigned)
@@ -208,7 +207,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Ok(())
     }
 
-    /// Waits until the simulated committed log contains as many records as the recorded log up to `recorded_end`.
+    /// Waits until the simulation has committed as many records as the recording had at `recorded_end`. Returns `false` on a timeout.
     pub(super) fn await_commit(&mut self, recorded_end: i64) -> StepResult<bool> {
         let end = recorded_end - self.ends.recorded + self.ends.simulated;
         self.run_until(&format!("committed at-least {end}"), 40, move |world| {
@@ -217,7 +216,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         })
     }
 
-    /// Adds the newly committed records.
+    /// Appends the recorded `batches` to `self.recorded`, and the newly committed simulated batches to `self.simulated`.
     pub(super) fn collect_committed(&mut self, batches: &[Batch]) {
         let placeholders = shared_placeholders(self.recording);
         for batch in batches {
@@ -299,7 +298,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 }
 
-/// The leader of the highest epoch that has one.
+/// The leader with the highest epoch, or `None` if no node is a leader.
 pub(super) fn leader(world: &World) -> Option<NodeId> {
     let nodes = world.machines().filter_map(Machine::node);
     let leading = nodes.filter(|node| node.leader_and_epoch().leader == Some(node.id()));

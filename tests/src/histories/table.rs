@@ -24,7 +24,7 @@ impl KnownDifferences {
         Self::parse(include_str!("../../lived-differences.tsv"))
     }
 
-    /// The reason for the difference of a case.
+    /// The reason why case `id` differs from Kafka, or `None` if the case is not listed.
     pub fn reason(&self, id: &str) -> Option<&str> {
         self.reasons.get(id).map(String::as_str)
     }
@@ -41,7 +41,6 @@ impl KnownDifferences {
     }
 }
 
-/// Renders `docs/generated/agreement-lived.md` from the verdicts.
 pub fn page(verdicts: &[(String, HistoryVerdict)], known: &KnownDifferences) -> String {
     let mut text = String::from(INTRODUCTION);
     text.push_str("\n| case | subject | actions | agree | generated records | injected records | checkpoints: same / at another offset | differences |\n");

@@ -9,13 +9,13 @@ use serde_json::Value;
 use simulator::upgrade::FINDINGS;
 
 /// The number of upgrade paths to test. `.ci/long` tests 1,000 with a release build.
-const SEEDS: u64 = 8;
+const PATH_COUNT: u64 = 8;
 
 fn page(name: &str) -> String {
     fs::read_to_string(root().join("docs").join(name)).unwrap()
 }
 
-/// The cells of a row of the table, without its name.
+/// Returns the cells of the Markdown table row that starts with `name`, without that first cell.
 fn row<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
     let start = format!("| {name} |");
     let row = page.lines().find_map(|line| line.strip_prefix(&start));
@@ -48,7 +48,7 @@ fn documented_outcomes_match_the_library() {
 
 #[test]
 fn unsupported_paths_have_the_documented_outcome() {
-    for seed in 1..=SEEDS {
+    for seed in 1..=PATH_COUNT {
         // This scope includes operations that Kafka does not support.
         let outcome = run(&Path::generate(seed, Scope::WITH_UNSUPPORTED), seed);
         let is_known = outcome.is_expected() || !outcome.causes().is_empty();
@@ -56,7 +56,7 @@ fn unsupported_paths_have_the_documented_outcome() {
     }
 }
 
-/// The names of scenarios, schedules and raft scripts that a page has in backquotes.
+/// The paths of the scenarios, schedules and Raft scripts that a Markdown document cites in backquotes.
 fn scenarios(page: &str) -> impl Iterator<Item = &str> {
     let code_spans = page.split('`').skip(1).step_by(2);
     code_spans.filter(|name| {

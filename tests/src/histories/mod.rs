@@ -1,15 +1,15 @@
-//! Compares kraftsim with cluster histories: long recordings of real clusters (`tests/lived`), which a simulated cluster repeats.
+//! Compares kraftsim with cluster histories: long recordings of real clusters (`tests/lived`), which a simulated cluster replays.
 //!
-//! The actions of a case are translated one after the other into commands of a scenario, and given to a running
+//! Each recorded action is translated into scenario commands, which are executed in a running
 //! [`simulator::scenario::run::Session`]. The session's transcript is the scenario in `simulations/lived`. Some results depend on
 //! timing in real clusters, so the replay forces them: which node leads, and when a controller registers. The
-//! records that brokers and tools of administrators caused are taken from the recording. The simulated cluster makes
-//! all other records itself, and these are compared.
+//! records that brokers and admin tools caused are injected from the recording. The simulated cluster generates
+//! all other records, and these are compared.
 //!
 //! Reading order: `recording` (a case, and the parts of an action), `header` (the cluster declaration), `player`
 //! (the simulated cluster and the recording), `actions`, `failures`, `tools` and `features` (the actions as commands),
-//! `log`, `align`, `checkpoints`, `replay`, `directories` and `processes` (the comparisons), `names` (placeholders for
-//! ids), `judge` (the verdict), `table` (the page). `brokers` is a second replay, with simulated brokers.
+//! `log`, `align`, `checkpoints`, `snapshot_model`, `directories` and `processes` (the comparisons), `id_placeholders`,
+//! `judge` (the verdict), `table` (the Markdown summary). `brokers` is a second replay, with simulated brokers.
 
 mod actions;
 mod align;
@@ -19,13 +19,13 @@ mod directories;
 mod failures;
 mod features;
 pub(crate) mod header;
+pub(crate) mod id_placeholders;
 mod judge;
 pub(crate) mod log;
-pub(crate) mod names;
 mod player;
 mod processes;
 mod recording;
-mod replay;
+mod snapshot_model;
 mod table;
 pub(crate) mod tools;
 

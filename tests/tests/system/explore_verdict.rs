@@ -26,7 +26,7 @@ fn causes(json_report: &Value) -> Vec<&Value> {
 }
 
 #[test]
-fn known_bugs_are_not_called_new() {
+fn known_bugs_are_not_reported_as_new() {
     let report = json_report("--profile all --seeds 849 --kafka 4.4.0");
     assert!(
         causes(&report).contains(&&json!(["TIMED-OUT-REMOVAL"])),
@@ -103,9 +103,9 @@ fn a_known_process_exit_is_counted_and_fails_with_accept_none() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("exit.scenario").display().to_string();
     let seeds = "--profile membership --kafka 4.3.1 --new-only --seeds";
-    let all = json_report(&format!("{seeds} 1..31"));
-    assert_eq!(all["passed"], true);
-    let seed = all["excused"]["removed-voter-answers"]["first_seed"]
+    let range_report = json_report(&format!("{seeds} 1..31"));
+    assert_eq!(range_report["passed"], true);
+    let seed = range_report["excused"]["removed-voter-answers"]["first_seed"]
         .as_u64()
         .unwrap();
     assert_explore_exit(&format!("{seeds} {seed} --accept none --write {file}"), 1);
@@ -203,7 +203,7 @@ fn a_rule_override_that_causes_a_violation_is_not_reported_as_unused() {
 }
 
 #[test]
-fn the_verdict_says_that_requested_seeds_did_not_run() {
+fn the_verdict_reports_that_the_time_limit_skipped_seeds() {
     for profile in ["all", "upgrade"] {
         let output = explore(&format!("--profile {profile} --for 1ms --seeds 1..100001"));
         assert!(output.out.contains(", then out of time"), "{}", output.out);

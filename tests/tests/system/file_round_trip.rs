@@ -1,4 +1,4 @@
-//! Reads every file of real Kafka into typed values and writes it again. The bytes must be the same.
+//! Decodes and re-encodes every file recorded from real Kafka. The bytes must be identical.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use records::control::ControlRecord;
 use serde_json::Value;
 
 /// An empty producer state snapshot: version 1, a CRC-32C, and no entries.
-const NO_PRODUCERS: &[u8] = b"\x00\x01\x48\x67\x4b\xc7\x00\x00\x00\x00";
+const EMPTY_PRODUCER_SNAPSHOT: &[u8] = b"\x00\x01\x48\x67\x4b\xc7\x00\x00\x00\x00";
 
 #[test]
 fn every_file_round_trips() {
@@ -98,12 +98,12 @@ fn round_trip_error(file: &KafkaFile) -> Option<String> {
     match rewrite_file(file) {
         Ok(bytes) if bytes == file.content => None,
         Ok(bytes) => {
-            let at = bytes
+            let position = bytes
                 .iter()
                 .zip(&file.content)
                 .take_while(|(a, b)| a == b)
                 .count();
-            mismatch(format!("differs from byte {at} on"))
+            mismatch(format!("differs from byte {position} on"))
         }
         Err(error) if file.tampered && error.position <= file.content.len() as u64 => None,
         Err(error) => mismatch(error.to_string()),
@@ -122,7 +122,7 @@ fn rewrite_file(file: &KafkaFile) -> Result<Bytes, Corrupt> {
         )?)),
         "meta.properties" => rewrite_meta_properties(name, content),
         "partition.metadata" => Ok(PartitionMetadata::parse(name, content)?.to_bytes()),
-        "producers" => Ok(Bytes::from_static(NO_PRODUCERS)),
+        "producers" => Ok(Bytes::from_static(EMPTY_PRODUCER_SNAPSHOT)),
         "quorum-state" => Ok(QuorumStateFile::parse(name, content)?.to_bytes()),
         "server.properties" => Ok(Properties::parse(name, content)?.to_bytes()),
         "checkpoint" => rewrite_checkpoint(name, content),
@@ -237,7 +237,7 @@ fn rewrite_legacy(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
 
 /// kraftsim must accept the same unusual `quorum-state` contents as Kafka (recorded by `tests/quorum-state-texts`).
 #[test]
-fn odd_quorum_states_are_read_as_kafka_reads_them() {
+fn unusual_quorum_state_files_are_parsed_as_in_kafka() {
     let fixture = repository::root().join("tests/fixtures/quorum-state.jsonl");
     let mut counts = [0, 0];
     for line in std::fs::read_to_string(fixture).unwrap().lines() {

@@ -6,13 +6,13 @@ use super::header::{Quorum, ids, quorum_setting, quoted};
 use super::log::PARTITION;
 use super::player::{Player, StepResult, has_active_controller, leader};
 use super::recording::{LogEffect, log_effects};
-use crate::recorded::lived::{
+use crate::recorded::histories::{
     Action, ConfigureNodes, FormatNodes, Nodes, Operation, RecordedAction, StartNodes, StopNodes,
     Wait, WipeNodes,
 };
 
 impl Player<'_, '_, '_> {
-    /// Repeats an action, and waits for its recorded effects.
+    /// Replays an action, and waits for its recorded effects on the metadata log.
     pub(super) fn replay_action(&mut self, entry: &RecordedAction) -> StepResult<()> {
         let mut pending = log_effects(entry);
         match &entry.action.operation {
@@ -70,7 +70,7 @@ impl Player<'_, '_, '_> {
         self.execute(&format!("run {millis}ms")).map(|_| ())
     }
 
-    /// The controllers that an action names.
+    /// Resolves an action's node selector to controller ids.
     fn nodes(&self, selector: &Nodes) -> Vec<NodeId> {
         let all = self.recording.controllers();
         let name = match selector {
@@ -146,9 +146,9 @@ impl Player<'_, '_, '_> {
 
     /// Whether node `id`, started in action `number`, registered only in a later action or was stopped before it could register.
     pub(super) fn should_delay_registration(&self, number: u64, id: NodeId) -> bool {
-        let later = self.recording.actions().iter();
-        let later = later.skip_while(|entry| entry.number <= number);
-        for (index, entry) in later.enumerate() {
+        let later_actions = self.recording.actions().iter();
+        let later_actions = later_actions.skip_while(|entry| entry.number <= number);
+        for (index, entry) in later_actions.enumerate() {
             if let Some(position) = log_effects(entry)
                 .iter()
                 .position(|effect| is_registration_of(effect, id))
@@ -194,11 +194,11 @@ impl Player<'_, '_, '_> {
                 self.delay_registration(*id)?;
             }
         }
-        let batches = pending.iter().filter(
+        let registrations = pending.iter().filter(
             |effect| matches!(effect, LogEffect::Generated(batch) if !batch.registered_controllers().is_empty()),
         );
-        let epochs = pending.iter().filter(|effect| effect.is_election());
-        if batches.count() > 1 || epochs.count() > 1 {
+        let elections = pending.iter().filter(|effect| effect.is_election());
+        if registrations.count() > 1 || elections.count() > 1 {
             // The recorded nodes registered one after the other, in separate batches or after another election.
             for id in &stopped_nodes {
                 self.delay_registration(*id)?;
@@ -224,12 +224,12 @@ impl Player<'_, '_, '_> {
         if stopped.is_empty() {
             return Ok(());
         }
-        let next = match pending.first() {
+        let next_leader = match pending.first() {
             Some(LogEffect::NewLeader(candidate, batch)) => Some((*candidate, *batch)),
             _ => None,
         };
         // The simulation must elect the recorded next leader, or no leader if the recording has none.
-        if let Some((candidate, _)) = next {
+        if let Some((candidate, _)) = next_leader {
             self.favour_candidate(candidate)?;
         } else if self
             .session
@@ -244,7 +244,7 @@ impl Player<'_, '_, '_> {
         for id in &stopped {
             self.cancel_registration_delay(*id);
         }
-        if let Some((candidate, batch)) = next {
+        if let Some((candidate, batch)) = next_leader {
             self.await_new_epoch(candidate, batch)?;
             pending.remove(0);
         }
@@ -260,12 +260,12 @@ impl Player<'_, '_, '_> {
                 continue;
             };
             let quorum = Quorum::from_name(name);
-            let other = match quorum {
+            let unused_key = match quorum {
                 Quorum::Static => "bootstrap.servers",
                 Quorum::Dynamic => "voters",
             };
             self.execute(&quorum_setting(self.recording, *id, quorum))?;
-            self.execute(&format!("set {id} controller.quorum.{other} \"\""))?;
+            self.execute(&format!("set {id} controller.quorum.{unused_key} \"\""))?;
         }
         Ok(())
     }
@@ -302,7 +302,7 @@ impl Player<'_, '_, '_> {
 
     /// Waits for log cleanup on each node whose recorded directory, saved under `label`, lacks its first segment.
     fn await_saved_log_start(&mut self, label: &str) -> StepResult<()> {
-        let mut cleaned = Vec::new();
+        let mut nodes_to_clean = Vec::new();
         let saved = self.recording.outcome.directories.get(label);
         for (node, files) in saved.into_iter().flatten() {
             let first = format!("data/__cluster_metadata-0/{:020}.log", 0);
@@ -312,10 +312,10 @@ impl Player<'_, '_, '_> {
             let first_segment = first_segment
                 .and_then(|machine| machine.disk().peek(&format!("{PARTITION}/{:020}.log", 0)));
             if !has_first_segment && first_segment.is_some() && self.session.node(id).is_some() {
-                cleaned.push(id);
+                nodes_to_clean.push(id);
             }
         }
-        self.await_log_cleanup(&cleaned)
+        self.await_log_cleanup(&nodes_to_clean)
     }
 
     /// Waits until every running controller has the whole log of the leader.
@@ -340,7 +340,6 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    /// Waits for the effects of an action one after the other.
     pub(super) fn await_effects(&mut self, pending: &[LogEffect<'_>]) -> StepResult<()> {
         for effect in pending {
             match effect {

@@ -1,4 +1,4 @@
-//! Computes the content of a checkpoint from the recorded log alone.
+//! Computes from a recorded log when a checkpoint (snapshot) is due, and which records it must contain.
 
 use image::{Delta, Dialect, MetadataImage};
 use kraftsim::json::{self, Secrets};
@@ -20,19 +20,19 @@ pub(super) fn checkpoint_records(recording: &Recording, offset: i64) -> Option<V
     let dialect = Dialect::from_rules(&release.rules());
     let mut image = MetadataImage::empty();
     let mut checkpoint = vec![control_record("SnapshotHeader")];
-    let mut quorum: [Option<Record>; 2] = [None, None];
+    let mut kraft_records: [Option<Record>; 2] = [None, None];
     for (record_offset, record) in recorded_records(recording) {
         if record_offset >= offset {
             break;
         }
         match record.kind.as_str() {
-            "KRaftVersion" => quorum[0] = Some(record),
-            "KRaftVoters" => quorum[1] = Some(record),
+            "KRaftVersion" => kraft_records[0] = Some(record),
+            "KRaftVoters" => kraft_records[1] = Some(record),
             "LeaderChange" => {}
             _ => apply_record(&mut image, &record, &dialect)?,
         }
     }
-    checkpoint.extend(quorum.into_iter().flatten());
+    checkpoint.extend(kraft_records.into_iter().flatten());
     checkpoint.push(control_record("SnapshotFooter"));
     let version = image.features().metadata_version();
     let version = version.unwrap_or(dialect.features.minimum_supported);
@@ -83,12 +83,12 @@ fn recorded_records(recording: &Recording) -> impl Iterator<Item = (i64, Record)
 /// Whether there are enough bytes between two offsets of the recorded log for a new checkpoint.
 pub(super) fn is_snapshot_due(recording: &Recording, from: i64, to: i64) -> bool {
     let key = "metadata.log.max.record.bytes.between.snapshots";
-    let configured = [&recording.spec.config, &recording.spec.controller_config]
+    let configured_bytes = [&recording.spec.config, &recording.spec.controller_config]
         .into_iter()
         .filter_map(|settings| settings.get(key)?.as_str())
         .find_map(|text| text.parse().ok());
     let batches = recording.actions().iter().flat_map(|entry| &entry.records);
-    let between = batches.filter(|batch| (from..to).contains(&batch.offset));
-    let bytes: u64 = between.map(|batch| batch.size).sum();
-    bytes >= configured.unwrap_or(BYTES_BETWEEN_SNAPSHOTS)
+    let batches_in_range = batches.filter(|batch| (from..to).contains(&batch.offset));
+    let bytes: u64 = batches_in_range.map(|batch| batch.size).sum();
+    bytes >= configured_bytes.unwrap_or(BYTES_BETWEEN_SNAPSHOTS)
 }

@@ -3,7 +3,7 @@
 use super::player::{Player, StepResult};
 use super::recording::LogEffect;
 use super::tools::{field, flag_value};
-use crate::recorded::lived::RecordedAction;
+use crate::recorded::histories::RecordedAction;
 
 impl Player<'_, '_, '_> {
     /// Sends the same feature change as the tool.
@@ -24,7 +24,7 @@ impl Player<'_, '_, '_> {
         self.send_request(entry, &command, pending)
     }
 
-    /// Compares the finalized levels.
+    /// Compares the finalized feature levels that `kafka-features describe` printed with those of the simulated leader.
     pub(super) fn compare_features(&mut self, entry: &RecordedAction) {
         let Some(node) = self.session.leader().and_then(|id| self.session.node(id)) else {
             if entry.ok {
@@ -61,7 +61,7 @@ impl Player<'_, '_, '_> {
     }
 }
 
-/// The command of a scenario for these arguments of the tool.
+/// Translates `kafka-features` arguments into a scenario command. Returns `None` if they specify no feature level.
 pub(super) fn command(args: &[&str]) -> Option<String> {
     let value_of = |flag| flag_value(args, flag);
     let feature = value_of("--feature");

@@ -7,19 +7,17 @@ use raft_log::batch::{Batch, read_batches};
 use serde_json::{Value, json};
 use simulator::SimDisk;
 
-use super::names::IdPlaceholders;
+use super::id_placeholders::IdPlaceholders;
 use super::recording::Recording;
+use crate::recorded::histories::Placeholders;
 use crate::recorded::json_diff::{RANDOM_FIELDS, is_empty, is_set};
-use crate::recorded::lived::Placeholders;
 use crate::recorded::{Batch as RecordedBatch, Record};
 
 /// The directory of the metadata partition on every simulated node.
 pub(crate) const PARTITION: &str = "/data/__cluster_metadata-0";
 
-/// A normalized record.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Entry {
-    /// The actual offset.
     pub raw_offset: i64,
     /// The normalized offset, which does not count retried controller registrations.
     pub offset: i64,
@@ -75,17 +73,17 @@ impl Log {
     /// skipped, because retries depend on timing.
     fn register(&mut self, offset: i64, record: &Record) {
         let controller = record.field("controllerId").to_string();
-        let known = self.incarnations.entry(controller.clone()).or_default();
+        let incarnations = self.incarnations.entry(controller.clone()).or_default();
         let (incarnation, features) = (record.field("incarnationId"), record.field("features"));
-        if known.contains(incarnation) && self.has_same_features(&controller, features) {
+        if incarnations.contains(incarnation) && self.has_same_features(&controller, features) {
             self.excluded_offsets.push(offset);
             return;
         }
-        let known = self.incarnations.entry(controller.clone()).or_default();
-        let index = known.iter().position(|id| id == incarnation);
+        let incarnations = self.incarnations.entry(controller.clone()).or_default();
+        let index = incarnations.iter().position(|id| id == incarnation);
         let index = index.unwrap_or_else(|| {
-            known.push(incarnation.clone());
-            known.len() - 1
+            incarnations.push(incarnation.clone());
+            incarnations.len() - 1
         });
         let mut registration = record.clone();
         let process = json!(format!("process {}", index + 1));
@@ -113,12 +111,12 @@ impl Log {
         offset - before.count() as i64
     }
 
-    /// Excludes a record that only this log has from all calculated offsets.
+    /// Excludes the record at `offset`, which the other log lacks, from all normalized offsets.
     pub(crate) fn exclude_offset(&mut self, offset: i64) {
         self.excluded_offsets.push(offset);
     }
 
-    /// The number of an epoch among the epochs that begin in this log, counted from 1.
+    /// The 1-based position of `epoch` among the epochs that begin in this log, or `None` if it is not one of them.
     pub(crate) fn epoch_rank(&self, epoch: i64) -> Option<usize> {
         let index = self.epochs.iter().position(|known| *known == epoch);
         index.map(|index| index + 1)

@@ -7,7 +7,7 @@ use records::NodeId;
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use crate::recorded::lived::{Operation, Outcome, RecordedAction, SavedFile, Spec};
+use crate::recorded::histories::{Operation, Outcome, RecordedAction, SavedFile, Spec};
 use crate::recorded::{self, Batch, ReadError};
 
 /// A cluster history: the actions, and the results of real Kafka.
@@ -27,7 +27,7 @@ pub struct Recording {
 pub(super) enum LogEffect<'a> {
     /// A leader begins its epoch.
     NewLeader(NodeId, &'a Batch),
-    /// Another batch that raft or the controllers write themselves.
+    /// Any other batch that the Raft layer or a controller writes on its own.
     Generated(&'a Batch),
     /// Batches that are taken from the recording: the number of the action, the first offset and the last offset.
     Injected(u64, i64, i64),
@@ -40,7 +40,6 @@ impl LogEffect<'_> {
 }
 
 impl Recording {
-    /// Reads the folder of a case.
     pub fn read(folder: &Path) -> Result<Self, ReadError> {
         let path = folder.join("result.json");
         let file: Value = recorded::read(&path)?;
@@ -59,7 +58,6 @@ impl Recording {
         &self.spec.id
     }
 
-    /// The actions in order, with their results.
     pub fn actions(&self) -> &[RecordedAction] {
         &self.outcome.actions
     }
@@ -83,7 +81,7 @@ impl Recording {
         (11..).take(self.spec.brokers).map(NodeId).collect()
     }
 
-    /// The default release for actions.
+    /// The Kafka release of actions that specify none.
     pub fn version(&self) -> &str {
         &self.spec.version
     }
@@ -112,15 +110,15 @@ fn reassign_late_batches(outcome: &mut Outcome) {
         };
         let saved_epoch = newest_epoch(&outcome.directories, &actions[leader_loss_index..index]);
         let records = &actions[index].records;
-        let late = records
+        let late_count = records
             .iter()
             .take_while(|batch| !batch.control || batch.epoch <= saved_epoch)
             .count();
-        if late == records.len() {
+        if late_count == records.len() {
             continue;
         }
         let number = actions[index].number;
-        let late: Vec<Batch> = actions[index].records.drain(..late).collect();
+        let late: Vec<Batch> = actions[index].records.drain(..late_count).collect();
         actions[leader_loss_index]
             .records
             .extend(late.into_iter().map(|batch| Batch {
@@ -188,16 +186,16 @@ pub(super) fn is_injected(batch: &Batch, updates_features: bool) -> bool {
     if batch.control {
         return false;
     }
-    let others = batch
+    let record_kinds = batch
         .records
         .iter()
         .filter(|record| !record.is_registration());
-    let others: Vec<&str> = others.map(|record| record.kind.as_str()).collect();
-    let is_generated = match others.first() {
+    let record_kinds: Vec<&str> = record_kinds.map(|record| record.kind.as_str()).collect();
+    let is_generated = match record_kinds.first() {
         None => return false,
         // A feature update can write other records too: enabling ELR sets the cluster-wide `min.insync.replicas`.
-        Some(_) if updates_features && others.contains(&"FEATURE_LEVEL_RECORD") => true,
-        Some(&"FEATURE_LEVEL_RECORD") => others
+        Some(_) if updates_features && record_kinds.contains(&"FEATURE_LEVEL_RECORD") => true,
+        Some(&"FEATURE_LEVEL_RECORD") => record_kinds
             .iter()
             .all(|kind| ["FEATURE_LEVEL_RECORD", "ZK_MIGRATION_STATE_RECORD"].contains(kind)),
         Some(

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::recording::Recording;
 use crate::recorded::unquoted;
 
-/// How a cluster learns its voters.
+/// The property through which a node discovers the voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Quorum {
     /// `controller.quorum.voters`
@@ -28,7 +28,6 @@ impl Quorum {
     }
 }
 
-/// The first lines of the scenario.
 pub(crate) fn header(recording: &Recording) -> String {
     let mut text = comment(recording);
     let _ = writeln!(
