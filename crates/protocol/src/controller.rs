@@ -34,7 +34,7 @@ pub use crate::compat::{AlterPartitionForm, BrokerWish, FactorChange, InSync, Pa
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestId(pub u64);
 
-/// A request of a broker, another controller or an administrator to the active controller.
+/// A request from a broker, another controller or an administrator to the active controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ControllerRequest {
     /// A controller registers its features and endpoints (KIP-919).
@@ -50,7 +50,7 @@ pub enum ControllerRequest {
     DeleteTopics(Vec<String>),
     SetConfigs(SetConfigs),
     ElectLeaders(ElectLeaders),
-    /// A leader reports its in-sync replicas.
+    /// A partition leader proposes a new ISR.
     AlterPartition(AlterPartition),
     /// An administrator moves partitions to other brokers.
     Reassign(Reassign),
@@ -219,21 +219,21 @@ pub enum ControllerResponse {
     TopicsCreated(Vec<CreatedTopic>),
     /// The results for deleted topics, in the order of the request.
     TopicsDeleted(Vec<(String, Result<(), ApiError>)>),
-    /// The result for one configured resource.
+    /// The result of [`ControllerRequest::SetConfigs`].
     Configs {
         resource: ConfigResource,
-        /// The error, if the configuration did not change.
+        /// An error means that the resource's configuration is unchanged.
         outcome: Result<(), ApiError>,
     },
     LeadersElected(PartitionOutcomes<String, ()>),
-    /// The results for the partitions that a leader reported.
+    /// The new state of each partition whose ISR change the leader proposed.
     PartitionsAltered(PartitionOutcomes<Uuid, PartitionState>),
     Reassigned {
         /// Whether the request allowed the replication factor to change.
         replication_factor: ReplicationFactorChange,
         topics: PartitionOutcomes<String, ()>,
     },
-    /// The results for replicas in log directories.
+    /// The result of each replica assignment, grouped by log directory id and topic id.
     ReplicasAssigned(Vec<(Uuid, PartitionOutcomes<Uuid, ()>)>),
     /// A block of producer ids for a broker.
     ProducerIds {
@@ -242,7 +242,7 @@ pub enum ControllerResponse {
     },
     /// The result of adding partitions, for each topic.
     PartitionsCreated(Outcomes<String>),
-    /// The result for each configured resource.
+    /// The result of [`ControllerRequest::AlterConfigs`], for each resource.
     ConfigsAltered(Outcomes<ConfigResource>),
     /// The results for new ACLs, in the order of the request.
     AclsCreated(Vec<Result<(), ApiError>>),

@@ -37,7 +37,6 @@ pub struct Address {
 }
 
 impl Address {
-    /// Creates the address `host:port`.
     pub fn new(host: &str, port: u16) -> Self {
         Address {
             host: host.into(),
@@ -57,7 +56,7 @@ impl fmt::Display for Address {
     }
 }
 
-/// The addresses of a replica, one for each listener, in the order of Kafka's map. A clone is cheap, because it
+/// The addresses of a replica, one for each listener, in Kafka's iteration order. A clone is cheap, because it
 /// shares the data.
 ///
 /// Source: `4.4:raft/…/Endpoints.java`.
@@ -74,7 +73,7 @@ impl PartialEq for Endpoints {
 impl Eq for Endpoints {}
 
 impl Endpoints {
-    /// Makes endpoints from the addresses of a record or a request, one for each listener.
+    /// Creates endpoints from the addresses of a record or a request, one for each listener.
     pub fn new(addresses: impl IntoIterator<Item = (ListenerName, Address)>) -> Self {
         let mut entries: Vec<(ListenerName, Address)> = Vec::new();
         for (name, address) in addresses {
@@ -87,7 +86,7 @@ impl Endpoints {
         Endpoints(entries.into())
     }
 
-    /// Makes the endpoints of the local node from its configuration. Kafka uses a Scala map for them, which keeps the
+    /// Creates the endpoints of the local node from its configuration. Kafka uses a Scala map for them, which keeps the
     /// order of up to four entries (`4.4:core/…/server/SharedServer.scala`).
     pub fn in_order(addresses: impl IntoIterator<Item = (ListenerName, Address)>) -> Self {
         Endpoints(addresses.into_iter().collect())
@@ -98,7 +97,7 @@ impl Endpoints {
         Endpoints::default()
     }
 
-    /// The address at a listener.
+    /// The address for `listener`; `None` if there is no such listener.
     pub fn address(&self, listener: &ListenerName) -> Option<&Address> {
         let mut endpoints = self.iter();
         endpoints.find_map(|(name, address)| (name == listener).then_some(address))
@@ -146,7 +145,7 @@ pub struct SupportedVersionRange {
 }
 
 impl SupportedVersionRange {
-    /// Whether `level` is in the range, ends included.
+    /// Whether `level` is in the range, bounds included.
     pub fn contains(self, level: i16) -> bool {
         (self.min..=self.max).contains(&level)
     }

@@ -22,7 +22,7 @@ pub enum RequestId {
     Registration(u32),
     /// An admin request that reads or updates features.
     Features(u32),
-    /// Any other admin request.
+    /// Any other request to the controller.
     Controller(u32),
 }
 
@@ -39,7 +39,7 @@ pub struct Sender<'a> {
     pub connection: Connection,
 }
 
-/// The versions that the sender of a request uses.
+/// How the API version of a request is chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Versions<'a> {
     /// The newest versions that both sides support. Holds the rules of the sender's release.
@@ -56,7 +56,7 @@ pub enum Destination {
         /// The value of [`Sender::connection`].
         connection: Connection,
     },
-    /// A node, at any address.
+    /// A node, regardless of the address at which it listens.
     Node(NodeId),
     /// The node that listens at an address. `expected` is the node that should listen there, if it is known.
     Address {
@@ -92,14 +92,14 @@ pub enum Payload {
         number: u32,
         outcome: Result<ControllerResponse, RequestError>,
     },
-    /// A client asks for the finalized features.
+    /// A client requests the finalized features with `ApiVersions`.
     AskForFeatures { number: u32 },
-    /// The finalized features for a client.
+    /// The response to [`Self::AskForFeatures`].
     Features {
         number: u32,
         features: FinalizedFeatures,
     },
-    /// An administrator sends any other request to the controller.
+    /// Any other request to the controller, from an administrator or a broker.
     Controller {
         number: u32,
         request: Box<ControllerRequest>,

@@ -35,7 +35,7 @@ pub enum WireFault {
 /// The size assumed for a message that is not encoded.
 const DEFAULT_SIZE_BYTES: u64 = 100;
 
-/// Encodes and decodes a message.
+/// Encodes and decodes a message in the version that the releases of `sender` and `receiver` negotiate.
 ///
 /// Three kinds of message are returned unchanged: requests that the negotiated version cannot represent (the simulated receiver
 /// rejects them), admin responses (encoding would lose details of their errors), and requests that have no RPC.
@@ -44,7 +44,7 @@ pub fn round_trip(
     sender: &Rules,
     receiver: &Rules,
 ) -> Result<Payload, WireFault> {
-    let Some((number, message)) = to_wire_message(&payload) else {
+    let Some((correlation_id, message)) = to_wire_message(&payload) else {
         return round_trip_controller_request(payload, sender, receiver);
     };
     let api = message.kind().api;
@@ -52,7 +52,7 @@ pub fn round_trip(
         return Ok(payload);
     };
     let is_request = payload.request_id().is_some();
-    match encode_and_decode(version, number, message) {
+    match encode_and_decode(version, correlation_id, message) {
         Err(WireFault::Encode(EncodeError::Unsupported(_))) if is_request => Ok(payload),
         result => result,
     }
@@ -98,10 +98,10 @@ fn round_trip_controller_request(
 
 /// The encoded size of a Raft message. Other messages count as a small constant.
 pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
-    let encoded = to_wire_message(payload).and_then(|(number, message)| {
+    let encoded = to_wire_message(payload).and_then(|(correlation_id, message)| {
         let api = message.kind().api;
         let version = version_between(api, sender, receiver)?;
-        encode_frame(version, number, message).ok()
+        encode_frame(version, correlation_id, message).ok()
     });
     encoded.map_or(DEFAULT_SIZE_BYTES, |frame| frame.len() as u64)
 }
@@ -141,22 +141,21 @@ fn encode_frame(version: i16, correlation_id: i32, message: Message) -> Result<B
     }
 }
 
-fn encode_and_decode(version: i16, number: i32, message: Message) -> Result<Payload, WireFault> {
+fn encode_and_decode(
+    version: i16,
+    correlation_id: i32,
+    message: Message,
+) -> Result<Payload, WireFault> {
     let kind = message.kind();
-    let bytes = encode_frame(version, number, message)?.slice(SIZE_BYTES..);
-    if kind.side == Side::Request {
+    let bytes = encode_frame(version, correlation_id, message)?.slice(SIZE_BYTES..);
+    let (decoded_id, decoded) = if kind.side == Side::Request {
         let frame = Frame::<RequestHeader>::decode(&bytes)?;
-        Ok(from_wire_message(
-            frame.header.correlation_id,
-            frame.message,
-        )?)
+        (frame.header.correlation_id, frame.message)
     } else {
         let frame = Frame::<ResponseHeader>::decode(kind.api, version, &bytes)?;
-        Ok(from_wire_message(
-            frame.header.correlation_id,
-            frame.message,
-        )?)
-    }
+        (frame.header.correlation_id, frame.message)
+    };
+    Ok(from_wire_message(decoded_id, decoded)?)
 }
 
 /// Encodes a request with the client id `raft-client`, including the size prefix.
@@ -216,11 +215,11 @@ pub fn from_wire_message(number: i32, message: Message) -> Result<Payload, Unmod
         },
         Message::ControllerRegistrationRequest(request) => Payload::Registration {
             number: number.cast_unsigned(),
-            registration: Box::new(registration(request)),
+            registration: Box::new(to_registration(request)),
         },
         Message::ControllerRegistrationResponse(response) => Payload::RegistrationReply {
             number: number.cast_unsigned(),
-            outcome: outcome(response),
+            outcome: to_outcome(response),
         },
     })
 }
@@ -236,7 +235,7 @@ fn registration_request(registration: &ControllerRegistration) -> Message {
     })
 }
 
-fn registration(request: ControllerRegistrationRequest) -> ControllerRegistration {
+fn to_registration(request: ControllerRegistrationRequest) -> ControllerRegistration {
     ControllerRegistration {
         controller_id: NodeId(request.controller_id),
         incarnation_id: request.incarnation_id,
@@ -258,7 +257,9 @@ fn registration_response(outcome: &Result<ControllerResponse, RequestError>) -> 
     Message::ControllerRegistrationResponse(response)
 }
 
-fn outcome(response: ControllerRegistrationResponse) -> Result<ControllerResponse, RequestError> {
+fn to_outcome(
+    response: ControllerRegistrationResponse,
+) -> Result<ControllerResponse, RequestError> {
     let message = response.error_message.unwrap_or_default();
     match response.error_code {
         Errors::NONE => Ok(ControllerResponse::Done),

@@ -5,7 +5,6 @@ use records::{NodeId, Uuid};
 
 use super::Endpoint;
 
-/// The registration data of a broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerRegistration {
     pub broker_id: NodeId,
@@ -47,6 +46,20 @@ pub struct BrokerHeartbeat {
     pub offline_log_dirs: Vec<Uuid>,
     /// Log directories that accept no new replicas; `None` if the broker does not report them.
     pub cordoned_log_dirs: Option<Vec<Uuid>>,
+}
+
+impl BrokerHeartbeat {
+    /// Kafka's `wantFence` flag.
+    pub fn want_fence(&self) -> bool {
+        use RequestedBrokerState::{Fence, FenceAndShutDown};
+        matches!(self.wish, Fence | FenceAndShutDown)
+    }
+
+    /// Kafka's `wantShutDown` flag.
+    pub fn want_shut_down(&self) -> bool {
+        use RequestedBrokerState::{FenceAndShutDown, ShutDown};
+        matches!(self.wish, ShutDown | FenceAndShutDown)
+    }
 }
 
 /// The response to a heartbeat.

@@ -85,12 +85,11 @@ impl From<&SetConfigs> for AlterConfigs {
 pub struct ConfigChange {
     pub name: String,
     pub operation: ConfigOperation,
-    /// The operand. Setting `None` deletes the key.
+    /// The operand. A `Set` with `None` deletes the key.
     pub value: Option<String>,
 }
 
 impl ConfigChange {
-    /// An operation on the key `name`.
     pub fn new(name: impl Into<String>, operation: ConfigOperation, value: Option<String>) -> Self {
         Self {
             name: name.into(),

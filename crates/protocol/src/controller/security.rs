@@ -25,7 +25,7 @@ pub struct Acl<Text> {
 /// A resource pattern with one access control entry.
 pub type AclBinding = Acl<String>;
 
-/// Selects ACLs. `None` matches any text.
+/// Selects ACLs. A `None` field matches any value.
 pub type AclFilter = Acl<Option<String>>;
 
 impl<Text> Acl<Text> {

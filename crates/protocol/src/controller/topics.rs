@@ -5,7 +5,6 @@ use records::Uuid;
 use super::Execution;
 use crate::api_error::ApiError;
 
-/// The description of a new topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewTopic {
     pub name: String,
@@ -23,7 +22,7 @@ pub struct ConfiguredTopic {
     pub topic: NewTopic,
     /// Partition indexes with their replicas; empty if the controller places them.
     pub assignments: Vec<(i32, Vec<i32>)>,
-    /// Keys and values. Kafka refuses `None`.
+    /// Keys and values. Kafka rejects a `None` value.
     pub configs: Vec<(String, Option<String>)>,
 }
 
@@ -97,14 +96,12 @@ impl CreatePartitions {
     }
 }
 
-/// The result for a new topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreatedTopic {
     pub name: String,
     pub outcome: Result<TopicProperties, ApiError>,
 }
 
-/// The properties of a new topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicProperties {
     pub id: Uuid,
@@ -124,14 +121,13 @@ pub struct EffectiveConfig {
     pub source: ConfigSource,
 }
 
-/// The source of a configuration value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConfigSource {
     /// The configuration of the topic itself.
     Topic,
     /// The dynamic configuration of this controller.
     Node,
-    /// The dynamic configuration of all nodes.
+    /// The dynamic cluster-wide default.
     Cluster,
     /// The configuration file of the controller.
     File,
@@ -142,14 +138,14 @@ pub enum ConfigSource {
 /// Names of topics with the indexes of their partitions.
 pub type TopicPartitions = Vec<(String, Vec<i32>)>;
 
-/// A request for elections.
+/// A request for partition leader elections.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ElectLeaders {
     pub kind: ElectionKind,
     pub partitions: TopicPartitions,
 }
 
-/// The replicas that can be elected.
+/// Which replicas an election may choose (Kafka's `ElectionType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ElectionKind {
     /// Only the preferred replica.
@@ -166,7 +162,7 @@ pub enum TopicAddressing {
     ById,
 }
 
-/// A leader reports its in-sync replicas.
+/// A partition leader proposes a new ISR (set of in-sync replicas).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AlterPartition {
     pub broker: i32,
@@ -177,31 +173,29 @@ pub struct AlterPartition {
     pub topics: Vec<AlteredTopic>,
 }
 
-/// The reported partitions of one topic.
+/// The ISR changes for one topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AlteredTopic {
     /// Name of the topic, if the request contains it.
     pub name: String,
     /// Id of the topic, if the request contains it.
     pub id: Uuid,
-    /// The in-sync replicas of each partition.
     pub partitions: Vec<IsrChange>,
 }
 
-/// The in-sync replicas of a partition, as its leader reports them.
+/// The ISR that a leader proposes for one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IsrChange {
     pub partition: i32,
     pub leader_epoch: i32,
     /// The partition epoch that the leader knows.
     pub partition_epoch: i32,
-    /// The in-sync replicas, each with the epoch of its registration; −1 if the request does not contain this epoch.
+    /// The in-sync replicas, as (broker id, broker epoch). The epoch is −1 if the request version lacks it.
     pub isr: Vec<(i32, i64)>,
     /// 1 while the leader recovers from an unclean election, else 0.
     pub recovery_state: i8,
 }
 
-/// The result for one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionOutcome<T> {
     pub partition: i32,

@@ -32,7 +32,7 @@ impl ApiKey {
         ApiKey::UpdateRaftVoter,
     ];
 
-    /// The number of the API on the wire.
+    /// The numeric API key.
     pub fn code(self) -> i16 {
         [1, 18, 52, 53, 54, 55, 59, 80, 81, 82][self as usize]
     }

@@ -25,7 +25,7 @@ pub(crate) struct ApiVersionsRequest;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApiVersionsResponse {
     pub error_code: Errors,
-    /// The levels of kraft.version that the receiver supports; `None` if it does not have this feature.
+    /// The levels of kraft.version that the responder supports; `None` if it does not have this feature.
     pub kraft_version: Option<SupportedVersionRange>,
 }
 
@@ -59,9 +59,9 @@ message! {
         api_keys: Vec<ApiVersionData> = "apiKeys", since 0;
         /// Unused by Raft.
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 1;
-        /// The features that the receiver supports.
+        /// The features that the responder supports.
         supported_features: Vec<SupportedFeatureData> = ignorable "supportedFeatures", since 3, tag 0;
-        /// The last offset that changed the finalized features; −1 if they are unknown.
+        /// The metadata offset at which the finalized features last changed; −1 if they are unknown.
         finalized_features_epoch: i64 = ignorable "finalizedFeaturesEpoch", since 3, default -1, tag 1;
         /// Omits features at level 0.
         finalized_features: Vec<FinalizedFeatureForm> = ignorable "finalizedFeatures", since 3, tag 2;
@@ -85,7 +85,7 @@ message! {
         max_version: i16 = "maxVersion", since 3;
     }
 
-    /// The finalized level of a feature.
+    /// The finalized level of a feature (Kafka's `FinalizedFeatureKey`).
     #[non_exhaustive]
     pub struct FinalizedFeatureForm {
         name: String = "name", since 3;
@@ -177,7 +177,7 @@ impl Rpc for ApiVersionsRequest {
 impl Rpc for ApiVersionsResponse {
     type Data = ApiVersionsResponseData;
 
-    /// Raft uses only its own feature, and does not list APIs.
+    /// Reports only kraft.version, and lists no APIs.
     fn to_data(&self, version: i16) -> ApiVersionsResponseData {
         let features = self
             .kraft_version

@@ -10,7 +10,7 @@ pub enum Outbound {
     /// [`Inbound::Response`], with the same `correlation_id` and with `to` as the source.
     Request {
         to: Node,
-        /// A unique number among the requests of this replica.
+        /// Unique among the requests of this replica.
         correlation_id: i32,
         /// The request, in the newest version.
         request: Request,
@@ -31,20 +31,18 @@ pub enum Inbound {
     Response {
         /// The node to which the request was sent.
         source: Node,
-        /// The number from [`Outbound::Request`].
+        /// The correlation id of the [`Outbound::Request`].
         correlation_id: i32,
         response: Response,
     },
 }
 
-/// A received request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InboundRequest {
-    /// A number that the caller chooses. The response has the same token.
+    /// An opaque id that the caller chooses. The response has the same token.
     pub token: u64,
     /// The listener that received the request. The response contains the leader's address for this listener.
     pub listener_name: ListenerName,
-    /// The version of the request.
     pub api_version: i16,
     pub request: Request,
 }

@@ -55,7 +55,7 @@ pub struct ReplicaStateInfo {
     pub log_end_offset: i64,
     /// Time of the last fetch, in ms since 1970; −1 if unknown.
     pub last_fetch_timestamp: i64,
-    /// Last time at which the replica had the whole log, in ms since 1970; −1 if unknown.
+    /// Last time at which the replica was caught up with the leader, in ms since 1970; −1 if unknown.
     pub last_caught_up_timestamp: i64,
 }
 
@@ -131,7 +131,7 @@ message! {
         log_end_offset: i64 = "logEndOffset", since 0;
         /// Time of the last fetch, in ms since 1970; −1 if unknown.
         last_fetch_timestamp: i64 = ignorable "lastFetchTimestamp", since 1, default -1;
-        /// Last time at which the replica had the whole log, in ms since 1970; −1 if unknown.
+        /// Last time at which the replica was caught up with the leader, in ms since 1970; −1 if unknown.
         last_caught_up_timestamp: i64 = ignorable "lastCaughtUpTimestamp", since 1, default -1;
     }
 

@@ -16,7 +16,7 @@ macro_rules! errors {
         impl Errors {
             $($(#[doc = $doc])* pub const $name: Errors = Errors($code);)+
 
-            /// Every code, in the order of the numbers.
+            /// All codes, in numeric order.
             pub const ALL: &[Errors] = &[$(Errors::$name,)+];
 
             /// Kafka's name of the code.
@@ -74,7 +74,7 @@ errors! {
     COORDINATOR_LOAD_IN_PROGRESS = 14,
     COORDINATOR_NOT_AVAILABLE = 15,
     NOT_COORDINATOR = 16,
-    /// The name is not allowed for a topic.
+    /// The topic name is invalid.
     INVALID_TOPIC_EXCEPTION = 17 => InvalidTopic "InvalidTopicException",
     RECORD_LIST_TOO_LARGE = 18,
     NOT_ENOUGH_REPLICAS = 19,
@@ -169,14 +169,14 @@ errors! {
     FEATURE_UPDATE_FAILED = 96,
     PRINCIPAL_DESERIALIZATION_FAILURE = 97,
     SNAPSHOT_NOT_FOUND = 98,
-    /// The position is outside the checkpoint.
+    /// The position is outside the snapshot.
     POSITION_OUT_OF_RANGE = 99,
     UNKNOWN_TOPIC_ID = 100 => UnknownTopicId "UnknownTopicIdException",
     /// Another process is registered with this id.
     DUPLICATE_BROKER_REGISTRATION = 101 => DuplicateBrokerRegistration "DuplicateBrokerRegistrationException",
     BROKER_ID_NOT_REGISTERED = 102 => BrokerIdNotRegistered "BrokerIdNotRegisteredException",
     INCONSISTENT_TOPIC_ID = 103,
-    /// The request names another cluster id.
+    /// The cluster id in the request does not match the receiver's.
     INCONSISTENT_CLUSTER_ID = 104,
     TRANSACTIONAL_ID_NOT_FOUND = 105,
     FETCH_SESSION_TOPIC_ID_ERROR = 106,

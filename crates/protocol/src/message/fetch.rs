@@ -15,11 +15,11 @@ use super::fetch_data::{
 use super::node::NodeEndpoint;
 use super::rpc::{
     ContentError, METADATA_PARTITION, Rpc, at_most_one, check_partition, check_topic, exactly_one,
-    metadata_topic, node_endpoint, port,
+    metadata_topic, node_endpoint, parse_port,
 };
 use crate::Address;
 
-/// First version with epochs, which fetches of the metadata log need.
+/// First version with `lastFetchedEpoch` and `divergingEpoch`, which Raft needs to detect log divergence.
 const FIRST_VERSION_WITH_EPOCHS: i16 = 12;
 /// From this version on, a request identifies the topic by its id.
 const FIRST_VERSION_WITH_TOPIC_ID: i16 = 13;
@@ -28,7 +28,7 @@ const FIRST_VERSION_WITH_REPLICA_STATE: i16 = 15;
 /// First version with the leader's endpoint. Kafka's Raft client sets it only from version 17 on.
 const FIRST_VERSION_WITH_ENDPOINTS: i16 = 16;
 
-/// A replica asks the leader for the records from an offset on.
+/// A replica asks the leader for the records starting at `fetch_offset`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchRequest {
     pub cluster_id: Option<Arc<str>>,
@@ -214,7 +214,7 @@ impl Rpc for FetchResponse {
         }
         let mut endpoints = Vec::with_capacity(data.node_endpoints.len());
         for endpoint in data.node_endpoints {
-            let port = port(endpoint.port, "nodeEndpoints[].port")?;
+            let port = parse_port(endpoint.port, "nodeEndpoints[].port")?;
             endpoints.push(NodeEndpoint {
                 node_id: endpoint.node_id,
                 address: Address {
@@ -261,7 +261,7 @@ impl FetchPartitionResponse {
     fn from_data(data: FetchResponsePartition) -> Result<Self, ContentError> {
         let (diverging, snapshot) = (&data.diverging_epoch, &data.snapshot_id);
         let bytes = data.records.unwrap_or_default();
-        let records = complete_batches(&bytes)?;
+        let records = read_complete_batches(&bytes)?;
         let complete_bytes: usize = records.iter().map(Batch::size).sum();
         Ok(FetchPartitionResponse {
             error_code: data.error_code,
@@ -290,7 +290,7 @@ fn check_topic_id(id: Uuid, field: &'static str) -> Result<(), ContentError> {
     }
 }
 
-/// Joins the batches to one byte string. A single batch is shared without a copy.
+/// Concatenates the batches into one buffer. A single batch is shared without a copy.
 fn concat_batches(batches: &[Batch], partial_batch: &Bytes) -> Bytes {
     match batches {
         [] => Bytes::new(),
@@ -307,9 +307,9 @@ fn concat_batches(batches: &[Batch], partial_batch: &Bytes) -> Bytes {
     }
 }
 
-/// The complete batches. The leader may truncate the last batch at the maximum size of the response; readers ignore the
+/// Parses the complete batches. The leader may truncate the last batch at the maximum size of the response; readers ignore the
 /// incomplete batch.
-fn complete_batches(records: &Bytes) -> Result<Vec<Batch>, ContentError> {
+fn read_complete_batches(records: &Bytes) -> Result<Vec<Batch>, ContentError> {
     let mut batches = Vec::new();
     for batch in read_batches("records", records, 0) {
         match batch {

@@ -96,10 +96,10 @@ message! {
         last_stable_offset: i64 = ignorable "lastStableOffset", since 4, default -1;
         /// The leader's log start offset.
         log_start_offset: i64 = ignorable "logStartOffset", since 5, default -1;
-        /// The position at which the follower must truncate its log.
+        /// The epoch and end offset to which the follower must truncate its log.
         diverging_epoch: EpochEndOffsetData = "divergingEpoch", since 12, tag 0;
         current_leader: LeaderIdAndEpochData = "currentLeader", since 12, tag 1;
-        /// The checkpoint that the follower must fetch.
+        /// The snapshot that the follower must fetch.
         snapshot_id: FetchSnapshotIdData = "snapshotId", since 12, tag 2;
         aborted_transactions: Option<Vec<AbortedTransactionData>> = ignorable "abortedTransactions",
             since 4, default Some(Vec::new());
@@ -119,7 +119,7 @@ message! {
         leader_epoch: i32 = "leaderEpoch", since 12, default -1;
     }
 
-    /// Id of a checkpoint; both fields are −1 for none.
+    /// Id of a snapshot; both fields are −1 for none.
     pub struct FetchSnapshotIdData {
         end_offset: i64 = "endOffset", since 0, default -1;
         epoch: i32 = "epoch", since 0, default -1;

@@ -19,7 +19,7 @@ rpc! {
     pub struct FetchSnapshotRequest in FetchSnapshotRequestData {
         cluster_id: Option<Arc<str>> = "clusterId", since 0, tag 0;
         replica_id: i32 = "replicaId", since 0, default -1;
-        /// Maximum number of bytes of the checkpoint in the response.
+        /// Maximum number of bytes of the snapshot in the response.
         max_bytes: i32 = "maxBytes", since 0, default i32::MAX;
         + topics: FetchSnapshotTopic "name", FetchSnapshotPartition "partition" {
             /// The sender's epoch.
@@ -47,13 +47,13 @@ pub struct FetchSnapshotResponse {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchSnapshotPartitionResponse {
     pub error_code: Errors,
-    /// Id of the checkpoint; both fields are −1 with an error.
+    /// Id of the snapshot; both fields are −1 with an error.
     pub snapshot_id: OffsetAndEpoch,
     /// Leader known to the responder; −1 if unknown.
     pub leader_id: i32,
     /// The responder's epoch.
     pub leader_epoch: i32,
-    /// Size of the whole checkpoint file in bytes.
+    /// Size of the whole snapshot file in bytes.
     pub size: i64,
     /// Position of the first byte in this response.
     pub position: i64,
@@ -98,7 +98,7 @@ message! {
         error_code: Errors = "errorCode", since 0;
         snapshot_id: SnapshotIdData = "snapshotId", since 0;
         current_leader: CurrentLeaderData = "currentLeader", since 0, tag 0;
-        /// Size of the whole checkpoint file in bytes.
+        /// Size of the whole snapshot file in bytes.
         size: i64 = "size", since 0;
         /// Position of the first byte in this response.
         position: i64 = "position", since 0;

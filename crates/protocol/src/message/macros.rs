@@ -1,10 +1,10 @@
 //! `rpc!` and `response!` describe a message once. They generate the message, its wire struct (Kafka's `*Data` class), and the
 //! conversions between them.
 
-/// Describes a message with the same fields as its wire struct. `as` names the wire type of a field, if it is
+/// Describes a message with the same fields as its wire struct. `as` specifies the wire type of a field, if it is
 /// different. Fields after a `-` exist only in the wire struct, because Raft does not use them.
 ///
-/// The fields in a `+ topics` block belong to the only partition of the only topic. The block names the structs
+/// The fields in a `+ topics` block belong to the only partition of the only topic. The block specifies the structs
 /// of the topic and the partition, and the schema's names for the topic name and the partition index.
 macro_rules! rpc {
     (

@@ -1,7 +1,7 @@
 //! The typed messages that Raft replicas exchange. Each message concerns only the metadata partition.
 //!
 //! Batches and snapshot chunks are not copied. The types have the fields of the newest version.
-//! [`Request::at_version`] removes the fields that an older version does not have. A response is always made for the
+//! [`Request::at_version`] removes the fields that an older version does not have. A response is always built for the
 //! version of its request.
 //!
 //! Each message is described here once, field by field, with Kafka's names and versions. `rpc!` describes a message

@@ -27,6 +27,6 @@ impl Node {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeEndpoint {
     pub node_id: i32,
-    /// Address of the leader at the listener that received the request.
+    /// Address of the leader for the listener that received the request.
     pub address: Address,
 }

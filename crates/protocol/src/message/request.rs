@@ -20,7 +20,7 @@ pub enum Request {
     EndQuorumEpoch(EndQuorumEpochRequest),
     /// Requests batches.
     Fetch(FetchRequest),
-    /// Requests a part of a checkpoint.
+    /// Requests a part of a snapshot.
     FetchSnapshot(FetchSnapshotRequest),
     /// Asks a new voter which levels of kraft.version it supports.
     ApiVersions,

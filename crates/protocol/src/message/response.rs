@@ -24,7 +24,7 @@ pub enum Response {
 }
 
 impl Response {
-    /// The error response that the network layer makes if there is no response from the receiver:
+    /// The error response that the network layer synthesizes if there is no response from the receiver:
     /// `BROKER_NOT_AVAILABLE` for a lost connection, or `UNSUPPORTED_VERSION` if the receiver does not support a
     /// suitable version.
     ///

@@ -14,7 +14,7 @@ use crate::{Address, Endpoints, ListenerName, SupportedVersionRange};
 const METADATA_TOPIC: &str = "__cluster_metadata";
 pub(super) const METADATA_PARTITION: i32 = 0;
 
-/// A message of Raft, together with its wire struct in Kafka's schema. Bytes and JSON are made from the wire struct.
+/// A message of Raft, together with its wire struct in Kafka's schema. The wire struct defines its binary and JSON encodings.
 pub(crate) trait Rpc: Sized {
     type Data: Described;
 
@@ -85,7 +85,7 @@ message! {
         port: u16 = "port", since 0;
     }
 
-    /// The end offset and epoch that name a checkpoint.
+    /// The end offset and epoch that identify a snapshot.
     pub struct SnapshotIdData {
         end_offset: i64 = "endOffset", since 0;
         epoch: i32 = "epoch", since 0;
@@ -179,7 +179,7 @@ impl From<NodeEndpointData> for NodeEndpoint {
     }
 }
 
-/// The endpoint of the leader in a response, or else the first endpoint.
+/// Selects the endpoint of `leader_id`, or else the first endpoint; `None` if the list is empty.
 pub(super) fn node_endpoint<E: Into<NodeEndpoint>>(
     leader_id: Option<i32>,
     endpoints: Vec<E>,
@@ -205,7 +205,7 @@ pub(super) fn exactly_one<T>(mut elements: Vec<T>, field: &'static str) -> Resul
     }
 }
 
-/// The single element of an array of topics that may be empty. It is empty if there is a top-level error.
+/// Like [`exactly_one`], but returns `None` for an empty array, as in a response with a top-level error.
 pub(super) fn at_most_one<T>(
     elements: Vec<T>,
     field: &'static str,
@@ -230,6 +230,6 @@ pub(super) fn check_partition(index: i32, field: &'static str) -> Result<(), Con
     }
 }
 
-pub(super) fn port(port: i32, field: &'static str) -> Result<u16, ContentError> {
+pub(super) fn parse_port(port: i32, field: &'static str) -> Result<u16, ContentError> {
     u16::try_from(port).map_err(|_| ContentError::new(field, "a port", port))
 }

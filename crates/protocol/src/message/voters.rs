@@ -7,13 +7,13 @@ use records::wire::message;
 
 use super::errors::Errors;
 use super::macros::rpc;
-use super::rpc::{ContentError, KRaftVersionFeatureData, ListenerData, Rpc, port};
+use super::rpc::{ContentError, KRaftVersionFeatureData, ListenerData, Rpc, parse_port};
 use crate::{Address, Endpoints, SupportedVersionRange};
 
 rpc! {
     /// `ADD_RAFT_VOTER` (KIP-853).
     pub struct AddRaftVoterRequest in AddRaftVoterRequestData {
-        /// Id of the cluster, if the sender gives one.
+        /// `None` skips the cluster id check.
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         /// How long the sender waits for the response, in ms.
         timeout_ms: i32 = "timeoutMs", since 0;
@@ -28,7 +28,7 @@ rpc! {
 rpc! {
     /// `REMOVE_RAFT_VOTER` (KIP-853).
     pub struct RemoveRaftVoterRequest in RemoveRaftVoterRequestData {
-        /// Id of the cluster, if the sender gives one.
+        /// `None` skips the cluster id check.
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         voter_id: i32 = "voterId", since 0;
         voter_directory_id: Uuid = "voterDirectoryId", since 0;
@@ -132,7 +132,7 @@ impl Rpc for UpdateRaftVoterResponse {
 
     fn from_data(data: UpdateRaftVoterResponseData, _: i16) -> Result<Self, ContentError> {
         let leader = data.current_leader;
-        let port = port(leader.port, "currentLeader.port")?;
+        let port = parse_port(leader.port, "currentLeader.port")?;
         let host = Some(leader.host).filter(|host| !host.is_empty());
         Ok(UpdateRaftVoterResponse {
             error_code: data.error_code,
@@ -144,7 +144,7 @@ impl Rpc for UpdateRaftVoterResponse {
 }
 
 impl UpdateRaftVoterResponse {
-    /// A response that contains only an error, as the network layer makes it.
+    /// A response that contains only an error, as the network layer synthesizes it.
     pub fn failed(error_code: Errors) -> Self {
         UpdateRaftVoterResponse {
             error_code,

@@ -5,11 +5,11 @@ use records::wire::Layout;
 use super::controller_rpc::ControllerApi;
 use crate::message::ApiKey;
 
-/// An API between processes.
+/// An API of the Kafka protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Api {
     Raft(ApiKey),
-    /// `CONTROLLER_REGISTRATION`. Raft only encodes and decodes it.
+    /// `CONTROLLER_REGISTRATION` (KIP-919).
     ControllerRegistration,
     /// Any other RPC of the controller.
     Controller(ControllerApi),

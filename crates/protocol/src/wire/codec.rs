@@ -347,7 +347,7 @@ pub(super) fn decode_from(
 }
 
 /// Passes the fields of an encoded message without a header to a visitor, with the names of Kafka's JSON. Unknown
-/// tagged fields are not shown.
+/// tagged fields are skipped.
 pub fn visit(
     kind: Kind,
     version: i16,

@@ -3,7 +3,7 @@ use raft_log::batch::CorruptBatch;
 use super::api::{Api, Kind};
 use crate::message::{ContentError, UnsupportedVersion};
 
-/// A version cannot represent a message.
+/// Why a message cannot be encoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EncodeError {
     /// No release supports this version of the API.
@@ -32,14 +32,14 @@ pub enum EncodeError {
     #[error("{kind}: unknown tagged field {tag} within \"{within}\" has no place: {reason}")]
     UnknownTag {
         kind: Kind,
-        /// The struct to which the field should belong.
+        /// Path of the struct that should contain the field.
         within: String,
         tag: u32,
         reason: &'static str,
     },
 }
 
-/// The bytes are not the expected message. Positions count from the first byte that the caller gave.
+/// Why bytes cannot be decoded. Positions are relative to the start of the input.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// No release supports this version of the API.
@@ -55,7 +55,7 @@ pub enum DecodeError {
     #[error("byte 0: expected a frame of at most {limit} bytes, found {found}")]
     FrameSize {
         limit: usize,
-        /// The stated size.
+        /// The value of the size prefix.
         found: i32,
     },
     /// A valid message that Raft does not accept: it has another topic, several partitions or an invalid port.
@@ -67,7 +67,7 @@ pub enum DecodeError {
         expected: &'static str,
         found: String,
     },
-    /// The batches in a fetch response are damaged. Positions count from the first batch.
+    /// The batches in a fetch response are corrupt. Positions are relative to the first batch.
     #[error("FetchResponse.responses[0].partitions[0].records: {0}")]
     Records(#[from] CorruptBatch),
 }
@@ -103,7 +103,7 @@ impl DecodeError {
         }
     }
 
-    /// Position of the first wrong byte, if it is known.
+    /// Position of the first invalid byte, if it is known.
     pub fn position(&self) -> Option<usize> {
         match self {
             DecodeError::NoSuchApi { position, .. } => Some(*position),

@@ -29,10 +29,10 @@ use super::unknown::UnknownTaggedFields;
 use super::version;
 use crate::message::ApiKey;
 
-/// Number of bytes of the size field before a frame.
+/// Length of a frame's size prefix in bytes.
 pub const SIZE_BYTES: usize = 4;
 
-/// Maximum size of a frame, without the four bytes of its size field.
+/// Maximum size of a frame, excluding its size prefix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FrameLimit(pub usize);
 
@@ -68,7 +68,6 @@ impl FrameLimit {
     }
 }
 
-/// The header of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestHeader {
     pub api: Api,
@@ -80,7 +79,6 @@ pub struct RequestHeader {
     pub unknown_tagged_fields: TaggedFields,
 }
 
-/// The header of a response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResponseHeader {
     pub correlation_id: i32,
@@ -98,7 +96,7 @@ pub struct Frame<H> {
 }
 
 impl Frame<RequestHeader> {
-    /// The encoded frame, with its size. The message must be a request of the header's API.
+    /// The encoded frame, with its size prefix. The message must be a request of the header's API.
     pub fn encode(&self) -> Result<Bytes, EncodeError> {
         let header = &self.header;
         let kind = header.api.request();
@@ -119,7 +117,7 @@ impl Frame<RequestHeader> {
         })?;
         let encoding = header.api.layout(header.version).encoding;
         write_tagged(&header.unknown_tagged_fields, encoding, &mut out);
-        finish(self, header.version, out)
+        finish_frame(self, header.version, out)
     }
 
     /// Decodes a request from a frame without its size prefix.
@@ -145,13 +143,13 @@ impl Frame<ResponseHeader> {
         out.extend_from_slice(&self.header.correlation_id.to_be_bytes());
         let encoding = response_header_encoding(api, version);
         write_tagged(&self.header.unknown_tagged_fields, encoding, &mut out);
-        finish(self, version, out)
+        finish_frame(self, version, out)
     }
 
     /// Decodes a response from a frame without its size prefix. `api` and `version` are taken from the request.
     pub fn decode(api: Api, version: i16, frame: &Bytes) -> Result<Self, DecodeError> {
         let mut input = Reader::shared(frame, 0);
-        let correlation_id = header_field("correlationId", &mut input)?;
+        let correlation_id = read_header_field("correlationId", &mut input)?;
         let unknown = read_unknown_tags(response_header_encoding(api, version), &mut input)?;
         let (message, unknown_tagged_fields) =
             decode_from(api.response(), version, frame, input.position())?;
@@ -183,9 +181,9 @@ impl RequestPrefix {
 
     fn read(input: &mut Reader<'_>) -> Result<Self, DecodeError> {
         Ok(RequestPrefix {
-            api_key: header_field("requestApiKey", input)?,
-            version: header_field("requestApiVersion", input)?,
-            correlation_id: header_field("correlationId", input)?,
+            api_key: read_header_field("requestApiKey", input)?,
+            version: read_header_field("requestApiVersion", input)?,
+            correlation_id: read_header_field("correlationId", input)?,
         })
     }
 
@@ -193,7 +191,7 @@ impl RequestPrefix {
     pub fn request<F: Described>(frame: &Bytes, layout: Layout) -> Result<F, DecodeError> {
         let mut input = Reader::shared(frame, 0);
         Self::read(&mut input)?;
-        header_field::<Option<String>>("clientId", &mut input)?;
+        read_header_field::<Option<String>>("clientId", &mut input)?;
         read_unknown_tags(layout.encoding, &mut input)?;
         let root = Path::Root("request");
         let data = F::read_fields(&root, layout, &mut input)?;
@@ -232,7 +230,8 @@ fn frame_buffer() -> Vec<u8> {
     out
 }
 
-fn finish<H>(frame: &Frame<H>, version: i16, mut out: Vec<u8>) -> Result<Bytes, EncodeError> {
+/// Appends the message to `out`, which already holds the header, and fills in the size prefix.
+fn finish_frame<H>(frame: &Frame<H>, version: i16, mut out: Vec<u8>) -> Result<Bytes, EncodeError> {
     let kind = frame.message.kind();
     encode_onto(
         &frame.message,
@@ -255,7 +254,7 @@ const HEADER_LAYOUT: Layout = Layout {
     encoding: Encoding::Plain,
 };
 
-fn header_field<T: Wire>(
+fn read_header_field<T: Wire>(
     name: &'static str,
     input: &mut Reader<'_>,
 ) -> Result<T, records::DecodeError> {
@@ -268,20 +267,20 @@ fn header_field<T: Wire>(
 
 fn read_request_header(input: &mut Reader<'_>) -> Result<RequestHeader, DecodeError> {
     let position = input.position();
-    let code = header_field("requestApiKey", input)?;
+    let code = read_header_field("requestApiKey", input)?;
     let api = Api::from_code(code).ok_or(DecodeError::NoSuchApi {
         position,
         found: code,
     })?;
-    let version = header_field("requestApiVersion", input)?;
+    let version = read_header_field("requestApiVersion", input)?;
     if !version::exists(api, version) {
         return Err(DecodeError::NoSuchVersion { api, version });
     }
     Ok(RequestHeader {
         api,
         version,
-        correlation_id: header_field("correlationId", input)?,
-        client_id: header_field("clientId", input)?,
+        correlation_id: read_header_field("correlationId", input)?,
+        client_id: read_header_field("clientId", input)?,
         unknown_tagged_fields: read_unknown_tags(api.layout(version).encoding, input)?,
     })
 }

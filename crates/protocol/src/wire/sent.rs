@@ -4,9 +4,9 @@ use crate::message::{Errors, FetchSnapshotResponse, Response};
 ///
 /// Only one kind of response changes: `FETCH_SNAPSHOT` with a partition error. Such a response has no records, but
 /// its schema does not allow null there, so Kafka fails to serialize it. The server then responds with a top-level
-/// `UNKNOWN_SERVER_ERROR`. The follower therefore learns neither that the checkpoint is missing nor who leads.
+/// `UNKNOWN_SERVER_ERROR`. The follower therefore learns neither that the snapshot is missing nor who leads.
 /// Source: `handleFetchSnapshotRequest` in `4.4:raft/…/KafkaRaftClient.java`, `handleRaftRequest` in
-/// `4.4:core/…/ControllerApis.scala`. For a missing checkpoint, real 3.9.2 and 4.4.0 controllers
+/// `4.4:core/…/ControllerApis.scala`. For a missing snapshot, real 3.9.2 and 4.4.0 controllers
 /// respond with `00000007 00 00000000 ffff 01 00`.
 pub fn apply_server_rewrites(response: Response) -> Response {
     match response {

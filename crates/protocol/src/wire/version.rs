@@ -6,7 +6,7 @@ use releases::{RaftRules, Rules, controller_api_versions};
 
 use super::api::Api;
 
-/// The newest version that both the sender and the receiver support; `None` if there is none.
+/// The newest version of a Raft or controller registration API that both the sender and the receiver support; `None` if there is none.
 ///
 /// Source: `latestUsableVersion` in `4.4:clients/…/NodeApiVersions.java`.
 pub fn version_for(api: Api, sender: &RaftRules, receiver: &RaftRules) -> Option<i16> {

@@ -165,10 +165,10 @@ fn debug_output_has_no_passwords() {
 #[test]
 fn a_round_trip_preserves_the_request_variant() {
     let rules = Release::V4_4_0.rules();
-    let shorthands = requests()
+    let simple_variants = requests()
         .into_iter()
         .filter(|request| request.to_general_variant().is_some());
-    for request in shorthands
+    for request in simple_variants
         .chain([alter_configs(&[ConfigOperation::Set])])
         .map(Box::new)
     {
@@ -203,8 +203,8 @@ fn requests_round_trip_and_match_kafka_protocol() {
             let decoded = wire::decode(Api::from(api).request(), version, &bytes);
             assert_eq!(decoded, Ok(Message::Controller(data.clone())));
             if version == newest {
-                let general = request.to_general_variant().unwrap_or(request.clone());
-                assert_eq!(data.into_request(), Ok(general));
+                let general_variant = request.to_general_variant().unwrap_or(request.clone());
+                assert_eq!(data.into_request(), Ok(general_variant));
             }
             if let Some(reencode) = reference_codec(Api::from(api).request())
                 .filter(|_| versions(Line::V4_1).any(|supported| supported == version))
@@ -261,7 +261,7 @@ fn acl_partition_quota_and_scram_responses_round_trip() {
 #[test]
 fn topic_config_and_election_responses_round_trip() {
     use reference::{
-        alter_partition_reassignments_response as moved, elect_leaders_response as elected,
+        alter_partition_reassignments_response as reassignments, elect_leaders_response as elected,
     };
     let deleted = reference::delete_topics_response::DeletableTopicResult::default();
     let response = reference::DeleteTopicsResponse::default().with_responses(vec![deleted]);
@@ -276,8 +276,8 @@ fn topic_config_and_election_responses_round_trip() {
     let response =
         reference::ElectLeadersResponse::default().with_replica_election_results(vec![topic]);
     assert_round_trip(ControllerApi::ElectLeaders, &response);
-    let topic = moved::ReassignableTopicResponse::default()
-        .with_partitions(vec![moved::ReassignablePartitionResponse::default()]);
+    let topic = reassignments::ReassignableTopicResponse::default()
+        .with_partitions(vec![reassignments::ReassignablePartitionResponse::default()]);
     let response =
         reference::AlterPartitionReassignmentsResponse::default().with_responses(vec![topic]);
     assert_round_trip(ControllerApi::AlterPartitionReassignments, &response);

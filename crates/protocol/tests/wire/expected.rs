@@ -1,4 +1,4 @@
-//! The expected field values of messages that Kafka wrote. They were written by hand from `samples.jsonl`, so that a
+//! The expected field values of messages that Kafka wrote. They are transcribed from `samples.jsonl`, so that a
 //! mistake in both the encoder and the decoder is found.
 
 use bytes::Bytes;
@@ -9,9 +9,9 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
 use crate::recorded;
 
-const CLUSTER: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
+const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
-fn directory(n: u8) -> Uuid {
+fn directory_id(n: u8) -> Uuid {
     let mut bytes = [0x10 + n; 16];
     bytes[15] = n;
     Uuid::from_bytes(bytes)
@@ -37,7 +37,7 @@ fn node_3() -> NodeEndpoint {
     }
 }
 
-/// The newest recording of a sample.
+/// Decodes the newest recorded version of the sample `name`.
 fn decode_sample(kind: &str, name: &str) -> Message {
     let all = recorded::all().into_iter();
     let samples = all.filter(|r| r.kind.to_string() == kind && r.name == name && r.encoded.is_ok());
@@ -60,14 +60,14 @@ fn assert_response(name: &str, expected: Response) {
 }
 
 #[test]
-fn votes() {
+fn decodes_vote_samples() {
     let mut vote = VoteRequest {
-        cluster_id: Some(CLUSTER.into()),
+        cluster_id: Some(CLUSTER_ID.into()),
         voter_id: 2,
         replica_epoch: 5,
         replica_id: 1,
-        replica_directory_id: directory(1),
-        voter_directory_id: directory(2),
+        replica_directory_id: directory_id(1),
+        voter_directory_id: directory_id(2),
         last_offset_epoch: 4,
         last_offset: 1_234_567_890_123,
         pre_vote: false,
@@ -94,22 +94,22 @@ fn votes() {
 }
 
 #[test]
-fn begin_and_end_quorum_epoch() {
+fn decodes_quorum_epoch_samples() {
     let begin = BeginQuorumEpochRequest {
-        cluster_id: Some(CLUSTER.into()),
+        cluster_id: Some(CLUSTER_ID.into()),
         voter_id: 2,
-        voter_directory_id: directory(2),
+        voter_directory_id: directory_id(2),
         leader_id: 1,
         leader_epoch: 5,
         leader_endpoints: listeners(),
     };
     assert_request("leader", Request::BeginQuorumEpoch(begin));
     let end = EndQuorumEpochRequest {
-        cluster_id: Some(CLUSTER.into()),
+        cluster_id: Some(CLUSTER_ID.into()),
         leader_id: 1,
         leader_epoch: 5,
         preferred_candidates: vec![
-            ReplicaKey::new(NodeId(2), directory(2)),
+            ReplicaKey::new(NodeId(2), directory_id(2)),
             ReplicaKey::of_node(NodeId(3)),
         ],
         leader_endpoints: listeners(),
@@ -131,11 +131,11 @@ fn begin_and_end_quorum_epoch() {
 }
 
 #[test]
-fn fetches() {
+fn decodes_fetch_samples() {
     let fetch = FetchRequest {
-        cluster_id: Some(CLUSTER.into()),
+        cluster_id: Some(CLUSTER_ID.into()),
         replica_id: 1,
-        replica_directory_id: directory(1),
+        replica_directory_id: directory_id(1),
         max_wait_ms: 500,
         max_bytes: 8_388_608,
         current_leader_epoch: 5,
@@ -188,12 +188,12 @@ fn fetches() {
 }
 
 #[test]
-fn snapshot_chunks() {
+fn decodes_fetch_snapshot_samples() {
     let snapshot_id = OffsetAndEpoch::new(1000, 4);
     let fetch = FetchSnapshotRequest {
-        cluster_id: Some(CLUSTER.into()),
+        cluster_id: Some(CLUSTER_ID.into()),
         replica_id: 1,
-        replica_directory_id: directory(1),
+        replica_directory_id: directory_id(1),
         max_bytes: 1_048_576,
         current_leader_epoch: 5,
         snapshot_id,
@@ -219,7 +219,7 @@ fn snapshot_chunks() {
 }
 
 #[test]
-fn describe_quorum() {
+fn decodes_describe_quorum_samples() {
     assert_request("the only partition", Request::DescribeQuorum);
     let state = |replica: ReplicaKey| ReplicaStateInfo {
         replica,
@@ -233,10 +233,10 @@ fn describe_quorum() {
         leader_epoch: 5,
         high_watermark: 100,
         current_voters: vec![
-            state(ReplicaKey::new(NodeId(1), directory(1))),
+            state(ReplicaKey::new(NodeId(1), directory_id(1))),
             state(ReplicaKey::of_node(NodeId(2))),
         ],
-        observers: vec![state(ReplicaKey::new(NodeId(4), directory(3)))],
+        observers: vec![state(ReplicaKey::new(NodeId(4), directory_id(3)))],
     };
     let voter = |id, listeners| VoterListeners {
         node_id: NodeId(id),
@@ -251,28 +251,28 @@ fn describe_quorum() {
 }
 
 #[test]
-fn changes_of_voters() {
+fn decodes_voter_change_samples() {
     let add = AddRaftVoterRequest {
-        cluster_id: Some(CLUSTER.into()),
+        cluster_id: Some(CLUSTER_ID.into()),
         timeout_ms: 30_000,
         voter_id: 4,
-        voter_directory_id: directory(3),
+        voter_directory_id: directory_id(3),
         listeners: listeners(),
         ack_when_committed: false,
     };
     let name = "acknowledged when appended";
     assert_request(name, Request::AddRaftVoter(add));
     let remove = RemoveRaftVoterRequest {
-        cluster_id: Some(CLUSTER.into()),
+        cluster_id: Some(CLUSTER_ID.into()),
         voter_id: 4,
-        voter_directory_id: directory(3),
+        voter_directory_id: directory_id(3),
     };
     assert_request("a voter", Request::RemoveRaftVoter(remove));
     let update = UpdateRaftVoterRequest {
-        cluster_id: Some(CLUSTER.into()),
+        cluster_id: Some(CLUSTER_ID.into()),
         current_leader_epoch: 5,
         voter_id: 2,
-        voter_directory_id: directory(2),
+        voter_directory_id: directory_id(2),
         listeners: listeners(),
         kraft_version_feature: SupportedVersionRange { min: 0, max: 1 },
     };
@@ -300,7 +300,7 @@ fn changes_of_voters() {
 }
 
 #[test]
-fn versions_and_registrations() {
+fn decodes_api_versions_and_registration_samples() {
     assert_request("a client", Request::ApiVersions);
     let versions = ApiVersionsResponse {
         error_code: Errors::NONE,
@@ -323,7 +323,7 @@ fn versions_and_registrations() {
     };
     let registration = ControllerRegistrationRequest {
         controller_id: 1,
-        incarnation_id: directory(3),
+        incarnation_id: directory_id(3),
         zk_migration_ready: false,
         listeners: vec![
             listener("CONTROLLER", "controller-1.example", 9093, 0),

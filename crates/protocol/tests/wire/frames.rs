@@ -23,19 +23,19 @@ fn request() -> Frame<RequestHeader> {
 #[test]
 fn frames_are_reassembled_from_single_bytes() {
     let frame = request().encode().unwrap();
-    let both = [&frame[..], &frame[..]].concat();
+    let two_frames = [&frame[..], &frame[..]].concat();
     let limit = FrameLimit::default();
     let mut received = BytesMut::new();
-    let mut frames = 0;
-    for byte in both {
+    let mut frame_count = 0;
+    for byte in two_frames {
         received.extend_from_slice(&[byte]);
         while let Some(payload) = limit.next_frame(&mut received).unwrap() {
             assert_eq!(payload, frame.slice(4..));
             assert_eq!(Frame::<RequestHeader>::decode(&payload).unwrap(), request());
-            frames += 1;
+            frame_count += 1;
         }
     }
-    assert_eq!((frames, received.len()), (2, 0));
+    assert_eq!((frame_count, received.len()), (2, 0));
 }
 
 #[test]
@@ -49,8 +49,8 @@ fn an_oversized_frame_is_rejected_by_its_size_prefix() {
     );
     let info = allocation_counter::measure(|| {
         let mut received = BytesMut::from(&[0x7f, 0xff, 0xff, 0xff][..]);
-        let refused = FrameLimit::default().next_frame(&mut received);
-        assert!(matches!(refused, Err(DecodeError::FrameSize { .. })));
+        let result = FrameLimit::default().next_frame(&mut received);
+        assert!(matches!(result, Err(DecodeError::FrameSize { .. })));
     });
     assert!(info.bytes_max < 200, "{} bytes", info.bytes_max);
     assert!(matches!(

@@ -12,7 +12,7 @@ use crate::{recorded, strategies, versions};
 
 /// Maximum number of bytes that may be allocated for each input byte. Structs are larger than their encoding; the
 /// smallest element, a listener of 5 bytes, has the highest ratio.
-const MAX_PER_BYTE: u64 = 40;
+const MAX_ALLOCATION_PER_BYTE: u64 = 40;
 /// Additional bytes for the text of an error and for shared data.
 const FIXED_OVERHEAD: u64 = 4096;
 
@@ -20,7 +20,7 @@ const FIXED_OVERHEAD: u64 = 4096;
 fn decode_bounded(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, DecodeError> {
     let mut result = None;
     let info = allocation_counter::measure(|| result = Some(wire::decode(kind, version, bytes)));
-    let limit = FIXED_OVERHEAD + MAX_PER_BYTE * bytes.len() as u64;
+    let limit = FIXED_OVERHEAD + MAX_ALLOCATION_PER_BYTE * bytes.len() as u64;
     assert!(
         info.bytes_max <= limit,
         "{kind} {version}: {} bytes of memory for {} bytes: {bytes:?}",
@@ -90,18 +90,18 @@ fn trailing_bytes_are_rejected() {
 #[test]
 fn mutated_bytes_do_not_panic() {
     for (kind, version, bytes) in samples() {
-        for at in 0..bytes.len() {
-            for value in [0, 1, 0x7f, 0x80, 0xff, bytes[at].wrapping_add(1)] {
-                let mut changed = bytes.to_vec();
-                changed[at] = value;
+        for position in 0..bytes.len() {
+            for value in [0, 1, 0x7f, 0x80, 0xff, bytes[position].wrapping_add(1)] {
+                let mut mutated = bytes.to_vec();
+                mutated[position] = value;
                 // The changed bytes may still be a valid message.
-                let _ = decode_bounded(kind, version, &changed.into());
+                let _ = decode_bounded(kind, version, &mutated.into());
             }
         }
     }
 }
 
-/// Writes the largest possible length over each position of a message, as a varint, an `int32` and an `int16`.
+/// Replaces each byte of a message in turn with a huge length, encoded as a varint, an `int32` or an `int16`.
 #[test]
 fn huge_lengths_do_not_allocate() {
     let lengths: [&[u8]; 5] = [
@@ -112,9 +112,9 @@ fn huge_lengths_do_not_allocate() {
         &[0x7f, 0xff],
     ];
     for (kind, version, bytes) in samples() {
-        for at in 0..bytes.len() {
+        for position in 0..bytes.len() {
             for length in lengths {
-                let crafted = [&bytes[..at], length, &bytes[at + 1..]].concat();
+                let crafted = [&bytes[..position], length, &bytes[position + 1..]].concat();
                 let _ = decode_bounded(kind, version, &crafted.into());
             }
         }

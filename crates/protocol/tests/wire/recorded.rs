@@ -115,7 +115,7 @@ fn field_names_and_values_match_kafka_json() {
     }
 }
 
-/// 3.9 names the sender of a vote request "candidate"; the bytes are the same.
+/// 3.9 calls the sender of a vote request "candidate"; the bytes are the same.
 fn normalize_vote_fields(json: &Value) -> Value {
     let text = json.to_string();
     let text = text.replace("candidateEpoch", "replicaEpoch");
@@ -179,13 +179,13 @@ fn headers_match_the_recorded_bytes() {
 /// in a response of version 0 is left out, because Raft does the same (`4.4:raft/…/RaftUtil.java`).
 #[test]
 fn unrepresentable_values_are_rejected() {
-    let newest = newest();
+    let newest_by_sample = newest_messages();
     let mut rejection_count = 0;
     for sample in all() {
         let Err(reason) = &sample.encoded else {
             continue;
         };
-        let message = &newest[&(sample.kind, sample.name.clone())].1;
+        let message = &newest_by_sample[&(sample.kind, sample.name.clone())].1;
         let result = wire::encode(message, sample.version);
         if reason.contains("nodeEndpoints") {
             result.unwrap();
@@ -201,27 +201,27 @@ fn unrepresentable_values_are_rejected() {
     assert_eq!(rejection_count, 3);
 }
 
-/// The newest version of each sample.
-fn newest() -> BTreeMap<(Kind, String), (i16, Message)> {
-    let mut newest = BTreeMap::new();
+/// Maps each sample's kind and name to its newest version and the message decoded in that version.
+fn newest_messages() -> BTreeMap<(Kind, String), (i16, Message)> {
+    let mut newest_by_sample = BTreeMap::new();
     for (sample, bytes) in encoded_samples() {
         let message = wire::decode(sample.kind, sample.version, &bytes).unwrap();
-        let entry = newest.entry((sample.kind, sample.name));
+        let entry = newest_by_sample.entry((sample.kind, sample.name));
         let entry = entry.or_insert_with(|| (sample.version, message.clone()));
         if entry.0 < sample.version {
             *entry = (sample.version, message);
         }
     }
-    newest
+    newest_by_sample
 }
 
 /// Encoding one message in an older version must give the same bytes as in Kafka.
 #[test]
 fn an_older_version_is_written_as_kafka_writes_it() {
-    let newest = newest();
+    let newest_by_sample = newest_messages();
     let mut count = 0;
     for (sample, bytes) in encoded_samples() {
-        let (_, message) = &newest[&(sample.kind, sample.name.clone())];
+        let (_, message) = &newest_by_sample[&(sample.kind, sample.name.clone())];
         // These two samples set a field that older releases do not define and so omit. Our encoder rejects them instead.
         let is_omitted = ["prospective", "acknowledged when appended"].contains(&&sample.name[..])
             && !sample.releases.contains(&"4.4.0".to_owned());

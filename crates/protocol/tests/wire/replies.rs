@@ -26,7 +26,7 @@ pub(crate) type Outcome = Result<ControllerResponse, RequestError>;
 pub(crate) const ID: Uuid = Uuid::from_bytes([7; 16]);
 
 /// Encodes a response without its size prefix. The correlation id deliberately differs from the payload's.
-pub(crate) fn frame(version: i16, message: Message) -> Bytes {
+pub(crate) fn encode_frame(version: i16, message: Message) -> Bytes {
     let frame = response_frame(version, 99, message).unwrap();
     frame.slice(SIZE_BYTES..)
 }
@@ -38,7 +38,7 @@ pub(crate) fn round_trip(
 ) -> Result<Outcome, WireFault> {
     let (number, api) = (5, response.kind().api);
     let request = Box::new(request.clone());
-    let frame = frame(version, Message::Controller(response));
+    let frame = encode_frame(version, Message::Controller(response));
     let request = Payload::Controller { number, request };
     match decode_reply(&request, api, version, &frame)? {
         Payload::ControllerReply { number: 5, outcome } => Ok(outcome),
@@ -71,7 +71,7 @@ pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
             .unwrap()
             .end();
         for version in 0..=newest {
-            let request = for_version(request.clone(), version);
+            let request = adapt_to_version(request.clone(), version);
             let data = ControllerMessage::from_request(&request, version);
             cases.push((request, version, data.unwrap()));
         }
@@ -80,7 +80,7 @@ pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
 }
 
 /// Removes the options that an old version lacks.
-fn for_version(mut request: ControllerRequest, version: i16) -> ControllerRequest {
+fn adapt_to_version(mut request: ControllerRequest, version: i16) -> ControllerRequest {
     use ControllerRequest as Req;
     match (&mut request, version) {
         (Req::CreateConfiguredTopics(body), 0) => body.execution = Execution::Apply,
@@ -322,7 +322,7 @@ fn a_feature_update_decodes_to_its_dedicated_payload() {
             continue;
         };
         let (number, result) = (3, sample_response(&request, version, &Ok(())));
-        let frame = frame(
+        let frame = encode_frame(
             version,
             Message::Controller(data.response(&result).unwrap()),
         );
@@ -356,7 +356,7 @@ fn a_registration_keeps_its_outcome() {
         Err(ApiError::new(ErrorCode::UnsupportedVersion, "too old").into()),
     ] {
         let sent = Payload::RegistrationReply { number, outcome };
-        let frame = frame(0, to_wire_message(&sent).unwrap().1);
+        let frame = encode_frame(0, to_wire_message(&sent).unwrap().1);
         assert_eq!(
             decode_reply(&request, Api::ControllerRegistration, 0, &frame),
             Ok(sent)

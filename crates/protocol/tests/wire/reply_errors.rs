@@ -13,19 +13,19 @@ use protocol::wire::{Api, Message};
 use records::NodeId;
 
 use crate::replies::{
-    Outcome, api_error, assert_round_trip, cases, decode_features, frame, round_trip,
+    Outcome, api_error, assert_round_trip, cases, decode_features, encode_frame, round_trip,
     sample_response,
 };
 
-/// The first request of an API, in the newest version.
-fn case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage) {
+/// The first sample request of `api` in its newest version, as (request, version, wire message).
+fn newest_case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage) {
     let all = cases().into_iter();
     let matching = all.filter(|(request, ..)| ControllerApi::for_request(request) == Some(api));
     matching.min_by_key(|(_, version, _)| -version).unwrap()
 }
 
 fn round_trip_error(api: ControllerApi, code: Errors) -> Result<Outcome, WireFault> {
-    let (request, version, data) = case(api);
+    let (request, version, data) = newest_case(api);
     round_trip(
         &request,
         version,
@@ -117,7 +117,7 @@ fn a_request_that_is_too_large_fails_as_a_whole() {
 fn errors_keep_their_variant_and_message() {
     use ControllerApi as Rpc;
     let refusal = |code| RequestError::Refused(ApiError::new(code, "why"));
-    let stale = api_error::<()>(ErrorCode::StaleBrokerEpoch).unwrap_err();
+    let stale_epoch = api_error::<()>(ErrorCode::StaleBrokerEpoch).unwrap_err();
     let (reason, controller) = ("INVALID_REGISTRATION".to_owned(), NodeId(3));
     for (api, error) in [
         (Rpc::CreateTopics, RequestError::Unknown("why".to_owned())),
@@ -126,7 +126,7 @@ fn errors_keep_their_variant_and_message() {
             refusal(ErrorCode::InvalidUpdateVersion),
         ),
         (Rpc::DeleteAcls, refusal(ErrorCode::InvalidRequest)),
-        (Rpc::BrokerHeartbeat, stale.into()),
+        (Rpc::BrokerHeartbeat, stale_epoch.into()),
         (
             Rpc::BrokerRegistration,
             RequestError::InvalidRegistration { reason },
@@ -153,7 +153,7 @@ fn errors_keep_their_variant_and_message() {
 
 #[test]
 fn item_errors_do_not_fail_the_request() {
-    let (request, version, _) = case(ControllerApi::CreatePartitions);
+    let (request, version, _) = newest_case(ControllerApi::CreatePartitions);
     let items = [
         ("a", api_error(ErrorCode::UnknownServerError)),
         ("b", Ok(())),
@@ -168,22 +168,22 @@ fn item_errors_do_not_fail_the_request() {
     );
 
     // A leader with a newer epoch than the controller's gets `NOT_CONTROLLER` for its partition.
-    let (request, version, _) = case(ControllerApi::AlterPartition);
+    let (request, version, _) = newest_case(ControllerApi::AlterPartition);
     assert_round_trip(
         &request,
         version,
         sample_response(&request, version, &api_error(ErrorCode::NotController)),
     );
 
-    let invalid = Acl::new((0, None, 3), (None, None, 1, 1));
+    let filter = Acl::new((0, None, 3), (None, None, 1, 1));
     let result = ControllerResponse::AclsDeleted(vec![api_error(ErrorCode::InvalidRequest)]);
-    assert_round_trip(&ControllerRequest::DeleteAcls(vec![invalid]), 3, result);
+    assert_round_trip(&ControllerRequest::DeleteAcls(vec![filter]), 3, result);
 }
 
 /// For each `mutation => text` row, mutates a successful response and expects a decoding error that contains `text`.
 macro_rules! assert_mutations_fail {
     ($api:ident, $response:ident, |$body:ident| { $($change:expr => $text:literal,)+ }) => {$({
-        let (request, version, data) = case(ControllerApi::$api);
+        let (request, version, data) = newest_case(ControllerApi::$api);
         let mut response = data
             .response(&sample_response(&request, version, &Ok(())))
             .unwrap();
@@ -212,7 +212,7 @@ fn a_missing_or_unrequested_result_is_rejected() {
     assert_mutations_fail!(AssignReplicasToDirs, AssignReplicasToDirsResponse, |data| {
         data.directories.clear() => "none for",
     });
-    let (request, ..) = case(ControllerApi::UpdateFeatures);
+    let (request, ..) = newest_case(ControllerApi::UpdateFeatures);
     let empty = ControllerMessage::UpdateFeaturesResponse(UpdateFeaturesResponse::default());
     assert_error(round_trip(&request, 1, empty), "none for");
 }
@@ -256,13 +256,13 @@ fn features_with_an_error_or_a_range_are_rejected() {
 
 #[test]
 fn unknown_tagged_fields_are_rejected() {
-    let (request, version, data) = case(ControllerApi::DeleteTopics);
+    let (request, version, data) = newest_case(ControllerApi::DeleteTopics);
     let response = data
         .response(&sample_response(&request, version, &Ok(())))
         .unwrap();
     let (api, bytes) = (
         data.kind().api,
-        frame(version, Message::Controller(response)),
+        encode_frame(version, Message::Controller(response)),
     );
     let request = Payload::Controller {
         number: 1,
@@ -285,7 +285,7 @@ fn unknown_tagged_fields_are_rejected() {
 
 #[test]
 fn the_response_of_another_api_is_rejected() {
-    let (_, version, data) = case(ControllerApi::UnregisterBroker);
+    let (_, version, data) = newest_case(ControllerApi::UnregisterBroker);
     let response = data.response(&ControllerResponse::Done).unwrap();
     let other = ControllerRequest::UnregisterController(NodeId(3));
     assert_error(
@@ -293,7 +293,7 @@ fn the_response_of_another_api_is_rejected() {
         "unregisterController",
     );
 
-    let vote = frame(
+    let vote = encode_frame(
         0,
         Message::Response(Response::failed(ApiKey::Vote, Errors::INVALID_REQUEST)),
     );

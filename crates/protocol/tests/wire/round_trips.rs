@@ -117,7 +117,7 @@ pub(crate) fn downgraded(message: &Message, version: i16) -> Message {
     message
 }
 
-/// Whether Kafka's schemas refuse the message.
+/// Whether the message sets a non-ignorable field that `version` lacks.
 pub(crate) fn is_unrepresentable(message: &Message, version: i16) -> bool {
     match message {
         Message::Request(Request::Vote(vote)) => version < 2 && vote.pre_vote,
@@ -186,16 +186,16 @@ fn unsupported_versions_are_rejected() {
     for kind in strategies::kinds() {
         let range = versions::supported(kind.api);
         for version in [range.start() - 1, range.end() + 1, i16::MIN, i16::MAX] {
-            let none = bytes::Bytes::new();
-            let decoded = wire::decode(kind, version, &none);
+            let empty_input = bytes::Bytes::new();
+            let decoded = wire::decode(kind, version, &empty_input);
             assert!(matches!(
                 decoded,
                 Err(wire::DecodeError::NoSuchVersion { .. })
             ));
             strategies::check(kind, version, 1, |message| {
                 let encoded = wire::encode(&message, version);
-                let refused = matches!(encoded, Err(EncodeError::NoSuchVersion { .. }));
-                prop_assert!(refused);
+                let is_rejected = matches!(encoded, Err(EncodeError::NoSuchVersion { .. }));
+                prop_assert!(is_rejected);
                 Ok(())
             });
         }

@@ -1,4 +1,4 @@
-//! Compares our schemas with `FACTS`, a table extracted from the released Kafka jars.
+//! Compares our schemas with `JAR_SCHEMAS`, a table extracted from the released Kafka jars.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -6,13 +6,13 @@ use std::fmt::Write as _;
 use protocol::wire::{Api, Kind, Side, schema};
 use records::{FieldKind, StructSchema};
 
-const FACTS: &str = include_str!("../../../../tests/facts/kraft_rpcs.tsv");
+const JAR_SCHEMAS: &str = include_str!("../../../../tests/facts/kraft_rpcs.tsv");
 
 /// For each message, a line `path: type versions nullable tag ignorable` for each field.
 type Fields = BTreeMap<Kind, Vec<String>>;
 
-fn facts() -> Fields {
-    let mut lines = FACTS.lines();
+fn fields_from_jars() -> Fields {
+    let mut lines = JAR_SCHEMAS.lines();
     let header: Vec<&str> = lines.next().expect("a header").split('\t').collect();
     let mut fields = Fields::new();
     let mut versions: BTreeMap<(Kind, String), (i16, i16)> = BTreeMap::new();
@@ -135,19 +135,19 @@ fn push_rows(
 
 #[test]
 fn schemas_match_the_released_jars() {
-    let mut facts = facts();
+    let mut jar_fields = fields_from_jars();
     let mut differences = String::new();
     for api in Api::all() {
         for side in [Side::Request, Side::Response] {
             let kind = Kind { api, side };
-            let expected = facts.remove(&kind).unwrap_or_default();
-            // `FACTS` omits the fields of these controller RPCs. The `controller` tests compare them with another implementation.
+            let expected = jar_fields.remove(&kind).unwrap_or_default();
+            // `JAR_SCHEMAS` omits the fields of these controller RPCs. The `controller` tests compare them with another implementation.
             if [20, 30, 31, 37, 43, 44, 45, 49, 51].contains(&api.code()) {
                 continue;
             }
             let mut rows = Vec::new();
             push_rows(schema(kind), "", ALL_VERSIONS, &mut rows);
-            // Skip the fields that only 3.9 has, as `facts()` does.
+            // Skip the fields that only 3.9 has, as `fields_from_jars()` does.
             rows.retain(|row| !row.ends_with(".topicname: String 0-1 - - yes"));
             if rows != expected {
                 let _ = writeln!(differences, "{kind}:\n{rows:#?}\n{expected:#?}");
@@ -159,7 +159,7 @@ fn schemas_match_the_released_jars() {
 
 #[test]
 fn flexible_versions_match_the_released_jars() {
-    let header: Vec<&str> = FACTS
+    let header: Vec<&str> = JAR_SCHEMAS
         .lines()
         .next()
         .expect("a header")
@@ -167,7 +167,7 @@ fn flexible_versions_match_the_released_jars() {
         .collect();
     let flexible = header.iter().position(|column| *column == "flexible");
     let flexible = flexible.expect("a column");
-    for line in FACTS.lines().filter(|line| line.starts_with("api\t")) {
+    for line in JAR_SCHEMAS.lines().filter(|line| line.starts_with("api\t")) {
         let values: Vec<&str> = line.split('\t').collect();
         if let Some(api) = Api::all().find(|api| api.name() == values[1]) {
             let since = format!("{}+", api.first_flexible_version());

@@ -28,7 +28,7 @@ fn uuid() -> impl Strategy<Value = Uuid> {
     ]
 }
 
-fn cluster() -> impl Strategy<Value = Option<Arc<str>>> {
+fn cluster_id() -> impl Strategy<Value = Option<Arc<str>>> {
     option::of("[A-Za-z0-9_-]{0,22}".prop_map(|id| id.as_str().into()))
 }
 
@@ -61,7 +61,7 @@ fn endpoints() -> impl Strategy<Value = Endpoints> {
     })
 }
 
-fn key() -> impl Strategy<Value = ReplicaKey> {
+fn replica_key() -> impl Strategy<Value = ReplicaKey> {
     (any::<i32>(), uuid()).prop_map(|(id, directory)| ReplicaKey::new(NodeId(id), directory))
 }
 
@@ -88,7 +88,7 @@ fn batches() -> impl Strategy<Value = Vec<Batch>> {
 
 fn vote_request() -> impl Strategy<Value = VoteRequest> {
     strategy!(VoteRequest {
-        cluster_id: cluster(),
+        cluster_id: cluster_id(),
         voter_id: any::<i32>(),
         replica_epoch: any::<i32>(),
         replica_id: any::<i32>(),
@@ -116,7 +116,7 @@ fn vote_response() -> impl Strategy<Value = VoteResponse> {
 
 fn begin_request() -> impl Strategy<Value = BeginQuorumEpochRequest> {
     strategy!(BeginQuorumEpochRequest {
-        cluster_id: cluster(),
+        cluster_id: cluster_id(),
         voter_id: any::<i32>(),
         voter_directory_id: uuid(),
         leader_id: any::<i32>(),
@@ -127,10 +127,10 @@ fn begin_request() -> impl Strategy<Value = BeginQuorumEpochRequest> {
 
 fn end_request() -> impl Strategy<Value = EndQuorumEpochRequest> {
     strategy!(EndQuorumEpochRequest {
-        cluster_id: cluster(),
+        cluster_id: cluster_id(),
         leader_id: any::<i32>(),
         leader_epoch: any::<i32>(),
-        preferred_candidates: vec(key(), 0..4),
+        preferred_candidates: vec(replica_key(), 0..4),
         leader_endpoints: endpoints(),
     })
 }
@@ -150,7 +150,7 @@ fn epoch_response() -> impl Strategy<Value = QuorumEpochResponse> {
 
 fn fetch_request() -> impl Strategy<Value = FetchRequest> {
     strategy!(FetchRequest {
-        cluster_id: cluster(),
+        cluster_id: cluster_id(),
         replica_id: any::<i32>(),
         replica_directory_id: uuid(),
         max_wait_ms: any::<i32>(),
@@ -187,7 +187,7 @@ fn fetch_response() -> impl Strategy<Value = FetchResponse> {
 
 fn fetch_snapshot_request() -> impl Strategy<Value = FetchSnapshotRequest> {
     strategy!(FetchSnapshotRequest {
-        cluster_id: cluster(),
+        cluster_id: cluster_id(),
         replica_id: any::<i32>(),
         replica_directory_id: uuid(),
         max_bytes: any::<i32>(),
@@ -216,7 +216,7 @@ fn fetch_snapshot_response() -> impl Strategy<Value = FetchSnapshotResponse> {
 
 fn replica_states() -> impl Strategy<Value = Vec<ReplicaStateInfo>> {
     let state = strategy!(ReplicaStateInfo {
-        replica: key(),
+        replica: replica_key(),
         log_end_offset: any::<i64>(),
         last_fetch_timestamp: any::<i64>(),
         last_caught_up_timestamp: any::<i64>(),
@@ -257,7 +257,7 @@ fn api_versions_response() -> impl Strategy<Value = ApiVersionsResponse> {
 
 fn add_request() -> impl Strategy<Value = AddRaftVoterRequest> {
     strategy!(AddRaftVoterRequest {
-        cluster_id: cluster(),
+        cluster_id: cluster_id(),
         timeout_ms: any::<i32>(),
         voter_id: any::<i32>(),
         voter_directory_id: uuid(),
@@ -268,7 +268,7 @@ fn add_request() -> impl Strategy<Value = AddRaftVoterRequest> {
 
 fn remove_request() -> impl Strategy<Value = RemoveRaftVoterRequest> {
     strategy!(RemoveRaftVoterRequest {
-        cluster_id: cluster(),
+        cluster_id: cluster_id(),
         voter_id: any::<i32>(),
         voter_directory_id: uuid(),
     })
@@ -276,7 +276,7 @@ fn remove_request() -> impl Strategy<Value = RemoveRaftVoterRequest> {
 
 fn update_request() -> impl Strategy<Value = UpdateRaftVoterRequest> {
     strategy!(UpdateRaftVoterRequest {
-        cluster_id: cluster(),
+        cluster_id: cluster_id(),
         current_leader_epoch: any::<i32>(),
         voter_id: any::<i32>(),
         voter_directory_id: uuid(),
@@ -402,6 +402,7 @@ pub(crate) fn check(
     result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
 }
 
+/// The request and response kinds of the Raft and controller registration APIs.
 pub(crate) fn kinds() -> Vec<Kind> {
     Api::all()
         .filter(|api| !matches!(api, Api::Controller(_)))

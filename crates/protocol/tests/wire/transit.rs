@@ -1,3 +1,5 @@
+//! Tests how `round_trip` treats requests between releases that support different API versions.
+
 use protocol::message::{FetchRequest, Request, VoteRequest};
 use protocol::payload::Payload;
 use protocol::transit::round_trip;

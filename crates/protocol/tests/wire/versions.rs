@@ -47,24 +47,23 @@ fn negotiation_picks_the_newest_common_version() {
     assert_eq!(version(Api::ControllerRegistration, "3.9.2", "4.4.0"), 0);
 }
 
-const FACTS: &str = include_str!("../../../../tests/facts/kraft_rpcs.tsv");
+const JAR_SCHEMAS: &str = include_str!("../../../../tests/facts/kraft_rpcs.tsv");
 
-/// The versions of an API that the released jars support, according to `FACTS`.
+/// The versions of an API that the released jars support, according to `JAR_SCHEMAS`, a table extracted from them.
 fn released_versions(api: Api, release: Release) -> RangeInclusive<i16> {
-    let line = match release.rule_set() {
+    let rule_set = match release.rule_set() {
         RuleSet::Kip1170 => RuleSet::V4_4,
-        line => line,
+        rule_set => rule_set,
     };
-    let mut rows = FACTS.lines().map(|row| row.split('\t').collect::<Vec<_>>());
+    let mut rows = JAR_SCHEMAS
+        .lines()
+        .map(|row| row.split('\t').collect::<Vec<_>>());
     let header = rows.next().expect("a header");
     let column_index = |name: &str| header.iter().position(|column| *column == name);
-    let (key, valid) = (
-        column_index("api_key"),
-        column_index(&format!("valid_{line}")),
-    );
-    let (key, valid) = (key.expect("a column"), valid.expect("a column"));
-    let row = rows.find(|row| row[0] == "api" && row[key] == api.code().to_string());
-    let range = row.expect("a row of the API")[valid];
+    let key_column = column_index("api_key").expect("a column");
+    let versions_column = column_index(&format!("valid_{rule_set}")).expect("a column");
+    let row = rows.find(|row| row[0] == "api" && row[key_column] == api.code().to_string());
+    let range = row.expect("a row of the API")[versions_column];
     let (first, last) = range.split_once('-').unwrap_or((range, range));
     first.parse().expect("a number")..=last.parse().expect("a number")
 }

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use records::feature::KRAFT_VERSION;
 use records::wire::{Described as _, Layout, Path, Reader};
 
-use self::outcome::{api_mismatch, outcome};
+use self::outcome::{api_mismatch, to_outcome};
 use self::validation::{DecodeResult, require_default, unexpected};
 use super::WireFault;
 use crate::controller::ControllerRequest;
@@ -36,8 +36,8 @@ pub fn decode_reply(
     frame: &Bytes,
 ) -> Result<Payload, WireFault> {
     let decoded = Frame::<ResponseHeader>::decode(api, version, frame)?;
-    let payload = without_unknown_fields(decoded)
-        .and_then(|message| payload(request, message, version, frame));
+    let payload = reject_unknown_fields(decoded)
+        .and_then(|message| to_payload(request, message, version, frame));
     Ok(payload.map_err(|mut error| {
         if let DecodeError::Content { field, .. } = &mut error {
             *field = format!("{}.{field}", api.response());
@@ -46,7 +46,7 @@ pub fn decode_reply(
     })?)
 }
 
-fn without_unknown_fields(frame: Frame<ResponseHeader>) -> DecodeResult<Message> {
+fn reject_unknown_fields(frame: Frame<ResponseHeader>) -> DecodeResult<Message> {
     let header = ("header", &frame.header.unknown_tagged_fields);
     for (parent, fields) in [header]
         .into_iter()
@@ -61,7 +61,7 @@ fn without_unknown_fields(frame: Frame<ResponseHeader>) -> DecodeResult<Message>
     Ok(frame.message)
 }
 
-fn payload(
+fn to_payload(
     request: &Payload,
     response: Message,
     version: i16,
@@ -83,7 +83,7 @@ fn payload(
         {
             Payload::Features {
                 number: *number,
-                features: finalized_features(version, frame)?,
+                features: decode_finalized_features(version, frame)?,
             }
         }
         (
@@ -96,26 +96,26 @@ fn payload(
             let request = ControllerRequest::RegisterController((**registration).clone());
             Payload::RegistrationReply {
                 number: *number,
-                outcome: outcome(&request, &response, version)?,
+                outcome: to_outcome(&request, &response, version)?,
             }
         }
         (Payload::UpdateFeatures { number, update }, response) => {
             let request = ControllerRequest::UpdateFeatures(update.clone());
             Payload::UpdateFeaturesReply {
                 number: *number,
-                outcome: outcome(&request, &response, version)?,
+                outcome: to_outcome(&request, &response, version)?,
             }
         }
         (Payload::Controller { number, request }, response) => Payload::ControllerReply {
             number: *number,
-            outcome: outcome(request, &response, version)?,
+            outcome: to_outcome(request, &response, version)?,
         },
         _ => return Err(api_mismatch(request.kind())),
     })
 }
 
-/// Reads the frame again, because Raft's type for this response does not keep the finalized features.
-fn finalized_features(version: i16, frame: &Bytes) -> DecodeResult<FinalizedFeatures> {
+/// Decodes the frame a second time, because `ApiVersionsResponse` drops the finalized features.
+fn decode_finalized_features(version: i16, frame: &Bytes) -> DecodeResult<FinalizedFeatures> {
     let api = Api::from(ApiKey::ApiVersions);
     let layout = Layout::for_version(version, api.first_flexible_version());
     // In every version of this API, the header is only the correlation id.

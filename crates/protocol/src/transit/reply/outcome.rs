@@ -11,7 +11,7 @@ use super::status::{Failure, ResponseResult, Status, status};
 use super::validation::{DecodeResult, require_default, require_same_keys, unexpected};
 use crate::controller::{
     BrokerHeartbeat, ControllerRequest, ControllerResponse, HeartbeatReply, RequestError,
-    RequestedBrokerState, UpdateFeatures,
+    UpdateFeatures,
 };
 use crate::message::Errors;
 use crate::wire::controller_rpc::{
@@ -22,7 +22,8 @@ use crate::wire::{DecodeError, Message};
 /// The last version of `UPDATE_FEATURES` with a result for each feature.
 const LAST_VERSION_WITH_RESULTS: i16 = 1;
 
-pub(super) fn outcome(
+/// The outer error means that the response cannot be converted; the inner error is the controller's rejection of the request.
+pub(super) fn to_outcome(
     request: &ControllerRequest,
     response: &Message,
     version: i16,
@@ -33,7 +34,7 @@ pub(super) fn outcome(
             Message::ControllerRegistrationResponse(data),
         ) => {
             require_default("throttleTimeMs", data.throttle_time_ms)?;
-            empty_response(status!(data))
+            status_only_response(status!(data))
         }
         (_, Message::Controller(data)) => {
             require_default("throttleTimeMs", throttle_time_ms(data))?;
@@ -125,7 +126,9 @@ fn convert_response(
         (Req::UpdateFeatures(body), Wire::UpdateFeaturesResponse(data)) => {
             updated_features(body, data, version)
         }
-        (Req::BrokerHeartbeat(body), Wire::BrokerHeartbeatResponse(data)) => heartbeat(body, data),
+        (Req::BrokerHeartbeat(body), Wire::BrokerHeartbeatResponse(data)) => {
+            heartbeat_reply(body, data)
+        }
         (Req::RegisterBroker(_), Wire::BrokerRegistrationResponse(data)) => {
             Status::new(data.error_code, None).check_top_level()?;
             let epoch = data.broker_epoch;
@@ -137,16 +140,16 @@ fn convert_response(
             Ok(ControllerResponse::ProducerIds { first, count })
         }
         (Req::UnregisterBroker(_), Wire::UnregisterBrokerResponse(data)) => {
-            empty_response(status!(data))
+            status_only_response(status!(data))
         }
         (Req::UnregisterController(_), Wire::UnregisterControllerResponse(data)) => {
-            empty_response(status!(data))
+            status_only_response(status!(data))
         }
         _ => Err(api_mismatch(request.name()).into()),
     }
 }
 
-fn empty_response(status: Status) -> ResponseResult {
+fn status_only_response(status: Status) -> ResponseResult {
     status.check_top_level().map(|()| ControllerResponse::Done)
 }
 
@@ -173,13 +176,9 @@ fn updated_features(
     ))
 }
 
-fn heartbeat(request: &BrokerHeartbeat, data: &BrokerHeartbeatResponse) -> ResponseResult {
+fn heartbeat_reply(request: &BrokerHeartbeat, data: &BrokerHeartbeatResponse) -> ResponseResult {
     Status::new(data.error_code, None).check_top_level()?;
-    let requested_state = request.wish;
-    let wants_shutdown = matches!(
-        requested_state,
-        RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown
-    );
+    let wants_shutdown = request.want_shut_down();
     Ok(ControllerResponse::Heartbeat(HeartbeatReply {
         is_caught_up: data.is_caught_up,
         is_fenced: data.is_fenced,

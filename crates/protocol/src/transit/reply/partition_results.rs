@@ -14,7 +14,7 @@ use crate::wire::controller_rpc::{
     DirectoryTopicResult, ElectLeadersResponse, IsrPartitionResult,
 };
 
-fn outcome<T>(partition: i32, status: Status, value: T) -> DecodeResult<PartitionOutcome<T>> {
+fn to_outcome<T>(partition: i32, status: Status, value: T) -> DecodeResult<PartitionOutcome<T>> {
     let outcome = status.into_item_result()?.map(|()| value);
     Ok(PartitionOutcome { partition, outcome })
 }
@@ -25,20 +25,20 @@ fn partitions_of<K, T>(topics: &PartitionOutcomes<K, T>) -> impl Iterator<Item =
         .flat_map(|(key, items)| items.iter().map(move |result| (key, result.partition)))
 }
 
-/// Reads the results of each topic, and checks that they are about the partitions of the request.
+/// Collects the partition results of each topic, and checks that they cover exactly the requested partitions.
 fn collect_topics<
     'a,
     K: Debug + Ord + 'a,
     T,
     P: Iterator<Item = DecodeResult<PartitionOutcome<T>>>,
 >(
-    request: impl Iterator<Item = (&'a K, i32)>,
+    requested: impl Iterator<Item = (&'a K, i32)>,
     response_items: impl Iterator<Item = (K, P)>,
 ) -> DecodeResult<PartitionOutcomes<K, T>> {
     let decoded = response_items.map(|(key, items)| Ok((key, items.collect::<DecodeResult<_>>()?)));
     let decoded = decoded.collect::<DecodeResult<_>>()?;
-    let request: Vec<(&K, i32)> = request.collect();
-    require_same_keys(request, partitions_of(&decoded))?;
+    let requested: Vec<(&K, i32)> = requested.collect();
+    require_same_keys(requested, partitions_of(&decoded))?;
     Ok(decoded)
 }
 
@@ -58,17 +58,15 @@ pub(super) fn elected_leaders(
         let statuses: Vec<Status> = items.map(|result| status!(result)).collect();
         check_request_wide_error(&statuses, Some(Errors::POLICY_VIOLATION))?;
     }
-    let request = request.partitions.iter();
-    let request = request.flat_map(|(name, items)| items.iter().map(move |index| (name, *index)));
+    let topics = request.partitions.iter();
+    let requested = topics.flat_map(|(name, ids)| ids.iter().map(move |index| (name, *index)));
     let response_items = results.iter().map(|topic| {
         let items = topic.partition_result.iter();
-        let decoded = items.map(|result| outcome(result.partition_id, status!(result), ()));
+        let decoded = items.map(|result| to_outcome(result.partition_id, status!(result), ()));
         (topic.topic.clone(), decoded)
     });
-    Ok(ControllerResponse::LeadersElected(collect_topics(
-        request,
-        response_items,
-    )?))
+    let decoded = collect_topics(requested, response_items)?;
+    Ok(ControllerResponse::LeadersElected(decoded))
 }
 
 pub(super) fn reassigned_partitions(
@@ -76,12 +74,12 @@ pub(super) fn reassigned_partitions(
     data: &AlterPartitionReassignmentsResponse,
 ) -> ResponseResult {
     status!(data).check_top_level()?;
-    let request = request.topics.iter();
-    let request =
-        request.flat_map(|(name, items)| items.iter().map(move |(index, _)| (name, *index)));
+    let topics = request.topics.iter();
+    let requested =
+        topics.flat_map(|(name, targets)| targets.iter().map(move |(index, _)| (name, *index)));
     let response_items = data.responses.iter().map(|topic| {
         let items = topic.partitions.iter();
-        let decoded = items.map(|result| outcome(result.partition_index, status!(result), ()));
+        let decoded = items.map(|result| to_outcome(result.partition_index, status!(result), ()));
         (topic.name.clone(), decoded)
     });
     Ok(ControllerResponse::Reassigned {
@@ -90,7 +88,7 @@ pub(super) fn reassigned_partitions(
         } else {
             ReplicationFactorChange::Refused
         },
-        topics: collect_topics(request, response_items)?,
+        topics: collect_topics(requested, response_items)?,
     })
 }
 
@@ -115,17 +113,17 @@ pub(super) fn altered_partitions(
                 requested_topic.ok_or_else(unknown_topic)?.id
             }
         };
-        response_items.push((id, topic.partitions.iter().map(partition_state)));
+        response_items.push((id, topic.partitions.iter().map(to_state_outcome)));
     }
-    let request = request.topics.iter().flat_map(|topic| {
+    let requested = request.topics.iter().flat_map(|topic| {
         let items = topic.partitions.iter();
         items.map(|state| (&topic.id, state.partition))
     });
-    let decoded = collect_topics(request, response_items.into_iter())?;
+    let decoded = collect_topics(requested, response_items.into_iter())?;
     Ok(ControllerResponse::PartitionsAltered(decoded))
 }
 
-fn partition_state(result: &IsrPartitionResult) -> DecodeResult<PartitionOutcome<PartitionState>> {
+fn to_state_outcome(result: &IsrPartitionResult) -> DecodeResult<PartitionOutcome<PartitionState>> {
     let partition_state = PartitionState {
         leader: result.leader_id,
         leader_epoch: result.leader_epoch,
@@ -134,7 +132,7 @@ fn partition_state(result: &IsrPartitionResult) -> DecodeResult<PartitionOutcome
         partition_epoch: result.partition_epoch,
     };
     let status = Status::new(result.error_code, None);
-    outcome(result.partition_index, status, partition_state)
+    to_outcome(result.partition_index, status, partition_state)
 }
 
 pub(super) fn assigned_replicas(
@@ -145,7 +143,7 @@ pub(super) fn assigned_replicas(
     let decode_topic = |topic: &DirectoryTopicResult| {
         let items = topic.partitions.iter();
         let decoded = items.map(|result| {
-            outcome(
+            to_outcome(
                 result.partition_index,
                 Status::new(result.error_code, None),
                 (),
@@ -158,13 +156,14 @@ pub(super) fn assigned_replicas(
         Ok((directory.id, topics.collect::<DecodeResult<_>>()?))
     });
     let decoded = decoded.collect::<DecodeResult<Vec<_>>>()?;
-    let request = request.directories.iter().flat_map(|(directory, topics)| {
-        let items = topics.iter();
-        items.flat_map(move |(id, items)| items.iter().map(move |index| (directory, (id, *index))))
+    let requested = request.directories.iter().flat_map(|(directory, topics)| {
+        topics.iter().flat_map(move |(id, indexes)| {
+            indexes.iter().map(move |index| (directory, (id, *index)))
+        })
     });
     let response_items = decoded.iter().flat_map(|(directory, topics)| {
         partitions_of(topics).map(move |partition| (directory, partition))
     });
-    require_same_keys(request, response_items)?;
+    require_same_keys(requested, response_items)?;
     Ok(ControllerResponse::ReplicasAssigned(decoded))
 }

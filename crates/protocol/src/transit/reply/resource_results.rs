@@ -29,8 +29,8 @@ const BATCH_LIMIT_ERROR: Option<Errors> = Some(Errors::POLICY_VIOLATION);
 /// The first version of `CREATE_TOPICS` whose response has the numbers of partitions and replicas.
 const FIRST_VERSION_WITH_COUNTS: i16 = 5;
 
-/// The results in the order of the response, unless the whole request has failed.
-fn outcomes<'a, K: Debug + Ord + 'a>(
+/// Converts the items' statuses to results, in response order. Fails if the keys differ from `request`, or on a request-level error.
+fn to_outcomes<'a, K: Debug + Ord + 'a>(
     request: impl IntoIterator<Item = &'a K>,
     items: Vec<(K, Status)>,
     request_wide_code: Option<Errors>,
@@ -42,7 +42,7 @@ fn outcomes<'a, K: Debug + Ord + 'a>(
     items.into_iter().map(convert).collect()
 }
 
-/// Orders results by these names. Kafka gives only one result for a name that a request repeats.
+/// Sorts `results` into the order of `names`. Kafka returns only one result for a name that a request repeats.
 fn order_by_names<'a, T>(
     names: impl IntoIterator<Item = &'a String>,
     results: impl IntoIterator<Item = (String, T)>,
@@ -69,7 +69,7 @@ pub(super) fn created_topics(
         .topics
         .iter()
         .map(|topic| (topic.name.clone(), status!(topic)));
-    let results = outcomes(names(), items.collect(), BATCH_LIMIT_ERROR)?;
+    let results = to_outcomes(names(), items.collect(), BATCH_LIMIT_ERROR)?;
     let mut by_name: BTreeMap<&String, Vec<&ConfiguredTopic>> = BTreeMap::new();
     for topic in &request.topics {
         by_name.entry(&topic.topic.name).or_default().push(topic);
@@ -77,7 +77,7 @@ pub(super) fn created_topics(
     let mut created = Vec::new();
     for ((name, outcome), topic) in results.into_iter().zip(&data.topics) {
         let outcome = match outcome {
-            Ok(()) => Ok(properties(by_name[&name][0], topic, version)?),
+            Ok(()) => Ok(topic_properties(by_name[&name][0], topic, version)?),
             Err(error) => Err(error),
         };
         created.push((name, outcome));
@@ -92,13 +92,13 @@ pub(super) fn created_topics(
     Ok(ControllerResponse::TopicsCreated(topics.collect()))
 }
 
-fn properties(
+fn topic_properties(
     request: &ConfiguredTopic,
     data: &CreatedTopicData,
     version: i16,
 ) -> DecodeResult<TopicProperties> {
     require_default("topics.topicConfigErrorCode", data.topic_config_error_code)?;
-    let (partitions, factor) = match request.assignments.first() {
+    let (partitions, replica_count) = match request.assignments.first() {
         _ if version >= FIRST_VERSION_WITH_COUNTS => {
             (data.num_partitions, data.replication_factor.into())
         }
@@ -114,7 +114,7 @@ fn properties(
     Ok(TopicProperties {
         id: data.topic_id,
         partitions: count("topics.numPartitions", partitions)?,
-        replication_factor: count("topics.replicationFactor", factor)?,
+        replication_factor: count("topics.replicationFactor", replica_count)?,
         configs,
     })
 }
@@ -122,7 +122,7 @@ fn properties(
 fn effective_config(data: &CreatedConfig) -> DecodeResult<EffectiveConfig> {
     require_default("topics.configs.readOnly", data.read_only)?;
     require_default("topics.configs.isSensitive", data.is_sensitive)?;
-    let known = Line::ALL
+    let definition = Line::ALL
         .iter()
         .find_map(|line| TopicConfig::named(*line, &data.name))
         .ok_or_else(|| unexpected("topics.configs.name", "a known topic config", &data.name))?;
@@ -135,7 +135,7 @@ fn effective_config(data: &CreatedConfig) -> DecodeResult<EffectiveConfig> {
         other => return Err(unexpected("topics.configs.configSource", "1 to 5", other)),
     };
     Ok(EffectiveConfig {
-        name: known.name,
+        name: definition.name,
         value: data.value.clone(),
         source,
     })
@@ -147,7 +147,7 @@ pub(super) fn deleted_topics(names: &[String], data: &DeleteTopicsResponse) -> R
         Some(name) => Ok((name.clone(), status!(topic))),
         None => Err(unexpected("responses.name", "a name", &topic.name)),
     });
-    let results = outcomes(names, items.collect::<DecodeResult<_>>()?, None)?;
+    let results = to_outcomes(names, items.collect::<DecodeResult<_>>()?, None)?;
     Ok(ControllerResponse::TopicsDeleted(order_by_names(
         names, results,
     )?))
@@ -162,7 +162,8 @@ pub(super) fn created_partitions(
         .results
         .iter()
         .map(|result| (result.name.clone(), status!(result)));
-    outcomes(names, items.collect(), BATCH_LIMIT_ERROR).map(ControllerResponse::PartitionsCreated)
+    to_outcomes(names, items.collect(), BATCH_LIMIT_ERROR)
+        .map(ControllerResponse::PartitionsCreated)
 }
 
 fn resource_outcomes(
@@ -180,7 +181,7 @@ fn resource_outcomes(
         let name = result.resource_name.clone();
         Ok((ConfigResource { kind, name }, status!(result)))
     });
-    outcomes(
+    to_outcomes(
         request.iter().copied(),
         items.collect::<DecodeResult<_>>()?,
         request_wide_code,
@@ -209,29 +210,29 @@ pub(super) fn altered_configs(
     resource_outcomes(&resources, data, BATCH_LIMIT_ERROR).map(ControllerResponse::ConfigsAltered)
 }
 
-/// Like [`outcomes`], for ACL results, which are matched to the request by index.
-fn by_position(
+/// Like [`to_outcomes`], for ACL results, which are matched to the request by index.
+fn to_indexed_outcomes(
     count: usize,
     items: impl Iterator<Item = Status>,
     request_wide_code: Option<Errors>,
 ) -> Result<Outcomes<usize>, Failure> {
     let positions: Vec<usize> = (0..count).collect();
-    outcomes(&positions, items.enumerate().collect(), request_wide_code)
+    to_outcomes(&positions, items.enumerate().collect(), request_wide_code)
 }
 
 pub(super) fn created_acls(request: &[AclBinding], data: &CreateAclsResponse) -> ResponseResult {
     let items = data.results.iter().map(|result| status!(result));
-    let results = by_position(request.len(), items, BATCH_LIMIT_ERROR)?;
+    let results = to_indexed_outcomes(request.len(), items, BATCH_LIMIT_ERROR)?;
     let results = results.into_iter().map(|(_, outcome)| outcome);
     Ok(ControllerResponse::AclsCreated(results.collect()))
 }
 
 pub(super) fn deleted_acls(request: &[AclFilter], data: &DeleteAclsResponse) -> ResponseResult {
     // A valid filter gets `INVALID_REQUEST` only if the whole request matches too many ACLs.
-    let limit_error = request.iter().any(is_valid);
+    let limit_error = request.iter().any(is_valid_filter);
     let limit_error = limit_error.then_some(Errors::INVALID_REQUEST);
     let items = data.filter_results.iter().map(|result| status!(result));
-    let results = by_position(request.len(), items, limit_error)?;
+    let results = to_indexed_outcomes(request.len(), items, limit_error)?;
     let converted = results.into_iter().map(|(position, outcome)| {
         let matching = &data.filter_results[position].matching_acls;
         Ok(match outcome {
@@ -251,7 +252,7 @@ pub(super) fn deleted_acls(request: &[AclFilter], data: &DeleteAclsResponse) -> 
 }
 
 /// Whether the filter's enum codes are valid in every release. See [`Acl`] for the codes.
-fn is_valid(filter: &AclFilter) -> bool {
+fn is_valid_filter(filter: &AclFilter) -> bool {
     let knows_operation =
         |release| (1..=AdminRules::of(release).highest_operation).contains(&filter.operation);
     (1..=7).contains(&filter.resource_type)
@@ -283,7 +284,7 @@ pub(super) fn altered_quotas(
         (entity.collect::<QuotaEntity>(), status!(entry))
     });
     let entities = request.entries.iter().map(|(entity, _)| entity);
-    outcomes(entities, items.collect(), BATCH_LIMIT_ERROR)
+    to_outcomes(entities, items.collect(), BATCH_LIMIT_ERROR)
         .map(ControllerResponse::ClientQuotasAltered)
 }
 
@@ -297,5 +298,5 @@ pub(super) fn altered_credentials(
         .results
         .iter()
         .map(|result| (result.user.clone(), status!(result)));
-    outcomes(users, items.collect(), None).map(ControllerResponse::ScramCredentialsAltered)
+    to_outcomes(users, items.collect(), None).map(ControllerResponse::ScramCredentialsAltered)
 }

@@ -6,10 +6,11 @@ use crate::controller::{ControllerResponse, RequestError};
 use crate::message::Errors;
 use crate::wire::DecodeError;
 
-/// Why a response gives no [`ControllerResponse`].
+/// Why a wire response does not convert to a [`ControllerResponse`].
 pub(super) enum Failure {
     /// The whole request has failed.
     Request(Status),
+    /// The response contains a value that the typed response cannot represent.
     Content(DecodeError),
 }
 

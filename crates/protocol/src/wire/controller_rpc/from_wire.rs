@@ -1,4 +1,4 @@
-//! Converts wire requests to typed requests.
+//! Converts wire requests to typed requests. Each helper is named after the request that it converts.
 
 use records::NodeId;
 use records::feature::VersionRange;
@@ -26,7 +26,7 @@ use crate::message::{RegisteredFeature, RegisteredListener};
 #[non_exhaustive]
 pub struct Unmodelled(pub &'static str);
 
-/// The error names the content that the simulator does not implement.
+/// The error describes the content that the simulator does not implement.
 type ConversionResult = Result<ControllerRequest, &'static str>;
 
 impl ControllerMessage {
@@ -322,16 +322,17 @@ fn register_broker(data: BrokerRegistrationRequest) -> ConversionResult {
 }
 
 fn heartbeat(data: BrokerHeartbeatRequest) -> ControllerRequest {
+    let requested_state = match (data.want_fence, data.want_shut_down) {
+        (false, false) => RequestedBrokerState::Serve,
+        (true, false) => RequestedBrokerState::Fence,
+        (false, true) => RequestedBrokerState::ShutDown,
+        (true, true) => RequestedBrokerState::FenceAndShutDown,
+    };
     ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
         broker_id: NodeId(data.broker_id),
         broker_epoch: data.broker_epoch,
         metadata_offset: data.current_metadata_offset,
-        wish: match (data.want_fence, data.want_shut_down) {
-            (false, false) => RequestedBrokerState::Serve,
-            (true, false) => RequestedBrokerState::Fence,
-            (false, true) => RequestedBrokerState::ShutDown,
-            (true, true) => RequestedBrokerState::FenceAndShutDown,
-        },
+        wish: requested_state,
         offline_log_dirs: data.offline_log_dirs,
         cordoned_log_dirs: data.cordoned_log_dirs,
     })

@@ -83,7 +83,7 @@ macro_rules! controller_apis {
     };
 }
 
-/// Calls a macro with the table of all RPCs.
+/// Invokes the macro `$callback` with the table of all controller RPCs: name, API key, first flexible version, request and response.
 macro_rules! with_controller_apis {
     ($callback:ident) => {
         $callback! {

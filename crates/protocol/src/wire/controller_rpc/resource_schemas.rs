@@ -1,4 +1,4 @@
-//! The RPCs for partitions, ACLs, quotas and credentials, field by field (`4.4:clients/src/main/resources/common/message`).
+//! The wire schemas of the partition, ACL, quota and credential RPCs (`4.4:clients/src/main/resources/common/message`).
 
 use bytes::Bytes;
 use records::Float64;

@@ -12,7 +12,7 @@ use crate::controller::{
     CreatePartitions, CreateTopics, Execution, QuotaEntity,
 };
 
-/// Builds a wire struct with these fields, and defaults for the others.
+/// Builds a wire struct from the listed fields; all other fields get their defaults.
 macro_rules! data {
     ($data:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => { $data { $($field $(: $value)?,)* ..Default::default() } };
 }
@@ -29,6 +29,7 @@ pub(super) fn map_all<A, B>(items: &[A], convert: impl Fn(&A) -> B) -> Vec<B> {
     items.iter().map(convert).collect()
 }
 
+/// `None` if a replication factor does not fit into the wire's `i16`.
 pub(super) fn create_topics(request: &CreateTopics) -> Option<ControllerMessage> {
     let topics = request.topics.iter().map(|spec| {
         Some(data!(CreatableTopic {

@@ -23,7 +23,7 @@ fn status<T>(outcome: &Result<T, ApiError>) -> Status {
     }
 }
 
-/// Builds a wire struct from a [`Status`] and these other fields.
+/// Builds a wire struct from a [`Status`] and the listed fields.
 macro_rules! item {
     ($status:expr, $data:ident { $($fields:tt)* }) => {{
         let (error_code, error_message): Status = $status;

@@ -1,4 +1,4 @@
-//! Converts typed requests to their wire structs.
+//! Converts typed requests to their wire structs. Each helper is named after the request that it converts.
 
 use records::feature::VersionRange;
 
@@ -16,8 +16,8 @@ use super::{
 };
 use crate::controller::{
     AlterPartition, AssignReplicas, BrokerHeartbeat, BrokerRegistration, ControllerRequest,
-    ElectionKind, Endpoint, Execution, Reassign, ReplicationFactorChange, RequestedBrokerState,
-    TopicAddressing, UpdateFeatures, UpgradeType,
+    ElectionKind, Endpoint, Execution, Reassign, ReplicationFactorChange, TopicAddressing,
+    UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
@@ -129,19 +129,12 @@ fn register_broker(registration: &BrokerRegistration) -> ControllerMessage {
 }
 
 fn heartbeat(heartbeat: &BrokerHeartbeat) -> ControllerMessage {
-    let requested_state = heartbeat.wish;
     message!(BrokerHeartbeatRequest {
         broker_id: heartbeat.broker_id.0,
         broker_epoch: heartbeat.broker_epoch,
         current_metadata_offset: heartbeat.metadata_offset,
-        want_fence: matches!(
-            requested_state,
-            RequestedBrokerState::Fence | RequestedBrokerState::FenceAndShutDown
-        ),
-        want_shut_down: matches!(
-            requested_state,
-            RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown
-        ),
+        want_fence: heartbeat.want_fence(),
+        want_shut_down: heartbeat.want_shut_down(),
         offline_log_dirs: heartbeat.offline_log_dirs.clone(),
         cordoned_log_dirs: heartbeat.cordoned_log_dirs.clone(),
     })
@@ -149,7 +142,7 @@ fn heartbeat(heartbeat: &BrokerHeartbeat) -> ControllerMessage {
 
 fn update_features(update: &UpdateFeatures, version: i16) -> ControllerMessage {
     let feature_updates = map_all(&update.updates, |change| {
-        // Version 0 has a flag instead of the type.
+        // Version 0 has `allowDowngrade` instead of `upgradeType`, which then keeps its default of 1.
         let allow_downgrade = version == 0 && change.upgrade_type == UpgradeType::SafeDowngrade;
         let upgrade_type =
             (1..=3).find(|code| UpgradeType::from_code(*code) == change.upgrade_type);
@@ -170,6 +163,7 @@ fn update_features(update: &UpdateFeatures, version: i16) -> ControllerMessage {
     })
 }
 
+/// `None` if the request's topic addressing does not match `version`: versions 0 and 1 use names, later versions use ids.
 fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMessage> {
     if (alter.form == TopicAddressing::ByName) != (version < 2) {
         return None;
