@@ -13,11 +13,11 @@ use crate::{SharedBatches, control_batch};
 /// Maximum number of completed batches that may wait to be drained.
 const MAX_NUMBER_OF_BATCHES: usize = 10;
 
-/// The batches that the leader of an epoch will append: one open batch, and the completed ones.
+/// The batches that the leader of an epoch has yet to write to the log: one open batch, and the completed ones.
 ///
 /// All records of one append go into the same batch. If they do not fit into the open batch, it is completed and a
 /// new one begins. A control batch always completes the open batch. The linger time begins with the first append.
-/// Prepared records stay in the accumulator until the caller allows them to be drained.
+/// Appended records stay in the accumulator until the caller allows them to be drained.
 ///
 /// Source: `4.4:raft/…/internals/BatchAccumulator.java`.
 #[derive(Clone, Debug)]
@@ -62,7 +62,7 @@ pub(crate) struct CompletedBatch {
 /// Who appended the records of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BatchOrigin {
-    /// Data of a listener. After the commit, the listener receives the batch from memory.
+    /// The state machine (a raft listener), such as the controller. After the commit, the listener receives the batch from memory.
     Listener,
     /// Control records that raft itself writes.
     Control,
@@ -130,7 +130,7 @@ impl Accumulator {
         }
         self.ensure_open(now_ms, buffers);
         let values = encode(records)?;
-        self.make_room(now_ms, &values, buffers)?;
+        self.ensure_capacity(now_ms, &values, buffers)?;
         if self.drain_offset == i64::MAX {
             self.drain_offset = self.next_offset;
         }
@@ -156,8 +156,8 @@ impl Accumulator {
         });
     }
 
-    /// Makes sure that the values fit into the open batch.
-    fn make_room(
+    /// Starts a new batch if `values` do not fit into the open one. Fails if they exceed the maximum batch size.
+    fn ensure_capacity(
         &mut self,
         now_ms: i64,
         values: &[Vec<u8>],
@@ -201,7 +201,7 @@ impl Accumulator {
         }
     }
 
-    /// Allows all prepared records to be drained.
+    /// Allows all appended records to be drained.
     pub(crate) fn allow_drain(&mut self) {
         self.drain_offset = i64::MAX;
     }
@@ -235,11 +235,11 @@ impl Accumulator {
 
     /// Milliseconds until a batch can be drained; `i64::MAX` if there is nothing to drain.
     pub(crate) fn time_until_drain_ms(&self, now_ms: i64) -> i64 {
-        let first = self.completed.front();
+        let first_completed = self.completed.front();
         let is_due = match self.drain_rule {
             BatchDrain::AfterLinger => self.drain == DrainState::AlreadyClosed,
             BatchDrain::WhenComplete => {
-                first.is_some_and(|batch| batch.is_drainable(self.drain_offset))
+                first_completed.is_some_and(|batch| batch.is_drainable(self.drain_offset))
             }
         };
         if is_due {
@@ -263,7 +263,7 @@ impl Accumulator {
         std::iter::from_fn(|| self.completed.pop_front_if(is_drainable)).collect()
     }
 
-    /// Closes the accumulator at the end of the epoch. Batches that were not appended are lost.
+    /// Closes the accumulator at the end of the epoch. Batches that were not written to the log are lost.
     pub(crate) fn close(&mut self, buffers: &mut BufferPool) {
         self.allow_drain();
         for batch in self.drain(buffers) {

@@ -17,7 +17,6 @@ pub(crate) struct BufferPool {
     batch_sizes: Vec<usize>,
 }
 
-/// Index of a buffer in the pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct BufferId(usize);
 
@@ -77,9 +76,9 @@ mod tests {
 
     use super::*;
 
-    fn batch(records: usize) -> Batch {
+    fn batch(record_count: usize) -> Batch {
         let mut builder = BatchBuilder::data(0, 1, 1);
-        for _ in 0..records {
+        for _ in 0..record_count {
             builder.append_value(&[1, 20, 0, 0]);
         }
         builder.finish()
@@ -101,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn a_checkpoint_reorders_the_free_buffers() {
+    fn writing_a_snapshot_reorders_the_free_buffers() {
         use BufferStep::{Built, Released, Taken};
         let mut pool = BufferPool::default();
         let (header, data, footer) = (0, 1, 2);

@@ -13,13 +13,13 @@ pub struct RaftConfig {
     /// `directory.id` of the metadata log directory.
     pub directory_id: Uuid,
     pub cluster_id: Arc<str>,
-    /// `controller.quorum.voters`, in the order of the map that Kafka receives; empty for a dynamic quorum.
+    /// `controller.quorum.voters`, in the iteration order of Kafka's parsed map; empty for a dynamic quorum.
     pub static_voters: Vec<(NodeId, Address)>,
     /// `controller.quorum.bootstrap.servers`, in order. If it is empty, the static voters are used instead.
     pub bootstrap_servers: Vec<Address>,
     /// The first of `controller.listener.names`; replicas use this listener to talk to each other.
     pub listener_name: ListenerName,
-    /// The controller listeners of this node, with the addresses for other nodes; empty for a broker.
+    /// The controller listeners of this node, with their advertised addresses; empty for a broker.
     pub local_listeners: Endpoints,
     /// The levels of kraft.version that this node supports.
     pub supported_kraft_version: SupportedVersionRange,
@@ -124,7 +124,7 @@ impl WallClock {
         Time::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
     }
 
-    /// This clock after a jump. A negative number moves it back.
+    /// This clock after a jump of `ms` milliseconds; backwards if `ms` is negative.
     #[must_use]
     pub fn shifted_by(self, ms: i64) -> Self {
         WallClock {

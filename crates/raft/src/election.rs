@@ -23,12 +23,12 @@ pub(crate) enum VoteState {
 impl EpochElection {
     /// Begins an election in which this replica votes for itself. `voters` must be in Kafka's set order. `None`
     /// if this replica is not one of the voters.
-    pub(crate) fn new(voters: Vec<ReplicaKey>, local: NodeId) -> Option<Self> {
+    pub(crate) fn new(voters: Vec<ReplicaKey>, local_id: NodeId) -> Option<Self> {
         let unrecorded = voters.into_iter().map(|key| (key, VoteState::Unrecorded));
         let mut voters: Vec<(ReplicaKey, VoteState)> = unrecorded.collect();
         HashTable::new().sort(&mut voters, |(key, _)| key.id.0);
         let mut election = EpochElection { voters };
-        election.record(local, VoteState::Granted)?;
+        election.record(local_id, VoteState::Granted)?;
         Some(election)
     }
 

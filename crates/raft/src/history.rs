@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-/// Values with the offsets from which they apply, as the control records of the log set them.
+/// The history of a value that control records set, keyed by the offset at which each value takes effect.
 ///
 /// Source: `4.4:raft/…/internals/TreeMapLogHistory.java`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,7 +20,7 @@ pub(crate) struct OutOfOrderError {
 }
 
 impl<T> LogHistory<T> {
-    /// Adds the value that applies from `offset` on. For a value in the zero checkpoint, the offset is −1; otherwise
+    /// Adds the value that applies from `offset` on. For a value in the bootstrap snapshot, the offset is −1; otherwise
     /// it is the offset of the record. It must be above all earlier offsets.
     pub(crate) fn add_at(&mut self, offset: i64, value: T) -> Result<(), OutOfOrderError> {
         let last_offset = self.0.last_key_value().map_or(-2, |(offset, _)| *offset);
@@ -75,28 +75,28 @@ mod tests {
             query_offset in -2..45_i64,
         ) {
             let mut history = LogHistory::default();
-            let mut list: Vec<(i64, usize)> = Vec::new();
+            let mut model: Vec<(i64, usize)> = Vec::new();
             for (i, (kind, offset)) in steps.into_iter().enumerate() {
                 match kind {
                     0 | 1 => {
-                        let is_in_order = list.last().is_none_or(|(last, _)| offset > *last);
+                        let is_in_order = model.last().is_none_or(|(last, _)| offset > *last);
                         prop_assert_eq!(history.add_at(offset, i).is_ok(), is_in_order);
                         if is_in_order {
-                            list.push((offset, i));
+                            model.push((offset, i));
                         }
                     }
                     2 => {
                         history.truncate_new_entries(offset);
-                        list.retain(|(at, _)| *at < offset);
+                        model.retain(|(at, _)| *at < offset);
                     }
                     _ => {
                         history.truncate_old_entries(offset);
-                        let keep_from = list.iter().rposition(|(at, _)| *at <= offset).unwrap_or(0);
-                        list.drain(..keep_from);
+                        let keep_from = model.iter().rposition(|(at, _)| *at <= offset).unwrap_or(0);
+                        model.drain(..keep_from);
                     }
                 }
-                prop_assert_eq!(history.last().map(|(at, v)| (at, *v)), list.last().copied());
-                let expected = list.iter().rev().find(|(at, _)| *at <= query_offset).map(|(_, v)| *v);
+                prop_assert_eq!(history.last().map(|(at, v)| (at, *v)), model.last().copied());
+                let expected = model.iter().rev().find(|(at, _)| *at <= query_offset).map(|(_, v)| *v);
                 prop_assert_eq!(history.value_at_or_before(query_offset).copied(), expected);
             }
         }

@@ -12,11 +12,11 @@ use crate::{
     Address, Endpoints, ListenerName, RaftFault, SupportedVersionRange, VoterNode, VoterSet,
 };
 
-/// The voter sets and levels of kraft.version in the control records of the local checkpoint and log. They may be
+/// The voter sets and levels of kraft.version in the control records of the local snapshot and log. They may be
 /// uncommitted.
 ///
 /// This state always covers the whole log. It is updated at startup, after every append, after a truncation, and
-/// when a checkpoint replaces the log.
+/// when a snapshot replaces the log.
 ///
 /// Source: `4.4:raft/…/internals/KRaftControlRecordStateMachine.java`.
 #[derive(Clone, Debug)]
@@ -69,7 +69,7 @@ impl PartitionState {
         }
     }
 
-    /// Reads the parts of the checkpoint and the log that were not read before.
+    /// Reads the parts of the snapshot and the log that were not read before.
     pub(crate) fn update_state(
         &mut self,
         log: &mut MetadataLog,
@@ -103,7 +103,8 @@ impl PartitionState {
         Ok(())
     }
 
-    /// Handles the leading batches that are backed by `shared`, which caches the validation of their records. Returns their number.
+    /// Handles the leading batches that are stored in `shared`, the file contents that simulated disks share. The validation of their
+    /// records is cached there, so only control batches and invalid batches are replayed. Returns the number of batches handled.
     fn handle_shared_prefix(
         &mut self,
         batches: &[Batch],
@@ -133,19 +134,19 @@ impl PartitionState {
     ) -> Result<(), RaftFault> {
         let is_first_read = self.next_offset == STARTING_NEXT_OFFSET;
         let needs_snapshot = is_first_read || self.next_offset < log.start_offset();
-        let has_checkpoint = log.latest_snapshot_id().is_some();
+        let has_snapshot = log.latest_snapshot_id().is_some();
         let snapshot = if needs_snapshot {
             log.latest_snapshot(disk)?
         } else {
             None
         };
         match snapshot {
-            Some(checkpoint) => {
+            Some(snapshot) => {
                 self.kraft_versions.clear();
                 self.voters.clear();
-                // The records of the checkpoint replace all entries before its end offset.
-                let last_contained_offset = checkpoint.last_contained_log_offset();
-                for batch in checkpoint
+                // The records of the snapshot replace all entries before its end offset.
+                let last_contained_offset = snapshot.last_contained_log_offset();
+                for batch in snapshot
                     .control_batches_and_errors(&disk.shared_files())
                     .iter()
                 {
@@ -154,8 +155,8 @@ impl PartitionState {
                 }
                 self.next_offset = last_contained_offset + 1;
             }
-            // Only with KAFKA-14240 can a log start above 0 although it knows no checkpoint.
-            None if is_first_read && !has_checkpoint => self.next_offset = log.start_offset(),
+            // Only with KAFKA-14240 can a log start above 0 although it knows no snapshot.
+            None if is_first_read && !has_snapshot => self.next_offset = log.start_offset(),
             None if is_first_read => self.next_offset = 0,
             None => {}
         }
@@ -212,14 +213,14 @@ impl PartitionState {
     }
 
     /// Rejects a voter set that changes more than one voter at once, in releases before the fix of KAFKA-17973.
-    fn check_overlap(&self, next: &VoterSet) -> Result<(), RaftFault> {
+    fn check_overlap(&self, new_voters: &VoterSet) -> Result<(), RaftFault> {
         match self.voters.last() {
             Some((0.., last))
                 if !self.allows_any_voter_change.is_present()
-                    && !last.has_overlapping_majority(next) =>
+                    && !last.has_overlapping_majority(new_voters) =>
             {
                 Err(RaftFault::illegal(format!(
-                    "the voters {next} differ from the voters {last} in more than one voter"
+                    "the voters {new_voters} differ from the voters {last} in more than one voter"
                 )))
             }
             _ => Ok(()),
@@ -238,7 +239,7 @@ impl PartitionState {
         }
     }
 
-    /// Removes the entries that a checkpoint has made obsolete: those before the entry in effect at `offset`.
+    /// Removes the entries that a snapshot has made obsolete: those before the entry in effect at `offset`.
     pub(crate) fn truncate_old_entries(&mut self, offset: i64) {
         self.voters.truncate_old_entries(offset);
         self.kraft_versions.truncate_old_entries(offset);
@@ -402,34 +403,34 @@ mod tests {
             steps in proptest::collection::vec((0..6_u8, 1..=255_u8, 0..30_i64), 1..40),
         ) {
             let mut fixture = Fixture::new(VotersAfterTruncation::ReadFromTheCut);
-            let mut list: Vec<Option<u8>> = Vec::new();
-            let mut starts: Vec<usize> = Vec::new();
+            let mut voters_by_offset: Vec<Option<u8>> = Vec::new();
+            let mut batch_starts: Vec<usize> = Vec::new();
             for (epoch, (kind, bits, offset)) in (1..).zip(steps) {
                 match kind {
                     0..=2 => {
-                        starts.push(list.len());
+                        batch_starts.push(voters_by_offset.len());
                         fixture.append_voters(epoch, bits);
-                        list.push(Some(bits));
+                        voters_by_offset.push(Some(bits));
                     }
                     3 => {
-                        starts.push(list.len());
+                        batch_starts.push(voters_by_offset.len());
                         let count = usize::from(bits % 4) + 1;
                         fixture.append_records(epoch, count);
-                        list.resize(list.len() + count, None);
+                        voters_by_offset.resize(voters_by_offset.len() + count, None);
                     }
                     _ => {
                         // A log is truncated only between batches.
-                        let end = starts.iter().copied().find(|start| *start as i64 >= offset);
-                        let end = end.unwrap_or(list.len());
-                        starts.retain(|start| *start < end);
-                        list.truncate(end);
+                        let end = batch_starts.iter().copied().find(|start| *start as i64 >= offset);
+                        let end = end.unwrap_or(voters_by_offset.len());
+                        batch_starts.retain(|start| *start < end);
+                        voters_by_offset.truncate(end);
                         fixture.truncate_to(end as i64);
                     }
                 }
-                let expected = list.iter().flatten().last().map_or(0b111, |bits| *bits);
+                let expected = voters_by_offset.iter().flatten().last().map_or(0b111, |bits| *bits);
                 prop_assert_eq!(fixture.state.last_voter_set(), &voters(expected));
-                for at in 0..list.len() {
-                    let expected = list[..=at].iter().flatten().last().map(|bits| voters(*bits));
+                for at in 0..voters_by_offset.len() {
+                    let expected = voters_by_offset[..=at].iter().flatten().last().map(|bits| voters(*bits));
                     prop_assert_eq!(fixture.state.voter_set_at(at as i64), expected.as_ref());
                 }
             }

@@ -34,15 +34,13 @@ impl<T> Purgatory<T> {
         let index = self
             .entries
             .partition_point(|other| other.threshold <= threshold);
-        self.entries.insert(
-            index,
-            Entry {
-                threshold,
-                id: self.last_id,
-                deadline_ms,
-                value,
-            },
-        );
+        let entry = Entry {
+            threshold,
+            id: self.last_id,
+            deadline_ms,
+            value,
+        };
+        self.entries.insert(index, entry);
     }
 
     /// Removes and returns the first item that waits for `offset` or less.
@@ -76,7 +74,7 @@ impl<T> Purgatory<T> {
         }
     }
 
-    /// The earliest timeout of all items.
+    /// The earliest deadline; `None` if no item is waiting.
     pub(crate) fn next_deadline_ms(&self) -> Option<i64> {
         self.entries.iter().map(|entry| entry.deadline_ms).min()
     }

@@ -1,8 +1,8 @@
 //! Pure functions that compute majorities and the high watermark.
 
 /// The smallest number of voters that is more than half of them.
-pub(crate) fn majority(voters: usize) -> usize {
-    voters / 2 + 1
+pub(crate) fn majority(voter_count: usize) -> usize {
+    voter_count / 2 + 1
 }
 
 /// The entry of `ends` with the largest offset that a majority of voters has reached. An entry is `None` if its voter has not

@@ -27,7 +27,7 @@ struct Connection {
     last_send_ms: i64,
     last_fail_ms: i64,
     /// The correlation id of the request in flight.
-    in_flight: Option<i32>,
+    correlation_id: Option<i32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,7 +121,7 @@ impl RequestManager {
         Some(self.bootstrap_servers[index].clone())
     }
 
-    /// The time until a bootstrap server is ready for a request.
+    /// The time until a bootstrap server is ready for a request, in ms.
     pub(crate) fn backoff_before_available_bootstrap_server(&mut self, now_ms: i64) -> i64 {
         let (backoff, timeout) = (self.retry_backoff_ms, self.request_timeout_ms);
         let mut min_backoff_ms = backoff;
@@ -214,7 +214,7 @@ impl RequestManager {
 
     pub(crate) fn is_response_expected(&self, node_id: i32, correlation_id: i32) -> bool {
         self.connection(node_id)
-            .is_some_and(|c| c.in_flight == Some(correlation_id))
+            .is_some_and(|c| c.correlation_id == Some(correlation_id))
     }
 
     /// Records that the response to a request was handled, with or without success.
@@ -234,7 +234,7 @@ impl RequestManager {
                 if let Some(connection) = self.connection_mut(node_id) {
                     connection.last_fail_ms = now_ms;
                     connection.state = State::BackingOff;
-                    connection.in_flight = None;
+                    connection.correlation_id = None;
                 }
             }
         }
@@ -247,7 +247,7 @@ impl RequestManager {
             state: State::AwaitingResponse,
             last_send_ms: now_ms,
             last_fail_ms: 0,
-            in_flight: Some(correlation_id),
+            correlation_id: Some(correlation_id),
         };
         if let Some(existing) = self.connection_mut(node_id) {
             *existing = connection;
@@ -269,7 +269,6 @@ impl RequestManager {
     }
 }
 
-/// The result of handling a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ResponseOutcome {
     /// The node can receive the next request immediately.

@@ -1,6 +1,6 @@
 use crate::timer::Timer;
 
-/// A graceful shutdown.
+/// The progress of a graceful shutdown.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Shutdown {
     pub(crate) timer: Timer,

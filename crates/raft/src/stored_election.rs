@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use raft_log::ReadError;
 use raft_log::quorum_state::{self, QuorumStateFile, QuorumStateVersion};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::raft::{OwnVoteAtStart, StoredElection, VoteMemory};
 
 use crate::RaftFault;
@@ -25,9 +25,9 @@ impl Replica {
     ) -> Result<State, RaftFault> {
         let local = self.shared.local_key();
         let voters = self.shared.voters().clone();
-        let voted_for_self = stored.voted_key.is_some_and(|voted| {
-            voted.id == local.id
-                && (voted.directory_id.is_none() || voted.directory_id == local.directory_id)
+        let voted_for_self = stored.voted_key.is_some_and(|key| {
+            key.id == local.id
+                && (key.directory_id.is_none() || key.directory_id == local.directory_id)
         });
         let may_be_candidate = match self.shared.rules.raft.own_vote_at_start {
             OwnVoteAtStart::VoterIsCandidate => self.shared.is_voter(),
@@ -48,18 +48,18 @@ impl Replica {
                     "quorum-state names the leader {leader}, which is none of the voters {voters}"
                 )));
             }
-            let voted = self.remembered_vote(stored.voted_key);
+            let voted_key = self.remembered_vote(stored.voted_key);
             if endpoints.is_empty() {
-                self.unattached_state(cx, stored.epoch, Some(leader), voted, None)
+                self.unattached_state(cx, stored.epoch, Some(leader), voted_key, None)
             } else {
-                self.follower_state(cx, stored.epoch, leader, endpoints, voted, None)
+                self.follower_state(cx, stored.epoch, leader, endpoints, voted_key, None)
             }
         } else {
             self.unattached_state(cx, stored.epoch, None, stored.voted_key, None)
         })
     }
 
-    /// The stored vote, if it takes priority over a stored leader. It does in releases that clear the vote when they store a leader.
+    /// The stored vote, if it takes priority over a stored leader. That is the case in releases that never store both.
     fn vote_overriding_leader(&self, stored: &ElectionState) -> Option<ReplicaKey> {
         match self.shared.rules.raft.vote_memory {
             VoteMemory::ForgottenWithLeader => stored.voted_key,
@@ -68,10 +68,10 @@ impl Replica {
     }
 
     /// The vote to keep once the leader of the epoch is known; `None` in releases that clear the vote.
-    pub(crate) fn remembered_vote(&self, voted: Option<ReplicaKey>) -> Option<ReplicaKey> {
+    pub(crate) fn remembered_vote(&self, voted_key: Option<ReplicaKey>) -> Option<ReplicaKey> {
         match self.shared.rules.raft.vote_memory {
             VoteMemory::ForgottenWithLeader => None,
-            VoteMemory::KeptForEpoch => voted,
+            VoteMemory::KeptForEpoch => voted_key,
         }
     }
 
@@ -126,7 +126,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Reads `quorum-state` as `3.7:raft/…/QuorumState.java` does.
+    /// Reads `quorum-state` and checks its voters, as `3.7:raft/…/QuorumState.java` does. `None` if the file is missing or was discarded.
     fn read_and_check_voters(
         &self,
         cx: &mut Cx<'_>,

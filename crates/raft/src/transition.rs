@@ -3,7 +3,7 @@
 //! Source: `4.4:raft/…/QuorumState.java`, `3.9:raft/…/QuorumState.java`.
 
 use records::{NodeId, ReplicaKey};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::raft::{AfterResignation, PreVote, UpdateVoter};
 
 use crate::accumulator::Accumulator;
@@ -41,7 +41,7 @@ impl Replica {
         let order = self.shared.rules.raft.voter_keys_order;
         let voters = self.shared.voters().keys_in_set_order(order);
         EpochElection::new(voters, self.shared.config.node_id)
-            .ok_or_else(|| self.not_a_voter(target_role))
+            .ok_or_else(|| self.not_a_voter_error(target_role))
     }
 
     pub(crate) fn candidate_state(
@@ -107,11 +107,11 @@ impl Replica {
         if self.shared.is_voter() {
             Ok(())
         } else {
-            Err(self.not_a_voter(target_role))
+            Err(self.not_a_voter_error(target_role))
         }
     }
 
-    fn not_a_voter(&self, target_role: &str) -> RaftFault {
+    fn not_a_voter_error(&self, target_role: &str) -> RaftFault {
         let key = self.shared.local_key();
         let voters = self.shared.voters();
         self.transition_error(
@@ -261,10 +261,10 @@ impl Replica {
                 _ => {}
             }
         }
-        let voted = self.role.voted_key().filter(|_| epoch == current);
-        let voted = self.remembered_vote(voted);
+        let voted_key = self.role.voted_key().filter(|_| epoch == current);
+        let voted_key = self.remembered_vote(voted_key);
         let high_watermark = self.role.high_watermark();
-        let next = self.follower_state(cx, epoch, leader, endpoints, voted, high_watermark);
+        let next = self.follower_state(cx, epoch, leader, endpoints, voted_key, high_watermark);
         if !mutant!(self.shared.rules, LeaderNotStored) {
             self.store_election(cx, &*next)?;
         }
@@ -322,7 +322,7 @@ impl Replica {
 
     /// The role of a leader at the start of an epoch. It does not know the high watermark until a record of this
     /// epoch is committed.
-    pub(crate) fn leader_of_new_epoch(
+    pub(crate) fn new_leader_state(
         &self,
         cx: &Cx<'_>,
         election_win: ElectionWin,
@@ -331,7 +331,7 @@ impl Replica {
         self.check_voter("Leader")?;
         let voter_set = self.shared.voters().clone();
         let kraft_version = self.shared.partition.last_kraft_version();
-        let upgrade = self.initial_upgrade(kraft_version, &voter_set)?;
+        let upgrade = self.initial_upgrade_state(kraft_version, &voter_set)?;
         let start = LeaderStart {
             local: self.shared.local_voter_node(),
             epoch: election_win.epoch,
@@ -346,7 +346,7 @@ impl Replica {
         Ok(Leader::new(start, accumulator, upgrade, cx.now_ms))
     }
 
-    fn initial_upgrade(
+    fn initial_upgrade_state(
         &self,
         kraft_version: i16,
         voters: &crate::VoterSet,

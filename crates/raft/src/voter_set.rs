@@ -67,7 +67,7 @@ impl VoterSet {
         VoterSet::default()
     }
 
-    /// Static voters, in the order of the map that Kafka receives. They have no directory ids, and support only
+    /// Static voters, in the iteration order of Kafka's parsed map. They have no directory ids, and support only
     /// kraft.version 0.
     pub fn from_addresses<'a>(
         listener: &ListenerName,
@@ -81,7 +81,7 @@ impl VoterSet {
         VoterSet::in_table_order(HashTable::new(), nodes)
     }
 
-    /// The voters of a VOTERS record with these nodes.
+    /// Creates the set from the entries of a VOTERS record.
     pub fn from_record(nodes: impl IntoIterator<Item = VoterNode>) -> Self {
         let nodes: Vec<VoterNode> = nodes.into_iter().collect();
         VoterSet::in_table_order(HashTable::with_capacity(nodes.len()), nodes)
@@ -124,12 +124,11 @@ impl VoterSet {
         copy
     }
 
-    /// The voter with this id.
     pub fn voter(&self, id: NodeId) -> Option<&VoterNode> {
         self.voters.get(&id)
     }
 
-    /// The address of a voter at a listener.
+    /// A voter's address for `listener`; `None` if the node is not a voter or lacks this listener.
     pub fn address(&self, id: NodeId, listener: &ListenerName) -> Option<&Address> {
         self.voter(id)?.listeners.address(listener)
     }
@@ -141,17 +140,17 @@ impl VoterSet {
             .unwrap_or_default()
     }
 
-    /// Whether this replica is a voter.
+    /// Whether the replica `key` is a voter.
     pub fn is_voter(&self, key: ReplicaKey) -> bool {
         self.voter(key.id).is_some_and(|voter| voter.is_voter(key))
     }
 
-    /// Whether this replica is the only voter.
+    /// Whether the replica `key` is the only voter.
     pub fn is_only_voter(&self, key: ReplicaKey) -> bool {
         self.voters.len() == 1 && self.is_voter(key)
     }
 
-    /// Whether the voter's current information differs from its entry in the set.
+    /// Whether `node` is a voter and differs from its entry in the set.
     pub fn voter_node_needs_update(&self, node: &VoterNode) -> bool {
         self.voter(node.voter_key.id)
             .is_some_and(|entry| entry.is_voter(node.voter_key) && entry != node)

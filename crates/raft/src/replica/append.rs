@@ -6,7 +6,7 @@ use listener::{
 };
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::raft::{
     BatchDrain, EmptyAppend, HighWatermarkPropagation, KRaftVersionUpgrade as UpgradeRule,
 };

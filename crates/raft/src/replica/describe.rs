@@ -12,9 +12,9 @@ impl Leader {
         context: &RequestContext,
         now_ms: i64,
     ) -> DescribeQuorumResponse {
-        let local = self.local_id();
-        let info = |state: &ReplicaState| {
-            let timestamp = |ms| if state.key.id == local { now_ms } else { ms };
+        let local_id = self.local_id();
+        let to_info = |state: &ReplicaState| {
+            let timestamp = |ms| if state.key.id == local_id { now_ms } else { ms };
             let mut replica = state.key;
             if context.api_version < 2 {
                 replica.directory_id = None;
@@ -26,11 +26,11 @@ impl Leader {
                 last_caught_up_timestamp: timestamp(state.last_caught_up_ms),
             }
         };
-        let current_voters = self.voter_states().iter().map(info).collect();
-        let observers = self.observer_states(now_ms).iter().map(info).collect();
+        let current_voters = self.voter_states().iter().map(to_info).collect();
+        let observers = self.observer_states(now_ms).iter().map(to_info).collect();
         let partition = DescribeQuorumPartitionResponse {
             error_code: Errors::NONE,
-            leader_id: local.0,
+            leader_id: local_id.0,
             leader_epoch: self.epoch(),
             high_watermark: self.high_watermark().unwrap_or(-1),
             current_voters,

@@ -7,7 +7,7 @@ use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 use raft_log::log::{LogAppendError, Validity};
 use records::digest_text::Text as _;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::raft::{
     FetchLimit, HighWatermarkPropagation, SnapshotAlignment, ZeroCheckpointOffer,
 };
@@ -41,9 +41,9 @@ impl Replica {
         let is_valid = request.max_wait_ms >= 0
             && request.fetch_offset >= 0
             && (0..=request.current_leader_epoch).contains(&request.last_fetched_epoch);
-        let is_too_old = mutant!(self.shared.rules, OldFetchRefused)
+        let rejects_old_version = mutant!(self.shared.rules, OldFetchRefused)
             && super::mutants::fetch_lacks_directory_id(self, context.api_version);
-        let leader = if is_valid && !is_too_old {
+        let leader = if is_valid && !rejects_old_version {
             self.leader_for_epoch(request.current_leader_epoch)
         } else {
             Err(Errors::INVALID_REQUEST)
@@ -100,15 +100,12 @@ impl Leader {
         }
         let deadline_ms = cx.now_ms.saturating_add(i64::from(request.max_wait_ms));
         let threshold = request.fetch_offset;
-        shared.waiting_fetches.wait(
-            threshold,
-            deadline_ms,
-            WaitingFetch {
-                context,
-                request,
-                response,
-            },
-        );
+        let fetch = WaitingFetch {
+            context,
+            request,
+            response,
+        };
+        shared.waiting_fetches.wait(threshold, deadline_ms, fetch);
         Ok(None)
     }
 
@@ -141,10 +138,10 @@ impl Leader {
             .log
             .latest_snapshot_id()
             .filter(|id| shared.is_snapshot_fetchable(*id));
-        let offers_snapshot = shared.rules.safeguards.snapshot_for_empty_log.is_present();
+        let prefers_snapshot = shared.rules.safeguards.snapshot_for_empty_log.is_present();
         let (validity, offset_and_epoch) = match latest_snapshot {
             // An empty replica catches up faster from a snapshot.
-            Some(id) if request.fetch_offset == 0 && offers_snapshot => (Validity::Snapshot, id),
+            Some(id) if request.fetch_offset == 0 && prefers_snapshot => (Validity::Snapshot, id),
             _ => {
                 let (offset, epoch) = (request.fetch_offset, request.last_fetched_epoch);
                 let validation = shared.log.validate_offset_and_epoch(offset, epoch)?;
@@ -209,7 +206,7 @@ impl Leader {
 }
 
 impl Shared {
-    /// Whether other replicas can fetch this checkpoint.
+    /// Whether other replicas can fetch this snapshot. Only some releases serve the bootstrap snapshot (the "zero checkpoint").
     pub(super) fn is_snapshot_fetchable(&self, id: OffsetAndEpoch) -> bool {
         id != BOOTSTRAP_SNAPSHOT_ID
             || self.rules.raft.zero_checkpoint_offer == ZeroCheckpointOffer::Offered
@@ -230,7 +227,7 @@ impl Shared {
             || has_newer_high_watermark
     }
 
-    /// How many bytes of the log a response may contain.
+    /// Maximum number of log bytes in the response.
     fn bytes_to_read(&self, request: &FetchRequest) -> Result<u64, RaftFault> {
         match (
             self.rules.raft.fetch_limit,
@@ -333,11 +330,11 @@ impl Follower {
         let offset = if diverging.epoch == 0 {
             diverging.end_offset.min(shared.log.end_offset())
         } else {
-            let local = shared.log.end_offset_for_epoch(diverging.epoch)?;
-            if local.epoch == diverging.epoch {
-                local.offset.min(diverging.end_offset)
+            let local_end = shared.log.end_offset_for_epoch(diverging.epoch)?;
+            if local_end.epoch == diverging.epoch {
+                local_end.offset.min(diverging.end_offset)
             } else {
-                local.offset
+                local_end.offset
             }
         };
         shared.log.truncate_to(cx.disk, offset, cx.now_ms)?;
@@ -358,8 +355,8 @@ impl Follower {
         id: OffsetAndEpoch,
     ) -> Result<(), RaftFault> {
         tracing::info!(epoch = id.epoch, offset = id.offset, "fetches a snapshot");
-        let number = shared.next_part_number();
-        let writer = shared.log.create_new_snapshot(cx.disk, id, number)?;
+        let part_number = shared.next_part_number();
+        let writer = shared.log.create_new_snapshot(cx.disk, id, part_number)?;
         if let Some(previous) = std::mem::replace(&mut self.fetching_snapshot, writer) {
             previous.abandon(cx.disk)?;
         }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use raft_log::checkpoint::RawSnapshotWriter;
 use raft_log::log::Truncated;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::raft::{FetchSnapshotError, VotersAfterTruncation};
 
 use super::Replica;
@@ -91,22 +91,22 @@ impl Leader {
         request: &FetchSnapshotRequest,
     ) -> Result<FetchSnapshotResponse, RaftFault> {
         let is_snapshot_fetchable = shared.is_snapshot_fetchable(request.snapshot_id);
-        let checkpoint = shared.log.read_snapshot(cx.disk, request.snapshot_id)?;
-        let Some(checkpoint) = checkpoint.filter(|_| is_snapshot_fetchable) else {
+        let snapshot = shared.log.read_snapshot(cx.disk, request.snapshot_id)?;
+        let Some(snapshot) = snapshot.filter(|_| is_snapshot_fetchable) else {
             return Ok(empty_response(self, context, Errors::SNAPSHOT_NOT_FOUND));
         };
-        let size = checkpoint.size() as i64;
+        let size = snapshot.size() as i64;
         if !(0..size).contains(&request.position) {
             return Ok(empty_response(self, context, Errors::POSITION_OUT_OF_RANGE));
         }
         let max_bytes = u64::try_from(request.max_bytes).unwrap_or(0);
         // This injected bug ignores the requested position.
-        let from = if mutant!(shared.rules, PieceFromTheStart) {
+        let position = if mutant!(shared.rules, PieceFromTheStart) {
             0
         } else {
             request.position as u64
         };
-        let chunk = checkpoint.slice(from, max_bytes);
+        let chunk = snapshot.slice(position, max_bytes);
         let key = ReplicaKey::new(NodeId(request.replica_id), request.replica_directory_id);
         self.update_check_quorum(key, cx.now_ms)?;
         let mut response = empty_response(self, context, Errors::NONE);
@@ -130,7 +130,7 @@ impl Follower {
         let error = partition.error_code;
         let id = partition.snapshot_id;
         if error == Errors::SNAPSHOT_NOT_FOUND || id.offset < 0 || id.epoch < 0 {
-            // The leader has deleted the snapshot. The next fetch response will name a newer one.
+            // The leader has deleted the snapshot. The next fetch response will specify a newer one.
             let download = self.fetching_snapshot.take();
             self.on_leader_response(cx.now_ms);
             if let Some(download) = download {

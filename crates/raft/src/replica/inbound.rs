@@ -1,4 +1,4 @@
-//! Received messages: checks the sender and the epoch, and calls the handler.
+//! Validates the sender and the epoch of inbound messages, and dispatches them to their handlers.
 
 use std::cmp::Ordering;
 
@@ -126,15 +126,15 @@ impl Replica {
                 .is_none_or(|directory| directory == self.shared.config.directory_id)
     }
 
-    /// The error for a vote or quorum epoch request from node `remote`; `None` if it is valid.
-    pub(super) fn validate_voter_only_request(&self, remote: i32, epoch: i32) -> Option<Errors> {
+    /// The error for a vote or quorum epoch request from node `remote_id`; `None` if it is valid.
+    pub(super) fn validate_voter_only_request(&self, remote_id: i32, epoch: i32) -> Option<Errors> {
         let voters = self.shared.voters();
         if epoch < self.role.epoch() {
             Some(Errors::FENCED_LEADER_EPOCH)
-        } else if remote < 0 {
+        } else if remote_id < 0 {
             Some(Errors::INVALID_REQUEST)
         } else if self.shared.rules.raft.unknown_voter == UnknownVoter::Inconsistent
-            && (!self.shared.is_voter() || voters.voter(NodeId(remote)).is_none())
+            && (!self.shared.is_voter() || voters.voter(NodeId(remote_id)).is_none())
         {
             Some(Errors::INCONSISTENT_VOTER_SET)
         } else {

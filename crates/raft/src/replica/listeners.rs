@@ -4,7 +4,7 @@ use listener::{ContractViolation, Event, ListenerId, ReadMode, SnapshotReader};
 use raft_log::batch::Batch;
 use raft_log::checkpoint::Checkpoint;
 use releases::listener::{CommittedReadLimit, LeaderPromise, NewListener};
-use releases::{Safeguard, mutant};
+use releases::{Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::Replica;
 use super::shared::{Cx, Shared};
@@ -24,12 +24,12 @@ impl Replica {
         ListenerId(self.shared.listeners.len() - 1)
     }
 
-    /// The next event of a listener.
+    /// The next event for `listener`; `None` if there is none.
     pub fn poll_listener(&mut self, listener: ListenerId) -> Option<Event> {
         self.shared.listeners.get_mut(listener.0)?.poll()
     }
 
-    /// Returns each violation of the listener contract once.
+    /// Takes a violation of the listener contract (the guarantees that raft gives its listeners); `None` if there is none.
     pub fn take_violation(&mut self) -> Option<ContractViolation> {
         self.shared
             .listeners
@@ -93,14 +93,14 @@ impl Replica {
 impl Leader {
     /// Notifies the listeners of the local node that this replica leads.
     pub(super) fn announce(&self, shared: &mut Shared) {
-        let start = self.epoch_start_offset();
+        let epoch_start = self.epoch_start_offset();
         let min_position = match shared.rules.safeguards.leads_after_epoch_start {
             _ if mutant!(shared.rules, LeaderToldEarly) => 0,
-            Safeguard::Present => start + 1,
-            Safeguard::Missing => start,
+            Safeguard::Present => epoch_start + 1,
+            Safeguard::Missing => epoch_start,
         };
         for dispatcher in shared.active_listeners() {
-            dispatcher.local_leader_changed(self.leader_and_epoch(), start, min_position);
+            dispatcher.local_leader_changed(self.leader_and_epoch(), epoch_start, min_position);
         }
     }
 }
@@ -127,13 +127,13 @@ impl Shared {
     ) -> Result<(), RaftFault> {
         for index in 0..self.active_listener_count {
             self.maybe_load_snapshot(cx, index, high_watermark)?;
-            if let Some(next) = self.listeners[index].next_expected_offset()
-                && next < high_watermark
+            if let Some(next_offset) = self.listeners[index].next_expected_offset()
+                && next_offset < high_watermark
             {
-                self.log.check_readable(cx.disk, next)?;
-                let batches = self.read_committed(next)?;
-                self.listeners[index].commit_from_log(next, batches);
-                self.wake_for_reader(index);
+                self.log.check_readable(cx.disk, next_offset)?;
+                let batches = self.read_committed(next_offset)?;
+                self.listeners[index].commit_from_log(next_offset, batches);
+                self.wakeup_if_reader_closed(index);
             }
         }
         Ok(())
@@ -149,31 +149,31 @@ impl Shared {
         if begins_at_zero && self.listeners[index].is_new() {
             self.listeners[index].begin_at_smallest_offset();
         }
-        let Some(next) = self.listeners[index].next_expected_offset() else {
+        let Some(next_offset) = self.listeners[index].next_expected_offset() else {
             return Ok(());
         };
-        if begins_at_zero && next >= high_watermark {
+        if begins_at_zero && next_offset >= high_watermark {
             return Ok(());
         }
         let is_new = self.listeners[index].is_new();
-        let is_behind_start = next.max(0) < self.log.start_offset();
-        let is_at_beginning = is_new || (begins_at_zero && next == 0);
-        if !is_at_beginning && !is_behind_start {
+        let is_below_log_start = next_offset.max(0) < self.log.start_offset();
+        let is_at_beginning = is_new || (begins_at_zero && next_offset == 0);
+        if !is_at_beginning && !is_below_log_start {
             return Ok(());
         }
         let prefers_snapshot = self.rules.safeguards.snapshot_for_new_listener.is_present();
-        let snapshot = if next < high_watermark && (is_behind_start || prefers_snapshot) {
+        let snapshot = if next_offset < high_watermark && (is_below_log_start || prefers_snapshot) {
             self.log.latest_snapshot(cx.disk)?
         } else {
             None
         };
-        if let Some(checkpoint) = snapshot {
-            self.deliver_snapshot(index, &checkpoint);
+        if let Some(snapshot) = snapshot {
+            self.deliver_snapshot(index, &snapshot);
         } else if is_new {
             self.listeners[index].begin_at_smallest_offset();
-        } else if is_behind_start {
+        } else if is_below_log_start {
             return Err(RaftFault::illegal(format!(
-                "a listener at offset {next} needs a checkpoint: the log starts at {}, the high watermark is \
+                "a listener at offset {next_offset} needs a checkpoint: the log starts at {}, the high watermark is \
                  {high_watermark}",
                 self.log.start_offset()
             )));
@@ -181,26 +181,27 @@ impl Shared {
         Ok(())
     }
 
-    fn deliver_snapshot(&mut self, index: usize, checkpoint: &Checkpoint) {
+    fn deliver_snapshot(&mut self, index: usize, snapshot: &Checkpoint) {
         let reader = SnapshotReader {
-            snapshot_id: checkpoint.id(),
-            file: checkpoint.name().into(),
-            bytes: checkpoint.bytes().clone(),
+            snapshot_id: snapshot.id(),
+            file: snapshot.name().into(),
+            bytes: snapshot.bytes().clone(),
         };
         let rule = self.rules.listener.zero_checkpoint;
         self.listeners[index].load(rule, reader);
     }
 
-    /// Only for an injected bug: sends the latest checkpoint to listeners that are already at its end offset.
+    /// Only for an injected bug: sends the latest snapshot to listeners that are already at its end offset.
     fn redeliver_snapshot(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         for index in 0..self.active_listener_count {
-            let next = self.listeners[index].next_expected_offset();
+            let next_offset = self.listeners[index].next_expected_offset();
             let latest = self.log.latest_snapshot_id();
-            let Some(id) = latest.filter(|id| id.offset > 0 && Some(id.offset) == next) else {
+            let Some(id) = latest.filter(|id| id.offset > 0 && Some(id.offset) == next_offset)
+            else {
                 continue;
             };
-            if let Some(checkpoint) = self.log.read_snapshot(cx.disk, id)? {
-                self.deliver_snapshot(index, &checkpoint);
+            if let Some(snapshot) = self.log.read_snapshot(cx.disk, id)? {
+                self.deliver_snapshot(index, &snapshot);
             }
         }
         Ok(())
@@ -220,13 +221,13 @@ impl Shared {
             let dispatcher = &mut self.listeners[index];
             if dispatcher.next_expected_offset() == Some(batch.base_offset()) {
                 dispatcher.commit_from_memory(batch.clone());
-                self.wake_for_reader(index);
+                self.wakeup_if_reader_closed(index);
             }
         }
     }
 
     /// If a listener closed its reader inside the callback, the next poll is due immediately.
-    fn wake_for_reader(&mut self, index: usize) {
+    fn wakeup_if_reader_closed(&mut self, index: usize) {
         if self.listeners[index].read_mode() == ReadMode::AtOnce {
             self.wakeup();
         }

@@ -79,7 +79,7 @@ impl Replica {
         self.shared.is_voter()
     }
 
-    /// The next message to send.
+    /// The next message to send; `None` if there is none.
     pub fn poll_message(&mut self) -> Option<Outbound> {
         self.shared.outbox.pop_front()
     }
@@ -114,12 +114,12 @@ impl Replica {
         self.role.leader_and_epoch()
     }
 
-    /// The replica that received this replica's vote in the epoch, if the role remembers it.
+    /// The replica that received this replica's vote in the epoch, if the current role tracks it.
     pub fn voted_key(&self) -> Option<ReplicaKey> {
         self.role.voted_key()
     }
 
-    /// The high watermark, if the role knows it.
+    /// The high watermark; `None` if it is unknown in the current role.
     pub fn high_watermark(&self) -> Option<i64> {
         self.role.high_watermark()
     }
@@ -164,7 +164,7 @@ impl Replica {
         }
     }
 
-    /// The source of random numbers, so that the caller can script or inspect them.
+    /// The source of random numbers, so that the caller can override or inspect them.
     pub fn draws_mut(&mut self) -> &mut Draws {
         &mut self.shared.draws
     }
@@ -214,24 +214,27 @@ impl Replica {
             return Time::MAX;
         }
         let schedule = &self.shared.schedule;
-        let role_deadline = if schedule.waiting.woken {
-            schedule.since
+        let role_deadline = if schedule.wait.woken {
+            schedule.last_poll
         } else {
             schedule.due
         };
-        let fetches = self.shared.waiting_fetches.next_deadline_ms();
-        let background = [fetches, self.shared.log.next_deletion_ms()]
+        let fetch_deadline_ms = self.shared.waiting_fetches.next_deadline_ms();
+        let background_ms = [fetch_deadline_ms, self.shared.log.next_deletion_ms()]
             .into_iter()
             .flatten()
             .min();
-        role_deadline.min(background.map_or(Time::MAX, |ms| self.shared.config.clock.time_of(ms)))
+        let clock = self.shared.config.clock;
+        role_deadline.min(background_ms.map_or(Time::MAX, |ms| clock.time_of(ms)))
     }
 
-    /// Whether Kafka's thread polls without waiting. The model skips those iterations.
+    /// Whether Kafka's raft thread would busy-loop in this state. The simulator skips those iterations.
     pub fn is_spinning(&self) -> bool {
         let schedule = &self.shared.schedule;
         // Only `PollOutcome::Spin` combines a zero timeout with a later due time.
-        schedule.waiting.timeout_ms == Some(0) && schedule.due > schedule.since && self.is_running()
+        schedule.wait.timeout_ms == Some(0)
+            && schedule.due > schedule.last_poll
+            && self.is_running()
     }
 
     /// Whether the fetch purgatory holds a request.
@@ -241,6 +244,6 @@ impl Replica {
 
     /// The poll timeout and the wakeup flag of the raft thread.
     pub fn wait_state(&self) -> WaitState {
-        self.shared.schedule.waiting
+        self.shared.schedule.wait
     }
 }

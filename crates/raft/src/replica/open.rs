@@ -6,7 +6,7 @@ use disk::Disk;
 use raft_log::log::{LogConfig, MetadataLog, MissingSnapshot, SafetySteps, Step};
 use records::build::Schemas;
 use releases::raft::SingleVoterStart;
-use releases::{Rules, Safeguard, mutant};
+use releases::{Rules, Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::shared::{Cx, PollSchedule, Shared, WaitState};
 use super::{Replica, mutants};
@@ -19,7 +19,7 @@ use crate::role::{Role, State, Unattached};
 use crate::timer::Timer;
 use crate::{Draws, RaftConfig, RaftFault, VoterSet};
 
-/// Interval between two cleanups of checkpoints and segments.
+/// Interval between two cleanups of snapshots and segments.
 pub(super) const CLEANING_INTERVAL_MS: i64 = 60_000;
 
 impl Replica {
@@ -27,7 +27,7 @@ impl Replica {
     ///
     /// # Errors
     ///
-    /// Returns an error if a real process would exit at startup: unreadable files, a missing checkpoint, or neither
+    /// Returns an error if a real process would exit at startup: unreadable files, a missing snapshot, or neither
     /// voters nor bootstrap servers.
     pub fn open(
         config: RaftConfig,
@@ -105,11 +105,11 @@ impl Replica {
             fetched_snapshot: None,
             part_file_count: 0,
             schedule: PollSchedule {
-                waiting: WaitState {
+                wait: WaitState {
                     woken: false,
                     timeout_ms: None,
                 },
-                since: now,
+                last_poll: now,
                 due: now,
             },
         };
@@ -132,7 +132,7 @@ impl Replica {
         self.memory_transition_to(cx, state)?;
         match self.shared.rules.raft.single_voter_start {
             SingleVoterStart::CandidateAtStart => {
-                self.restore_state(cx)?;
+                self.resume_role(cx)?;
                 if self.shared.is_only_voter() && self.role.role() != Role::Candidate {
                     self.transition_to_candidate(cx)?;
                 }
@@ -141,14 +141,15 @@ impl Replica {
                 if self.shared.is_only_voter() && self.role.role() != Role::Candidate {
                     self.start_election(cx)?;
                 } else {
-                    self.restore_state(cx)?;
+                    self.resume_role(cx)?;
                 }
             }
         }
         Ok(())
     }
 
-    fn restore_state(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
+    /// Runs the entry actions of the role that was restored from disk.
+    fn resume_role(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         match &self.role {
             State::Candidate(candidate) => {
                 let order = self.shared.rules.raft.granting_voters_order;
@@ -164,7 +165,7 @@ impl Replica {
     }
 }
 
-/// The syncs and checks of the log, without those that the release lacks or that an injected bug (mutant) removes.
+/// Selects the syncs and checks that the log performs. A step is omitted if the release lacks it or an injected bug removes it.
 fn safety_steps(rules: &Rules) -> SafetySteps {
     let safeguards = &rules.safeguards;
     let omit_if = |is_omitted: bool| {

@@ -44,11 +44,11 @@ impl Replica {
         queue: impl MessageQueue,
     ) -> Result<(), RaftFault> {
         let cx = &mut self.begin_event(now, disk)?;
-        let was_waiting = self.shared.schedule.waiting.timeout_ms.is_some();
+        let was_waiting = self.shared.schedule.wait.timeout_ms.is_some();
         if was_waiting {
-            let before = (self.role(), self.epoch());
+            let role_and_epoch = (self.role(), self.epoch());
             self.end_wait(cx, queue)?;
-            if (self.role(), self.epoch()) != before {
+            if (self.role(), self.epoch()) != role_and_epoch {
                 self.shared.schedule.continue_at(now);
                 return Ok(());
             }
@@ -108,9 +108,9 @@ impl Replica {
             RequestTracking::Shared => cleaning_ms,
         };
         let schedule = &mut self.shared.schedule;
-        schedule.since = now;
+        schedule.last_poll = now;
         schedule.due = due.min(deadline(now, wakeup_ms));
-        schedule.waiting.timeout_ms = Some(timeout_ms.min(cleaning_ms));
+        schedule.wait.timeout_ms = Some(timeout_ms.min(cleaning_ms));
         Ok(())
     }
 
@@ -120,9 +120,9 @@ impl Replica {
         cx: &mut Cx<'_>,
         mut queue: impl MessageQueue,
     ) -> Result<bool, RaftFault> {
-        let waiting = &mut self.shared.schedule.waiting;
-        waiting.woken = false;
-        let inbound = queue.poll(waiting.timeout_ms.unwrap_or(0));
+        let wait_state = &mut self.shared.schedule.wait;
+        wait_state.woken = false;
+        let inbound = queue.poll(wait_state.timeout_ms.unwrap_or(0));
         let has_message = inbound.is_some();
         if let Some(inbound) = inbound {
             self.handle_inbound(cx, inbound)?;

@@ -1,4 +1,5 @@
 //! The work of a follower during a poll: it fetches, and sends its voter information to the leader.
+//! The `maybe_send_*` methods return the time to wait before the next attempt, in ms.
 
 use raft_log::checkpoint::RawSnapshotWriter;
 use records::ReplicaKey;
@@ -76,11 +77,11 @@ impl Follower {
                     )),
                 }
             })?;
-            let restart = match shared.rules.raft.update_voter {
+            let restarts_period = match shared.rules.raft.update_voter {
                 UpdateVoter::WhenOutOfDate => true,
                 UpdateVoter::AlsoToEveryLeader => result.request_sent,
             };
-            if restart {
+            if restarts_period {
                 self.restart_update_voter_period(cx.now_ms);
             }
             return Ok(result.time_to_wait_ms);

@@ -2,7 +2,7 @@
 
 use determinism::java::HashTable;
 use records::ReplicaKey;
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::raft::BeginQuorumEpochTargets;
 
 use super::poll_outcome::{PollOutcome, RoleChange};
@@ -34,6 +34,7 @@ impl Leader {
         ))
     }
 
+    /// Returns the time to wait before the next attempt, in ms.
     fn maybe_send_begin_quorum_epoch(
         &mut self,
         shared: &mut Shared,

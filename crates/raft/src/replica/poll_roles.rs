@@ -3,7 +3,7 @@
 use determinism::java::HashTable;
 use records::ReplicaKey;
 use releases::raft::{AfterResignation, ElectionBackoff, ElectionLoss, RequestOrder};
-use releases::{Rules, mutant};
+use releases::{Rules, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::poll_outcome::{PollOutcome, RoleChange};
 use super::shared::{Cx, Shared};
@@ -119,15 +119,16 @@ impl Candidate {
         }
     }
 
+    /// Starts a randomized exponential backoff. Returns its length in ms.
     fn start_backing_off(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> i64 {
-        let losses = self.retries.max(1) - 1;
-        let factor_bound = 2 << losses.min(10);
+        let lost_elections = self.retries.max(1) - 1;
+        let factor_bound = 2 << lost_elections.min(10);
         let max_ms = shared.config.election_backoff_max_ms;
         let (rules, draws) = (&shared.rules.raft, &mut shared.draws);
         let backoff_ms = match (rules.election_backoff, rules.election_loss) {
             // The cap has no jitter, so after a few retries all candidates back off for the same time.
             (ElectionBackoff::SoonTheSame, _) => {
-                (100 * draws.next_int(2 << losses.min(20))).min(max_ms)
+                (100 * draws.next_int(2 << lost_elections.min(20))).min(max_ms)
             }
             (ElectionBackoff::Jittered, loss) => {
                 let factor = match loss {
@@ -146,7 +147,7 @@ impl Candidate {
 }
 
 impl Shared {
-    /// Sends vote requests as long as the election can be won.
+    /// Sends vote requests as long as the election can be won. Returns the time to wait before the next attempt, in ms.
     fn maybe_send_vote_requests(
         &mut self,
         cx: &Cx<'_>,

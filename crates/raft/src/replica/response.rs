@@ -94,20 +94,20 @@ impl Replica {
         if hint.epoch < current || error == Errors::UNKNOWN_LEADER_EPOCH {
             return Ok(Some(ResponseOutcome::Handled));
         }
-        let is_stale =
+        let has_stale_leader =
             [Errors::FENCED_LEADER_EPOCH, Errors::NOT_LEADER_OR_FOLLOWER].contains(&error);
-        if hint.epoch > current || is_stale {
+        if hint.epoch > current || has_stale_leader {
             self.maybe_transition(cx, hint.leader, hint.epoch, endpoints)?;
             return Ok(Some(ResponseOutcome::Handled));
         }
-        let lacks_address = self.shared.rules.safeguards.responding_leader_is_followed
+        let learns_leader_address = self.shared.rules.safeguards.responding_leader_is_followed
             == releases::Safeguard::Present
             && matches!(self.role, State::Unattached(_))
             && error == Errors::NONE
             && !endpoints.is_empty();
         if let Some(leader) = hint
             .leader
-            .filter(|_| self.role.leader().is_none() || lacks_address)
+            .filter(|_| self.role.leader().is_none() || learns_leader_address)
         {
             // Return `None` for a successful response, so that the API's handler still processes it.
             self.transition_to_follower(cx, hint.epoch, leader, endpoints)?;
@@ -166,7 +166,7 @@ impl Replica {
 }
 
 impl Shared {
-    /// The leader with this id in a message; `None` if there is none, or if the release ignores it.
+    /// Converts a leader id from a message; `None` if it is negative, or if it is no voter and the release ignores such leaders.
     pub(super) fn known_leader(&self, id: i32) -> Option<NodeId> {
         let is_ignored = self.rules.raft.unknown_voter == UnknownVoter::LeaderIgnored
             && self.voters().voter(NodeId(id)).is_none();

@@ -1,7 +1,7 @@
 //! The effects of a role change: connections, waiting fetches, announcements, and the first batch of a leader.
 
 use records::{NodeId, ReplicaKey};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::raft::PreVote;
 
 use super::Replica;
@@ -83,7 +83,7 @@ impl Replica {
             self.shared.config.shared_batches,
             self.shared.rules.raft.batch_drain,
         );
-        let mut leader = self.leader_of_new_epoch(cx, election_win, accumulator)?;
+        let mut leader = self.new_leader_state(cx, election_win, accumulator)?;
         if !mutant!(self.shared.rules, LeadershipNotStored) {
             self.store_election(cx, &leader)?;
         }
@@ -145,7 +145,7 @@ impl Replica {
         while self.shared.uncommitted.pop_first().is_some() {}
     }
 
-    /// Cancels the pending work of a role: a partly fetched checkpoint, and a voter change in progress.
+    /// Cancels the pending work of a role: a partly fetched snapshot, and a voter change in progress.
     pub(crate) fn leave_role(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         match &mut self.role {
             State::Follower(follower) => {

@@ -51,7 +51,7 @@ impl Shared {
         })
     }
 
-    /// Sends a request to each of these voters. Returns the shortest waiting time.
+    /// Sends a request to each of these voters. Returns the shortest time to wait before a retry, in ms.
     pub(super) fn maybe_send_to_voters(
         &mut self,
         cx: &Cx<'_>,
@@ -102,7 +102,7 @@ impl Shared {
         }
     }
 
-    /// Fetches from a bootstrap server to learn the current leader.
+    /// Fetches from a bootstrap server to discover the leader. Returns the time to wait before the next attempt, in ms.
     pub(super) fn maybe_send_fetch_to_any_bootstrap(
         &mut self,
         now_ms: i64,

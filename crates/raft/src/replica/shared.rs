@@ -25,6 +25,7 @@ use crate::{Draws, RaftConfig, RaftFault, VoterNode, VoterSet};
 #[derive(Clone, Debug)]
 pub(crate) struct Shared {
     pub(crate) config: Arc<RaftConfig>,
+    /// The behaviour of the simulated Kafka release, including its `safeguards`: the bug fixes that it has.
     pub(crate) rules: Arc<Rules>,
     /// The source of random numbers.
     pub(crate) draws: Draws,
@@ -51,9 +52,8 @@ pub(crate) struct Shared {
 /// The data for computing the time of the next poll.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PollSchedule {
-    pub(super) waiting: WaitState,
-    /// Time of the last poll.
-    pub(super) since: Time,
+    pub(super) wait: WaitState,
+    pub(super) last_poll: Time,
     /// The time at which the next poll has work, if nothing happens before.
     pub(super) due: Time,
 }
@@ -61,8 +61,8 @@ pub(super) struct PollSchedule {
 impl PollSchedule {
     /// Schedules the next poll of the role at `now`, without waiting for a message.
     pub(super) fn continue_at(&mut self, now: Time) {
-        self.waiting.timeout_ms = None;
-        (self.since, self.due) = (now, now);
+        self.wait.timeout_ms = None;
+        (self.last_poll, self.due) = (now, now);
     }
 }
 
@@ -122,7 +122,7 @@ impl Shared {
     }
 
     pub(super) fn wakeup(&mut self) {
-        self.schedule.waiting.woken = true;
+        self.schedule.wait.woken = true;
     }
 
     /// The time until the shutdown times out, in ms; `None` if there is no shutdown.
@@ -132,7 +132,7 @@ impl Shared {
             .map(|shutdown| shutdown.timer.remaining_ms(now_ms))
     }
 
-    /// The number in the name of the next `.part` file. Kafka draws it at random.
+    /// The number in the name of the next `.part` file. Kafka uses a random number.
     pub(super) fn next_part_number(&mut self) -> u64 {
         self.part_file_count += 1;
         self.part_file_count

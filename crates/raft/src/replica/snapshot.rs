@@ -1,4 +1,4 @@
-//! Checkpoints of committed records, which a listener creates (KIP-630).
+//! Creates snapshots of committed records on behalf of a listener (KIP-630).
 
 use determinism::Time;
 use disk::{Disk, DiskError};
@@ -6,14 +6,13 @@ use raft_log::checkpoint::{KRaftRecords, SnapshotWriter, SnapshotWriterError};
 use raft_log::log::{IsNeeded, SnapshotError};
 use records::control::KRaftVersionRecord;
 use records::{EncodeError, OffsetAndEpoch};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::raft::{SnapshotAlignment, VotersAfterCheckpoint};
 
 use super::Replica;
 use crate::partition_state::is_reconfig_supported;
 use crate::{VoterSet, control_batch};
 
-/// Why a checkpoint cannot be created.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CreateSnapshotError {
     /// The id does not belong to the committed log.
@@ -21,7 +20,7 @@ pub enum CreateSnapshotError {
     Id(SnapshotError),
     #[error(transparent)]
     Disk(#[from] DiskError),
-    /// The checkpoint would end inside a batch (4.0+). A follower could not continue from there.
+    /// The snapshot would end inside a batch (4.0+). A follower could not continue from there.
     #[error("cannot create a checkpoint {id}: the batch with that offset begins at {base_offset}")]
     InsideBatch {
         id: OffsetAndEpoch,
@@ -30,7 +29,7 @@ pub enum CreateSnapshotError {
     /// kraft.version is 0, but the log contains voters (`4.4:raft/…/snapshot/RecordsSnapshotWriter.java`).
     #[error("the voters {0} are not expected while kraft.version is 0")]
     UnexpectedVoters(VoterSet),
-    /// The control records of the checkpoint cannot be written.
+    /// The control records of the snapshot cannot be written.
     #[error(transparent)]
     Encode(#[from] EncodeError),
 }
@@ -45,8 +44,8 @@ impl From<SnapshotError> for CreateSnapshotError {
 }
 
 impl Replica {
-    /// Begins a checkpoint. Write its records with [`SnapshotWriter::append`], and then call
-    /// [`Replica::freeze_snapshot`]. The result is `None` if the checkpoint already exists, or if it would end before
+    /// Begins a snapshot. Write its records with [`SnapshotWriter::append`], and then call
+    /// [`Replica::freeze_snapshot`]. The result is `None` if the snapshot already exists, or if it would end before
     /// the start of the log.
     pub fn create_snapshot(
         &mut self,
@@ -72,18 +71,18 @@ impl Replica {
         } else {
             id
         };
-        let number = self.shared.next_part_number();
-        let Some(raw) = self.shared.log.create_new_snapshot(disk, id, number)? else {
+        let part_number = self.shared.next_part_number();
+        let Some(raw) = self.shared.log.create_new_snapshot(disk, id, part_number)? else {
             return Ok(None);
         };
         // An error from this point on leaves the `.part` file on disk.
-        let quorum = self.kraft_records_at(id.offset - 1)?;
+        let kraft_records = self.kraft_records_at(id.offset - 1)?;
         let now_ms = self.shared.config.clock.millis(now);
-        let writer = SnapshotWriter::new(raw, last_contained_log_timestamp, quorum, now_ms)?;
+        let writer = SnapshotWriter::new(raw, last_contained_log_timestamp, kraft_records, now_ms)?;
         Ok(Some(writer))
     }
 
-    /// Base offset of the committed batch that contains an offset; `None` from the high watermark on.
+    /// Base offset of the committed batch that contains an offset; `None` at or above the high watermark.
     fn batch_base_offset(&self, offset: i64) -> Option<i64> {
         let batches = self.shared.log.read_committed(offset, 1).ok()?;
         batches.first().map(raft_log::batch::Batch::base_offset)
@@ -111,7 +110,7 @@ impl Replica {
         })
     }
 
-    /// Completes a checkpoint: it is synced, read-only, has its final name, and is known to the log.
+    /// Completes a snapshot: it is synced, read-only, has its final name, and is known to the log.
     pub fn freeze_snapshot(
         &mut self,
         now: Time,

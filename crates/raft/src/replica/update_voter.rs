@@ -104,16 +104,16 @@ impl Leader {
         self.expire_voter_changes(shared, cx.now_ms);
         let kraft_version = shared.partition.last_kraft_version();
         let can_upgrade = shared.rules.raft.kraft_version_upgrade == UpgradeRule::Online;
-        let entry = shared
+        let last_entry = shared
             .partition
             .last_voter_set_entry()
             .map(|(at, set)| (at, set.clone()));
-        let is_busy = self.add_voter.is_some() || self.remove_voter.is_some();
-        let Some(high_watermark) = self.high_watermark().filter(|_| !is_busy) else {
+        let has_pending_change = self.add_voter.is_some() || self.remove_voter.is_some();
+        let Some(high_watermark) = self.high_watermark().filter(|_| !has_pending_change) else {
             return Ok(Errors::REQUEST_TIMED_OUT);
         };
         let is_dynamic = is_reconfig_supported(kraft_version);
-        let voters = match (&self.kraft_version_upgrade, entry) {
+        let voters = match (&self.kraft_version_upgrade, last_entry) {
             (_, Some((offset, voters))) if is_dynamic && offset < high_watermark => voters,
             (KRaftVersionUpgrade::CollectingVoters(voters), _) if !is_dynamic => voters.clone(),
             _ if !is_dynamic && !can_upgrade => return Ok(Errors::UNSUPPORTED_VERSION),

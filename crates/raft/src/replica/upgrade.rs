@@ -1,5 +1,5 @@
 use listener::{UpgradeError, UpgradeMode};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 
 use super::shared::Shared;
 use crate::control_batch;

@@ -1,5 +1,5 @@
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
-use releases::{Rules, mutant};
+use releases::{Rules, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::poll_outcome::RoleChange;
 use super::request_context::RequestContext;
@@ -45,14 +45,15 @@ impl Replica {
         Ok(self.vote_response(context, Errors::NONE, granted))
     }
 
+    /// Returns whether the vote or pre-vote is granted. A granted vote is persisted first.
     fn maybe_grant_vote(
         &mut self,
         cx: &mut Cx<'_>,
         request: &VoteRequest,
     ) -> Result<bool, RaftFault> {
         let candidate = ReplicaKey::new(NodeId(request.replica_id), request.replica_directory_id);
-        let end = OffsetAndEpoch::new(request.last_offset, request.last_offset_epoch);
-        let log = if end >= self.shared.end_of_log()? {
+        let candidate_end = OffsetAndEpoch::new(request.last_offset, request.last_offset_epoch);
+        let log = if candidate_end >= self.shared.end_of_log()? {
             LogComparison::UpToDate
         } else {
             LogComparison::Behind

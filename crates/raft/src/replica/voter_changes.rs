@@ -3,7 +3,7 @@
 //! Source: `4.4:raft/…/internals/{AddVoterHandler,RemoveVoterHandler,ChangeVoterHandlerState}.java`.
 
 use records::{NodeId, ReplicaKey};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 
 use super::Replica;
 use super::request_context::RequestContext;
@@ -73,7 +73,7 @@ impl Leader {
     }
 
     /// Checks the requirements for a change: no other change is in progress, the last change is committed, and
-    /// kraft.version is 1.
+    /// kraft.version is 1. Returns the current voters. `action` is the verb for the error message.
     fn voters_for_change(
         &mut self,
         shared: &mut Shared,
@@ -244,7 +244,7 @@ impl Leader {
             ));
         }
         let voters = self.voters_for_change(shared, cx.now_ms, "removing")?;
-        let Some(remaining) = voters.remove_voter(key) else {
+        let Some(new_voters) = voters.remove_voter(key) else {
             let message = format!("{key} cannot be removed from the voters {voters}");
             return Err(ErrorResponse::with_message(
                 Errors::VOTER_NOT_FOUND,
@@ -252,7 +252,7 @@ impl Leader {
             ));
         };
         let timeout_ms = i64::from(shared.config.request_timeout_ms);
-        let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &remaining);
+        let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &new_voters);
         self.remove_voter = Some(RemoveVoter {
             timeout: Timer::new(cx.now_ms, timeout_ms),
             token: context.token,
@@ -281,7 +281,7 @@ impl Leader {
         self.finish_remove_voter(shared, VoterChangeResponse::failed(error));
     }
 
-    /// Ends a change whose timeout has passed. Returns the time until the next timeout, in ms.
+    /// Fails a voter change that has timed out. Returns the time until the next timeout, in ms.
     pub(super) fn expire_voter_changes(&mut self, shared: &mut Shared, now_ms: i64) -> i64 {
         let add_ms = self
             .add_voter

@@ -15,7 +15,7 @@ pub(crate) struct Candidate {
     pub(crate) election: EpochElection,
     pub(crate) high_watermark: Option<i64>,
     pub(crate) election_timer: Timer,
-    /// Number of elections in a row so far.
+    /// Number of consecutive elections, including this one.
     pub(crate) retries: u32,
     /// Times the backoff after a lost election. Only meaningful while `is_backing_off` is set.
     pub(crate) backoff_timer: Timer,

@@ -17,7 +17,7 @@ pub(crate) trait EpochState {
         Endpoints::empty()
     }
 
-    /// The replica that received this replica's vote, if the role remembers it.
+    /// The replica that received this replica's vote, if this role tracks it.
     fn voted_key(&self) -> Option<ReplicaKey> {
         None
     }
@@ -38,14 +38,13 @@ pub(crate) trait EpochState {
     }
 }
 
-/// Whether the log of a replica that requests a vote is at least as complete as the local log.
+/// Whether the log of a replica that requests a vote is at least as up-to-date as the local log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LogComparison {
     UpToDate,
     Behind,
 }
 
-/// The kind of vote that is requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum VoteKind {
     PreVote,

@@ -27,7 +27,7 @@ pub(crate) struct Follower {
     pub(crate) has_leader_resigned: bool,
     /// With kraft.version 0: whether the leader of this epoch knows the endpoints and versions of this voter.
     pub(crate) has_updated_leader: bool,
-    /// The checkpoint that the follower is fetching instead of batches.
+    /// The snapshot that the follower is fetching instead of batches.
     pub(crate) fetching_snapshot: Option<RawSnapshotWriter>,
 }
 

@@ -7,7 +7,7 @@ use crate::VoterSet;
 pub(crate) enum KRaftVersionUpgrade {
     /// No upgrade is possible: kraft.version is already 1, or the release cannot raise it.
     Unavailable,
-    /// kraft.version is 0. The leader collects the information that the voters send about themselves.
+    /// kraft.version is 0. The leader collects the voters' directory ids, endpoints and supported versions.
     CollectingVoters(VoterSet),
     /// This version was requested, and its records are not appended yet.
     Requested(i16),

@@ -6,7 +6,7 @@ use raft_log::log::LogPosition;
 use records::digest_text::Text as _;
 use records::{NodeId, ReplicaKey};
 use releases::raft::{CheckQuorum, CommitEpoch, LeaderOutsideVoters};
-use releases::{Mutants, Rules, Safeguard, mutant};
+use releases::{Mutants, Rules, Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::epoch_state::{EpochState, LogComparison, VoteKind};
 use super::kraft_version_upgrade::KRaftVersionUpgrade;
@@ -83,7 +83,7 @@ impl LeaderRules {
     }
 }
 
-/// The leader forgets an observer that has not fetched for this time.
+/// The leader drops the state of an observer that has not fetched for this long.
 const OBSERVER_SESSION_TIMEOUT_MS: i64 = 300_000;
 
 /// A new voter counts as caught up only if it fetched within this time.
@@ -152,7 +152,7 @@ impl Leader {
         &self.voters
     }
 
-    /// The replicas that fetch but are not voters, without those that stopped fetching long ago.
+    /// The replicas that fetch but are not voters, after removing those whose session has timed out.
     pub(crate) fn observer_states(&mut self, now_ms: i64) -> &[ReplicaState] {
         let local = self.local_key();
         self.observers.retain(|state| {
@@ -314,7 +314,7 @@ impl Leader {
         }
         self.replica_state_mut(key);
         let local = self.local_key();
-        let leader_end = self.replica_state_mut(local).end_offset;
+        let leader_end_offset = self.replica_state_mut(local).end_offset;
         let previous = self.replica_state_mut(key).end_offset;
         if !self.start.rules.fetch_offset_may_go_back.is_present() && previous > Some(fetch_offset)
         {
@@ -324,7 +324,7 @@ impl Leader {
             )));
         }
         self.replica_state_mut(key)
-            .on_fetch(now_ms, fetch_offset, position, leader_end);
+            .on_fetch(now_ms, fetch_offset, position, leader_end_offset);
         self.update_check_quorum(key, now_ms)?;
         Ok(if self.is_voter(key) {
             self.maybe_update_high_watermark()

@@ -60,7 +60,7 @@ impl Model {
                 .count()
                 > self.voters.len()
         };
-        // The high watermark begins after the first record of the leader's epoch, and never moves back.
+        // The high watermark must pass the first record of the leader's epoch, and never decreases.
         let from = self.high_watermark.unwrap_or(EPOCH_START) + 1;
         let highest_offset = (from..200).take_while(|offset| on_majority(*offset)).last();
         self.high_watermark = highest_offset.or(self.high_watermark);

@@ -30,7 +30,6 @@ pub(crate) use replica_state::ReplicaState;
 pub(crate) use resigned::Resigned;
 pub(crate) use unattached::Unattached;
 
-/// The name of a replica's role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Role {
     /// The replica knows no leader. It may have voted.
@@ -42,7 +41,7 @@ pub enum Role {
     /// The replica fetches from a leader, as a voter or an observer.
     Follower,
     Leader,
-    /// The replica was the leader, and tells the other voters that it resigned.
+    /// The replica was the leader, and notifies the other voters that it resigned.
     Resigned,
 }
 

@@ -17,7 +17,7 @@ pub(crate) struct Prospective {
     pub(crate) election: EpochElection,
     pub(crate) high_watermark: Option<i64>,
     pub(crate) election_timer: Timer,
-    /// Number of elections in a row so far; it decides the backoff in 4.0.
+    /// Number of consecutive elections, including this one; it decides the backoff in 4.0.
     pub(crate) retries: u32,
 }
 
