@@ -1,4 +1,4 @@
-//! [`AnyNode`]: a modelled or external process.
+//! [`AnyNode`]: a process that kraftsim simulates ("modelled"), or one that runs real Kafka classes ("external").
 
 use determinism::Time;
 use disk::Disk;
@@ -11,7 +11,6 @@ use crate::{
     Sender, Termination, Thread,
 };
 
-/// A modelled process, or one that runs real Kafka classes.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum AnyNode {
@@ -29,7 +28,6 @@ macro_rules! delegate {
 }
 
 impl AnyNode {
-    /// A read-only view of the process.
     #[inline]
     pub fn view(&self) -> NodeView<'_> {
         match self {
@@ -38,7 +36,7 @@ impl AnyNode {
         }
     }
 
-    /// The process, if it is modelled.
+    /// The modelled process; `None` if it is external.
     pub fn model_mut(&mut self) -> Option<&mut Node> {
         match self {
             AnyNode::Model(node) => Some(node),

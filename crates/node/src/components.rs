@@ -8,9 +8,9 @@ use crate::metadata::Metadata;
 /// The components that a process runs in addition to the raft client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Components {
-    /// All parts of a controller: the network channel, the metadata loader with its subscribers, and the quorum controller.
+    /// All components of a controller: the network channel, the metadata loader with its subscribers, and the quorum controller.
     Server,
-    /// A server in a cluster whose brokers are simulated. Every role of `process.roles` runs, and sessions of brokers expire.
+    /// A server in a cluster whose brokers are simulated. Every role in `process.roles` runs, and broker sessions expire.
     AllRoles,
     /// Only the quorum controller, as in the drivers of Kafka's own tests. The caller acts as the network channel.
     /// Raft receives every response, even if its request has already been sent again.
@@ -57,12 +57,12 @@ impl Listeners {
     /// Each listener with its id in raft.
     pub(crate) fn registered(&self) -> impl Iterator<Item = (Listener, ListenerId)> + use<> {
         let loader = self.metadata.is_some().then_some(Listener::Loader);
-        let second = match (&self.metadata, &self.controller) {
+        let controller_or_recorder = match (&self.metadata, &self.controller) {
             (_, Some(_)) => Some(Listener::Controller),
             (None, None) => Some(Listener::Recorder),
             (Some(_), None) => None,
         };
-        let registered = loader.into_iter().chain(second);
+        let registered = loader.into_iter().chain(controller_or_recorder);
         registered.zip((0..).map(ListenerId))
     }
 }

@@ -26,7 +26,7 @@ pub enum AdvertisedRouting {
 /// How closely an address matches a node's controller listeners.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AddressMatch {
-    /// The address does not lead to the node.
+    /// The node does not listen at this address.
     No,
     /// The node listens on this port, but with another host name. Both names may mean the same host.
     OtherHostAtPort,
@@ -49,8 +49,8 @@ impl NodeConfig {
                 address_of(listener),
             )
         }));
-        let first = server.controller_listener_names.first();
-        let controller_listener = first.map_or("CONTROLLER", String::as_str);
+        let first_listener = server.controller_listener_names.first();
+        let controller_listener = first_listener.map_or("CONTROLLER", String::as_str);
         NodeConfig {
             controller_listener: ListenerName::normalised(controller_listener),
             server,
@@ -60,7 +60,6 @@ impl NodeConfig {
         }
     }
 
-    /// Sets which advertised addresses are reachable.
     #[must_use]
     pub fn with_advertised(self, advertised: AdvertisedRouting) -> Self {
         NodeConfig { advertised, ..self }

@@ -13,7 +13,7 @@ pub(crate) const RETRY_TIMEOUT: Time = Time::from_millis(5_000);
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum ChannelAction<T> {
     Nothing,
-    /// Send a request: the receiver, the request number and the request.
+    /// Send a request: the destination, the correlation id and the request.
     Send(NodeId, u32, T),
     /// Report a timeout. The channel has dropped the request.
     TimedOut,
@@ -38,7 +38,7 @@ pub(crate) struct RequestChannel<T> {
     controller: Option<NodeId>,
     timeout: Time,
     /// The correlation id of the last request sent. Responses with any other id are stale.
-    last_number: u32,
+    last_id: u32,
 }
 
 impl<T: Clone> RequestChannel<T> {
@@ -47,7 +47,7 @@ impl<T: Clone> RequestChannel<T> {
             pending: None,
             controller: None,
             timeout,
-            last_number: 0,
+            last_id: 0,
         }
     }
 
@@ -80,7 +80,7 @@ impl<T: Clone> RequestChannel<T> {
             return ChannelAction::Nothing;
         };
         if pending.is_in_flight {
-            self.on_response(now, self.last_number, None);
+            self.on_response(now, self.last_id, None);
             return ChannelAction::Nothing;
         }
         if now.since(pending.created_at) >= self.timeout {
@@ -94,19 +94,19 @@ impl<T: Clone> RequestChannel<T> {
         };
         pending.is_in_flight = true;
         pending.due_at = now + self.timeout;
-        self.last_number = self.last_number.wrapping_add(1);
-        ChannelAction::Send(controller, self.last_number, pending.request.clone())
+        self.last_id = self.last_id.wrapping_add(1);
+        ChannelAction::Send(controller, self.last_id, pending.request.clone())
     }
 
     /// Handles a response; `None` means a lost connection. Returns true if the response completes the request.
     pub(crate) fn on_response(
         &mut self,
         now: Time,
-        number: u32,
+        correlation_id: u32,
         outcome: Option<&Result<ControllerResponse, RequestError>>,
     ) -> bool {
         let in_flight = self.pending.as_mut().filter(|pending| pending.is_in_flight);
-        let Some(pending) = in_flight.filter(|_| number == self.last_number) else {
+        let Some(pending) = in_flight.filter(|_| correlation_id == self.last_id) else {
             return false;
         };
         if let None | Some(Err(RequestError::NotController { .. })) = outcome {

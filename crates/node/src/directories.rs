@@ -8,7 +8,7 @@ use raft_log::file::{TempFileCleanup, read_if_exists, replace};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::{NodeId, Uuid};
 
-/// The common data of a node's `meta.properties` files.
+/// The ids from a node's `meta.properties` files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Directories {
     pub(crate) cluster_id: String,
@@ -78,8 +78,8 @@ pub(crate) enum DirectoriesError {
 #[derive(Debug, Default)]
 struct Ensemble {
     properties: BTreeMap<String, MetaProperties>,
-    /// The directories without the file.
-    absent: Vec<String>,
+    /// The directories without a `meta.properties`.
+    unformatted_dirs: Vec<String>,
     /// The error for each directory whose file cannot be read or parsed.
     unreadable: BTreeMap<String, String>,
 }
@@ -105,7 +105,7 @@ pub(crate) fn open(
             .into());
         }
     }
-    if let Some(dir) = ensemble.absent.first() {
+    if let Some(dir) = ensemble.unformatted_dirs.first() {
         return Err(DirectoryRefusal::NotFormatted { dir: dir.clone() }.into());
     }
     let mut cluster_id = None;
@@ -132,7 +132,7 @@ pub(crate) fn open(
         let file = path::join(&dir, FILE_NAME);
         replace(disk, &file, &meta.to_bytes(date), TempFileCleanup::Remove)?;
     }
-    let metadata = ensemble
+    let metadata_dir_id = ensemble
         .properties
         .get(&config.metadata_log_dir)
         .and_then(|meta| meta.directory_id);
@@ -140,7 +140,7 @@ pub(crate) fn open(
     Ok(Directories {
         log_dirs: config.log_dirs.iter().filter_map(with_id).collect(),
         cluster_id: cluster_id.expect("at least one file was read, and each has a cluster id"),
-        metadata_directory_id: metadata
+        metadata_directory_id: metadata_dir_id
             .expect("the metadata directory has a readable file, and an id by now"),
     })
 }
@@ -152,7 +152,7 @@ fn read_all(config: &ServerConfig, disk: &mut impl Disk) -> Result<Ensemble, Dir
         let bytes = match read_if_exists(disk, &file) {
             Ok(Some(bytes)) => bytes,
             Ok(None) => {
-                ensemble.absent.push(dir);
+                ensemble.unformatted_dirs.push(dir);
                 continue;
             }
             Err(DiskError::Crash) => return Err(DiskError::Crash.into()),
@@ -180,7 +180,7 @@ fn verify(config: &ServerConfig, ensemble: &Ensemble) -> Result<(), DirectoryRef
         return Err(DirectoryRefusal::NoneReadable { unreadable });
     }
     let mut cluster_id: Option<&str> = None;
-    let mut seen: BTreeMap<Uuid, &str> = BTreeMap::new();
+    let mut dirs_by_id: BTreeMap<Uuid, &str> = BTreeMap::new();
     for (dir, meta) in &ensemble.properties {
         match (&meta.cluster_id, cluster_id) {
             // Only version 0 of the file can lack a cluster id. `open` rejects that after checking the node id.
@@ -210,7 +210,7 @@ fn verify(config: &ServerConfig, ensemble: &Ensemble) -> Result<(), DirectoryRef
                     found,
                 });
             }
-            if let Some(first) = seen.insert(found, dir) {
+            if let Some(first) = dirs_by_id.insert(found, dir) {
                 let (first, second) = (first.to_owned(), dir.clone());
                 return Err(DirectoryRefusal::DuplicateDirectoryId {
                     found,

@@ -38,7 +38,7 @@ fn disk(files: &[(&str, &str)]) -> MemDisk {
     disk
 }
 
-fn refusal(files: &[(&str, &str)]) -> DirectoryRefusal {
+fn open_error(files: &[(&str, &str)]) -> DirectoryRefusal {
     match open(&config(), "date", Rng::from_seed(1), &mut disk(files)) {
         Err(DirectoriesError::Refused(refusal)) => refusal,
         other => panic!("expected a refusal, got {other:?}"),
@@ -62,7 +62,7 @@ fn a_directory_without_an_id_gets_one_and_keeps_it() {
 #[test]
 fn invalid_directories_are_rejected_with_a_reason() {
     let error_message = |content: &str| {
-        refusal(&[
+        open_error(&[
             ("/a/meta.properties", VALID_META),
             ("/b/meta.properties", content),
         ])
@@ -93,13 +93,13 @@ fn invalid_directories_are_rejected_with_a_reason() {
         assert!(text.contains(expected), "{content:?}: {text}");
     }
     assert_eq!(
-        refusal(&[("/a/meta.properties", VALID_META)]),
+        open_error(&[("/a/meta.properties", VALID_META)]),
         DirectoryRefusal::NotFormatted {
             dir: "/b".to_owned()
         }
     );
     assert!(matches!(
-        refusal(&[]),
+        open_error(&[]),
         DirectoryRefusal::NoneReadable { .. }
     ));
     let misplaced_log = [
@@ -107,7 +107,7 @@ fn invalid_directories_are_rejected_with_a_reason() {
         ("/a/__cluster_metadata-0/x", ""),
     ];
     assert!(matches!(
-        refusal(&misplaced_log),
+        open_error(&misplaced_log),
         DirectoryRefusal::MetadataLogElsewhere { .. }
     ));
 }

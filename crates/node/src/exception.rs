@@ -48,7 +48,7 @@ pub(crate) fn for_raft(fault: &RaftFault) -> Exception {
     match fault {
         RaftFault::Disk(error) => for_disk(error),
         RaftFault::Corrupt(corrupt) => for_corruption(corrupt),
-        RaftFault::Open(OpenError::SnapshotName(error)) => for_checkpoint_name(&error.name),
+        RaftFault::Open(OpenError::SnapshotName(error)) => for_snapshot_name(&error.name),
         RaftFault::Open(OpenError::SegmentName { .. }) => NUMBER_FORMAT,
         RaftFault::Open(OpenError::InconsistentTopicId { .. }) => {
             Some("InconsistentTopicIdException")
@@ -100,7 +100,7 @@ fn for_corruption(corrupt: &Corrupt) -> Exception {
 }
 
 /// Kafka parses characters 0..20 as the offset, and then 21..31 as the epoch (`4.4:raft/…/snapshot/Snapshots.java`).
-fn for_checkpoint_name(name: &str) -> Exception {
+fn for_snapshot_name(name: &str) -> Exception {
     let offset: String = name.chars().take(20).collect();
     match name.chars().count() {
         20..31 if offset.parse::<i64>().is_err() => NUMBER_FORMAT,

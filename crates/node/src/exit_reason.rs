@@ -16,7 +16,6 @@ pub enum ExitReason {
     Configuration,
     /// The log directories are not formatted, or belong to another node.
     Directories,
-    /// The file system returned an error.
     DiskError,
     DamagedFile,
     /// A feature level is below the range of the release.
@@ -42,12 +41,12 @@ pub enum ExitReason {
     PartitionFolders,
     /// A broker's release rejects a config of a topic.
     TopicConfig,
-    /// Real Kafka classes have thrown an exception in the named Java method.
+    /// Real Kafka classes have thrown an exception in this Java method.
     Thrown(&'static str),
 }
 
 impl ExitReason {
-    /// The name in JSON.
+    /// The kebab-case name in JSON output.
     pub fn name(self) -> &'static str {
         match self {
             ExitReason::Configuration => "configuration",
@@ -84,8 +83,8 @@ impl ExitReason {
         }
     }
 
-    fn for_unsupported_level(level: i16, lowest: i16) -> Self {
-        if level < lowest {
+    fn for_unsupported_level(level: i16, min_supported: i16) -> Self {
+        if level < min_supported {
             ExitReason::LevelTooOld
         } else {
             ExitReason::LevelTooNew
@@ -93,7 +92,6 @@ impl ExitReason {
     }
 }
 
-/// The first fatal fault of a process.
 #[derive(Clone, Copy)]
 pub(crate) struct Exit {
     pub reason: ExitReason,

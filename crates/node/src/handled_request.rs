@@ -12,9 +12,8 @@ pub struct HandledRequest {
     pub api: ApiKey,
     /// Whether the request's cluster id differs from the receiver's.
     pub is_of_other_cluster: bool,
-    /// The epoch in the request.
     pub epoch: Option<i32>,
-    /// The replica to which the request is addressed, if the request names one.
+    /// The replica to which the request is addressed, if the request specifies one.
     pub receiver: Option<ReplicaKey>,
     /// The end of the candidate's log, in a request for a vote.
     pub candidate_log: Option<OffsetAndEpoch>,
@@ -27,7 +26,7 @@ pub struct HandledRequest {
 }
 
 impl HandledRequest {
-    /// A request without an epoch, a receiver or a response.
+    /// A summary that contains only the API.
     pub fn new(api: ApiKey) -> Self {
         HandledRequest {
             api,

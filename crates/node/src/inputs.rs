@@ -3,7 +3,7 @@
 use determinism::Time;
 use quorum_controller::{ControllerRequest, RequestError};
 use raft::message::{Errors, Inbound, InboundRequest, Request, Response};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 
 use crate::requester::{ControllerRequester, Requester};
 use crate::{Destination, Node, Payload, RequestId, Sender, Versions};
@@ -70,11 +70,11 @@ impl Node {
         requester: ControllerRequester,
         request: ControllerRequest,
     ) {
-        let queued = match &mut self.listeners.controller {
+        let result = match &mut self.listeners.controller {
             Some(controller) => controller.handle_request(now, request),
             None => Err(RequestError::NotController { active: None }),
         };
-        match queued {
+        match result {
             Ok(id) => {
                 self.controller_requesters.insert(id, requester);
             }
@@ -98,8 +98,8 @@ impl Node {
         }
         let api_version = match versions {
             Versions::Newest(rules) => {
-                let too_new = mutant!(self.rules, RequestVersionTooNew);
-                let version = api.common_version(&self.rules.raft, rules) + i16::from(too_new);
+                let is_too_new = mutant!(self.rules, RequestVersionTooNew);
+                let version = api.common_version(&self.rules.raft, rules) + i16::from(is_too_new);
                 if !self.request_versions.contains(&(api, version)) {
                     self.request_versions.push((api, version));
                 }
@@ -150,14 +150,12 @@ impl Node {
 
     fn handle_response(&mut self, now: Time, correlation_id: i32, response: Response) {
         if let Some((source, _)) = self.in_flight.remove(&correlation_id) {
-            self.inbound.push_back((
-                now,
-                Inbound::Response {
-                    source,
-                    correlation_id,
-                    response,
-                },
-            ));
+            let inbound = Inbound::Response {
+                source,
+                correlation_id,
+                response,
+            };
+            self.inbound.push_back((now, inbound));
         }
     }
 }

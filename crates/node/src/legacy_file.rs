@@ -1,5 +1,5 @@
-//! Supports the user-selected behaviours that delete, reject or require the legacy `bootstrap.checkpoint` file. Its successor is
-//! the zero checkpoint, the snapshot at offset 0.
+//! Implements the user-selected behaviours that delete, reject or require the legacy `bootstrap.checkpoint`.
+//! Its successor is the zero checkpoint, the snapshot at offset 0.
 
 use config::ServerConfig;
 use disk::{Disk, DiskError, path};

@@ -4,7 +4,7 @@
 //! This crate does not know other nodes, the network or the simulation. It receives time, disk and random numbers as
 //! arguments, and returns messages as values.
 //!
-//! Start with [`Process`], the interface through which a caller drives a process. [`Node::start`] creates a modelled process from a
+//! Start with [`Process`], the interface through which a caller drives a process. [`Node::start`] creates a simulated process from a
 //! [`NodeConfig`]. The process runs one event of a [`Thread`] at a time, exchanges [`Payload`]s, and exits with a [`Termination`].
 //! [`NodeView`] and [`RaftObserver`] expose its state and its raft calls. The `external` module runs real Kafka classes instead.
 //!

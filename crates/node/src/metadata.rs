@@ -5,7 +5,7 @@ use image::{FeaturesImage, Loader, LoadingFault, Publication};
 use raft::Replica;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::loader::UnknownFeatures;
-use releases::{Rules, mutant};
+use releases::{Rules, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
@@ -34,12 +34,12 @@ pub(crate) struct PublishedFeatures {
 fn to_finalized(epoch: Option<i64>, features: &FeaturesImage) -> FinalizedFeatures {
     let version = features.metadata_version();
     let version = version.map(|version| (METADATA_VERSION.to_owned(), version.0));
-    let others = features
+    let other_levels = features
         .levels()
         .map(|(name, level)| (name.to_owned(), level));
     FinalizedFeatures {
         epoch,
-        levels: others.chain(version).collect(),
+        levels: other_levels.chain(version).collect(),
     }
 }
 
@@ -60,6 +60,7 @@ impl PublishedFeatures {
             return with_only_metadata_version(rules.features.latest_production);
         }
         match rules.loader.unknown_features {
+            // Before the first image, a release reports either no features or its oldest metadata.version.
             UnknownFeatures::SaidUnknown => FinalizedFeatures::default(),
             UnknownFeatures::CalledOldest => {
                 with_only_metadata_version(rules.features.minimum_supported)
@@ -102,11 +103,8 @@ impl Metadata {
                 registrar.image_published(now, &publication);
             }
             if let Some(broker) = &mut self.broker {
-                broker.image_published(
-                    now,
-                    &publication.image,
-                    publication.provenance.last_contained_offset,
-                );
+                let offset = publication.provenance.last_contained_offset;
+                broker.image_published(now, &publication.image, offset);
             }
         }
         Ok(())

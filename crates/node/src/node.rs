@@ -25,7 +25,6 @@ use crate::{
 /// How long a stopping leader waits until another leader is known (`4.4:raft/…/KafkaRaftClientDriver.java`).
 const SHUTDOWN_TIMEOUT_MS: i64 = 5_000;
 
-/// Whether a process is running or stopping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lifecycle {
     Running,
@@ -48,7 +47,7 @@ pub struct Node {
     pub(crate) config: Arc<NodeConfig>,
     pub(crate) rules: Arc<Rules>,
     pub(crate) replica: Replica,
-    parts: Components,
+    components: Components,
     pub(crate) listeners: Listeners,
     pub(crate) lifecycle: Lifecycle,
     pub(crate) inbound: VecDeque<(Time, Inbound)>,
@@ -60,13 +59,13 @@ pub struct Node {
     pub(crate) next_token: u64,
     /// Received requests that wait for a response from the controller.
     pub(crate) controller_requesters: BTreeMap<quorum_controller::RequestId, ControllerRequester>,
-    /// The listener events of the last call of `run`, for an observer.
+    /// The listener callbacks made during the last [`Self::run`].
     pub(crate) callbacks: Vec<(Listener, Callback)>,
     pub(crate) handled: LastHandledRequest,
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     /// The first violation of a listener's contract.
     pub(crate) violation: Option<listener::ContractViolation>,
-    exit_reason: Option<Exit>,
+    exit: Option<Exit>,
 }
 
 impl Node {
@@ -74,14 +73,14 @@ impl Node {
         config: Arc<NodeConfig>,
         rules: Arc<Rules>,
         replica: Replica,
-        parts: Components,
+        components: Components,
         listeners: Listeners,
     ) -> Self {
         let mut node = Node {
             config,
             rules,
             replica,
-            parts,
+            components,
             listeners,
             lifecycle: Lifecycle::Running,
             inbound: VecDeque::new(),
@@ -94,7 +93,7 @@ impl Node {
             handled: LastHandledRequest::default(),
             request_versions: Vec::new(),
             violation: None,
-            exit_reason: None,
+            exit: None,
         };
         node.collect_messages();
         node
@@ -163,7 +162,7 @@ impl Node {
         self.handled.0 = None;
         let outcome = match (thread, &mut self.listeners.metadata) {
             (Thread::Raft, _) => {
-                let (next, queue_length) = (self.next_request(), self.inbound.len());
+                let (request, queue_length) = (self.peek_request(), self.inbound.len());
                 let inbox = Inbox {
                     queue: &mut self.inbound,
                     now,
@@ -174,12 +173,13 @@ impl Node {
                 };
                 // Only `BetweenWaits` records the request, because an `Iteration` can change the role before dequeuing it.
                 let is_handled = matches!((event, &outcome), (RaftEvent::BetweenWaits, Ok(())));
-                self.handled.0 = next.filter(|_| is_handled && self.inbound.len() < queue_length);
+                let is_dequeued = self.inbound.len() < queue_length;
+                self.handled.0 = request.filter(|_| is_handled && is_dequeued);
                 self.notify_listeners(now, observer);
                 let outcome = outcome.and_then(|()| self.finish_stop(disk));
                 outcome.map_err(|fault| {
                     let exit = Exit::new(&fault, exception::for_raft(&fault));
-                    self.record_exit(exit, termination(fault))
+                    self.record_exit(exit, to_termination(fault))
                 })
             }
             (Thread::Controller, _) => self.run_controller(now, observer),
@@ -207,7 +207,8 @@ impl Node {
         outcome
     }
 
-    fn next_request(&self) -> Option<(u64, HandledRequest)> {
+    /// The token and summary of the request at the head of raft's queue; `None` if there is no request to summarize.
+    fn peek_request(&self) -> Option<(u64, HandledRequest)> {
         let (_, Inbound::Request(next)) = self.inbound.front()? else {
             return None;
         };
@@ -216,24 +217,24 @@ impl Node {
         Some((next.token, request))
     }
 
-    /// Records the exit reason, unless another thread has already failed, and returns `termination`.
+    /// Records the exit reason, unless another thread has already failed, and returns `to_termination`.
     fn record_exit(&mut self, exit: Exit, termination: Termination) -> Termination {
-        self.exit_reason.get_or_insert(exit);
+        self.exit.get_or_insert(exit);
         termination
     }
 
     /// The kind of the first fatal fault.
     pub fn exit_reason(&self) -> Option<ExitReason> {
-        self.exit_reason.map(|exit| exit.reason)
+        self.exit.map(|exit| exit.reason)
     }
 
     /// The simple class name of the Java exception that Kafka logs as the root cause of the first fatal fault, if it is known.
     pub fn exit_exception(&self) -> Option<&'static str> {
-        self.exit_reason?.exception
+        self.exit?.exception
     }
 
-    /// Makes a call that normally comes from a listener of raft or from the surrounding server: an append, a
-    /// resignation, a checkpoint, or a shutdown of raft.
+    /// Lets the caller use the replica directly, as a raft listener or the server would: for an append, a
+    /// resignation, a snapshot, or a shutdown of raft.
     pub fn as_listener<T>(&mut self, call: impl FnOnce(&mut Replica) -> T) -> T {
         let result = call(&mut self.replica);
         self.collect_messages();
@@ -268,7 +269,7 @@ impl Node {
                 let callback = Callback::from_event(&event);
                 tracing::debug!(listener = listener.name(), "{callback}");
                 self.callbacks.push((listener, callback));
-                observer.told(listener, &event);
+                observer.on_listener_event(listener, &event);
                 let Listeners {
                     metadata,
                     controller,
@@ -312,7 +313,7 @@ impl Node {
             self.record_exit(exit, Termination::Fault { thread, reason })
         })?;
         if let Some(event) = event {
-            observer.ran(event);
+            observer.on_controller_event(event);
         }
         self.collect_controller_responses();
         Ok(())
@@ -401,17 +402,15 @@ impl Node {
                     };
                     // The channel has only one request at a time for each node. An earlier request is abandoned, and
                     // its response will come too late.
-                    if self.parts.is_server() {
+                    if self.components.is_server() {
                         self.in_flight.retain(|_, (node, _)| *node != to);
                     }
                     self.in_flight.insert(correlation_id, (to, request.api()));
-                    self.outbox.push_back((
-                        destination,
-                        Payload::RaftRequest {
-                            correlation_id,
-                            request,
-                        },
-                    ));
+                    let payload = Payload::RaftRequest {
+                        correlation_id,
+                        request,
+                    };
+                    self.outbox.push_back((destination, payload));
                 }
                 Outbound::Reply { token, response } => {
                     if let Some((_, request)) =
@@ -459,7 +458,7 @@ impl MessageQueue for Inbox<'_> {
     }
 }
 
-fn termination(fault: raft::RaftFault) -> Termination {
+fn to_termination(fault: raft::RaftFault) -> Termination {
     match fault {
         raft::RaftFault::Disk(disk::DiskError::Crash) => Termination::CrashedAtDisk,
         endless @ raft::RaftFault::EndlessRead { .. } => Termination::Hangs {

@@ -1,4 +1,4 @@
-//! [`NodeView`]: read-only access to the state of a modelled or external process.
+//! [`NodeView`]: read-only access to the state of a process, whether kraftsim models it or it is "external" (runs real Kafka).
 
 use determinism::{Digest, Time};
 use image::MetadataImage;
@@ -24,7 +24,6 @@ pub enum NodeView<'a> {
     External(&'a ExternalNode),
 }
 
-/// The metadata loader of a process.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct LoaderView<'a> {
@@ -94,7 +93,7 @@ getters! {
     fetched_snapshot -> Option<OffsetAndEpoch> { node => node.replica().fetched_snapshot(), node.reported.fetched_snapshot }
     /// The metadata of the loader; the empty image if the process has no loader.
     image -> &'a MetadataImage { node => node.image(), &node.reported.image }
-    /// The epoch in which the controller has claimed the leadership, unless it has renounced.
+    /// The epoch in which the controller has claimed the leadership, or `None` on a standby.
     claim_epoch -> Option<i32> { node => node.controller()?.claim_epoch(), node.reported.state.claim_epoch }
     /// The offset of the next record of an active controller.
     next_write_offset -> Option<i64> { node => node.controller()?.offsets().next_write_offset(), node.reported.state.next_write_offset }
@@ -136,7 +135,7 @@ impl<'a> NodeView<'a> {
         }
     }
 
-    /// The process with all its internals, unless it is external.
+    /// The modelled process; `None` if it is external.
     #[inline]
     pub fn model(self) -> Option<&'a Node> {
         match self {
@@ -166,7 +165,6 @@ impl<'a> NodeView<'a> {
         self.claim_epoch().is_some()
     }
 
-    /// Whether the process has a quorum controller.
     pub fn has_controller(self) -> bool {
         self.model().is_none_or(|node| node.controller().is_some())
     }
@@ -186,7 +184,6 @@ impl<'a> NodeView<'a> {
         }
     }
 
-    /// The metadata loader, if the process has one.
     #[inline]
     pub fn loader(self) -> Option<LoaderView<'a>> {
         Some(match self {
@@ -231,7 +228,7 @@ impl<'a> NodeView<'a> {
         }
     }
 
-    /// The epoch of an offset according to the leader epoch cache.
+    /// The epoch of an offset according to the leader epoch cache; `None` if the cache does not cover the offset.
     pub fn cached_epoch_at(self, offset: i64) -> Option<i32> {
         match self {
             NodeView::Model(node) => node.replica().log().epochs().epoch_at(offset),
@@ -278,7 +275,7 @@ impl<'a> NodeView<'a> {
         }
     }
 
-    /// Whether the node is an observer that will add itself to the voters.
+    /// Whether the node is an observer that will add itself to the voters (auto-join).
     pub fn waits_to_join(self) -> bool {
         self.config().server().quorum.auto_join == config::AutoJoin::Enabled
             && self.rules().raft.auto_join == releases::raft::AutoJoin::Configurable

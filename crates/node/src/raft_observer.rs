@@ -15,18 +15,32 @@ use crate::Listener;
 /// Observes the calls between raft and its listeners while a thread runs. `()` ignores all of them.
 pub trait RaftObserver {
     /// Called when raft has dispatched an event to a listener. The listener's thread handles the event later.
-    fn told(&mut self, _listener: Listener, _event: &Event) {}
+    fn on_listener_event(&mut self, listener: Listener, event: &Event) {
+        self.told(listener, event);
+    }
 
     /// Called when the controller has asked raft to append, resign or upgrade.
-    fn asked(&mut self, _call: RaftCall<'_>) {}
+    fn on_raft_call(&mut self, call: RaftCall<'_>) {
+        self.asked(call);
+    }
 
     /// Called after the controller has run an event from its queue.
+    fn on_controller_event(&mut self, event: EventKind) {
+        self.ran(event);
+    }
+
+    // Deprecated names of the three methods above. They keep existing implementations working.
+    #[doc(hidden)]
+    fn told(&mut self, _listener: Listener, _event: &Event) {}
+    #[doc(hidden)]
+    fn asked(&mut self, _call: RaftCall<'_>) {}
+    #[doc(hidden)]
     fn ran(&mut self, _event: EventKind) {}
 }
 
 impl RaftObserver for () {}
 
-/// A call of the controller to raft.
+/// A call from the controller to raft.
 #[derive(Clone, Copy, Debug)]
 pub enum RaftCall<'a> {
     PrepareAppend {
@@ -68,7 +82,7 @@ impl<O: RaftObserver> RaftClient for ObservedClient<'_, O> {
         records: &[VersionedRecord],
     ) -> Result<i64, AppendError> {
         let outcome = self.replica.prepare_append(now, epoch, records);
-        self.observer.asked(RaftCall::PrepareAppend {
+        self.observer.on_raft_call(RaftCall::PrepareAppend {
             epoch,
             records,
             outcome: &outcome,
@@ -86,7 +100,7 @@ impl<O: RaftObserver> RaftClient for ObservedClient<'_, O> {
         let outcome = self
             .replica
             .prepare_append_at(now, epoch, base_offset, records);
-        self.observer.asked(RaftCall::PrepareAppend {
+        self.observer.on_raft_call(RaftCall::PrepareAppend {
             epoch,
             records,
             outcome: &outcome,
@@ -95,12 +109,12 @@ impl<O: RaftObserver> RaftClient for ObservedClient<'_, O> {
     }
 
     fn schedule_prepared_append(&mut self, now: Time) -> Result<(), AppendError> {
-        self.observer.asked(RaftCall::SchedulePreparedAppend);
+        self.observer.on_raft_call(RaftCall::SchedulePreparedAppend);
         self.replica.schedule_prepared_append(now)
     }
 
     fn resign(&mut self, epoch: i32) -> Result<(), ResignError> {
-        self.observer.asked(RaftCall::Resign { epoch });
+        self.observer.on_raft_call(RaftCall::Resign { epoch });
         self.replica.resign(epoch)
     }
 
@@ -127,7 +141,7 @@ impl<O: RaftObserver> RaftClient for ObservedClient<'_, O> {
         version: i16,
         mode: UpgradeMode,
     ) -> Result<(), UpgradeError> {
-        self.observer.asked(RaftCall::UpgradeKRaftVersion {
+        self.observer.on_raft_call(RaftCall::UpgradeKRaftVersion {
             epoch,
             version,
             mode,

@@ -7,7 +7,6 @@ use records::NodeId;
 
 use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
 
-/// The state of a controller's registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RegistrationState {
     /// There is nothing to do. The log contains the registration of this process, or its metadata.version does not
@@ -69,7 +68,7 @@ impl Registrar {
         self.enqueue_request(now);
         match self.channel.poll(now, leader) {
             ChannelAction::Nothing => None,
-            ChannelAction::Send(to, number, registration) => Some((to, number, registration)),
+            ChannelAction::Send(to, id, registration) => Some((to, id, registration)),
             ChannelAction::TimedOut => {
                 self.manager.on_timeout(now);
                 None
@@ -81,10 +80,10 @@ impl Registrar {
     pub(crate) fn on_response(
         &mut self,
         now: Time,
-        number: u32,
+        correlation_id: u32,
         outcome: Option<&Result<ControllerResponse, RequestError>>,
     ) {
-        if self.channel.on_response(now, number, outcome)
+        if self.channel.on_response(now, correlation_id, outcome)
             && let Some(outcome) = outcome
         {
             self.manager.on_reply(now, outcome);

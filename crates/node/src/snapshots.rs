@@ -6,7 +6,7 @@ use raft::{CreateSnapshotError, Replica};
 use raft_log::checkpoint::SnapshotWriterError;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
-use releases::{Mutants, Rules, Safeguard, mutant};
+use releases::{Mutants, Rules, Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
 
 /// Number of records that are passed to the writer at a time (`4.4:metadata/…/image/publisher/SnapshotEmitter.java`).
 const RECORDS_PER_APPEND: usize = 1024;
@@ -16,7 +16,7 @@ const RECORDS_PER_APPEND: usize = 1024;
 pub(crate) struct Snapshots {
     generator: SnapshotGenerator,
     dialect: Dialect,
-    /// Whether a snapshot id has the offset after the last record (KAFKA-14618).
+    /// Whether a snapshot id holds the exclusive end offset (KAFKA-14618).
     id_is_exclusive: Safeguard,
     /// Whether the count of bytes since the last snapshot is kept when the controller renounces (KAFKA-14300).
     bytes_survive_renounce: Safeguard,
@@ -25,9 +25,8 @@ pub(crate) struct Snapshots {
     cached_version: Option<MetadataVersion>,
     /// The publication that must be written, and the time at which it was scheduled.
     pending: Option<(Time, Box<Publication>)>,
-    /// The number of snapshots that this process has written.
-    pub(crate) written: u64,
-    /// Reasons why snapshots were not written. The process continues after such an error.
+    pub(crate) written_count: u64,
+    /// The errors of failed snapshot attempts. The process continues after such an error.
     pub(crate) faults: Vec<String>,
 }
 
@@ -58,7 +57,7 @@ impl Snapshots {
             mutants: rules.mutants,
             cached_version: None,
             pending: None,
-            written: 0,
+            written_count: 0,
             faults: Vec::new(),
         }
     }
@@ -85,7 +84,7 @@ impl Snapshots {
         self.pending.as_ref().map(|(scheduled_at, _)| *scheduled_at)
     }
 
-    /// Writes the pending snapshot. Only a crash of the disk is returned as an error. As in Kafka, all other errors
+    /// Writes the pending snapshot. Only a simulated crash is returned as an error. As in Kafka, all other errors
     /// are recorded, and the process continues.
     pub(crate) fn run(
         &mut self,
@@ -142,7 +141,7 @@ impl Snapshots {
             writer.append(disk, chunk, now_ms)?;
         }
         replica.freeze_snapshot(now, disk, writer)?;
-        self.written += 1;
+        self.written_count += 1;
         Ok(())
     }
 }

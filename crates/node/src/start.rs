@@ -27,16 +27,16 @@ use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
 use crate::{Broker, ExitReason, Node, NodeConfig, NodeRng, exception};
 
-/// The input for starting a process.
 #[derive(Clone, Debug)]
 pub struct NodeStart {
     pub config: Arc<NodeConfig>,
     /// The rules of the process's release.
     pub rules: Arc<Rules>,
+    /// The components to run in addition to the raft client.
     pub parts: Components,
     /// The random number streams of the process.
     pub chance: NodeRng,
-    /// The time of the wall clock at the beginning of the run.
+    /// The wall clock of the node's machine.
     pub wall_clock: raft::WallClock,
 }
 
@@ -64,7 +64,7 @@ pub enum StartRefusal {
     /// The bootstrap records are not valid for this release.
     #[error(transparent)]
     Bootstrap(#[from] BootstrapError),
-    /// The metadata log, its checkpoints or the quorum state cannot be opened.
+    /// The metadata log, its snapshots or the quorum state cannot be opened.
     #[error("cannot open the metadata log: {0}")]
     Raft(#[source] RaftFault),
     #[error(transparent)]
@@ -103,22 +103,22 @@ impl Node {
         let NodeStart {
             config,
             rules,
-            parts,
-            chance: streams,
+            parts: components,
+            chance: rngs,
             wall_clock,
         } = start;
-        let rng = streams.process;
+        let rng = rngs.process;
         let config = reparse_for_release(config, &rules)?;
         let server = config.server();
         check_config(server, &rules)?;
         let is_controller = server.has_role(ProcessRole::Controller);
-        let is_broker = parts == Components::AllRoles && server.has_role(ProcessRole::Broker);
+        let is_broker = components == Components::AllRoles && server.has_role(ProcessRole::Broker);
         if !is_controller && !is_broker {
             let reason = "process.roles does not contain controller";
             return Err(StartRefusal::Config(reason.to_owned()).into());
         }
-        let date = config::java_date(wall_clock.millis(now));
-        let dirs = directories::open(server, &date, rng.fork("directory ids"), disk)?;
+        let timestamp = config::java_date(wall_clock.millis(now));
+        let dirs = directories::open(server, &timestamp, rng.fork("directory ids"), disk)?;
         let bootstrap = bootstrap_metadata(&config, &rules, disk)?;
         let partition_dir = path::join(&server.metadata_log_dir, METADATA_LOG_DIR_NAME);
         disk.create_dir_all(&partition_dir)?;
@@ -127,20 +127,20 @@ impl Node {
             cluster_id: dirs.cluster_id.as_str().into(),
             ..raft_config(&config, dirs.metadata_directory_id, &partition_dir)
         };
-        let replica = Replica::open(raft_config, &rules, now, streams.raft, disk);
+        let replica = Replica::open(raft_config, &rules, now, rngs.raft, disk);
         let mut replica = replica.map_err(|error| match error {
             RaftFault::Disk(error) => StartError::from(error),
             endless @ RaftFault::EndlessRead { .. } => StartError::Hangs(endless.to_string()),
             other => StartRefusal::Raft(other).into(),
         })?;
-        let metadata = match parts {
+        let metadata = match components {
             Components::Server | Components::AllRoles => {
                 let listener = replica.register(ReadMode::Later);
                 let mut metadata = start_loader(&config, &rules, &rng, listener, now, disk);
                 if is_broker {
                     // The log may come from a run with the same seed. Mixing in its end offset avoids reusing an incarnation id.
                     let rng = rng.fork(&format!("broker at {}", replica.log_end_offset()));
-                    let ids = (new_incarnation(rng), dirs.log_dirs);
+                    let ids = (new_incarnation_id(rng), dirs.log_dirs);
                     let broker = Broker::start(config.clone(), rules.clone(), ids, now, disk)?;
                     metadata.broker = Some(Box::new(broker));
                 }
@@ -148,13 +148,13 @@ impl Node {
             }
             Components::Controller { .. } | Components::Recorder => None,
         };
-        let controller = match parts {
+        let controller = match components {
             Components::AllRoles if !is_controller => None,
             Components::Server | Components::AllRoles | Components::Controller { .. } => {
                 let listener = replica.register(ReadMode::Later);
                 let config = ControllerConfig {
-                    background_work: parts.background_work(),
-                    fatal_faults: parts.fatal_faults(),
+                    background_work: components.background_work(),
+                    fatal_faults: components.fatal_faults(),
                     ..controller_config(&config, listener)
                 };
                 let controller = Controller::with_shared_files(
@@ -163,7 +163,7 @@ impl Node {
                     bootstrap,
                     disk.shared_files(),
                 );
-                Some(controller.with_rng(streams.controller))
+                Some(controller.with_rng(rngs.controller))
             }
             Components::Recorder => {
                 replica.register(ReadMode::AtOnce);
@@ -174,7 +174,7 @@ impl Node {
             metadata,
             controller,
         };
-        Ok(Node::new(config, rules, replica, parts, listeners))
+        Ok(Node::new(config, rules, replica, components, listeners))
     }
 }
 
@@ -212,7 +212,7 @@ fn start_loader(
     };
     let mut loader = Loader::with_shared_files(loader, rules, disk.shared_files());
     loader.install_publishers(now);
-    let incarnation = new_incarnation(rng.fork("incarnation"));
+    let incarnation = new_incarnation_id(rng.fork("incarnation"));
     let registration = registration_config(config, rules, incarnation);
     let manager = RegistrationManager::new(registration, rules, rng.fork("registration"));
     Metadata {
@@ -393,7 +393,7 @@ fn registration_config(
     }
 }
 
-fn new_incarnation(mut rng: Rng) -> Uuid {
+fn new_incarnation_id(mut rng: Rng) -> Uuid {
     loop {
         if let Some(id) = Uuid::generate_from(rng.bytes16()) {
             return id;

@@ -9,7 +9,7 @@ pub enum Thread {
     Controller,
     /// The registration manager of a controller and the lifecycle manager of a broker, with their channels to the active controller.
     Registration,
-    /// The thread of the snapshot generator.
+    /// The event queue of the snapshot generator.
     Snapshots,
 }
 

@@ -7,7 +7,7 @@ use quorum_controller::{Activation, Controller};
 use raft::Replica;
 use raft::message::ApiKey;
 use records::NodeId;
-use releases::{Rules, mutant};
+use releases::{Rules, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use crate::registrar::Registrar;
 use crate::{
@@ -16,9 +16,8 @@ use crate::{
 
 static EMPTY_IMAGE: LazyLock<MetadataImage> = LazyLock::new(MetadataImage::empty);
 
-/// Getters for observers of a process.
+/// Read-only accessors.
 impl Node {
-    /// `node.id`.
     pub fn id(&self) -> NodeId {
         self.config.node_id()
     }
@@ -48,12 +47,10 @@ impl Node {
         &self.replica
     }
 
-    /// The quorum controller, if the process has one.
     pub fn controller(&self) -> Option<&Controller> {
         self.listeners.controller.as_ref()
     }
 
-    /// The metadata loader, if the process has one.
     pub fn loader(&self) -> Option<&Loader> {
         let metadata = self.listeners.metadata.as_ref();
         metadata.map(|metadata| &metadata.loader)
@@ -129,11 +126,12 @@ impl Node {
         self.controller().map_or(&[], Controller::activations)
     }
 
-    /// Number of checkpoints that the process wrote, and the reasons why others were not written.
+    /// The number of snapshots (checkpoint files) that the process has written, and the error of each failed attempt.
     pub fn checkpoints(&self) -> (u64, &[String]) {
         let metadata = self.listeners.metadata.as_ref();
         metadata.map_or((0, &[]), |metadata| {
-            (metadata.snapshots.written, &metadata.snapshots.faults[..])
+            let snapshots = &metadata.snapshots;
+            (snapshots.written_count, &snapshots.faults[..])
         })
     }
 
@@ -151,7 +149,6 @@ impl Node {
         registrar.map_or(RegistrationState::Settled, Registrar::state)
     }
 
-    /// The broker, if the process has one.
     pub fn broker(&self) -> Option<&Broker> {
         self.listeners.metadata.as_ref()?.broker.as_deref()
     }

@@ -10,10 +10,10 @@ use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::feature::{Capability, FeatureTable, UnstableFeatureVersions, VersionRange};
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
-use releases::{Rules, mutant};
+use releases::{Rules, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::fault::BrokerFault;
-use super::lifecycle::{BrokerState, Lifecycle, Status};
+use super::lifecycle::{BrokerState, HeartbeatStatus, Lifecycle};
 use super::log_dirs::LogDirs;
 use super::metadata_checks::{check_topic_configs, ignored_broker_configs};
 use super::replicas::IsrExpansions;
@@ -24,8 +24,8 @@ use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
 /// The time that a broker takes, after a metadata change, to create its replicas and let its followers catch up.
 const REPLICA_DELAY: Time = Time::from_millis(500);
 
-/// One broker, without I/O. A [`Node`](crate::Node) gives it the images of its own loader and its own disk. A broker that is
-/// [known only by its registration](Self::from_registration) has neither, and gets the images of another node.
+/// One broker, without I/O. A [`Node`](crate::Node) supplies its disk and its metadata images. A broker that is
+/// [known only by its registration](Self::from_registration) has no disk, and receives another node's images.
 #[derive(Clone, Debug)]
 pub struct Broker {
     config: Arc<NodeConfig>,
@@ -34,9 +34,9 @@ pub struct Broker {
     features: &'static FeatureTable,
     lifecycle: Lifecycle,
     log_dirs: Option<LogDirs>,
-    cordoned: Vec<Uuid>,
+    cordoned_dirs: Vec<Uuid>,
     image: MetadataImage,
-    offset: Option<i64>,
+    image_offset: Option<i64>,
     has_loaded_logs: bool,
     /// When the broker next compares its replicas with the image.
     replicas_due: Option<Time>,
@@ -70,8 +70,8 @@ impl Broker {
     ) -> Result<Self, DiskError> {
         let server = config.server();
         let log_dirs = LogDirs::new(server.node_id, directories, server.log_dirs.len());
-        let mut ids = log_dirs.ids(|_, _| true);
-        ids.sort_unstable();
+        let mut log_dir_ids = log_dirs.ids(|_, _| true);
+        log_dir_ids.sort_unstable();
         let listeners = server
             .advertised_listeners
             .as_ref()
@@ -84,22 +84,22 @@ impl Broker {
             incarnation_id,
             endpoints: listeners.cloned().map(endpoint_of).collect(),
             features: broker_features(&rules, server.unstable_feature_versions),
-            log_dirs: ids,
+            log_dirs: log_dir_ids,
             previous_epoch: log_dirs.previous_epoch(disk)?,
         };
-        let cordoned = server
+        let cordoned_paths = server
             .lines
             .get("cordoned.log.dirs")
             .map_or("", String::as_str);
-        let cordoned = log_dirs.ids(|path, _| {
-            cordoned
+        let cordoned_dirs = log_dirs.ids(|path, _| {
+            cordoned_paths
                 .split(',')
                 .any(|entry| [path, "*"].contains(&entry.trim()))
         });
         let features = rules.features;
         Ok(Broker {
             log_dirs: Some(log_dirs),
-            cordoned,
+            cordoned_dirs,
             ..Broker::new(config, Some(rules), features, registration, now)
         })
     }
@@ -107,16 +107,16 @@ impl Broker {
     /// Creates a broker from its registration record. The broker uses the timeouts of `host`, the node that provides its images.
     ///
     /// Without `rules`, the broker keeps its registered features and, if it is unfenced and not shutting down, its incarnation.
-    /// In all other cases it restarts as after a clean shutdown. `ids` are the new incarnation id and a fallback log directory id.
+    /// In all other cases it restarts as after a clean shutdown. `new_ids` are the new incarnation id and a fallback log directory id.
     pub fn from_registration(
         record: &RegisterBrokerRecord,
         rules: Option<Arc<Rules>>,
         (host, features): (Arc<NodeConfig>, &'static FeatureTable),
-        ids: [Uuid; 2],
+        new_ids: [Uuid; 2],
         now: Time,
     ) -> Self {
         let is_same_process = rules.is_none() && !record.fenced && !record.in_controlled_shutdown;
-        let registered = record.features.iter().map(|feature| {
+        let registered_features = record.features.iter().map(|feature| {
             let (min, max) = (feature.min_supported_version, feature.max_supported_version);
             (feature.name.clone(), VersionRange { min, max })
         });
@@ -131,15 +131,15 @@ impl Broker {
             incarnation_id: if is_same_process {
                 record.incarnation_id
             } else {
-                ids[0]
+                new_ids[0]
             },
             endpoints: endpoints.collect(),
             features: match &rules {
                 Some(rules) => broker_features(rules, UnstableFeatureVersions::Disabled),
-                None => registered.collect(),
+                None => registered_features.collect(),
             },
             log_dirs: if record.log_dirs.is_empty() {
-                vec![ids[1]]
+                vec![new_ids[1]]
             } else {
                 record.log_dirs.clone()
             },
@@ -147,7 +147,7 @@ impl Broker {
         };
         let features = rules.as_ref().map_or(features, |rules| rules.features);
         let mut broker = Broker::new(host, rules, features, registration, now);
-        broker.cordoned = record.cordoned_log_dirs.clone().unwrap_or_default();
+        broker.cordoned_dirs = record.cordoned_log_dirs.clone().unwrap_or_default();
         if is_same_process {
             broker.lifecycle.resume(record.broker_epoch);
         }
@@ -167,9 +167,9 @@ impl Broker {
             rules,
             features,
             log_dirs: None,
-            cordoned: Vec::new(),
+            cordoned_dirs: Vec::new(),
             image: MetadataImage::empty(),
-            offset: None,
+            image_offset: None,
             has_loaded_logs: false,
             replicas_due: None,
             replica_channel: RequestChannel::new(RETRY_TIMEOUT),
@@ -180,9 +180,9 @@ impl Broker {
         }
     }
 
-    /// Handles a new image from the metadata loader. `offset` is the last offset in the image.
-    pub fn image_published(&mut self, now: Time, image: &MetadataImage, offset: i64) {
-        let is_first = self.offset.replace(offset).is_none();
+    /// Handles a new image from the metadata loader. `image_offset` is the last offset in the image.
+    pub fn image_published(&mut self, now: Time, image: &MetadataImage, image_offset: i64) {
+        let is_first = self.image_offset.replace(image_offset).is_none();
         let drops_update = self
             .rules
             .as_ref()
@@ -215,7 +215,7 @@ impl Broker {
         }
     }
 
-    /// Handles a response; `None` means a lost connection. `number` identifies the request: even for lifecycle, odd for replicas.
+    /// Handles a response; `None` means a lost connection. `number` is the correlation id: even for lifecycle requests, else odd.
     pub fn on_response(
         &mut self,
         now: Time,
@@ -247,13 +247,13 @@ impl Broker {
 
     /// The time at which [`Self::poll`] has work.
     pub fn next_at(&self) -> Option<Time> {
-        let replicas = self
+        let replicas_due = self
             .replicas_due
             .filter(|_| self.has_loaded_logs && !self.replica_channel.is_busy());
         let deadlines = [
             self.wakeup_at,
             self.lifecycle.next_at(),
-            replicas,
+            replicas_due,
             self.replica_channel.next_at(),
         ];
         deadlines
@@ -263,8 +263,8 @@ impl Broker {
             .filter(|_| !self.is_stopped)
     }
 
-    /// Does the work that is due, and returns the requests to send, with their receivers and numbers. `leader` is the leader that
-    /// raft knows. After an error, the broker must not run again.
+    /// Does the work that is due, and returns the requests to send, each with its destination and correlation id. `leader` is the
+    /// leader that raft knows. After an error, the broker must not run again.
     pub fn poll(
         &mut self,
         now: Time,
@@ -286,7 +286,7 @@ impl Broker {
         }
         // Kafka sends the registration before it installs its publishers.
         let has_response = self.lifecycle.epoch.is_some() || self.lifecycle.last_error.is_some();
-        if !self.has_loaded_logs && self.offset.is_some() && has_response {
+        if !self.has_loaded_logs && self.image_offset.is_some() && has_response {
             self.load_logs(disk.as_mut().map(|disk| &mut **disk as &mut dyn Disk))?;
         }
         if self.has_loaded_logs {
@@ -300,13 +300,13 @@ impl Broker {
         let reports_cordoned = self.rules.is_some()
             && self.state() != BrokerState::Starting
             && self.supports(Capability::CordonedLogDirs);
-        self.lifecycle.poll(now, || Status {
-            metadata_offset: self.offset.unwrap_or(-1),
+        self.lifecycle.poll(now, || HeartbeatStatus {
+            metadata_offset: self.image_offset.unwrap_or(-1),
             offline_log_dirs: self
                 .log_dirs
                 .as_ref()
                 .map_or(Vec::new(), |dirs| dirs.ids(|_, is_online| !is_online)),
-            cordoned_log_dirs: reports_cordoned.then(|| self.cordoned.clone()),
+            cordoned_log_dirs: reports_cordoned.then(|| self.cordoned_dirs.clone()),
         })?;
         let mut requests = Vec::new();
         match self.lifecycle.channel.poll(now, leader) {
@@ -394,7 +394,7 @@ impl Broker {
         version.is_some_and(|version| self.features.supports(version, capability))
     }
 
-    /// The registration of this process in its own image.
+    /// The registration of this incarnation in the broker's image; `None` if the image has none.
     pub fn registration(&self) -> Option<&RegisterBrokerRecord> {
         self.image
             .cluster()
@@ -406,7 +406,6 @@ impl Broker {
         self.lifecycle.registration.broker_id
     }
 
-    /// The incarnation id of this broker process.
     pub fn incarnation(&self) -> Uuid {
         self.lifecycle.registration.incarnation_id
     }
@@ -432,14 +431,14 @@ impl Broker {
             && !self.replica_channel.is_busy()
     }
 
-    /// Why the controller rejected the broker's last registration or heartbeat.
+    /// Why the controller rejected the broker's last registration or heartbeat; `None` if it did not.
     pub fn refusal(&self) -> Option<String> {
         self.lifecycle.last_rejection()
     }
 
     /// The broker's metadata image and the last offset in that image; `None` before the first image.
     pub fn metadata(&self) -> Option<(&MetadataImage, i64)> {
-        self.offset.map(|offset| (&self.image, offset))
+        self.image_offset.map(|offset| (&self.image, offset))
     }
 
     /// The non-fatal errors that the broker has logged.

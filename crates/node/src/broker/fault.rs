@@ -25,7 +25,7 @@ pub enum BrokerFault {
     },
     #[error("{path} is damaged, so the broker cannot load this log directory")]
     TopicId { path: String },
-    /// No log directory is left, or the process was killed at a disk operation.
+    /// All log directories are offline, or the process was killed at a disk operation.
     #[error("all log directories have failed: {0}")]
     Disk(DiskError),
 }

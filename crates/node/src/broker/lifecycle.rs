@@ -8,7 +8,7 @@ use protocol::controller::{
 };
 use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::Uuid;
-use releases::{Mutants, Rules, Safeguard, mutant};
+use releases::{Mutants, Rules, Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::fault::BrokerFault;
 use crate::controller_channel::RequestChannel;
@@ -44,8 +44,7 @@ impl BrokerState {
     }
 }
 
-/// The broker state that a heartbeat reports.
-pub(super) struct Status {
+pub(super) struct HeartbeatStatus {
     pub(super) metadata_offset: i64,
     pub(super) offline_log_dirs: Vec<Uuid>,
     pub(super) cordoned_log_dirs: Option<Vec<Uuid>>,
@@ -62,12 +61,12 @@ pub(super) struct Lifecycle {
     pub(super) epoch: Option<i64>,
     pub(super) last_error: Option<RequestError>,
     pub(super) channel: RequestChannel<ControllerRequest>,
-    interval: Time,
+    heartbeat_interval: Time,
     registration_deadline: Time,
     is_registered: bool,
-    is_ready: bool,
+    may_unfence: bool,
     has_shutdown_response: bool,
-    next_request: Option<Time>,
+    next_request_at: Option<Time>,
     /// A request became due while another one was in flight.
     is_overdue: bool,
     /// Whether a starting broker registers again after `STALE_BROKER_EPOCH`.
@@ -82,12 +81,12 @@ impl Lifecycle {
         rules: Option<&Rules>,
         now: Time,
     ) -> Self {
-        let interval = config
+        let heartbeat_interval = config
             .quorum
             .broker_heartbeat_interval_ms
             .max(1)
             .unsigned_abs();
-        let interval = Time::from_millis(interval.into());
+        let heartbeat_interval = Time::from_millis(heartbeat_interval.into());
         let timeout = config.lines.get("initial.broker.registration.timeout.ms");
         let timeout = timeout.and_then(|ms| ms.trim().parse::<u32>().ok());
         Lifecycle {
@@ -95,14 +94,14 @@ impl Lifecycle {
             state: BrokerState::Starting,
             epoch: None,
             last_error: None,
-            channel: RequestChannel::new(interval),
-            interval,
+            channel: RequestChannel::new(heartbeat_interval),
+            heartbeat_interval,
             registration_deadline: now
                 + Time::from_millis(timeout.map_or(REGISTRATION_TIMEOUT_MS, u64::from)),
             is_registered: false,
-            is_ready: false,
+            may_unfence: false,
             has_shutdown_response: false,
-            next_request: Some(now),
+            next_request_at: Some(now),
             is_overdue: false,
             registers_again: rules.map_or(Safeguard::Missing, |rules| {
                 rules.safeguards.replaced_broker_registers_again
@@ -114,12 +113,12 @@ impl Lifecycle {
     /// Skips the startup for a broker that is already registered and unfenced.
     pub(super) fn resume(&mut self, epoch: i64) {
         (self.state, self.epoch) = (BrokerState::Running, Some(epoch));
-        (self.is_registered, self.is_ready) = (true, true);
+        (self.is_registered, self.may_unfence) = (true, true);
     }
 
     pub(super) fn next_at(&self) -> Option<Time> {
         let deadline = self.epoch.is_none().then_some(self.registration_deadline);
-        [self.next_request, self.channel.next_at(), deadline]
+        [self.next_request_at, self.channel.next_at(), deadline]
             .into_iter()
             .flatten()
             .min()
@@ -127,7 +126,7 @@ impl Lifecycle {
 
     /// Marks the broker as ready to be unfenced if it has caught up. Called once the logs are loaded.
     pub(super) fn on_logs_loaded(&mut self, now: Time) {
-        if self.state == BrokerState::Recovery && !std::mem::replace(&mut self.is_ready, true) {
+        if self.state == BrokerState::Recovery && !std::mem::replace(&mut self.may_unfence, true) {
             self.schedule(now, Time::ZERO);
         }
     }
@@ -145,14 +144,14 @@ impl Lifecycle {
 
     pub(super) fn schedule(&mut self, now: Time, delay: Time) {
         let is_overdue = std::mem::take(&mut self.is_overdue);
-        self.next_request = Some(if is_overdue { now } else { now + delay });
+        self.next_request_at = Some(if is_overdue { now } else { now + delay });
     }
 
-    /// Puts the request that is due into the channel.
+    /// Queues the next registration or heartbeat if it is due. Fails if the initial registration has timed out.
     pub(super) fn poll(
         &mut self,
         now: Time,
-        status: impl FnOnce() -> Status,
+        status: impl FnOnce() -> HeartbeatStatus,
     ) -> Result<(), BrokerFault> {
         if self.epoch.is_none() && now >= self.registration_deadline {
             let reason = self
@@ -160,7 +159,7 @@ impl Lifecycle {
                 .unwrap_or_else(|| "no active controller responded".to_owned());
             return Err(BrokerFault::NotRegistered { why: reason });
         }
-        if self.next_request.take_if(|at| *at <= now).is_none() {
+        if self.next_request_at.take_if(|at| *at <= now).is_none() {
             return Ok(());
         }
         if self.channel.is_busy() {
@@ -171,15 +170,16 @@ impl Lifecycle {
             None => ControllerRequest::RegisterBroker(self.registration.clone()),
             Some(broker_epoch) => {
                 let status = status();
+                let requested_state = match self.state {
+                    BrokerState::PendingControlledShutdown => RequestedBrokerState::ShutDown,
+                    _ if self.may_unfence => RequestedBrokerState::Serve,
+                    _ => RequestedBrokerState::Fence,
+                };
                 ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
                     broker_id: self.registration.broker_id,
                     broker_epoch,
                     metadata_offset: status.metadata_offset,
-                    wish: match self.state {
-                        BrokerState::PendingControlledShutdown => RequestedBrokerState::ShutDown,
-                        _ if self.is_ready => RequestedBrokerState::Serve,
-                        _ => RequestedBrokerState::Fence,
-                    },
+                    wish: requested_state,
                     offline_log_dirs: status.offline_log_dirs,
                     cordoned_log_dirs: status.cordoned_log_dirs,
                 })
@@ -202,7 +202,7 @@ impl Lifecycle {
     pub(super) fn on_failure(&mut self, now: Time) {
         self.is_overdue = false;
         if !mutant!(self.mutants, HeartbeatNotRepeated) {
-            self.schedule(now, self.interval);
+            self.schedule(now, self.heartbeat_interval);
         }
     }
 
@@ -252,6 +252,6 @@ impl Lifecycle {
             }
             _ => {}
         }
-        self.interval
+        self.heartbeat_interval
     }
 }

@@ -16,7 +16,7 @@ const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
 const METADATA_TOPIC: &str = "__cluster_metadata";
 const REMOTE_INDEX_CACHE: &str = "remote-log-index-cache";
 
-/// The id of a topic, and the number of a partition.
+/// A topic id and a partition index.
 type Partition = (Uuid, i32);
 
 /// The partitions whose actual log directory differs from the metadata, grouped by actual directory id and then by topic id.
@@ -27,7 +27,7 @@ struct LogDir {
     path: String,
     id: Uuid,
     is_online: bool,
-    partitions: usize,
+    partition_count: usize,
 }
 
 #[derive(Clone, Debug)]
@@ -47,7 +47,7 @@ impl LogDirs {
             path,
             id,
             is_online: true,
-            partitions: 0,
+            partition_count: 0,
         };
         LogDirs {
             broker,
@@ -148,7 +148,7 @@ impl LogDirs {
             );
             return rename_folder(disk, &folder, &stray).map_err(BrokerFault::Disk);
         };
-        self.dirs[index].partitions += 1;
+        self.dirs[index].partition_count += 1;
         match self.folders.insert(partition, (index, folder.clone())) {
             Some((_, first)) => Err(BrokerFault::DuplicatePartition {
                 first,
@@ -184,7 +184,7 @@ impl LogDirs {
                 .remove(&partition)
                 .filter(|(index, _)| self.dirs[*index].is_online)
             {
-                self.dirs[index].partitions -= 1;
+                self.dirs[index].partition_count -= 1;
                 self.handle_io_error(index, disk.remove_dir(&folder).map_err(BrokerFault::Disk))?;
             }
         }
@@ -230,14 +230,14 @@ impl LogDirs {
         assigned: Uuid,
     ) -> Result<(), BrokerFault> {
         let online = || (0..self.dirs.len()).filter(|index| self.dirs[*index].is_online);
-        let may_move = assigned.is_reserved()
+        let may_use_other_dir = assigned.is_reserved()
             || !self.has_unreadable_dir && online().count() == self.dirs.len();
-        let emptiest = online()
-            .min_by_key(|index| self.dirs[*index].partitions)
-            .filter(|_| may_move);
+        let least_loaded = online()
+            .min_by_key(|index| self.dirs[*index].partition_count)
+            .filter(|_| may_use_other_dir);
         let Some(index) = online()
             .find(|index| self.dirs[*index].id == assigned)
-            .or(emptiest)
+            .or(least_loaded)
         else {
             return Ok(());
         };
@@ -251,7 +251,7 @@ impl LogDirs {
         let created = disk
             .create_dir_all(&folder)
             .and_then(|()| write(disk, &file, &content));
-        self.dirs[index].partitions += 1;
+        self.dirs[index].partition_count += 1;
         self.folders.insert(partition, (index, folder));
         self.handle_io_error(index, created.map_err(BrokerFault::Disk))
     }
@@ -314,7 +314,7 @@ fn rename_folder(disk: &mut dyn Disk, from: &str, to: &str) -> Result<(), DiskEr
     disk.remove_dir(from)
 }
 
-/// The topic, the partition and the suffix in the name of a folder (`parseTopicPartitionName` in `4.4:storage/…/log/LocalLog.java`).
+/// Parses a folder name into topic, partition and suffix, if valid (`parseTopicPartitionName` in `4.4:storage/…/log/LocalLog.java`).
 fn parse_partition_dir(folder: &str) -> Option<(&str, i32, Option<&str>)> {
     let suffix = ["-delete", "-future", "-stray"]
         .into_iter()

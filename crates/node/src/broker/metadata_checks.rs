@@ -47,16 +47,16 @@ pub(super) fn ignored_broker_configs(
     rules: &Rules,
 ) -> Vec<String> {
     let broker_id = id.to_string();
-    let dynamic = image
+    let dynamic_configs = image
         .configs()
         .for_resource(BROKER, "")
         .chain(image.configs().for_resource(BROKER, &broker_id));
-    let ignored = dynamic.filter_map(|(name, value)| {
+    let warnings = dynamic_configs.filter_map(|(name, value)| {
         let mut lines = config.lines.clone();
         lines.insert(name.to_owned(), value.to_owned());
         let error = ServerConfig::parse(rules, lines).err()?;
         matches!(&error, ConfigError::Value { key, .. } if key == name)
             .then(|| format!("{} ignores a dynamic broker config: {error}", rules.release))
     });
-    ignored.collect()
+    warnings.collect()
 }

@@ -15,7 +15,7 @@ use releases::Release;
 
 use crate::{Callback, Listener, Thread};
 
-/// Executes the storage tool and the processes of one build of Kafka. Every change of their files is also made on `disk`.
+/// Executes the storage tool and the processes of one build of Kafka. All their file changes are mirrored to `disk`.
 pub trait Driver: std::any::Any + Send + Sync + RefUnwindSafe {
     /// Runs `kafka-storage format`. If the tool fails, the outputs contain an [`Output::Fault`].
     fn format(
@@ -31,7 +31,7 @@ pub trait Driver: std::any::Any + Send + Sync + RefUnwindSafe {
     ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError>;
     /// Records a failure of the driver itself, which invalidates all its later results.
     fn fail(&self, error: DriverError);
-    /// The first error that [`Self::fail`] has received.
+    /// The first error passed to [`Self::fail`], if any.
     fn failure(&self) -> Option<DriverError>;
 }
 
@@ -56,7 +56,7 @@ impl Runner {
 #[error("{0}")]
 pub struct DriverError(pub String);
 
-/// The clocks and the randomness of one command.
+/// The time and the random seed of one command.
 #[derive(Clone, Copy, Debug)]
 pub struct CommandContext {
     pub now: Time,
@@ -70,7 +70,7 @@ pub struct CommandContext {
 pub struct FormatCommand<'a> {
     pub context: CommandContext,
     pub properties: &'a BTreeMap<String, String>,
-    /// The directories that the properties name.
+    /// The log directories listed in `properties`.
     pub directories: Vec<String>,
     /// The options other than the configuration file.
     pub arguments: Vec<String>,
@@ -78,14 +78,13 @@ pub struct FormatCommand<'a> {
     pub first_directory: Uuid,
 }
 
-/// The command that starts a process.
 #[derive(Clone, Debug)]
 pub struct StartCommand<'a> {
     pub context: CommandContext,
     pub properties: &'a BTreeMap<String, String>,
-    /// The directories that the properties name.
+    /// The log directories listed in `properties`.
     pub directories: Vec<String>,
-    /// The state of the generator from which a modelled node would draw its election timeouts.
+    /// The RNG state for election timeouts, the same as a simulated node would use.
     pub raft_rng: [u64; 4],
     /// The newest version of each API that the process may send, by API key.
     pub versions: Vec<(i16, i16)>,
@@ -166,7 +165,7 @@ pub struct Metadata {
 #[derive(Clone, Debug)]
 pub struct ActivationReport {
     pub epoch: i32,
-    /// Whether raft has replaced the bootstrap records with which the process started.
+    /// Whether the bootstrap records came from the snapshot at offset 0 (the zero checkpoint).
     pub uses_zero_checkpoint: bool,
     pub bootstrap_records: usize,
     pub open_transaction: Option<i64>,

@@ -43,10 +43,10 @@ pub(crate) struct MessageBridge {
     /// The request that raft has dequeued in the last step.
     pub(crate) handled: Option<HandledRequest>,
     /// The requests that raft completed in the last step, by token. The process reports a response before its `RequestDequeued`.
-    responses: Vec<(u64, HandledRequest)>,
+    completed_requests: Vec<(u64, HandledRequest)>,
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     pub(crate) cluster_id: String,
-    /// Raft's requests by correlation id: the receiver and the header.
+    /// Raft's in-flight requests by correlation id: the destination's node id and address, and the request header.
     sent_requests: BTreeMap<i32, ((i32, Address), RequestHeader)>,
     /// The correlation id of the last `FETCH_SNAPSHOT` request.
     snapshot_request: Option<i32>,
@@ -100,7 +100,7 @@ impl MessageBridge {
         MessageBridge {
             outbox: VecDeque::new(),
             handled: None,
-            responses: Vec::new(),
+            completed_requests: Vec::new(),
             request_versions: Vec::new(),
             cluster_id: meta.and_then(|meta| meta.cluster_id).unwrap_or_default(),
             sent_requests: BTreeMap::new(),
@@ -175,15 +175,13 @@ impl MessageBridge {
         let (node, connection) = (sender.node, sender.connection);
         let (token, from) = (self.next_token, Destination::Answer { node, connection });
         self.next_token += 1;
-        self.received_requests.insert(
-            token,
-            PendingRequest {
-                from,
-                request,
-                api,
-                version,
-            },
-        );
+        let pending = PendingRequest {
+            from,
+            request,
+            api,
+            version,
+        };
+        self.received_requests.insert(token, pending);
         Ok(Some((thread, Input::Request { token, frame })))
     }
 
@@ -307,7 +305,7 @@ impl MessageBridge {
 
     pub(super) fn begin_step(&mut self) {
         self.handled = None;
-        self.responses.clear();
+        self.completed_requests.clear();
     }
 
     fn summarize(&self, request: &Payload) -> Option<HandledRequest> {
@@ -320,11 +318,11 @@ impl MessageBridge {
     }
 
     pub(super) fn on_request_dequeued(&mut self, token: u64) {
-        let waiting = self
+        let pending_request = self
             .received_requests
             .get(&token)
             .and_then(|pending| self.summarize(&pending.request));
-        let completed = self.responses.iter().find(|(other, _)| *other == token);
+        let completed = self.completed_requests.iter().find(|(id, _)| *id == token);
         // `ControllerApis` cannot encode the top-level errors of `FETCH_SNAPSHOT`, so raft's own error is unknown then.
         let is_error_masked = |handled: &HandledRequest| {
             handled.api == ApiKey::FetchSnapshot
@@ -332,7 +330,7 @@ impl MessageBridge {
         };
         self.handled = completed
             .map(|(_, handled)| *handled)
-            .or(waiting)
+            .or(pending_request)
             .filter(|handled| !is_error_masked(handled));
     }
 
@@ -352,7 +350,7 @@ impl MessageBridge {
             (&decoded, self.summarize(&pending.request))
         {
             handled.on_response(response);
-            self.responses.push((token, handled));
+            self.completed_requests.push((token, handled));
         }
         self.outbox.push_back((pending.from, decoded));
         Ok(())
@@ -384,13 +382,11 @@ impl MessageBridge {
             ChannelAction::TimedOut => Some(Input::RegistrationResponse(None)),
             ChannelAction::Send(to, number, registration) => {
                 let registration = Box::new(registration);
-                self.outbox.push_back((
-                    Destination::Node(to),
-                    Payload::Registration {
-                        number,
-                        registration,
-                    },
-                ));
+                let payload = Payload::Registration {
+                    number,
+                    registration,
+                };
+                self.outbox.push_back((Destination::Node(to), payload));
                 None
             }
         }

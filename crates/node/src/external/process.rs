@@ -25,7 +25,7 @@ use crate::{
     Thread,
 };
 
-/// A controller that a [`Driver`] executes. Clones share the external process, so only one clone may keep running.
+/// A controller that runs real Kafka classes through a [`Driver`]. Clones share the external process, so only one clone may keep running.
 #[derive(Clone)]
 pub struct ExternalNode {
     pub(crate) config: Arc<NodeConfig>,
@@ -37,11 +37,11 @@ pub struct ExternalNode {
     driver: &'static dyn Driver,
     /// The number of steps that the process has executed, and its handle. Clones share both.
     handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,
-    steps: u64,
+    step_count: u64,
     /// The queued inputs of each thread.
     inputs: [VecDeque<Input>; Thread::ALL.len()],
     clock: WallClock,
-    seeds: Rng,
+    seed_rng: Rng,
 }
 
 /// Why an external process did not start.
@@ -64,7 +64,7 @@ impl StartFailure {
 }
 
 impl ExternalNode {
-    /// Whether a node with this configuration and release runs real Kafka classes. A node that is only a broker stays modelled.
+    /// Whether a node with this configuration and release runs real Kafka classes. Broker-only nodes are always simulated.
     pub fn is_needed(config: &NodeConfig, rules: &Rules) -> bool {
         rules.release.runs_on_jars() && config.server().has_role(ProcessRole::Controller)
     }
@@ -93,7 +93,7 @@ impl ExternalNode {
         disk: &mut dyn Disk,
     ) -> Result<Result<Self, Box<StartFailure>>, DriverError> {
         let (config, rules, rng) = (start.config, start.rules, start.chance.process);
-        let (server, mut seeds) = (config.server(), rng.fork("external"));
+        let (server, mut seed_rng) = (config.server(), rng.fork("external"));
         let listeners =
             server.effective_advertised_controller_listeners(rules.config.unadvertised_controller);
         let newest_version = |api: Api| Some((api.code(), version_between(api, &rules, &rules)?));
@@ -101,7 +101,7 @@ impl ExternalNode {
             context: CommandContext {
                 now,
                 wall_ms: start.wall_clock.millis(now),
-                seed: seeds.next_u64(),
+                seed: seed_rng.next_u64(),
             },
             properties: &server.lines,
             directories: server.all_directories(),
@@ -126,10 +126,10 @@ impl ExternalNode {
             stable: StableState::default(),
             driver,
             handle: Arc::new(Mutex::new((0, handle))),
-            steps: 0,
+            step_count: 0,
             inputs: Default::default(),
             clock: start.wall_clock,
-            seeds,
+            seed_rng,
         };
         Ok(
             match node.apply_outputs(now, Thread::Raft, outputs.clone())? {
@@ -162,17 +162,17 @@ impl ExternalNode {
         let context = CommandContext {
             now,
             wall_ms: self.clock.millis(now),
-            seed: self.seeds.next_u64(),
+            seed: self.seed_rng.next_u64(),
         };
         let outputs = {
             let mut guard = self.handle.lock().unwrap_or_else(PoisonError::into_inner);
-            if guard.0 != self.steps {
+            if guard.0 != self.step_count {
                 return Err(DriverError(
                     "a world with a real node cannot be cloned".to_owned(),
                 ));
             }
-            self.steps += 1;
-            guard.0 = self.steps;
+            self.step_count += 1;
+            guard.0 = self.step_count;
             let step = Step {
                 context,
                 thread,
@@ -234,7 +234,7 @@ impl ExternalNode {
         Ok(outcome)
     }
 
-    fn queue(&mut self, input: Result<Option<(Thread, Input)>, DriverError>) {
+    fn queue_input(&mut self, input: Result<Option<(Thread, Input)>, DriverError>) {
         match input {
             Ok(Some((thread, input))) => self.inputs[thread as usize].push_back(input),
             Ok(None) => {}
@@ -266,19 +266,19 @@ fn start_failure(outputs: &[Output]) -> Result<Box<StartFailure>, DriverError> {
         }
         _ => None,
     });
-    let missing = || DriverError("a process has neither started nor refused".to_owned());
-    faults.next().map(Box::new).ok_or_else(missing)
+    let no_outcome_error = || DriverError("a process has neither started nor refused".to_owned());
+    faults.next().map(Box::new).ok_or_else(no_outcome_error)
 }
 
 impl Process for ExternalNode {
     fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
         let input = self.bridge.receive(now, sender, payload, &self.rules);
-        self.queue(input);
+        self.queue_input(input);
     }
 
     fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
         let input = self.bridge.on_request_failed(now, request, error);
-        self.queue(Ok(input));
+        self.queue_input(Ok(input));
     }
 
     fn begin_stop(&mut self, _: Time) {
@@ -333,7 +333,7 @@ impl Process for ExternalNode {
 impl fmt::Debug for ExternalNode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut out = f.debug_struct("ExternalNode");
-        out.field("steps", &self.steps)
+        out.field("steps", &self.step_count)
             .field("state", &self.reported.state)
             .finish_non_exhaustive()
     }

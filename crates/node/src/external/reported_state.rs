@@ -39,7 +39,7 @@ pub(crate) struct ReportedState {
     pub(crate) controller_fault: Option<String>,
     /// The first fatal fault, with its exception.
     pub(crate) exit: Option<(ExitReason, Option<&'static str>)>,
-    /// The path of `bootstrap.checkpoint`, if the process has found it at its start.
+    /// The path of `bootstrap.checkpoint`, if the file existed at startup.
     legacy_file: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! [`StableState`]: the state of an external controller at its last stable offset.
+//! [`StableState`]: the metadata of a controller that runs real Kafka classes, at its last stable offset.
 
 use image::MetadataImage;
 use releases::Rules;
@@ -12,7 +12,7 @@ pub(crate) struct StableState {
     pub(crate) offset: Option<i64>,
     /// The metadata at `offset`; `None` if the controller could not report all of it as snapshot records.
     pub(crate) image: Option<MetadataImage>,
-    /// The end offsets of the snapshots that raft has given to the controller.
+    /// The end offsets of the snapshots that raft has delivered to the controller.
     pub(super) snapshot_ends: Vec<i64>,
 }
 
