@@ -144,8 +144,8 @@ pub(crate) fn delete_acls(
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let limit = ControllerConfig::MAX_RECORDS_PER_BATCH;
     let is_bounded = AdminRules::of(view.rules.release).refuses_large_deletion;
-    let existing = existing_acls(view);
-    let (mut ids, mut seen, mut results) = (Vec::new(), BTreeSet::new(), Vec::new());
+    let all_acls = existing_acls(view);
+    let (mut ids, mut seen_ids, mut results) = (Vec::new(), BTreeSet::new(), Vec::new());
     for filter in filters {
         let filter = normalize_codes(view, filter.clone());
         if codes(&filter).contains(&UNKNOWN) {
@@ -155,20 +155,20 @@ pub(crate) fn delete_acls(
             )));
             continue;
         }
-        let mut deleted = Vec::new();
-        for (id, acl) in existing.iter().filter(|(_, acl)| matches(&filter, acl)) {
+        let mut deleted_acls = Vec::new();
+        for (id, acl) in all_acls.iter().filter(|(_, acl)| matches(&filter, acl)) {
             if is_bounded && ids.len() >= limit {
                 let text = format!(
                     "the filters match more than {limit} ACLs; delete them in several requests"
                 );
                 return Err(api_failure(ErrorCode::InvalidRequest, text));
             }
-            deleted.push(acl.clone());
-            if seen.insert(*id) {
+            deleted_acls.push(acl.clone());
+            if seen_ids.insert(*id) {
                 ids.push(*id);
             }
         }
-        results.push(Ok(deleted));
+        results.push(Ok(deleted_acls));
     }
     // Kafka collects the records in a hash set, which hashes each record together with its version.
     HashTable::new().sort(&mut ids, |id| hash_all([id.hash_code(), 0]));

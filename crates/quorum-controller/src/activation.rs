@@ -14,7 +14,7 @@ use records::metadata::{
 };
 use releases::bootstrap::MissingFile;
 use releases::controller::{ElrConfigRecord, ZkMigration, ZkStateRecord};
-use releases::{ControllerRules, Mutants, mutant};
+use releases::{ControllerRules, Mutants, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use crate::bootstrap::{BootstrapError, BootstrapMetadata, BootstrapSource, version_name};
 use crate::config::{ControllerConfig, ZkMigrationConfig};
@@ -32,7 +32,7 @@ pub enum LogContent {
     NotEmpty,
 }
 
-/// The records that a controller wrote when it became active, and the reasons for them.
+/// The records that a controller wrote when it became active, and the state that determined them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Activation {
     pub at: Time,
@@ -75,7 +75,6 @@ pub enum ActivationError {
     ZkMigration(String),
 }
 
-/// The input of [`generate`].
 pub(crate) struct ActivationInput<'a> {
     pub(crate) now: Time,
     pub(crate) epoch: i32,
@@ -163,7 +162,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationEr
         }
     );
     let mut records = Vec::with_capacity(count + 4);
-    let mut message = Vec::new();
+    let mut message_parts = Vec::new();
     if let Some(start) = input.transaction_start {
         if !supports_transactions {
             return Err(ActivationError::TransactionUnsupported {
@@ -174,11 +173,11 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationEr
         if !continues_transaction {
             records.push(abort_record());
         }
-        message.push(format!(
+        message_parts.push(format!(
             "the bootstrap transaction left open at offset {start} is aborted and written anew: {content}"
         ));
     } else {
-        message.push(format!("the log is empty: {content}"));
+        message_parts.push(format!("the log is empty: {content}"));
     }
     if writes_markers && !continues_transaction {
         records.push(begin_record());
@@ -192,7 +191,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationEr
         records[bootstrap_start..].reverse();
     }
     if let Some(text) = push_zk_state(input, supports_transactions, &name, &mut records)? {
-        message.push(text);
+        message_parts.push(text);
     }
     if !mutant!(mutants, MinIsrNotWritten) {
         push_elr_config(input, &mut records);
@@ -214,7 +213,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationEr
         },
         aborted_transaction: input.transaction_start,
         metadata_version: name,
-        message: message.join("; "),
+        message: message_parts.join("; "),
     })
 }
 
@@ -287,7 +286,7 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
         .current_version
         .map_or_else(|| "unknown".to_owned(), |v| version_name(input.features, v));
     let mut records = Vec::new();
-    let mut message = Vec::new();
+    let mut message_parts = Vec::new();
     if let Some(start) = input.transaction_start {
         if !supports(Capability::MetadataTransactions) {
             return Err(ActivationError::TransactionUnsupported {
@@ -295,12 +294,12 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
                 version: name,
             });
         }
-        message.push(format!(
+        message_parts.push(format!(
             "the transaction left open at offset {start} is aborted"
         ));
         records.push(abort_record());
     } else {
-        message.push("the log is not empty: no bootstrap records are written".to_owned());
+        message_parts.push("the log is not empty: no bootstrap records are written".to_owned());
     }
     if mutant!(input.mutants, DisabledFeatureReturns) {
         let bootstrap = input.bootstrap.records().iter();
@@ -323,7 +322,7 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
         let (record, migration_message) =
             zk_migration::continue_migration(&context).map_err(ActivationError::ZkMigration)?;
         records.extend(record);
-        message.extend(migration_message);
+        message_parts.extend(migration_message);
     }
     Ok(Activation {
         at: input.now,
@@ -335,6 +334,6 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
         shape: Atomicity::Atomic,
         aborted_transaction: input.transaction_start,
         metadata_version: name,
-        message: message.join("; "),
+        message: message_parts.join("; "),
     })
 }

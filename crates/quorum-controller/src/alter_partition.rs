@@ -78,10 +78,10 @@ fn alter_isr(
         return Ok(Err(error));
     }
     let tp = TopicPartition::new(topic.id(), isr_change.partition);
-    let is_unclean = allows_unclean_elections(view, topic.name());
+    let allows_unclean = allows_unclean_elections(view, topic.name());
     let may_lead = |broker| view.is_broker_active(broker);
     let record = change_partition(view, tp, &may_lead, |change| {
-        if is_unclean {
+        if allows_unclean {
             change.election = Election::Unclean;
         }
         change.isr = isr_change.isr.iter().map(|(broker, _)| *broker).collect();
@@ -119,11 +119,11 @@ fn validate_isr_change(
     isr_change: &IsrChange,
 ) -> Result<(), ApiError> {
     let isr: Vec<i32> = isr_change.isr.iter().map(|(broker, _)| *broker).collect();
-    let mut distinct = isr.clone();
-    distinct.sort_unstable();
-    distinct.dedup();
+    let mut distinct_isr = isr.clone();
+    distinct_isr.sort_unstable();
+    distinct_isr.dedup();
     let is_valid_isr = !isr.is_empty()
-        && distinct.len() == isr.len()
+        && distinct_isr.len() == isr.len()
         && isr.iter().all(|broker| partition.replicas.contains(broker));
     let is_recovering = isr_change.recovery_state == RECOVERING;
     if isr_change.leader_epoch > partition.leader_epoch
@@ -189,7 +189,7 @@ pub(crate) fn assign_replicas(
     let broker = NodeId(request.broker);
     current_registration(view, broker, request.broker_epoch)?;
     let mut records = Vec::new();
-    let mut offline = Vec::new();
+    let mut offline_tps = Vec::new();
     let mut results = Vec::new();
     for (directory, topics) in &request.directories {
         let is_online = view.has_online_directory(request.broker, *directory);
@@ -199,8 +199,8 @@ pub(crate) fn assign_replicas(
             for partition in partitions {
                 let tp = TopicPartition::new(*topic, *partition);
                 let outcome = assign_replica(view, request.broker, tp, *directory, &mut records)?;
-                if outcome.is_ok() && !is_online && !offline.contains(&tp) {
-                    offline.push(tp);
+                if outcome.is_ok() && !is_online && !offline_tps.contains(&tp) {
+                    offline_tps.push(tp);
                 }
                 outcomes.push(PartitionOutcome {
                     partition: *partition,
@@ -211,9 +211,9 @@ pub(crate) fn assign_replicas(
         }
         results.push((*directory, topic_results));
     }
-    HashTable::new().sort(&mut offline, |tp| view.state.hash_code_of(tp));
+    HashTable::new().sort(&mut offline_tps, |tp| view.state.hash_code_of(tp));
     let transition = BrokerTransition::LeaveIsr(broker);
-    apply_broker_transition(view, transition, &offline, &mut records)?;
+    apply_broker_transition(view, transition, &offline_tps, &mut records)?;
     Ok((
         ControllerResult::splittable(records),
         ControllerResponse::ReplicasAssigned(results),

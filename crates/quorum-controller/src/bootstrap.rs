@@ -45,7 +45,7 @@ impl BootstrapSource {
         }
     }
 
-    /// A single word for the source: `legacy-file`, `zero-checkpoint`, `default`, `configured`.
+    /// A short identifier of the source: `legacy-file`, `zero-checkpoint`, `default`, `configured`.
     pub fn kind(&self) -> &'static str {
         match self {
             BootstrapSource::LegacyFile(_) => "legacy-file",
@@ -56,7 +56,7 @@ impl BootstrapSource {
     }
 }
 
-/// The content of `bootstrap.checkpoint`.
+/// The content of the legacy bootstrap file, `bootstrap.checkpoint`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LegacyBootstrap {
     /// Path of the file, for messages.
@@ -112,12 +112,12 @@ pub enum BootstrapError {
 }
 
 impl BootstrapMetadata {
-    /// The bootstrap records of a node at its start: read from the legacy file, or else a default. `configured` is the
+    /// The bootstrap records of a node at its start: read from the legacy file, or else a default. `ibp_version` is the
     /// value of `inter.broker.protocol.version`, in releases that still have this setting.
     pub fn at_start(
         rules: &Rules,
         legacy: Option<LegacyBootstrap>,
-        configured: Option<&str>,
+        ibp_version: Option<&str>,
     ) -> Result<Self, BootstrapError> {
         match legacy {
             Some(file) => {
@@ -129,11 +129,11 @@ impl BootstrapMetadata {
                 }
                 Ok(bootstrap)
             }
-            None => Self::without_file(rules, configured),
+            None => Self::without_file(rules, ibp_version),
         }
     }
 
-    fn without_file(rules: &Rules, configured: Option<&str>) -> Result<Self, BootstrapError> {
+    fn without_file(rules: &Rules, ibp_version: Option<&str>) -> Result<Self, BootstrapError> {
         let features = rules.features;
         let latest = features.latest_production;
         match rules.bootstrap.default_source {
@@ -143,7 +143,7 @@ impl BootstrapMetadata {
             DefaultSource::Configured => {
                 // The server replaces a missing setting by its default before this point
                 // (3.9:core/…/server/KafkaConfig.scala).
-                let version = match configured {
+                let version = match ibp_version {
                     None => latest,
                     Some(name) => {
                         features
@@ -205,7 +205,7 @@ impl BootstrapMetadata {
         Ok(())
     }
 
-    /// The metadata.version, if the release knows this level.
+    /// The metadata.version of the records. Fails if the release does not know its level.
     pub fn metadata_version(
         &self,
         features: &FeatureTable,

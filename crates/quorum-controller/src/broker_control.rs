@@ -10,7 +10,7 @@ use records::metadata::{
     RegisterBrokerRecord, VersionedRecord,
 };
 use records::{NodeId, Uuid};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::replication::BrokerRegistration as RegistrationRule;
 
 use crate::api_error::ErrorCode;
@@ -21,7 +21,6 @@ use crate::replication_control::{
 };
 use crate::request::{
     BrokerHeartbeat, BrokerRegistration, ControllerResponse, HeartbeatReply, RequestError,
-    RequestedBrokerState,
 };
 use crate::result::{ControllerResult, MoreWork, WriteFailure, api_failure, check_record_limit};
 use crate::sessions::BrokerIdAndEpoch;
@@ -56,7 +55,7 @@ pub(crate) fn register_broker(
     let same_incarnation = existing
         .as_ref()
         .filter(|registered| registered.incarnation_id == registration.incarnation_id);
-    let is_new = same_incarnation.is_none();
+    let is_new_process = same_incarnation.is_none();
     let mut records = Vec::new();
     if let Some(registered) = same_incarnation {
         record.fenced = registered.fenced;
@@ -64,7 +63,7 @@ pub(crate) fn register_broker(
         record.broker_epoch = registered.broker_epoch;
     }
     let registration_rule = view.rules.replication.broker_registration;
-    if is_new || registration_rule != RegistrationRule::FinalizedFeatures {
+    if is_new_process || registration_rule != RegistrationRule::FinalizedFeatures {
         let registered_epoch = existing.as_ref().map(|registered| registered.broker_epoch);
         let was_clean_shutdown =
             registered_epoch.is_some() && registered_epoch == registration.previous_epoch;
@@ -82,7 +81,7 @@ pub(crate) fn register_broker(
     let (epoch, fenced) = (record.broker_epoch, record.fenced);
     let record_version = view.record_version(RecordKind::RegisterBroker);
     records.push(VersionedRecord::new(record_version, record));
-    if is_new {
+    if is_new_process {
         heartbeats.remove(id);
     }
     heartbeats.register(now, id, fenced);
@@ -230,16 +229,9 @@ pub(crate) fn process_heartbeat(
     let registration_offset = view.state.registration_offsets.get(&id);
     let is_caught_up =
         registration_offset.is_some_and(|offset| heartbeat.metadata_offset >= *offset);
-    let requested_state = heartbeat.wish;
-    let (wants_fence, wants_shutdown) = match requested_state {
-        RequestedBrokerState::Serve => (false, false),
-        RequestedBrokerState::Fence => (true, false),
-        RequestedBrokerState::ShutDown => (false, true),
-        RequestedBrokerState::FenceAndShutDown => (true, true),
-    };
     let flags = HeartbeatFlags {
-        wants_fence,
-        wants_shutdown,
+        wants_fence: heartbeat.want_fence(),
+        wants_shutdown: heartbeat.want_shut_down(),
         is_caught_up,
     };
     let has_leaderships = view.state.isr_index.has_leaderships(id.0);
@@ -293,8 +285,8 @@ pub(crate) fn fence_one_stale_broker(
         return Ok((records, MoreWork::No));
     };
     let registered = view.image().cluster().broker(id);
-    let current = registered.map(|registered| registered.broker_epoch);
-    match (current, epoch) {
+    let current_epoch = registered.map(|registered| registered.broker_epoch);
+    match (current_epoch, epoch) {
         (None, Some(_)) => {
             heartbeats.remove(id);
             return Ok((records, MoreWork::Maybe));
@@ -333,14 +325,15 @@ pub(crate) fn allocate_producer_ids(
     ))
 }
 
-/// The record for the cordoned log directories of a broker, if they changed.
+/// The record that updates a broker's cordoned log directories; `None` if they are unchanged or not reported.
 fn cordon_record(
     registered: &RegisterBrokerRecord,
     cordoned: Option<&[Uuid]>,
 ) -> Option<VersionedRecord> {
     let cordoned = cordoned?;
-    let set = |ids: &[Uuid]| ids.iter().copied().collect::<BTreeSet<_>>();
-    let is_unchanged = registered.cordoned_log_dirs.as_deref().map(set) == Some(set(cordoned));
+    let to_set = |ids: &[Uuid]| ids.iter().copied().collect::<BTreeSet<_>>();
+    let is_unchanged =
+        registered.cordoned_log_dirs.as_deref().map(to_set) == Some(to_set(cordoned));
     (!is_unchanged).then(|| {
         let record = BrokerRegistrationChangeRecord {
             cordoned_log_dirs: Some(cordoned.to_vec()),

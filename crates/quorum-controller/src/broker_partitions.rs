@@ -1,4 +1,4 @@
-//! Maps each broker to the partitions whose ISR or ELR contains that broker
+//! Maps each broker to the partitions whose ISR or ELR (eligible leader replicas) contains that broker
 //! (`4.4:…/controller/BrokersToIsrs.java`, `BrokersToElrs.java`).
 
 use std::collections::BTreeMap;
@@ -168,8 +168,8 @@ impl BrokerPartitions {
     }
 
     fn add(&mut self, broker: i32, tp: TopicPartition, encoded_index: i32) {
-        let new = || TimelineTable::new(Uuid::hash_code);
-        let topics = self.by_broker.get_or_insert(broker, new);
+        let new_table = || TimelineTable::new(Uuid::hash_code);
+        let topics = self.by_broker.get_or_insert(broker, new_table);
         let entries = topics.get(&tp.topic).map_or(&[][..], |entries| entries);
         let entries: Partitions = entries.iter().copied().chain([encoded_index]).collect();
         topics.insert(tp.topic, entries);
@@ -332,14 +332,14 @@ mod tests {
 
     type Model = BTreeMap<(u8, i32), (Vec<i32>, i32)>;
 
-    fn check(index: &BrokerPartitions, model: &Model) {
+    fn assert_matches_model(index: &BrokerPartitions, model: &Model) {
         for broker in -1..4 {
             let mut expected: Vec<TopicPartition> = model
                 .iter()
                 .filter(|(_, (isr, leader))| {
                     isr.contains(&broker) || (broker == *leader && broker == NO_LEADER)
                 })
-                .map(|((number, partition), _)| tp(*number, *partition))
+                .map(|((topic_byte, partition), _)| tp(*topic_byte, *partition))
                 .collect();
             let mut actual = index.partitions(broker);
             actual.sort_unstable();
@@ -351,7 +351,7 @@ mod tests {
     }
 
     proptest! {
-        /// Compares the index with a search through a plain list of partitions.
+        /// Compares the index with a linear search over all partitions.
         #[test]
         fn the_index_matches_a_linear_search(
             steps in proptest::collection::vec(
@@ -370,7 +370,7 @@ mod tests {
                 });
                 let new = IndexedReplicas { replicas: &isr, leader: Leader::Id(leader) };
                 index.update(tp(number, partition), old, new).unwrap();
-                check(&index, &model);
+                assert_matches_model(&index, &model);
             }
         }
     }

@@ -8,7 +8,7 @@ use records::metadata::{
     VersionedRecord,
 };
 use releases::controller::ZkMigration;
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 
 use crate::bootstrap::version_name;
 use crate::request::{ControllerRegistration, RequestError};

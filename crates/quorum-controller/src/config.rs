@@ -16,7 +16,7 @@ pub enum ZkMigrationConfig {
     Enabled,
 }
 
-/// The periodic work of an active controller.
+/// Which periodic tasks an active controller runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BackgroundWork {
     /// Only writes `NoOpRecord`s. Meant for simulations without brokers, where every broker session would otherwise expire.
@@ -26,7 +26,6 @@ pub enum BackgroundWork {
     Everything,
 }
 
-/// The settings of a quorum controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerConfig {
     pub node_id: NodeId,

@@ -75,12 +75,12 @@ impl ControlState {
         }
     }
 
-    /// Builds a partial state from the topics and ACLs of a checkpoint. The caller must then call [`Self::with_partition_tables`].
-    pub(crate) fn from_topics_and_acls(checkpoint: &DecodedCheckpoint) -> Self {
-        let image = &checkpoint.bulk;
+    /// Builds a partial state from the topics and ACLs of a snapshot. The caller must then call [`Self::with_partition_tables`].
+    pub(crate) fn from_topics_and_acls(snapshot: &DecodedCheckpoint) -> Self {
+        let image = &snapshot.bulk;
         let index = |replicas_of: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
             BrokerPartitions::from_partitions(
-                partitions_in(checkpoint).map(|(tp, record)| (tp, replicas_of(record))),
+                partitions_in(snapshot).map(|(tp, record)| (tp, replicas_of(record))),
             )
         };
         let mut state = ControlState {
@@ -90,7 +90,7 @@ impl ControlState {
             acls: image.acls().iter().map(acl_content).collect(),
             ..ControlState::empty(KeyHash::RecordHash)
         };
-        // Kafka writes the ACLs of a checkpoint in the order of a hash map.
+        // Kafka writes the ACLs of a snapshot in the order of a hash map.
         let mut ids: Vec<Uuid> = image.acls().iter().map(|acl| acl.id).collect();
         HashTable::new().sort(&mut ids, Uuid::hash_code);
         for id in ids {
@@ -105,7 +105,7 @@ impl ControlState {
     /// Adds the tables whose order depends on the hash of a partition.
     pub(crate) fn with_partition_tables(
         &self,
-        checkpoint: &DecodedCheckpoint,
+        snapshot: &DecodedCheckpoint,
         hash: KeyHash,
     ) -> Self {
         let ControlState {
@@ -116,7 +116,7 @@ impl ControlState {
         } = ControlState::empty(hash);
         // Filling one table at a time avoids a cache miss for each replica.
         let mut directories: BTreeMap<Uuid, Vec<TopicPartition>> = BTreeMap::new();
-        for (tp, record) in partitions_in(checkpoint) {
+        for (tp, record) in partitions_in(snapshot) {
             for directory in record.directories.iter().filter(|id| !id.is_reserved()) {
                 directories.entry(*directory).or_default().push(tp);
             }
@@ -215,7 +215,7 @@ impl ControlState {
         Ok(())
     }
 
-    /// Takes the partitions of a topic out of the index of ELRs. The empty name means all topics.
+    /// Removes a topic's partitions from the ELR index. The empty name means all topics.
     pub(crate) fn unindex_elrs(&mut self, name: &str) {
         for topic in self
             .image
@@ -334,8 +334,9 @@ impl ControlState {
         }
         for directory in to.iter().filter(|id| !id.is_reserved()) {
             let hash = self.partition_hash;
-            let new = || TimelineTable::new(hash);
-            self.by_directory.get_or_insert(*directory, new).add(tp);
+            let new_table = || TimelineTable::new(hash);
+            let partitions = self.by_directory.get_or_insert(*directory, new_table);
+            partitions.add(tp);
         }
     }
 
@@ -398,19 +399,15 @@ pub(crate) fn acl_content(entry: &AccessControlEntryRecord) -> AclContent {
     )
 }
 
-/// The partitions of a checkpoint, in the order of its records.
+/// The partitions of a snapshot, in the order of its records.
 fn partitions_in(
-    checkpoint: &DecodedCheckpoint,
+    snapshot: &DecodedCheckpoint,
 ) -> impl Iterator<Item = (TopicPartition, &PartitionRecord)> {
-    checkpoint
+    snapshot
         .partitions
         .iter()
         .filter_map(|&(topic, partition)| {
-            let record = checkpoint
-                .bulk
-                .topics()
-                .by_id(topic)?
-                .partition(partition)?;
+            let record = snapshot.bulk.topics().by_id(topic)?.partition(partition)?;
             Some((TopicPartition { topic, partition }, record))
         })
 }
@@ -442,7 +439,7 @@ pub(crate) fn has_preferred_leader(partition: &PartitionRecord) -> bool {
     partition.leader == partition.replicas.first().copied().unwrap_or(NO_LEADER)
 }
 
-/// The name in metrics, where periods and underscores are not distinguished. `None` if the name contains neither.
+/// The topic name as used in metrics, where periods and underscores are not distinguished. `None` if the name contains neither.
 pub(crate) fn normalized_name(name: &str) -> Option<String> {
     name.contains(['.', '_']).then(|| name.replace('.', "_"))
 }

@@ -27,8 +27,7 @@ pub(crate) fn balance_leaders(
         }
         records.extend(elect(view, *tp, Election::Preferred)?);
     }
-    let more = more_work(&records);
-    Ok((records, more))
+    Ok(with_more_work(records))
 }
 
 /// Elects leaders for leaderless partitions whose topics allow unclean elections.
@@ -47,8 +46,7 @@ pub(crate) fn elect_unclean_leaders(
             records.extend(elect(view, tp, Election::Unclean)?);
         }
     }
-    let more = more_work(&records);
-    Ok((records, more))
+    Ok(with_more_work(records))
 }
 
 pub(crate) fn elect_leaders(
@@ -120,10 +118,11 @@ pub(crate) fn has_leader(partition: &PartitionRecord) -> bool {
     partition.leader >= 0
 }
 
-fn more_work(records: &[VersionedRecord]) -> MoreWork {
+/// Pairs the records with whether the limit was reached, so that elections may remain.
+fn with_more_work(records: Vec<VersionedRecord>) -> (Vec<VersionedRecord>, MoreWork) {
     if records.len() >= MAX_ELECTIONS {
-        MoreWork::Maybe
+        (records, MoreWork::Maybe)
     } else {
-        MoreWork::No
+        (records, MoreWork::No)
     }
 }

@@ -17,7 +17,7 @@ pub struct EventQueue<T, E> {
     closed: bool,
 }
 
-/// A time and an additional delay in nanoseconds.
+/// A time, and an offset in nanoseconds that makes equal times unique.
 type Deadline = (Time, u32);
 
 impl<T, E> Default for EventQueue<T, E> {
@@ -79,7 +79,6 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         self.deadlines.insert(tag, slot);
     }
 
-    /// Cancels a deferred event.
     pub fn cancel(&mut self, tag: T) {
         if let Some(deadline) = self.deadlines.remove(&tag) {
             self.deferred.remove(&deadline);

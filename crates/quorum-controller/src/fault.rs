@@ -50,13 +50,13 @@ pub enum FatalFault {
         base_offset: i64,
         reason: ReplayError,
     },
-    /// A checkpoint cannot be read or used.
+    /// A snapshot (checkpoint file) cannot be read or used.
     #[error("cannot load checkpoint {snapshot}: {reason}")]
     Checkpoint {
         snapshot: OffsetAndEpoch,
         reason: CheckpointError,
     },
-    /// The active controller received a checkpoint.
+    /// The active controller received a snapshot.
     #[error(
         "asked to load checkpoint {snapshot} while this is the active controller, at epoch {epoch}"
     )]
@@ -71,13 +71,13 @@ pub enum FatalFault {
     Renounce(String),
 }
 
-/// Why a checkpoint cannot be used.
+/// Why a snapshot (checkpoint file) cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CheckpointError {
-    /// The checkpoint is corrupt.
+    /// The snapshot is corrupt.
     #[error("{0}")]
     Unreadable(String),
-    /// The checkpoint's bootstrap records are not valid.
+    /// The snapshot's bootstrap records are not valid.
     #[error(transparent)]
     Bootstrap(#[from] BootstrapError),
     /// The offset state does not allow the load, for example during another load.

@@ -14,7 +14,7 @@ use records::feature::{
 };
 use records::metadata::{NoOpRecord, VersionedRecord};
 use releases::controller::{FeatureUpdates, KRaftVersionUpdate};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::replication::EligibleLeaders;
 
 use crate::bootstrap::version_name;
@@ -52,7 +52,7 @@ pub(crate) fn update_features(
     view: View<'_>,
     now: Time,
     epoch: i32,
-    update: &UpdateFeatures,
+    request: &UpdateFeatures,
     raft: &mut impl RaftClient,
 ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
     let version = view.require_metadata_version()?;
@@ -63,18 +63,18 @@ pub(crate) fn update_features(
         .map(|(name, level)| (name.to_owned(), level))
         .collect();
     proposed_levels.insert(METADATA_VERSION.to_owned(), version.0);
-    let updates = in_java_map_order(&update.updates);
-    for change in &updates {
-        proposed_levels.insert(change.feature.clone(), change.level);
+    let updates = in_java_map_order(&request.updates);
+    for update in &updates {
+        proposed_levels.insert(update.feature.clone(), update.level);
     }
-    let has_side_effect = update.execution == Execution::Apply
+    let has_side_effect = request.execution == Execution::Apply
         && updates.len() > 1
-        && updates.iter().any(|change| change.feature == KRAFT_VERSION)
+        && updates.iter().any(|update| update.feature == KRAFT_VERSION)
         && view.rules.controller.kraft_version_update == KRaftVersionUpdate::ByRaft;
     if has_side_effect && view.rules.safeguards.update_is_checked_first.is_present() {
         let dry_run = UpdateFeatures {
             execution: Execution::ValidateOnly,
-            ..update.clone()
+            ..request.clone()
         };
         if let rejection @ (_, Err(_)) = update_features(view, now, epoch, &dry_run, raft)? {
             return Ok(rejection);
@@ -82,14 +82,14 @@ pub(crate) fn update_features(
     }
     let mut records = Vec::new();
     let mut results = BTreeMap::new();
-    for change in &updates {
+    for update in &updates {
         let outcome = update_feature(
             view,
             now,
             epoch,
-            change,
+            update,
             &proposed_levels,
-            update.execution,
+            request.execution,
             raft,
         );
         let result = match outcome {
@@ -106,12 +106,12 @@ pub(crate) fn update_features(
                 return Ok((ControllerResult::atomic(Vec::new()), Err(error)));
             }
             (_, result) => {
-                results.insert(change.feature.clone(), result);
+                results.insert(update.feature.clone(), result);
             }
         }
     }
     let mutants = view.rules.mutants;
-    let is_dry_run = update.execution == Execution::ValidateOnly;
+    let is_dry_run = request.execution == Execution::ValidateOnly;
     if mutant!(mutants, UpdateIsNotWritten) || is_dry_run && !mutant!(mutants, DryRunIsWritten) {
         records.clear();
     } else if enables_eligible_leaders(view, &updates) {
@@ -138,7 +138,7 @@ fn update_feature(
     view: View<'_>,
     now: Time,
     epoch: i32,
-    change: &FeatureUpdate,
+    update: &FeatureUpdate,
     proposed_levels: &BTreeMap<String, i16>,
     execution: Execution,
     raft: &mut impl RaftClient,
@@ -146,56 +146,56 @@ fn update_feature(
     let version = view
         .require_metadata_version()
         .map_err(UpdateError::Failed)?;
-    if change.upgrade_type == UpgradeType::Unknown {
-        return Err(refuse(change, "there is no such upgrade type").into());
+    if update.upgrade_type == UpgradeType::Unknown {
+        return Err(refuse(update, "there is no such upgrade type").into());
     }
-    let is_raft_managed = change.feature == KRAFT_VERSION
+    let is_raft_managed = update.feature == KRAFT_VERSION
         && view.rules.controller.kraft_version_update == KRaftVersionUpdate::ByRaft;
-    let current = if change.feature == METADATA_VERSION {
+    let current = if update.feature == METADATA_VERSION {
         version.0
     } else if is_raft_managed {
         raft.kraft_version()
     } else {
-        view.image().features().level(&change.feature)
+        view.image().features().level(&update.feature)
     };
-    if change.level < 0 {
-        return Err(refuse(change, "a level cannot be negative").into());
+    if update.level < 0 {
+        return Err(refuse(update, "a level cannot be negative").into());
     }
-    check_all_nodes_support(view, change)?;
-    if change.level < current && change.upgrade_type == UpgradeType::Upgrade {
-        return Err(refuse(change, "a downgrade has to be asked for as one").into());
+    check_all_nodes_support(view, update)?;
+    if update.level < current && update.upgrade_type == UpgradeType::Upgrade {
+        return Err(refuse(update, "a downgrade has to be asked for as one").into());
     }
-    if change.level > current && change.upgrade_type != UpgradeType::Upgrade {
-        return Err(refuse(change, "a downgrade cannot go to a newer level").into());
+    if update.level > current && update.upgrade_type != UpgradeType::Upgrade {
+        return Err(refuse(update, "a downgrade cannot go to a newer level").into());
     }
-    if change.feature == METADATA_VERSION {
-        return Ok(Some(update_metadata_version(view, change, version)?));
+    if update.feature == METADATA_VERSION {
+        return Ok(Some(update_metadata_version(view, update, version)?));
     }
     if is_raft_managed {
-        return update_kraft_version(now, epoch, change, current, execution, raft);
+        return update_kraft_version(now, epoch, update, current, execution, raft);
     }
     if view.rules.controller.feature_updates == FeatureUpdates::AllOrNothing {
-        check_dependencies(view, change, proposed_levels)?;
+        check_dependencies(view, update, proposed_levels)?;
     }
-    Ok(Some(feature_record(&change.feature, change.level)))
+    Ok(Some(feature_record(&update.feature, update.level)))
 }
 
 /// Checks that every registered broker and controller supports the new level.
-fn check_all_nodes_support(view: View<'_>, change: &FeatureUpdate) -> Result<(), RequestError> {
+fn check_all_nodes_support(view: View<'_>, update: &FeatureUpdate) -> Result<(), RequestError> {
     let check = |node: String, range: VersionRange| {
-        if range.contains(change.level) {
+        if range.contains(update.level) {
             return Ok(());
         }
         let reason = match range.max {
             0 => format!("{node} does not support this feature"),
             _ => format!("{node} supports levels {} to {} only", range.min, range.max),
         };
-        Err(refuse(change, reason))
+        Err(refuse(update, reason))
     };
     let local_id = view.config.node_id;
     check(
         format!("the local controller {local_id}"),
-        view.supported_range(&change.feature),
+        view.supported_range(&update.feature),
     )?;
     let cluster = view.image().cluster();
     for broker in cluster
@@ -205,7 +205,7 @@ fn check_all_nodes_support(view: View<'_>, change: &FeatureUpdate) -> Result<(),
         let feature = broker
             .features
             .iter()
-            .find(|feature| feature.name == change.feature);
+            .find(|feature| feature.name == update.feature);
         let range = feature.map_or(DISABLED, |feature| VersionRange {
             min: feature.min_supported_version,
             max: feature.max_supported_version,
@@ -223,7 +223,7 @@ fn check_all_nodes_support(view: View<'_>, change: &FeatureUpdate) -> Result<(),
         let feature = controller
             .features
             .iter()
-            .find(|feature| feature.name == change.feature);
+            .find(|feature| feature.name == update.feature);
         let range = feature.map_or(DISABLED, |feature| VersionRange {
             min: feature.min_supported_version,
             max: feature.max_supported_version,
@@ -238,7 +238,7 @@ fn check_all_nodes_support(view: View<'_>, change: &FeatureUpdate) -> Result<(),
         .find(|id| !registered_ids.contains(id))
     {
         Some(id) => Err(refuse(
-            change,
+            update,
             format!("controller {id} has not registered, and may not support it"),
         )),
         None => Ok(()),
@@ -247,15 +247,15 @@ fn check_all_nodes_support(view: View<'_>, change: &FeatureUpdate) -> Result<(),
 
 fn update_metadata_version(
     view: View<'_>,
-    change: &FeatureUpdate,
+    update: &FeatureUpdate,
     current: MetadataVersion,
 ) -> Result<VersionedRecord, RequestError> {
     let features = view.rules.features;
     let target =
-        known_version(features, change.level).map_err(|error| refuse(change, error.to_string()))?;
+        known_version(features, update.level).map_err(|error| refuse(update, error.to_string()))?;
     if zk_migration::is_in_progress(view.image().features().zk_migration_state()) {
         return Err(refuse(
-            change,
+            update,
             "the migration from ZooKeeper is in progress",
         ));
     }
@@ -265,7 +265,7 @@ fn update_metadata_version(
             "the oldest metadata.version that may be set is {}",
             version_name(features, minimum)
         );
-        return Err(refuse(change, reason));
+        return Err(refuse(update, reason));
     }
     let loses_metadata = features
         .metadata_versions
@@ -274,34 +274,34 @@ fn update_metadata_version(
         .filter(|info| !(mutant!(view.rules, LossyDowngradeAllowed) && info.version == current))
         .any(|info| info.changes_metadata == MetadataChange::Changed);
     if loses_metadata {
-        let reason = match change.upgrade_type {
+        let reason = match update.upgrade_type {
             UpgradeType::UnsafeDowngrade => "a downgrade that loses metadata is not supported",
             _ => "the downgrade might delete metadata",
         };
-        return Err(refuse(change, reason));
+        return Err(refuse(update, reason));
     }
     Ok(feature_record(METADATA_VERSION, target.0))
 }
 
 fn check_dependencies(
     view: View<'_>,
-    change: &FeatureUpdate,
+    update: &FeatureUpdate,
     proposed_levels: &BTreeMap<String, i16>,
 ) -> Result<(), RequestError> {
     let features = view.rules.features;
     let level_of = |name: &str| proposed_levels.get(name).copied();
     let minimum = features.minimum_supported;
-    if change.level >= 1 && level_of(METADATA_VERSION).is_none_or(|level| level < minimum.0) {
+    if update.level >= 1 && level_of(METADATA_VERSION).is_none_or(|level| level < minimum.0) {
         return Err(refuse(
-            change,
+            update,
             format!("it depends on metadata.version level {minimum}"),
         ));
     }
     let level = features
-        .feature(&change.feature)
-        .and_then(|feature| feature.level(change.level));
+        .feature(&update.feature)
+        .and_then(|feature| feature.level(update.level));
     let Some(level) = level else {
-        return Err(refuse(change, "there is no such level"));
+        return Err(refuse(update, "there is no such level"));
     };
     let unmet_dependency = level
         .dependencies
@@ -309,7 +309,7 @@ fn check_dependencies(
         .find(|(name, min_level)| level_of(name).is_none_or(|l| l < *min_level));
     match unmet_dependency {
         Some((name, min_level)) => Err(refuse(
-            change,
+            update,
             format!("it depends on {name} level {min_level}"),
         )),
         None => Ok(()),
@@ -334,21 +334,21 @@ fn in_java_map_order(updates: &[FeatureUpdate]) -> Vec<&FeatureUpdate> {
     unique
 }
 
-/// Updates kraft.version through Raft, which writes control records. The `NoOpRecord` gives the caller an offset for which it can wait.
+/// Updates kraft.version through Raft, which writes control records. The `NoOpRecord` provides an offset whose commit can be awaited.
 fn update_kraft_version(
     now: Time,
     epoch: i32,
-    change: &FeatureUpdate,
+    update: &FeatureUpdate,
     current: i16,
     execution: Execution,
     raft: &mut impl RaftClient,
 ) -> Result<Option<VersionedRecord>, UpdateError> {
-    if change.upgrade_type == UpgradeType::Upgrade {
+    if update.upgrade_type == UpgradeType::Upgrade {
         let mode = match execution {
             Execution::Apply => UpgradeMode::Apply,
             Execution::ValidateOnly => UpgradeMode::ValidateOnly,
         };
-        let result = raft.upgrade_kraft_version(now, epoch, change.level, mode);
+        let result = raft.upgrade_kraft_version(now, epoch, update.level, mode);
         result.map_err(|error| match error {
             // These two errors are not returned to the caller. Instead, the controller renounces leadership.
             UpgradeError::NotLeader { .. } => UpdateError::Failed(WriteFailure::NotLeader),
@@ -357,12 +357,12 @@ fn update_kraft_version(
             }
             UpgradeError::Unsupported
             | UpgradeError::FutureEpoch { .. }
-            | UpgradeError::Invalid { .. } => refuse(change, error.to_string()).into(),
+            | UpgradeError::Invalid { .. } => refuse(update, error.to_string()).into(),
         })?;
         return Ok(Some(VersionedRecord::new(0, NoOpRecord::default())));
     }
-    if change.level == current {
+    if update.level == current {
         return Ok(None);
     }
-    Err(refuse(change, "kraft.version cannot go down").into())
+    Err(refuse(update, "kraft.version cannot go down").into())
 }

@@ -29,7 +29,7 @@ impl BrokerState {
     }
 }
 
-/// The inputs that a heartbeat gives to the broker state machine.
+/// The inputs of the broker state machine that come from a heartbeat.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct HeartbeatFlags {
     pub(crate) wants_fence: bool,
@@ -68,7 +68,6 @@ enum Sessions {
     Heartbeats(HeartbeatTimes),
 }
 
-/// All brokers with their states.
 #[derive(Clone, Debug)]
 pub(crate) struct Heartbeats {
     brokers: BTreeMap<NodeId, Broker>,
@@ -220,8 +219,8 @@ impl Heartbeats {
             },
             BrokerState::ControlledShutdown if has_leaderships => BrokerState::ControlledShutdown,
             BrokerState::ControlledShutdown => {
-                let lowest = self.active.first().map_or(i64::MAX, |(offset, _)| *offset);
-                if broker.shutdown_offset <= lowest {
+                let min_active_offset = self.active.first().map_or(i64::MAX, |(offset, _)| *offset);
+                if broker.shutdown_offset <= min_active_offset {
                     BrokerState::ShutdownNow
                 } else {
                     BrokerState::ControlledShutdown

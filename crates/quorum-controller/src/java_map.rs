@@ -9,7 +9,7 @@ pub(crate) struct JavaMap<'a, V> {
     table: HashTable,
     /// Each value with the sequence number at which its key was inserted.
     entries: BTreeMap<&'a str, (usize, V)>,
-    insertions: usize,
+    insertion_count: usize,
 }
 
 impl<'a, V> JavaMap<'a, V> {
@@ -17,7 +17,7 @@ impl<'a, V> JavaMap<'a, V> {
         JavaMap {
             table,
             entries: BTreeMap::new(),
-            insertions: 0,
+            insertion_count: 0,
         }
     }
 
@@ -37,8 +37,8 @@ impl<'a, V> JavaMap<'a, V> {
         let sequence = self
             .entries
             .get(key)
-            .map_or(self.insertions, |entry| entry.0);
-        self.insertions += 1;
+            .map_or(self.insertion_count, |entry| entry.0);
+        self.insertion_count += 1;
         self.entries.insert(key, (sequence, value));
         self.table = self.table.grown_to_fit(self.entries.len());
     }

@@ -84,7 +84,6 @@ impl<S: Revert> OffsetControl<S> {
         self.timeline.current_mut()
     }
 
-    /// The earlier states.
     pub fn timeline(&self) -> &Timeline<S> {
         &self.timeline
     }
@@ -104,12 +103,12 @@ impl<S: Revert> OffsetControl<S> {
         self.last_stable_offset
     }
 
-    /// Start offset of the open transaction.
+    /// Start offset of the open transaction; `None` if there is none.
     pub fn transaction_start_offset(&self) -> Option<i64> {
         self.transaction_start_offset
     }
 
-    /// The offset at which the active controller writes next.
+    /// The offset at which the active controller writes next; `None` on a standby.
     pub fn next_write_offset(&self) -> Option<i64> {
         self.next_write_offset
     }
@@ -167,23 +166,23 @@ impl<S: Revert> OffsetControl<S> {
     pub fn handle_commit_batch(&mut self, last_offset: i64, epoch: i32) -> Result<(), OffsetError> {
         self.last_committed_offset = last_offset;
         self.last_committed_epoch = epoch;
-        let committed = self
+        let committed_count = self
             .transactions
             .partition_point(|(offset, _)| *offset <= last_offset);
-        self.transactions.drain(..committed.saturating_sub(1));
-        let open = match self.failover_rule {
+        self.transactions.drain(..committed_count.saturating_sub(1));
+        let open_start = match self.failover_rule {
             TransactionAfterLeadership::AsCommitted => self.open_transaction_at_commit(),
             TransactionAfterLeadership::AsWritten => self.transaction_start_offset,
         };
-        let stable = match open {
+        let stable_offset = match open_start {
             None => last_offset,
             Some(start) => last_offset.min(start - 1),
         };
-        if self.last_stable_offset < stable {
-            self.last_stable_offset = stable;
-            self.timeline.delete_below(stable);
+        if self.last_stable_offset < stable_offset {
+            self.last_stable_offset = stable_offset;
+            self.timeline.delete_below(stable_offset);
             if self.next_write_offset.is_none() {
-                self.timeline.create_snapshot(stable)?;
+                self.timeline.create_snapshot(stable_offset)?;
             }
         }
         Ok(())
@@ -217,14 +216,14 @@ impl<S: Revert> OffsetControl<S> {
             .current_snapshot
             .take()
             .ok_or(OffsetError::NoSnapshot)?;
-        let last = match rule {
+        let last_offset = match rule {
             CheckpointState::AtLastRecord => id.offset - 1,
             CheckpointState::AtNextRecord => id.offset,
         };
-        self.timeline.create_snapshot(last)?;
-        self.last_committed_offset = last;
+        self.timeline.create_snapshot(last_offset)?;
+        self.last_committed_offset = last_offset;
         self.last_committed_epoch = id.epoch;
-        self.last_stable_offset = last;
+        self.last_stable_offset = last_offset;
         self.transaction_start_offset = None;
         self.next_write_offset = None;
         Ok(())

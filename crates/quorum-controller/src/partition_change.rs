@@ -59,7 +59,7 @@ pub(crate) struct PartitionChange<'a> {
     pub(crate) removing: Vec<i32>,
     pub(crate) adding: Vec<i32>,
     pub(crate) recovery_state: i8,
-    /// A replica that may have lost its data.
+    /// A replica that shut down uncleanly, and may have lost data.
     pub(crate) unclean_shutdown: Option<i32>,
     directories: Vec<(i32, Uuid)>,
     elr: Vec<i32>,
@@ -118,8 +118,8 @@ impl<'a> PartitionChange<'a> {
         self.complete_reassignment();
         self.populate_elr();
         self.elect(&mut record);
-        let lost_replica = !is_subset(&self.partition.replicas, &self.replicas);
-        if record.leader == NO_LEADER_CHANGE && lost_replica {
+        let removes_replica = !is_subset(&self.partition.replicas, &self.replicas);
+        if record.leader == NO_LEADER_CHANGE && removes_replica {
             record.leader = self.partition.leader;
         }
         self.write_elr(&mut record);

@@ -65,8 +65,8 @@ fn add_partitions(
         );
     };
     let current_count = topic.partitions().count();
-    let additional = (spec.count.max(0) as usize).saturating_sub(current_count);
-    if additional == 0 {
+    let added_count = (spec.count.max(0) as usize).saturating_sub(current_count);
+    if added_count == 0 {
         return refuse(
             ErrorCode::InvalidPartitions,
             format!("the count must be above the current {current_count}"),
@@ -75,11 +75,11 @@ fn add_partitions(
     if spec
         .assignments
         .as_ref()
-        .is_some_and(|assignments| assignments.len() != additional)
+        .is_some_and(|assignments| assignments.len() != added_count)
     {
         return refuse(
             ErrorCode::InvalidReplicaAssignment,
-            format!("each of the {additional} new partitions needs one assignment"),
+            format!("each of the {added_count} new partitions needs one assignment"),
         );
     }
     let Some(factor) = replication_factor(view, topic) else {
@@ -95,7 +95,7 @@ fn add_partitions(
         let partitions = partitions.collect::<Result<Vec<_>, _>>()?;
         partitions.into_iter().map(Ok).collect()
     } else {
-        place_partitions(view, heartbeats, rng, additional, factor as i32)?
+        place_partitions(view, heartbeats, rng, added_count, factor as i32)?
     };
     for (index, partition) in (current_count as i32..).zip(partitions) {
         let record = partition_record(view, topic.id(), index, partition?);

@@ -13,7 +13,7 @@ use crate::request::{AlterClientQuotas, ControllerResponse, Outcomes, QuotaChang
 use crate::result::{ControllerResult, WriteFailure, check_record_limit};
 use crate::view::View;
 
-/// A quota name and its maximum value; `None` for a fractional quota (`4.4:server-common/…/config/QuotaConfig.java`).
+/// A quota name and its maximum if it is integral; `None` if fractional (`4.4:server-common/…/config/QuotaConfig.java`).
 type QuotaKey = (&'static str, Option<f64>);
 
 /// `Long.MAX_VALUE` as a double.
@@ -39,7 +39,7 @@ pub(crate) fn alter_quotas(
             *outcome = invalid("the request names the entity twice");
             continue;
         }
-        let outcome = quota_records(view, entity, changes).map(|new| records.extend(new));
+        let outcome = quota_records(view, entity, changes).map(|added| records.extend(added));
         results.push((entity.clone(), outcome));
     }
     Ok((
@@ -70,7 +70,7 @@ fn quota_records(
     let parts = entity.iter().map(|(kind, name)| (kind.as_str(), name));
     let parts = JavaMap::from_entries(HashTable::with_capacity(3), parts).into_ordered();
     let quotas = view.image().client_quotas().iter();
-    let current: BTreeMap<&str, Float64> = quotas
+    let current_values: BTreeMap<&str, Float64> = quotas
         .filter(|(key, ..)| key.iter().eq(entity))
         .map(|(_, key, value)| (key, value))
         .collect();
@@ -79,7 +79,7 @@ fn quota_records(
         if let Some(value) = value {
             check_value(keys, key, value.get())?;
         }
-        if current.get(key) != value.as_ref() {
+        if current_values.get(key) != value.as_ref() {
             let parts = parts.iter().map(|&(kind, name)| EntityData {
                 entity_type: kind.to_owned(),
                 entity_name: name.clone(),

@@ -29,7 +29,7 @@ pub(crate) fn is_subset(replicas: &[i32], superset: &[i32]) -> bool {
 }
 
 impl Reassignment<'_> {
-    /// The replicas and in-sync replicas after the reassignment, if it is complete.
+    /// Returns the final (replicas, ISR) if the reassignment is complete; `None` if it is incomplete or there is none.
     pub(crate) fn try_complete(
         &self,
         isr: &[i32],

@@ -16,7 +16,7 @@ use crate::result::{ControllerResult, WriteFailure, check_record_limit};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
 
-/// The record for a reassignment, `None` if nothing changes, or the error.
+/// The outer error fails the request, the inner one only this partition. `None` means that nothing changes.
 type ReassignResult = Result<Result<Option<VersionedRecord>, ApiError>, WriteFailure>;
 
 pub(crate) fn reassign(
@@ -86,12 +86,12 @@ fn cancel_reassignment(
         let text = "the partition is not being reassigned";
         return refuse(ErrorCode::NoReassignmentInProgress, text);
     }
-    let is_unclean = allows_unclean_elections(view, topic);
+    let allows_unclean = allows_unclean_elections(view, topic);
     match RevertedReassignment::new(partition) {
-        Some(revert) if !revert.is_unclean || is_unclean => {
+        Some(revert) if !revert.is_unclean || allows_unclean => {
             let may_lead = |broker| view.is_broker_active(broker);
             let record = change_partition(view, tp, &may_lead, |change| {
-                if is_unclean {
+                if allows_unclean {
                     change.election = Election::Unclean;
                 }
                 change.isr.clone_from(&revert.isr);

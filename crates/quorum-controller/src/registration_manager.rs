@@ -10,7 +10,6 @@ use releases::{Rules, Safeguard};
 
 use crate::request::{ControllerRegistration, ControllerResponse, Endpoint, RequestError};
 
-/// The data of a node for its registration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegistrationConfig {
     pub node_id: NodeId,
@@ -28,14 +27,14 @@ pub struct RegistrationConfig {
 ///
 /// * `on_publication` checks new metadata. `start` allows requests to be sent.
 /// * `poll_request` returns a registration for the active controller. `on_reply` or `on_timeout` must follow.
-/// * `next_event_at` returns the time at which a failed registration is repeated.
+/// * `next_event_at` returns the time at which a failed registration is retried.
 #[derive(Clone, Debug)]
 pub struct RegistrationManager {
     registration: ControllerRegistration,
     version: PublishedVersion,
     registered: bool,
     request: RequestState,
-    failures: u32,
+    failure_count: u32,
     retry_at: Option<Time>,
     features: &'static FeatureTable,
     missing_version: MissingMetadataVersion,
@@ -52,7 +51,6 @@ enum PublishedVersion {
     SupportsRegistration,
 }
 
-/// The state of the registration request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RequestState {
     /// Requests cannot be sent yet.
@@ -82,7 +80,7 @@ impl RegistrationManager {
             version: PublishedVersion::Unknown,
             registered: false,
             request: RequestState::NotStarted,
-            failures: 0,
+            failure_count: 0,
             retry_at: None,
             features: rules.features,
             missing_version: rules.loader.missing_metadata_version,
@@ -131,7 +129,7 @@ impl RegistrationManager {
         self.maybe_send();
     }
 
-    /// The next registration for the active controller.
+    /// Takes the registration to send to the active controller; `None` if none is due.
     pub fn poll_request(&mut self) -> Option<ControllerRegistration> {
         if self.request != RequestState::Outgoing {
             return None;
@@ -144,7 +142,7 @@ impl RegistrationManager {
     pub fn on_reply(&mut self, now: Time, outcome: &Result<ControllerResponse, RequestError>) {
         self.request = RequestState::Idle;
         match outcome {
-            Ok(_) => self.failures = 0,
+            Ok(_) => self.failure_count = 0,
             Err(_) => self.schedule_retry(now),
         }
     }
@@ -188,8 +186,8 @@ impl RegistrationManager {
     }
 
     fn schedule_retry(&mut self, now: Time) {
-        let delay_ms = (FIRST_BACKOFF_MS << self.failures.min(16)).min(MAX_BACKOFF_MS);
-        self.failures += 1;
+        let delay_ms = (FIRST_BACKOFF_MS << self.failure_count.min(16)).min(MAX_BACKOFF_MS);
+        self.failure_count += 1;
         let jitter_ms = delay_ms / 50;
         let delay = Time::from_millis(
             self.rng

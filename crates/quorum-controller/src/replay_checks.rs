@@ -17,7 +17,7 @@ use crate::control_state::acl_content;
 use crate::replay_error::ReplayError;
 use crate::view::View;
 
-/// Checks whether the control manager of the record would replay it in this state.
+/// Fails if Kafka's control manager for this record type would reject the record in the current state.
 pub(crate) fn check(view: View<'_>, record: &MetadataRecord) -> Result<(), ReplayError> {
     match record {
         MetadataRecord::FeatureLevel(record) => check_supported(view, record),

@@ -63,7 +63,7 @@ pub enum ReplayError {
     /// The image refuses the record.
     #[error(transparent)]
     Apply(#[from] ApplyError),
-    /// The record does not match the open transaction.
+    /// A transaction marker is out of place, or an in-memory snapshot operation failed.
     #[error(transparent)]
     Offsets(#[from] OffsetError),
 }

@@ -73,8 +73,8 @@ struct Racks {
     in_hash_order: Vec<Rack>,
     /// The indexes of the racks in the order in which they are used.
     rotation: Vec<usize>,
-    brokers: usize,
-    unfenced: usize,
+    broker_count: usize,
+    unfenced_count: usize,
     epoch: usize,
     offset: usize,
 }
@@ -82,7 +82,7 @@ struct Racks {
 impl Racks {
     fn new(brokers: impl IntoIterator<Item = UsableBroker>, rng: &mut Draws) -> Self {
         let mut racks: Vec<Rack> = Vec::new();
-        let (mut count, mut unfenced) = (0, 0);
+        let (mut broker_count, mut unfenced_count) = (0, 0);
         for broker in brokers {
             let position = racks.iter().position(|rack| rack.name == broker.rack);
             let index = position.unwrap_or_else(|| {
@@ -92,11 +92,11 @@ impl Racks {
                 });
                 racks.len() - 1
             });
-            count += 1;
+            broker_count += 1;
             if broker.is_fenced {
                 racks[index].fenced.brokers.push(broker.id);
             } else {
-                unfenced += 1;
+                unfenced_count += 1;
                 racks[index].unfenced.brokers.push(broker.id);
             }
         }
@@ -117,16 +117,16 @@ impl Racks {
         Racks {
             in_hash_order: racks,
             rotation,
-            brokers: count,
-            unfenced,
+            broker_count,
+            unfenced_count,
             epoch: 0,
             offset,
         }
     }
 
     /// Places one partition. The first replica goes to an unfenced broker, and the others to the next brokers in turn.
-    fn place(&mut self, replicas: usize, rng: &mut Draws) -> Vec<i32> {
-        if self.epoch == self.unfenced && self.unfenced > 1 {
+    fn place(&mut self, replica_count: usize, rng: &mut Draws) -> Vec<i32> {
+        if self.epoch == self.unfenced_count && self.unfenced_count > 1 {
             self.shuffle(rng);
             self.epoch = 0;
         }
@@ -134,7 +134,7 @@ impl Racks {
         if self.offset == rack_count {
             self.offset = 0;
         }
-        let mut placement = Vec::with_capacity(replicas);
+        let mut placement = Vec::with_capacity(replica_count);
         let mut first_rack = None;
         for rack_index in (0..rack_count).map(|step| (self.offset + step) % rack_count) {
             let rack = &mut self.in_hash_order[self.rotation[rack_index]];
@@ -145,7 +145,7 @@ impl Racks {
             }
         }
         let (mut rack_index, mut misses) = (self.offset, 0);
-        while placement.len() < replicas && misses <= rack_count {
+        while placement.len() < replica_count && misses <= rack_count {
             let broker = if first_rack == Some(rack_index) {
                 // This rack has already received its replica.
                 first_rack = None;
@@ -187,7 +187,7 @@ fn shuffle<T>(items: &mut [T], rng: &mut Draws) {
 
 /// Chooses the replicas of each partition; the first replica is the preferred leader.
 pub(crate) fn place(
-    partitions: usize,
+    partition_count: usize,
     replication_factor: i32,
     brokers: impl IntoIterator<Item = UsableBroker>,
     rng: &mut Draws,
@@ -198,18 +198,18 @@ pub(crate) fn place(
             replication_factor,
         ));
     }
-    if racks.unfenced == 0 {
+    if racks.unfenced_count == 0 {
         return Err(PlacementError::NoUsableBrokers);
     }
-    let replicas = replication_factor as usize;
-    if replicas > racks.brokers {
+    let replica_count = replication_factor as usize;
+    if replica_count > racks.broker_count {
         return Err(PlacementError::TooFewBrokers {
             requested: replication_factor,
-            usable: racks.brokers,
+            usable: racks.broker_count,
         });
     }
-    Ok((0..partitions)
-        .map(|_| racks.place(replicas, rng))
+    Ok((0..partition_count)
+        .map(|_| racks.place(replica_count, rng))
         .collect())
 }
 
@@ -249,7 +249,7 @@ mod tests {
         fn replicas_are_distinct_and_the_first_is_unfenced(
             brokers in proptest::collection::vec((0..3_u8, any::<bool>()), 1..12),
             factor in 1..5_i32,
-            partitions in 1..20_usize,
+            partition_count in 1..20_usize,
             seed in any::<i64>(),
         ) {
             let all: Vec<_> = brokers.iter().enumerate().map(|(id, (rack, fenced))| {
@@ -257,7 +257,7 @@ mod tests {
             }).collect();
             let unfenced: BTreeSet<i32> =
                 all.iter().filter(|b| !b.is_fenced).map(|b| b.id).collect();
-            let placement = place(partitions, factor, all.clone(), &mut Draws::from_java_seed(seed));
+            let placement = place(partition_count, factor, all.clone(), &mut Draws::from_java_seed(seed));
             if unfenced.is_empty() {
                 prop_assert_eq!(placement, Err(PlacementError::NoUsableBrokers));
             } else if factor as usize > all.len() {

@@ -16,7 +16,7 @@ use crate::result::WriteFailure;
 use crate::topic_config::{allows_unclean_elections, min_isr};
 use crate::view::View;
 
-/// Value of `fenced` and `inControlledShutdown` in a record that sets these fields.
+/// Values of the `fenced` and `inControlledShutdown` fields of a `BrokerRegistrationChangeRecord`.
 const FENCE: i8 = 1;
 const UNFENCE: i8 = -1;
 const IN_CONTROLLED_SHUTDOWN: i8 = 1;
@@ -84,9 +84,10 @@ pub(crate) fn apply_broker_transition(
     };
     for tp in partitions {
         let topic = view.image().topics().by_id(tp.topic);
-        let is_unclean = topic.is_some_and(|topic| allows_unclean_elections(view, topic.name()));
+        let allows_unclean =
+            topic.is_some_and(|topic| allows_unclean_elections(view, topic.name()));
         let record = change_partition(view, *tp, &may_lead, |change| {
-            if is_unclean {
+            if allows_unclean {
                 change.election = Election::Unclean;
             }
             match transition {

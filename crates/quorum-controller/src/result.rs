@@ -21,10 +21,11 @@ pub enum Atomicity {
     MayBeSplit,
 }
 
-/// The records that an operation wants to write. An operation without records is a read.
+/// The records that an operation writes. An operation without records is a read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerResult {
     pub records: Vec<VersionedRecord>,
+    /// The atomicity of the write.
     pub shape: Atomicity,
 }
 
@@ -57,7 +58,7 @@ impl ControllerResult {
 /// A failure of a write that does not terminate the process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum WriteFailure {
-    /// This controller is not active. The caller must look for another one.
+    /// This controller is not active. The client must find the active one.
     NotController,
     /// The operation is refused. The caller receives the error, and nothing else happens.
     Refused(RequestError),
@@ -85,7 +86,6 @@ pub(crate) enum MoreWork {
     No,
 }
 
-/// An error with one of Kafka's codes.
 pub(crate) fn api_failure(error: ErrorCode, reason: impl Into<String>) -> WriteFailure {
     WriteFailure::Refused(ApiError::new(error, reason).into())
 }

@@ -14,7 +14,6 @@ pub struct ControllerRng {
     pub ids: IdSource,
 }
 
-/// The source of new ids.
 #[derive(Clone, Debug)]
 pub enum IdSource {
     /// Random ids from a seeded generator.

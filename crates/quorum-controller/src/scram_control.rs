@@ -70,7 +70,7 @@ pub(crate) fn alter_credentials(
             let text = "the salted password is empty";
             errors.insert(user, ApiError::new(ErrorCode::UnknownServerError, text));
         } else {
-            records.push(credential(upsertion));
+            records.push(credential_record(upsertion));
             results.push((user.to_owned(), Ok(())));
         }
     }
@@ -121,7 +121,7 @@ fn check_upsertion(view: View<'_>, upsertion: &ScramUpsertion) -> Result<(), Api
     Err(ApiError::new(ErrorCode::UnacceptableCredential, text))
 }
 
-fn credential(upsertion: &ScramUpsertion) -> VersionedRecord {
+fn credential_record(upsertion: &ScramUpsertion) -> VersionedRecord {
     let (stored_key, server_key) = match upsertion.mechanism {
         SHA_256 => derive_keys::<Sha256>(&upsertion.salted_password),
         _ => derive_keys::<Sha512>(&upsertion.salted_password),

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 /// A state that a timeline can hold.
 pub trait Revert: Clone {
-    /// The earlier state after all later changes are undone.
+    /// Returns the result of undoing all changes that `self` has made since `earlier`.
     #[must_use]
     fn reverted_to(&self, earlier: &Self) -> Self;
 
@@ -27,7 +27,6 @@ pub struct Timeline<S> {
     snapshots: BTreeMap<i64, Arc<S>>,
 }
 
-/// Errors of the in-memory snapshots.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TimelineError {
     /// A snapshot cannot be created before an existing one.

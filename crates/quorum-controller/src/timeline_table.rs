@@ -78,14 +78,12 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         }
         let key_seq = existing.map_or(self.next_seq, |(key_seq, _)| key_seq);
         self.next_seq += 1;
-        self.entries.insert(
-            hashed_key,
-            Entry {
-                key_seq,
-                value_seq,
-                value,
-            },
-        );
+        let entry = Entry {
+            key_seq,
+            value_seq,
+            value,
+        };
+        self.entries.insert(hashed_key, entry);
     }
 
     pub(crate) fn contains(&self, key: &K) -> bool {
@@ -123,8 +121,8 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
             .collect()
     }
 
-    /// Removes the entries that were inserted after `earlier`, and inserts the removed ones again, in the order of
-    /// their removal. The number of slots stays the same. An entry that is inserted again counts as the newest of its slot.
+    /// Drops the entries that were inserted after `earlier`, and reinserts the removed ones, in the order of
+    /// their removal. The number of slots stays the same. A reinserted entry counts as the newest of its slot.
     pub(crate) fn reverted_to(&self, earlier: &Self) -> Self {
         if self.entries.ptr_eq(&earlier.entries) {
             return self.clone();

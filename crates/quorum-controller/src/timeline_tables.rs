@@ -47,17 +47,17 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
         self.tables.get_mut(key).map(|live| &mut live.table)
     }
 
-    /// The table of a key. If there is none, the result of `new` is inserted.
+    /// The table of a key. If there is none, the result of `make_table` is inserted.
     pub(crate) fn get_or_insert(
         &mut self,
         key: K,
-        new: impl FnOnce() -> TimelineTable<I, V>,
+        make_table: impl FnOnce() -> TimelineTable<I, V>,
     ) -> &mut TimelineTable<I, V> {
         let next_seq = &mut self.next_seq;
         let live = self.tables.entry(key).or_insert_with(|| {
             let inserted_at = *next_seq;
             *next_seq += 1;
-            let table = new();
+            let table = make_table();
             LiveTable { inserted_at, table }
         });
         &mut live.table

@@ -103,8 +103,8 @@ pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> 
     })?;
     let partition_zero = view.image().topics().by_name(topic);
     let partition_zero = partition_zero.and_then(|topic| topic.partition(0));
-    let replicas = partition_zero.map_or(0, |partition| partition.replicas.len() as i32);
-    Ok(configured.min(replicas))
+    let replica_count = partition_zero.map_or(0, |partition| partition.replicas.len() as i32);
+    Ok(configured.min(replica_count))
 }
 
 /// Converts a value of a node configuration to the unit of the topic configuration.

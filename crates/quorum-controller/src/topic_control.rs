@@ -8,7 +8,7 @@ use records::metadata::{
     PartitionRecord, RecordKind, RemoveTopicRecord, TopicRecord, VersionedRecord,
 };
 use releases::admin::AdminRules;
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::topic_configs::{TopicConfig, Visibility};
 
 use crate::api_error::{ApiError, ErrorCode};
@@ -280,7 +280,7 @@ pub(crate) fn assign_partition(
     new_partition(view, replicas.to_vec()).ok_or_else(|| ApiError::new(code, NO_LEADER_MESSAGE))
 }
 
-/// Completes a new partition with its topic and its index.
+/// Builds the record for a new partition by filling in its topic id and index.
 pub(crate) fn partition_record(
     view: View<'_>,
     topic_id: Uuid,

@@ -22,7 +22,7 @@ pub(crate) fn is_in_progress(state: i8) -> bool {
     matches!(state, PRE_MIGRATION | MIGRATION)
 }
 
-/// The initial state of a new cluster, and the message for the log.
+/// The initial state of a new cluster, and the message to log.
 pub(crate) fn initial_state(config: ZkMigrationConfig) -> (i8, &'static str) {
     match config {
         ZkMigrationConfig::Disabled => (
@@ -56,42 +56,42 @@ pub(crate) fn continue_migration(
         state,
     } = *context;
     let name = version_name(features, version);
-    let mut message = Vec::new();
+    let mut messages = Vec::new();
     if version == features.minimum_supported {
-        message.push(format!(
+        messages.push(format!(
             "the log names no metadata.version and is read as {name}"
         ));
     }
-    let enabled = config == ZkMigrationConfig::Enabled;
+    let is_enabled = config == ZkMigrationConfig::Enabled;
     if !features.supports(version, Capability::ZkMigration) {
-        return if enabled {
+        return if is_enabled {
             Err(format!(
                 "the cluster is at metadata.version {name}, which does not support it"
             ))
         } else {
-            Ok((None, message))
+            Ok((None, messages))
         };
     }
-    message.push(format!(
+    messages.push(format!(
         "the ZooKeeper migration state is {}",
         state_name(state)
     ));
     let mut record = None;
     match state {
-        NONE if enabled => return Err("the cluster was created without ZooKeeper".to_owned()),
+        NONE if is_enabled => return Err("the cluster was created without ZooKeeper".to_owned()),
         PRE_MIGRATION => {
             if !features.supports(version, Capability::MetadataTransactions) {
-                message.push(
+                messages.push(
                     "the log is not empty before the migration: part of one may stand in it"
                         .to_owned(),
                 );
             }
         }
-        MIGRATION if enabled => message.push(
+        MIGRATION if is_enabled => messages.push(
             "the migration goes on, since zookeeper.metadata.migration.enable is true".to_owned(),
         ),
         MIGRATION => {
-            message.push(
+            messages.push(
                 "the migration is completed, since zookeeper.metadata.migration.enable is false"
                     .to_owned(),
             );
@@ -101,7 +101,7 @@ pub(crate) fn continue_migration(
             };
             record = Some(VersionedRecord::new(0, state_record));
         }
-        POST_MIGRATION if enabled => message.push(
+        POST_MIGRATION if is_enabled => messages.push(
             "zookeeper.metadata.migration.enable has no effect, since the migration is completed"
                 .to_owned(),
         ),
@@ -112,7 +112,7 @@ pub(crate) fn continue_migration(
             ));
         }
     }
-    Ok((record, message))
+    Ok((record, messages))
 }
 
 fn state_name(state: i8) -> &'static str {

@@ -149,7 +149,7 @@ mod tests {
         Uuid::from_bytes([broker as u8; 16])
     }
 
-    fn checkpoint() -> SnapshotReader {
+    fn sample_snapshot() -> SnapshotReader {
         let mut rng = Rng::from_seed(1);
         let mut records = vec![image::feature_record("metadata.version", 21)];
         for number in 0..40 {
@@ -198,7 +198,7 @@ mod tests {
 
     #[test]
     fn bulk_load_matches_replay_including_table_order() {
-        let (reader, mut files) = (checkpoint(), SharedFiles::default());
+        let (reader, mut files) = (sample_snapshot(), SharedFiles::default());
         files.insert(&reader.bytes);
         for release in [Release::V3_9_2, Release::V4_4_0] {
             let rules = release.rules();

@@ -20,7 +20,7 @@ pub(super) enum ControllerEvent {
 pub enum EventKind {
     HandleCommit,
     HandleLoadSnapshot,
-    /// Raft delivered the checkpoint at offset 0, which holds bootstrap records.
+    /// Raft delivered the snapshot at offset 0, which holds bootstrap records.
     HandleLoadBootstrap,
     /// Raft reported a new leader or epoch.
     HandleLeaderChange,

@@ -7,7 +7,7 @@ use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
 use records::metadata::VersionedRecord;
 use releases::bootstrap::{BothFiles, ZeroCheckpointUse};
-use releases::{Safeguard, mutant};
+use releases::{Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::Controller;
 use super::event::ControllerEvent;
@@ -43,16 +43,16 @@ impl Controller {
     }
 
     pub(super) fn commit_batches(&mut self, now: Time, batches: &[Batch]) -> CommitOutcome {
-        let active = self.is_active();
+        let is_active = self.is_active();
         for batch in batches {
-            if let Err(fault) = self.commit_batch(now, batch, active)? {
+            if let Err(fault) = self.commit_batch(now, batch, is_active)? {
                 return Ok(Err(fault));
             }
         }
         Ok(Ok(()))
     }
 
-    fn commit_batch(&mut self, now: Time, batch: &Batch, active: bool) -> CommitOutcome {
+    fn commit_batch(&mut self, now: Time, batch: &Batch, is_active: bool) -> CommitOutcome {
         let records = match shared_metadata_records(batch) {
             Ok(records) => records,
             Err(error) => return Ok(Err(error.to_string())),
@@ -63,7 +63,7 @@ impl Controller {
         if records.is_empty() && safeguards.control_batches_are_skipped.is_present() {
             return Ok(Ok(()));
         }
-        if !active {
+        if !is_active {
             for (index, record) in records.iter().enumerate() {
                 let offset = batch.base_offset() + index as i64;
                 if let Err(reason) = self.replay(now, record, offset)
@@ -84,7 +84,7 @@ impl Controller {
         {
             return Ok(Err(error.to_string()));
         }
-        if active {
+        if is_active {
             let completed = self
                 .deferred
                 .complete_up_to(self.offsets.last_stable_offset());
@@ -160,7 +160,7 @@ impl Controller {
             return Ok(());
         }
         let bootstrap = BootstrapMetadata::from_records(records, BootstrapSource::ZeroCheckpoint)
-            .map_err(|refusal| to_fault(refusal.into()))?;
+            .map_err(|error| to_fault(error.into()))?;
         if let (ZeroCheckpointUse::IsBootstrap, BootstrapSource::LegacyFile(path)) = (
             self.rules.bootstrap.zero_checkpoint,
             self.bootstrap.source(),

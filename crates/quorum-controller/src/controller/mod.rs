@@ -19,7 +19,7 @@ use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::bootstrap::ZeroCheckpointUse;
 use releases::controller::{EmptyLogTest, OpenTransactionRecords};
 use releases::replication::SessionTracking;
-use releases::{Rules, mutant};
+use releases::{Rules, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use self::event::ControllerEvent;
 use crate::activation::{Activation, LogContent};
@@ -115,20 +115,19 @@ impl Controller {
         }
     }
 
-    /// Replaces the random number generator.
     #[must_use]
     pub fn with_rng(mut self, rng: ControllerRng) -> Self {
         self.rng = rng;
         self
     }
 
-    /// The random number generator, exposed so that a caller can inspect the values drawn so far.
+    /// The random number generator, exposed so that a caller can inspect the values generated so far.
     pub fn rng_mut(&mut self) -> &mut ControllerRng {
         &mut self.rng
     }
 
     /// Handles a Raft listener event. Most events go into the queue. Two are handled immediately, as on Kafka's raft
-    /// thread: the shutdown, and the bootstrap checkpoint in releases that ignore it.
+    /// thread: the shutdown, and the bootstrap snapshot in releases that ignore it.
     pub fn handle_listener_event(&mut self, now: Time, event: Event) {
         match event {
             Event::BeginShutdown => self.queue.begin_shutdown(),
@@ -347,7 +346,7 @@ impl Controller {
 
     /// Whether an activation would treat the log as empty now.
     fn log_content(&self) -> LogContent {
-        let empty = match self.rules.controller.empty_log_test {
+        let is_empty = match self.rules.controller.empty_log_test {
             EmptyLogTest::NoRecordEverReplayed => !self.has_ever_replayed,
             EmptyLogTest::NoRecordInState => *self.activation_image() == MetadataImage::empty(),
             EmptyLogTest::MetadataVersionUnknown => {
@@ -357,7 +356,7 @@ impl Controller {
         };
         let counts_open_transaction = self.offsets.transaction_start_offset().is_some()
             && mutant!(self.rules, OpenBootstrapCounts);
-        if empty && !counts_open_transaction {
+        if is_empty && !counts_open_transaction {
             LogContent::Empty
         } else {
             LogContent::NotEmpty

@@ -72,7 +72,7 @@ impl Controller {
                 if let Some(delay) = delay {
                     self.schedule(task, now + delay);
                 }
-                // Tasks fail only with `Unexpected`. The text is frozen, because a violation can quote it.
+                // Tasks fail only with `Unexpected`. The text must not change, because stored invariant violations can quote it.
                 let to_failure = |failure| match failure {
                     WriteFailure::Unexpected(text) => WriteFailure::TaskFailed {
                         task: task.name(),

@@ -3,7 +3,7 @@
 use determinism::Time;
 use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 
 use super::Controller;
 use crate::replay_checks;
@@ -66,7 +66,7 @@ impl Controller {
         self.image().cluster().broker(NodeId(broker)).is_some()
     }
 
-    /// Keeps the heartbeat state in line with broker registration records. Does nothing on a standby.
+    /// Updates the heartbeat state from broker registration records. Does nothing on a standby.
     fn update_heartbeats(&mut self, now: Time, record: &MetadataRecord, was_registered: bool) {
         let Some(mut heartbeats) = self.heartbeats.take() else {
             return;

@@ -7,7 +7,7 @@ use listener::{AppendError, RaftClient};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::admin::AdminRules;
 use releases::controller::ZkMigration;
-use releases::mutant;
+use releases::mutant; // `mutant!` is true if a test has injected that bug.
 
 use super::Controller;
 use super::event::ControllerEvent;
@@ -70,8 +70,8 @@ impl Controller {
         let (result, response) = self.generate_records(now, epoch, event, raft)?;
         let (awaited_offset, last_offset) = if result.records.is_empty() {
             // The request only read the latest state. Its response must wait until this state is committed.
-            let next = self.offsets.next_write_offset().unwrap_or(0);
-            (self.deferred.highest_pending_offset(), next - 1)
+            let next_offset = self.offsets.next_write_offset().unwrap_or(0);
+            (self.deferred.highest_pending_offset(), next_offset - 1)
         } else {
             let last = self.append_records(now, epoch, &result, raft)?;
             (Some(last), last)
@@ -211,9 +211,9 @@ impl Controller {
                 partition_control::create_partitions(view, active.heartbeats, active.rng, body)?
             }
             ControllerRequest::DeleteTopics(names) => {
-                let stable = self.offsets.last_stable_offset();
-                let stable = self.offsets.timeline().state_at(stable);
-                topic_control::delete_topics(view, stable, names)
+                let stable_offset = self.offsets.last_stable_offset();
+                let stable_state = self.offsets.timeline().state_at(stable_offset);
+                topic_control::delete_topics(view, stable_state, names)
             }
             ControllerRequest::SetConfigs(change) => config_control::set_configs(view, change),
             ControllerRequest::AlterConfigs(body) => config_control::alter_configs(view, body)?,
@@ -315,9 +315,9 @@ impl Controller {
         result: &ControllerResult,
         raft: &mut impl RaftClient,
     ) -> Result<i64, WriteError> {
-        let records = &result.records;
+        let (records, atomicity) = (&result.records, result.shape);
         let limit = self.config.max_records_per_batch;
-        if result.shape == Atomicity::Atomic {
+        if atomicity == Atomicity::Atomic {
             if records.len() > limit {
                 let text = format!(
                     "{} records belong into one append, the limit is {limit}",
@@ -328,11 +328,11 @@ impl Controller {
             return self.append_batch(now, epoch, records, raft);
         }
         if let Some(size) = self.config.small_appends.filter(|_| !records.is_empty()) {
-            let mut last = 0;
+            let mut last_offset = 0;
             for chunk in records.chunks(size.max(1)) {
-                last = self.append_batch(now, epoch, chunk, raft)?;
+                last_offset = self.append_batch(now, epoch, chunk, raft)?;
             }
-            return Ok(last);
+            return Ok(last_offset);
         }
         // As in Kafka, if the number of records is a multiple of the limit, the last append is empty, and raft
         // refuses it (`appendRecords`, 3.9 to 4.4).

@@ -1,5 +1,6 @@
 //! Tests the records and messages of an activation in each Kafka release.
 
+use image::parts::configs::BROKER;
 use listener::Event;
 use quorum_controller::{
     ActivationError, Atomicity, ControllerConfig, LogContent, ZkMigrationConfig,
@@ -116,7 +117,7 @@ fn elr_adds_a_cluster_wide_min_isr_since_4_0() {
     );
     env.become_leader(1).unwrap();
     let configs = env.controller.image().configs();
-    assert_eq!(configs.get(4, "", "min.insync.replicas"), Some("2"));
+    assert_eq!(configs.get(BROKER, "", "min.insync.replicas"), Some("2"));
 }
 
 #[test]

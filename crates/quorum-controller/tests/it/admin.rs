@@ -9,22 +9,22 @@ use releases::Release;
 
 use crate::support::active_env;
 
-/// The first error of a request, and the number of its records.
-fn outcome(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
+/// Runs a request. Returns its first error, and the number of records that it wrote.
+fn run_request(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
     let mut env = active_env(Release::V4_4_0, 21);
-    let before = env.raft.records().len();
+    let old_record_count = env.raft.records().len();
     env.submit(request);
     env.run().unwrap();
     env.commit_all().unwrap();
     let response = env.controller.poll_reply().unwrap().outcome.unwrap();
     (
         response.first_error().map(|error| error.error),
-        env.raft.records().len() - before,
+        env.raft.records().len() - old_record_count,
     )
 }
 
 #[test]
-fn a_topic_or_resource_that_is_named_twice_is_refused() {
+fn duplicate_topics_and_resources_are_rejected() {
     let topics = |count| {
         ControllerRequest::CreateTopics(vec![
             NewTopic {
@@ -53,15 +53,15 @@ fn a_topic_or_resource_that_is_named_twice_is_refused() {
         ))
     };
     assert_eq!(
-        outcome(topics(1)),
+        run_request(topics(1)),
         (Some(ErrorCode::InvalidReplicationFactor), 0)
     );
     assert_eq!(
-        outcome(partitions(1)),
+        run_request(partitions(1)),
         (Some(ErrorCode::UnknownTopicOrPartition), 0)
     );
-    assert_eq!(outcome(configs(1)), (None, 1));
+    assert_eq!(run_request(configs(1)), (None, 1));
     for request in [topics(2), partitions(2), configs(2)] {
-        assert_eq!(outcome(request), (Some(ErrorCode::InvalidRequest), 0));
+        assert_eq!(run_request(request), (Some(ErrorCode::InvalidRequest), 0));
     }
 }

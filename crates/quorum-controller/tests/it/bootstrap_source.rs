@@ -47,7 +47,7 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
     env.become_leader(1).unwrap();
     assert!(env.activation_message().contains("4.0-IV3"));
     // In 4.4 they replace the records of the file. The KIP-1170 drafts do the same, with a warning.
-    for (release, event, warnings) in [
+    for (release, event, warning_count) in [
         (
             Release::V4_4_0,
             Event::LoadBootstrap(zero_checkpoint(&records)),
@@ -67,7 +67,7 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
         ));
         let source = env.controller.activations()[0].source.as_ref().unwrap();
         assert_eq!(source.kind(), "zero-checkpoint");
-        assert_eq!(env.controller.warnings().len(), warnings, "{release}");
+        assert_eq!(env.controller.warnings().len(), warning_count, "{release}");
     }
 }
 
@@ -177,13 +177,13 @@ fn an_unstable_level_is_fatal_on_replay() {
 #[test]
 fn records_without_a_version_are_refused() {
     for release in [Release::V3_9_2, Release::V4_4_0] {
-        let refusal = BootstrapMetadata::at_start(
+        let result = BootstrapMetadata::at_start(
             &release.rules(),
             Some(legacy_file(vec![elr_feature_record()])),
             None,
         );
         assert!(matches!(
-            refusal,
+            result,
             Err(BootstrapError::NoMetadataVersion { records: 1, .. })
         ));
     }

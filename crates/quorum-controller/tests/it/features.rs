@@ -44,6 +44,7 @@ fn upgrade(env: &mut TestEnv, name: &str, level: i16) -> Result<ControllerRespon
     )
 }
 
+/// The reason why an update was rejected.
 fn reason(outcome: Result<ControllerResponse, RequestError>) -> String {
     match outcome.unwrap_err() {
         RequestError::InvalidUpdateVersion { reason, .. } => reason,
@@ -69,10 +70,10 @@ fn an_upgrade_is_written_and_takes_effect() {
 #[test]
 fn a_dry_run_writes_nothing() {
     let mut env = active_env(Release::V4_4_0, 25);
-    let before = env.raft.record_names().len();
+    let record_count = env.raft.record_names().len();
     let updates = [("metadata.version", 33, UpgradeType::Upgrade)];
     assert_eq!(update(&mut env, &updates, Execution::ValidateOnly), UPDATED);
-    assert_eq!(env.raft.record_names().len(), before);
+    assert_eq!(env.raft.record_names().len(), record_count);
 }
 
 #[test]

@@ -67,7 +67,7 @@ fn first_data_batch(recording: &Value, count: usize) -> Option<Vec<(String, Valu
     (bootstrap_records == count).then_some(records)
 }
 
-fn source(text: &str) -> BootstrapSource {
+fn parse_source(text: &str) -> BootstrapSource {
     match text.strip_prefix("the binary bootstrap metadata file: ") {
         Some(path) => BootstrapSource::LegacyFile(path.to_owned()),
         None if text == "bootstrap" => BootstrapSource::ZeroCheckpoint,
@@ -82,7 +82,7 @@ fn feature_level(kind: &str, data: &Value) -> Option<VersionedRecord> {
     (kind == "FEATURE_LEVEL_RECORD").then_some(feature_record(data["name"].as_str()?, level))
 }
 
-fn between<'a>(text: &'a str, before: &str, after: &str) -> Option<&'a str> {
+fn text_between<'a>(text: &'a str, before: &str, after: &str) -> Option<&'a str> {
     let start = text.find(before)? + before.len();
     let end = text[start..].find(after)? + start;
     Some(&text[start..end])
@@ -104,7 +104,7 @@ fn activations_match_recordings_of_real_kafka() {
             if !log_message.contains("appears to be empty") {
                 continue;
             }
-            let count: usize = between(log_message, "Appending ", " bootstrap")
+            let count: usize = text_between(log_message, "Appending ", " bootstrap")
                 .unwrap()
                 .parse()
                 .unwrap();
@@ -120,7 +120,8 @@ fn activations_match_recordings_of_real_kafka() {
                 continue;
             };
             let release: Release = node["version"].as_str().unwrap().parse().unwrap();
-            let source = source(between(log_message, "from bootstrap source '", "'").unwrap());
+            let source =
+                parse_source(text_between(log_message, "from bootstrap source '", "'").unwrap());
             let rules = release.rules();
             let bootstrap =
                 BootstrapMetadata::from_records(bootstrap_records.clone(), source).unwrap();
@@ -141,29 +142,29 @@ fn activations_match_recordings_of_real_kafka() {
             };
             env.become_leader(1).unwrap();
             let activation = &env.controller.activations()[0];
-            let transaction = log_message.contains("in metadata transaction");
+            let is_transactional = log_message.contains("in metadata transaction");
             assert_eq!(activation.log, LogContent::Empty, "{name}");
             assert_eq!(activation.bootstrap_records, count, "{name}");
             assert_eq!(
                 activation.shape == Atomicity::MayBeSplit,
-                transaction,
+                is_transactional,
                 "{name}"
             );
-            let version = between(log_message, "at metadata.version ", " from").unwrap();
+            let version = text_between(log_message, "at metadata.version ", " from").unwrap();
             assert_eq!(activation.metadata_version, version, "{name}");
             assert_eq!(
                 log_message.contains("ZK migration state"),
                 activation.message.contains("ZooKeeper migration state"),
                 "{name}"
             );
-            let written: Vec<_> = env.raft.records();
-            let types: Vec<_> = written
+            let written_records: Vec<_> = env.raft.records();
+            let types: Vec<_> = written_records
                 .iter()
                 .map(|(_, record)| record.record.type_name())
                 .collect();
             let expected: Vec<_> = committed.iter().map(|(kind, _)| kind.as_str()).collect();
             assert_eq!(types, expected, "{name}");
-            for ((_, record), (_, data)) in written.iter().zip(&committed) {
+            for ((_, record), (_, data)) in written_records.iter().zip(&committed) {
                 if let MetadataRecord::Config(config) = &record.record {
                     assert_eq!(Some(config.name.as_str()), data["name"].as_str(), "{name}");
                     assert_eq!(config.value.as_deref(), data["value"].as_str(), "{name}");

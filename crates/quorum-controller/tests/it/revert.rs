@@ -81,7 +81,7 @@ proptest! {
             let rules = release.rules();
             let mut env = TestEnv::new(release, vec![feature_record("metadata.version", level)]);
             let mut epoch = 0;
-            let mut committed = 0;
+            let mut committed_batches = 0;
             for step in &steps {
                 match *step {
                     Step::Write(n) => {
@@ -90,11 +90,11 @@ proptest! {
                     }
                     Step::Commit => {
                         env.commit(1).unwrap();
-                        committed = env.raft.log.len().min(committed + 1);
+                        committed_batches = env.raft.log.len().min(committed_batches + 1);
                     }
                     Step::CommitAll => {
                         env.commit_all().unwrap();
-                        committed = env.raft.log.len();
+                        committed_batches = env.raft.log.len();
                     }
                     Step::LoseLeadership if env.controller.is_active() => {
                         epoch += 1;
@@ -104,17 +104,17 @@ proptest! {
                     Step::Lead if !env.controller.is_active() => {
                         epoch += 1;
                         env.become_leader(epoch).unwrap();
-                        committed = env.raft.log.iter().rposition(Batch::is_control).unwrap() + 1;
+                        committed_batches = env.raft.log.iter().rposition(Batch::is_control).unwrap() + 1;
                     }
                     Step::Replicate(n) if !env.controller.is_active() => {
                         env.raft.replicate(epoch, &[record(n)]);
                         env.commit_all().unwrap();
-                        committed = env.raft.log.len();
+                        committed_batches = env.raft.log.len();
                     }
                     Step::LoseLeadership | Step::Lead | Step::Replicate(_) => {}
                 }
-                let replayed = if env.controller.is_active() { env.raft.log.len() } else { committed };
-                let expected = naive_replay(&rules, &env.raft.log[..replayed]);
+                let replayed_batches = if env.controller.is_active() { env.raft.log.len() } else { committed_batches };
+                let expected = naive_replay(&rules, &env.raft.log[..replayed_batches]);
                 prop_assert_eq!(env.controller.image(), &expected, "{} after {:?}", release, step);
                 prop_assert_eq!(env.controller.image().hash(), expected.hash());
                 prop_assert!(env.controller.faults().is_empty());
@@ -124,7 +124,7 @@ proptest! {
     }
 }
 
-/// With the bug RECORD-AFTER-CHECKPOINT, a revert loses the record at the end offset of the checkpoint.
+/// With the Kafka bug that kraftsim calls RECORD-AFTER-CHECKPOINT, a revert loses the first record after a snapshot.
 #[test]
 fn a_revert_keeps_the_first_record_after_a_checkpoint_only_with_the_fix() {
     let buggy_rules = Release::V4_4_0.rules();

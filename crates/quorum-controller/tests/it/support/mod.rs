@@ -30,7 +30,7 @@ pub(crate) struct FakeRaft {
     pub log: Vec<Batch>,
     prepared: Option<Batch>,
     /// Number of batches that the controller has received.
-    delivered: usize,
+    delivered_count: usize,
     /// The epoch of each `resign` call.
     pub resigned_epochs: Vec<i32>,
     /// The `next_offset` of each `close_reader` call.
@@ -46,7 +46,7 @@ impl FakeRaft {
             leader_and_epoch: LeaderAndEpoch::UNKNOWN,
             log: Vec::new(),
             prepared: None,
-            delivered: 0,
+            delivered_count: 0,
             resigned_epochs: Vec::new(),
             closed_offsets: Vec::new(),
             next_append_error: None,
@@ -72,14 +72,14 @@ impl FakeRaft {
 
     /// Truncates the batches that the controller has not received, like a follower with a diverging log.
     pub(crate) fn truncate(&mut self) {
-        self.log.truncate(self.delivered);
+        self.log.truncate(self.delivered_count);
     }
 
-    /// Commits the next `count` batches.
+    /// Commits the next `count` batches, and returns their event; `None` if no batch is left.
     pub(crate) fn commit(&mut self, count: usize) -> Option<Event> {
-        let from = self.delivered;
+        let from = self.delivered_count;
         let to = self.log.len().min(from.saturating_add(count));
-        self.delivered = to;
+        self.delivered_count = to;
         let batches = self.log[from..to].to_vec();
         let base_offset = batches.first()?.base_offset();
         Some(Event::Commit(CommittedBatches {
@@ -211,6 +211,7 @@ pub(crate) fn legacy_file(records: Vec<VersionedRecord>) -> LegacyBootstrap {
     }
 }
 
+/// A record that sets metadata.version to `level`.
 pub(crate) fn version(level: i16) -> VersionedRecord {
     feature_record("metadata.version", level)
 }
@@ -240,7 +241,7 @@ pub(crate) fn active_env(release: Release, level: i16) -> TestEnv {
 
 pub(crate) fn activation_error(env: &mut TestEnv) -> ActivationError {
     match env.become_leader(1).unwrap_err() {
-        FatalFault::Activation(refusal) => refusal,
+        FatalFault::Activation(error) => error,
         other => panic!("{other}"),
     }
 }
@@ -321,7 +322,7 @@ impl TestEnv {
     }
 }
 
-/// A checkpoint with these metadata records.
+/// A snapshot (checkpoint file) with these metadata records.
 pub(crate) fn checkpoint(id: OffsetAndEpoch, records: &[VersionedRecord]) -> SnapshotReader {
     let mut writer = CheckpointWriter::new(id, 77, KRaftRecords::Absent, 5).unwrap();
     let mut bytes = BytesMut::new();
