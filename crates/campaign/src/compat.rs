@@ -3,7 +3,8 @@
 use determinism::deprecated_aliases;
 use search::explore::{FaultContract, Recipe};
 
-use crate::profile::SeedKind;
+use crate::profile::ProfileKind;
+pub use crate::profile::ProfileKind as SeedKind;
 use crate::seeds::Seeds;
 
 /// Phrases of the frozen descriptions, each with its replacement.
@@ -24,15 +25,17 @@ pub fn standard_description(description: &str) -> String {
     PHRASES.iter().fold(description.to_owned(), replace)
 }
 
-impl SeedKind {
+impl ProfileKind {
     /// The key that identifies the profile in resume files. Its text is frozen by version 1 of that format.
     pub fn stored_identity(&self) -> String {
         let capitalized = |name: &str| name[..1].to_ascii_uppercase() + &name[1..];
         let (name, recipe) = match self {
-            SeedKind::Faults(profile) => return format!("Faults({})", capitalized(profile.name())),
-            SeedKind::UpgradePath => return "UpgradePath".to_owned(),
-            SeedKind::All | SeedKind::Full => return capitalized(self.name()),
-            SeedKind::Recipe { name, recipe } => (name.escape_debug(), recipe),
+            ProfileKind::Faults(profile) => {
+                return format!("Faults({})", capitalized(profile.name()));
+            }
+            ProfileKind::UpgradePath => return "UpgradePath".to_owned(),
+            ProfileKind::All | ProfileKind::Full => return capitalized(self.name()),
+            ProfileKind::Recipe { name, recipe } => (name.escape_debug(), recipe),
         };
         let list = |items: Vec<String>| items.join(", ");
         let voters = list(recipe.voters.iter().map(u64::to_string).collect());
@@ -83,7 +86,7 @@ impl Seeds {
 }
 
 #[doc(hidden)]
-impl SeedKind {
+impl ProfileKind {
     deprecated_aliases! {
         of_file => from_toml(name: &str, text: &str) -> Result<Self, String>;
         leaves_contract => exceeds_fault_tolerance(&self) -> bool;

@@ -1,6 +1,6 @@
 //! Runs many seeds of any profile, and merges their results. It prints nothing.
 //!
-//! Reading order: [`SeedKind`] (the profiles), [`Campaign`] (what a seed runs), [`SeedResult`], [`Summary`] (any set of seeds;
+//! Reading order: [`ProfileKind`] (the profiles), [`Campaign`] (what a seed runs), [`SeedResult`], [`Summary`] (any set of seeds;
 //! merging is associative and commutative, so the result does not depend on threads or machines), [`Runner`] (threads and time
 //! limits), [`Ledger`] (the files of `--resume` and `--coverage`), [`shard`] (one campaign on many machines), [`Gate`] (the
 //! comparison with a baseline).
@@ -43,13 +43,14 @@ mod tests;
 mod upgrades;
 
 pub use compared_failure::{Attempts, Change, ComparedFailure};
-pub use compat::standard_description;
+#[doc(hidden)]
+pub use compat::{SeedKind, standard_description};
 pub use consequences::FailureGroup;
 pub use counts::{Count, Counts};
 pub use engine::judge::AcceptedBugs;
 pub use gate::{Gate, Replacement};
 pub use ledger::{Ledger, LedgerFiles};
-pub use profile::{SeedKind, bundled_recipe};
+pub use profile::{ProfileKind, bundled_recipe};
 pub use result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, Transition,
     ViolationRecord,

@@ -40,7 +40,7 @@ const MIX: [(&str, usize); 16] = [
 
 /// A test profile, as selected by `--profile`. It determines the kind of run that each seed generates.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum SeedKind {
+pub enum ProfileKind {
     /// A built-in fault-injection profile.
     Faults(Profile),
     /// A fault-injection profile defined by a TOML file. A [`Recipe`] holds the file's parameters.
@@ -53,21 +53,21 @@ pub enum SeedKind {
     Full,
 }
 
-impl SeedKind {
+impl ProfileKind {
     /// The name of the profile on the command line.
     pub fn name(&self) -> &str {
         match self {
-            SeedKind::Faults(profile) => profile.name(),
-            SeedKind::Recipe { name, .. } => name,
-            SeedKind::UpgradePath => "upgrade",
-            SeedKind::All => "all",
-            SeedKind::Full => "full",
+            ProfileKind::Faults(profile) => profile.name(),
+            ProfileKind::Recipe { name, .. } => name,
+            ProfileKind::UpgradePath => "upgrade",
+            ProfileKind::All => "all",
+            ProfileKind::Full => "full",
         }
     }
 
     /// Whether the profile lets more nodes lose data than Kafka tolerates.
     pub fn exceeds_fault_tolerance(&self) -> bool {
-        matches!(self, SeedKind::Recipe { recipe, .. } if recipe.contract == FaultContract::OUTSIDE)
+        matches!(self, ProfileKind::Recipe { recipe, .. } if recipe.contract == FaultContract::OUTSIDE)
     }
 
     /// The name without its directory and extension.
@@ -89,13 +89,13 @@ impl SeedKind {
     /// Looks up a profile by name, or reads it from a file if `name` ends in `.toml`.
     pub fn named(name: &str) -> Result<Self, String> {
         match name {
-            "upgrade" => return Ok(SeedKind::UpgradePath),
-            "all" => return Ok(SeedKind::All),
-            "full" => return Ok(SeedKind::Full),
+            "upgrade" => return Ok(ProfileKind::UpgradePath),
+            "all" => return Ok(ProfileKind::All),
+            "full" => return Ok(ProfileKind::Full),
             _ => {}
         }
         if let Ok(profile) = name.parse() {
-            return Ok(SeedKind::Faults(profile));
+            return Ok(ProfileKind::Faults(profile));
         }
         let toml_path = Some(Path::new(name)).filter(|path| {
             path.extension()
@@ -107,10 +107,10 @@ impl SeedKind {
             (None, Some(path)) => files::text_file::read(path, MAX_CONFIG_BYTES)
                 .map_err(|reason| format!("it cannot be read: {reason}"))?,
             (None, None) => {
-                let suggestion = nearest(name, SeedKind::names());
+                let suggestion = nearest(name, ProfileKind::names());
                 let suggestion =
                     suggestion.map(|suggestion| format!("; did you mean `{suggestion}`?"));
-                let all: Vec<&str> = SeedKind::names().collect();
+                let all: Vec<&str> = ProfileKind::names().collect();
                 return Err(format!(
                     "expected a .toml file, or one of {}{}",
                     all.join(", "),
@@ -118,32 +118,32 @@ impl SeedKind {
                 ));
             }
         };
-        SeedKind::from_toml(name, &text)
+        ProfileKind::from_toml(name, &text)
     }
 
     /// Parses the text of a profile file.
     pub fn from_toml(name: &str, text: &str) -> Result<Self, String> {
-        Ok(SeedKind::Recipe {
+        Ok(ProfileKind::Recipe {
             name: name.to_owned(),
             recipe: recipe(text)?,
         })
     }
 
-    /// The profiles of [`SeedKind::All`], each with its number of slots in the round-robin.
-    pub fn mix() -> Vec<(SeedKind, usize)> {
-        let profile = |name| SeedKind::named(name).expect("the profile comes with the program");
+    /// The profiles of [`ProfileKind::All`], each with its number of slots in the round-robin.
+    pub fn mix() -> Vec<(ProfileKind, usize)> {
+        let profile = |name| ProfileKind::named(name).expect("the profile comes with the program");
         MIX.map(|(name, slots)| (profile(name), slots)).into()
     }
 
-    /// The profiles of [`SeedKind::Full`].
-    pub fn full_mix() -> Vec<(SeedKind, usize)> {
+    /// The profiles of [`ProfileKind::Full`].
+    pub fn full_mix() -> Vec<(ProfileKind, usize)> {
         let mut mix = Self::mix();
-        mix.push((SeedKind::Faults(Profile::Directories), 24));
+        mix.push((ProfileKind::Faults(Profile::Directories), 24));
         mix
     }
 }
 
-impl fmt::Display for SeedKind {
+impl fmt::Display for ProfileKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
@@ -155,8 +155,8 @@ impl fmt::Display for SeedKind {
 ///
 /// Panics if there is no such file.
 pub fn bundled_recipe(name: &str) -> Recipe {
-    match SeedKind::named(name) {
-        Ok(SeedKind::Recipe { recipe, .. }) => recipe,
+    match ProfileKind::named(name) {
+        Ok(ProfileKind::Recipe { recipe, .. }) => recipe,
         other => panic!("{name} comes with the program: {other:?}"),
     }
 }
@@ -166,7 +166,7 @@ mod tests {
     use releases::Release;
     use search::explore::{BugOverrides, Exploration};
 
-    use super::{BUNDLED_FILES, SeedKind, bundled_recipe};
+    use super::{BUNDLED_FILES, ProfileKind, bundled_recipe};
 
     #[test]
     fn every_bundled_profile_runs_and_passes() {
@@ -193,15 +193,15 @@ mod tests {
     /// Earlier versions stored the `Debug` output. If a rename breaks this test, freeze the expected strings here.
     #[test]
     fn the_stored_identity_matches_earlier_resume_files() {
-        for name in SeedKind::names() {
-            let profile = SeedKind::named(name).unwrap();
+        for name in ProfileKind::names() {
+            let profile = ProfileKind::named(name).unwrap();
             assert_eq!(profile.stored_identity(), format!("{profile:?}"));
         }
     }
 
     #[test]
     fn an_unknown_name_gets_a_suggestion() {
-        let error = SeedKind::named("chaos").unwrap_err();
+        let error = ProfileKind::named("chaos").unwrap_err();
         assert!(error.contains("`chaos3`"), "{error}");
     }
 }

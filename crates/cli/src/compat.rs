@@ -1,7 +1,7 @@
 //! Keeps the public names of older kraftsim versions compiling, and reads the folder names and recordings that they wrote.
 
 pub use crate::command::bench::Benchmark as Work;
-pub use crate::command::explore::bundled_recipe as shipped;
+pub use crate::command::explore::{ProfileKind as SeedKind, bundled_recipe as shipped};
 pub use crate::command::format::normalize_args as canonical;
 pub use crate::output_args::OutputFormat as OutputForm;
 pub use crate::release_args::OverrideArgs as QuirkArgs;

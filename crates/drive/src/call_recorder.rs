@@ -43,7 +43,7 @@ impl CallRecorder {
 
 impl RaftObserver for CallRecorder {
     /// Records a callback from the replica to its listener.
-    fn told(&mut self, listener: Listener, event: &Event) {
+    fn on_listener_event(&mut self, listener: Listener, event: &Event) {
         let (call, mut batches) = Call::from_event(event);
         if matches!(event, Event::LoadSnapshot(_))
             && self.snapshot_batches == SnapshotBatches::WithRecords
@@ -64,7 +64,7 @@ impl RaftObserver for CallRecorder {
     }
 
     /// Records a call from the controller to the replica.
-    fn asked(&mut self, call: RaftCall<'_>) {
+    fn on_raft_call(&mut self, call: RaftCall<'_>) {
         self.calls.push(match call {
             RaftCall::PrepareAppend {
                 epoch,
@@ -89,7 +89,7 @@ impl RaftObserver for CallRecorder {
         });
     }
 
-    fn ran(&mut self, event: EventKind) {
+    fn on_controller_event(&mut self, event: EventKind) {
         self.handled_event = Some(event);
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use determinism::Digest;
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::build::{Build, Schemas};
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use records::metadata::{MetadataRecord, VersionedRecord, valid_versions};
 
 /// A committed batch. Its records are decoded once for all invariants.
@@ -73,7 +73,7 @@ pub(crate) fn introducing_builds(record: &VersionedRecord) -> impl Iterator<Item
     let kind = record.record.kind();
     // A version that no release's schema declares can come from any build, because Kafka does not reject undeclared versions.
     let is_unknown = move || {
-        let mut version_ranges = Line::ALL
+        let mut version_ranges = ReleaseLine::ALL
             .into_iter()
             .filter_map(|line| valid_versions(line, kind));
         version_ranges.all(|(_, highest)| record.version > highest)

@@ -200,7 +200,7 @@ impl PlainHistory {
         match record {
             MetadataRecord::NoOp(_) => return false,
             MetadataRecord::BeginTransaction(_) => {
-                self.pre_transaction = Some(self.current.clone())
+                self.pre_transaction = Some(self.current.clone());
             }
             MetadataRecord::EndTransaction(_) => self.pre_transaction = None,
             MetadataRecord::AbortTransaction(_) => {

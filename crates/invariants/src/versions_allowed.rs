@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use raft::message::ApiKey;
 use raft_log::batch::Batch;
 use records::control::ControlRecord;
-use records::feature::{FeatureTable, Line, MetadataVersion};
+use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
 use releases::Rules;
 
@@ -122,11 +122,11 @@ impl VersionsAllowed {
             let version = MetadataVersion(self.metadata_version);
             let kind = record.record.kind();
             let max_record_version = |version| {
-                Line::ALL
+                ReleaseLine::ALL
                     .into_iter()
                     // The unstable levels of 3.7 and 3.8 had other meanings under the same numbers.
                     .filter(|line| {
-                        *line >= Line::V3_9
+                        *line >= ReleaseLine::V3_9
                             || version <= FeatureTable::for_line(*line).latest_production
                     })
                     .filter_map(move |line| record_version_for(line, kind, version))

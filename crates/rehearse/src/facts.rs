@@ -6,8 +6,8 @@ use engine::run::{Run, version_name};
 use node::NodeView;
 use raft::Role;
 use records::feature::{
-    FeatureTable, KRAFT_VERSION, Line, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions,
-    VersionRange,
+    FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataVersion, ReleaseLine,
+    UnstableFeatureVersions, VersionRange,
 };
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, ReplicaKey};
@@ -121,7 +121,10 @@ pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
         return Vec::new();
     };
     let mut levels = vec![(underlying_feature(feature), *level)];
-    if let Some(newest) = Line::ALL.last().filter(|_| feature == RELEASE_VERSION) {
+    if let Some(newest) = ReleaseLine::ALL
+        .last()
+        .filter(|_| feature == RELEASE_VERSION)
+    {
         for (name, level) in FeatureTable::for_line(*newest).default_levels(MetadataVersion(*level))
         {
             if *change != UpgradeType::Upgrade || level > 0 {

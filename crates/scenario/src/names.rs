@@ -4,7 +4,7 @@
 use disk::NamePattern;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::build::Build;
-use records::feature::{FeatureTable, KRAFT_VERSION, Line, METADATA_VERSION};
+use records::feature::{FeatureTable, KRAFT_VERSION, METADATA_VERSION, ReleaseLine};
 use records::metadata::RecordKind;
 use releases::is_known_key;
 
@@ -24,7 +24,7 @@ pub(super) fn records() -> impl Iterator<Item = &'static str> {
 
 /// The feature tables of all release lines and of the loaded jars.
 fn tables() -> impl Iterator<Item = &'static FeatureTable> {
-    Line::ALL
+    ReleaseLine::ALL
         .into_iter()
         .map(FeatureTable::for_line)
         .chain(Build::all().map(|build| &build.features))
@@ -167,11 +167,16 @@ pub fn feature_level(feature: &str, level: &Spanned<String>) -> Result<i16, Prob
         return Ok(number);
     }
     let accepts_version_name = [METADATA_VERSION, RELEASE_VERSION].contains(&feature);
-    let in_line = |line: &Line| FeatureTable::for_line(*line).metadata_version_named(&level.value);
+    let in_line =
+        |line: &ReleaseLine| FeatureTable::for_line(*line).metadata_version_named(&level.value);
     let in_jars =
         || Build::all().find_map(|build| build.features.metadata_version_named(&level.value));
     if accepts_version_name
-        && let Some(info) = Line::ALL.iter().rev().find_map(in_line).or_else(in_jars)
+        && let Some(info) = ReleaseLine::ALL
+            .iter()
+            .rev()
+            .find_map(in_line)
+            .or_else(in_jars)
     {
         return Ok(info.version.0);
     }

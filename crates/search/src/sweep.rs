@@ -226,7 +226,7 @@ impl<'a> Sweep<'a> {
         };
         let mut blocked_commands = trial
             .overlaps
-            .missed
+            .blocked_commands
             .range((node, at)..=(node, at + DOWNTIME));
         if trial.overlaps.in_shutdown.contains(&(node, at)) {
             // The crash happened during a planned shutdown, so leave the restart to the scenario.

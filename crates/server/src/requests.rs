@@ -234,7 +234,11 @@ impl PendingRequest {
             self.controller_request
                 .as_ref()
                 .and_then(|controller_request| {
-                    controller_request.error_response_in(self.prefix.version, code, message)
+                    controller_request.error_response_for_version(
+                        self.prefix.version,
+                        code,
+                        message,
+                    )
                 })
                 .map(Message::Controller),
         )

@@ -2,7 +2,7 @@
 // The block keeps the helpers out of the scope that all scripts of the page share.
 {
   /**
-   * @typedef {object} Facts The typed content of an event: see `facts` in `viewer/src/events.rs`.
+   * @typedef {object} Facts The typed content of an event: see `attributes` in `viewer/src/events.rs`.
    * @property {string} [action]
    * @property {number[] | null} [nodes] The nodes of a command; null if it selects them by role.
    * @property {string | null} [release] The release of a start command.

@@ -7,6 +7,7 @@ pub(crate) const MAX_LISTED_BATCHES: usize = 200;
 
 /// The limits on the data that one run adds to a report.
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_field_names, reason = "each field is an upper limit")]
 pub(crate) struct Budget {
     pub(crate) max_events: usize,
     /// The maximum number of batches. Further batches in files are listed only by their total size.

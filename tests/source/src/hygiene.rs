@@ -159,7 +159,7 @@ fn only_the_releases_crate_matches_on_releases() {
     let is_arm = |line: &str| {
         let is_pattern = |text: &str| {
             let text = text.trim_start().trim_start_matches("| ");
-            ["Release::V", "Release::Kip", "RuleSet::", "Line::V"]
+            ["Release::V", "Release::Kip", "RuleSet::", "ReleaseLine::V"]
                 .iter()
                 .any(|name| text.starts_with(name))
         };
@@ -174,9 +174,9 @@ fn only_the_releases_crate_matches_on_releases() {
                 .is_some_and(|(_, pattern)| is_pattern(pattern))
     };
     for line in [
-        "Line::V3_9 => 1,",
-        "matches!(line, Line::V3_9)",
-        "    Line::V3_9 | Line::V4_0",
+        "ReleaseLine::V3_9 => 1,",
+        "matches!(line, ReleaseLine::V3_9)",
+        "    ReleaseLine::V3_9 | ReleaseLine::V4_0",
     ] {
         assert!(is_arm(line), "{line}");
     }

@@ -86,10 +86,10 @@ pub(super) fn command(args: &[&str]) -> Option<String> {
 }
 
 fn version_name(level: i16) -> String {
-    use records::feature::{FeatureTable, Line, MetadataVersion};
+    use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
     let lookup =
-        |line: &Line| FeatureTable::for_line(*line).metadata_version(MetadataVersion(level));
-    let info = Line::ALL.iter().rev().find_map(lookup);
+        |line: &ReleaseLine| FeatureTable::for_line(*line).metadata_version(MetadataVersion(level));
+    let info = ReleaseLine::ALL.iter().rev().find_map(lookup);
     info.map_or_else(|| level.to_string(), |info| info.name.to_owned())
 }
 

@@ -1,7 +1,7 @@
 //! Chooses the cluster and the kinds of events for a random schedule (a list of `kraftsim drive` commands).
 
 use determinism::Rng;
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use serde_json::{Value, json};
 
 use super::settings;
@@ -188,7 +188,7 @@ impl Profile {
     }
 
     /// The `init` command that creates the cluster.
-    pub fn init(&self, line: Line, seed: u64, rng: &mut Rng) -> Value {
+    pub fn init(&self, line: ReleaseLine, seed: u64, rng: &mut Rng) -> Value {
         let mut init = json!({
             "cmd": "init",
             "nodes": self.nodes,
@@ -213,7 +213,7 @@ impl Profile {
             init["draws"] = self.nodes.iter().map(preset_random).collect();
         }
         let has_brokers = self.has(EventKind::Brokers) || self.has(EventKind::Admin);
-        if has_brokers && line >= Line::V4_0 && rng.chance(1, 2) {
+        if has_brokers && line >= ReleaseLine::V4_0 && rng.chance(1, 2) {
             init["features"] = json!({ "eligible.leader.replicas.version": 1 });
         }
         if self.config_kind == ConfigKind::Unusual {

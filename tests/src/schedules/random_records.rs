@@ -1,13 +1,13 @@
 //! Generates random metadata records of any type.
 
 use determinism::Rng;
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use records::metadata::{RecordKind, valid_versions};
 use records::{FieldKind, StructSchema, Uuid};
 use serde_json::{Map, Value, json};
 
 /// A random record as JSON, with a type and version that the release line supports.
-pub(super) fn random_record(line: Line, rng: &mut Rng) -> Value {
+pub(super) fn random_record(line: ReleaseLine, rng: &mut Rng) -> Value {
     loop {
         let Some(kind) = rng.pick(RecordKind::ALL).copied() else {
             continue;

@@ -2,7 +2,7 @@
 
 use determinism::Rng;
 use raft::message::ApiKey;
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use releases::Rules;
 use serde_json::{Value, json};
 
@@ -137,7 +137,7 @@ impl RequestBuilder<'_> {
     }
 
     fn vote(&mut self, node: i32, version: i16) -> Value {
-        let prefix = if self.rules.features.line <= Line::V3_9 {
+        let prefix = if self.rules.features.line <= ReleaseLine::V3_9 {
             "candidate"
         } else {
             "replica"

@@ -1,7 +1,7 @@
 //! Chooses random server properties and feature levels for a generated test cluster.
 
 use determinism::Rng;
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use serde_json::{Value, json};
 
 use super::profile::{EventKind, Profile};
@@ -33,7 +33,7 @@ pub(super) fn base_properties(profile: &Profile, rng: &mut Rng) -> Value {
     props
 }
 
-pub(super) fn add_unusual(profile: &Profile, line: Line, init: &mut Value, rng: &mut Rng) {
+pub(super) fn add_unusual(profile: &Profile, line: ReleaseLine, init: &mut Value, rng: &mut Rng) {
     add_unusual_properties(line, &mut init["props"], rng);
     if rng.chance(3, 10) {
         let names = [
@@ -41,10 +41,10 @@ pub(super) fn add_unusual(profile: &Profile, line: Line, init: &mut Value, rng: 
             "4.3-IV0",
         ];
         let supported_versions = match line {
-            Line::V3_9 => &names[..4],
-            Line::V4_0 => &names[..5],
-            Line::V4_1 => &names[..7],
-            _ if line < Line::V3_9 => &names[2..4],
+            ReleaseLine::V3_9 => &names[..4],
+            ReleaseLine::V4_0 => &names[..5],
+            ReleaseLine::V4_1 => &names[..7],
+            _ if line < ReleaseLine::V3_9 => &names[2..4],
             _ => &names[..],
         };
         init["release_version"] = (*rng.pick(supported_versions).unwrap_or(&"3.9-IV0")).into();
@@ -54,7 +54,7 @@ pub(super) fn add_unusual(profile: &Profile, line: Line, init: &mut Value, rng: 
         }
     } else if rng.chance(3, 10) && profile.is_dynamic {
         init["features"] = json!({ "kraft.version": 1 });
-    } else if rng.chance(3, 10) && line >= Line::V4_0 {
+    } else if rng.chance(3, 10) && line >= ReleaseLine::V4_0 {
         init["features"] =
             json!({ "group.version": rng.below(2), "transaction.version": rng.below(3) });
     }
@@ -72,7 +72,7 @@ pub(super) fn add_unusual(profile: &Profile, line: Line, init: &mut Value, rng: 
     }
 }
 
-fn add_unusual_properties(line: Line, props: &mut Value, rng: &mut Rng) {
+fn add_unusual_properties(line: ReleaseLine, props: &mut Value, rng: &mut Rng) {
     let mut set = |chance: u64, key: &str, values: &[&str], rng: &mut Rng| {
         if rng.chance(chance, 10) {
             props[key] = (*rng.pick(values).unwrap_or(&"1")).into();
@@ -89,7 +89,7 @@ fn add_unusual_properties(line: Line, props: &mut Value, rng: &mut Rng) {
     set(3, &quorum("request.timeout.ms"), &request, rng);
     set(3, &quorum("retry.backoff.ms"), &["0", "5", "100"], rng);
     set(3, &quorum("append.linger.ms"), &["0", "10", "200"], rng);
-    let segment_key = if line <= Line::V4_0 {
+    let segment_key = if line <= ReleaseLine::V4_0 {
         "metadata.log.segment.bytes"
     } else {
         "internal.metadata.log.segment.bytes"
@@ -98,12 +98,12 @@ fn add_unusual_properties(line: Line, props: &mut Value, rng: &mut Rng) {
     set(3, "metadata.log.segment.ms", &["100", "2000"], rng);
     set(4, "metadata.max.retention.bytes", &["400", "1500"], rng);
     set(4, "metadata.max.retention.ms", &["100", "2000"], rng);
-    if matches!(line, Line::V4_3 | Line::V4_4) {
+    if matches!(line, ReleaseLine::V4_3 | ReleaseLine::V4_4) {
         set(3, &quorum("fetch.max.bytes"), &["1", "300"], rng);
         let snapshot = ["1", "100", "400"];
         set(3, &quorum("fetch.snapshot.max.bytes"), &snapshot, rng);
     }
-    if line <= Line::V4_0 {
+    if line <= ReleaseLine::V4_0 {
         props["metadata.log.segment.min.bytes"] = "100".into();
     }
 }

@@ -2,7 +2,7 @@
 
 pub(crate) mod process;
 
-use campaign::{Campaign, SeedKind, bundled_recipe};
+use campaign::{Campaign, ProfileKind, bundled_recipe};
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser as _};
 use determinism::{Digest, Time};
@@ -132,7 +132,7 @@ fn upgrade_campaign() -> Campaign {
 }
 
 fn all_profiles_campaign() -> Campaign {
-    let (mix, releases) = (SeedKind::mix(), [Release::V4_4_0]);
+    let (mix, releases) = (ProfileKind::mix(), [Release::V4_4_0]);
     let profiles = mix.iter().map(|(profile, slots)| {
         let exploration =
             super::explore::exploration_of(profile, &releases, BugOverrides::default())

@@ -28,7 +28,7 @@ mod verdict;
 pub(crate) use build_campaign::exploration_of;
 use campaign::coverage::CoverageFile;
 use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
-pub use campaign::{SeedKind, bundled_recipe};
+pub use campaign::{ProfileKind, bundled_recipe};
 use files::new_folder::{check_different, check_folder};
 use search::explore::{CoverageEvent, Profile};
 use terminal::{CommandError, Console, Diagnosis, Exit};
@@ -39,7 +39,7 @@ use crate::output::{check_output_file, join};
 use crate::output_args::OutputFormat;
 
 #[doc(hidden)]
-pub use crate::compat::shipped;
+pub use crate::compat::{SeedKind, shipped};
 
 /// Rejects incompatible options and unwritable output paths.
 fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
@@ -47,7 +47,7 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         Diagnosis::new(format!("{option} is for --profile quorum"))
             .advice("the other profiles have no situations")
     };
-    let is_quorum = args.profile == SeedKind::Faults(Profile::Quorum);
+    let is_quorum = args.profile == ProfileKind::Faults(Profile::Quorum);
     if !is_quorum && args.table {
         return Err(quorum_only_error("--table"));
     }
@@ -69,7 +69,7 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         let message = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need their runs";
         return Err(Diagnosis::new(message).advice("leave out --resume"));
     }
-    let is_upgrade = args.profile == SeedKind::UpgradePath;
+    let is_upgrade = args.profile == ProfileKind::UpgradePath;
     // For backward compatibility, the `upgrade` profile must work in a read-only directory.
     if args.writes_failures() && !is_upgrade {
         check_folder(&args.failures, "--failures").map_err(|error| {

@@ -8,7 +8,7 @@ use files::recorded::{EncodeError, message};
 use protocol::controller::{AclBinding, ControllerRequest, TopicAddressing};
 use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
 use protocol::wire::{self, Api, Message};
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use records::{FieldKind, StructSchema};
 use releases::client::{ClientFormats, FixedReplicationFactor, TopicNaming};
 use releases::controller_api_versions;
@@ -74,7 +74,7 @@ fn decode(
 pub(super) fn read_partial(
     operation: &str,
     json: &Value,
-    line: Line,
+    line: ReleaseLine,
 ) -> Result<Option<ControllerRequest>, Exception> {
     let client_rules = ClientFormats::of(line);
     let (api, version) = match operation {
@@ -133,7 +133,7 @@ fn with_defaults(schema: &StructSchema, json: &Value) -> Value {
 pub(super) fn read_complete(
     api: ControllerApi,
     request: &Value,
-    line: Line,
+    line: ReleaseLine,
 ) -> Result<ControllerOperation, Exception> {
     let kind = Api::from(api).request();
     let version = controller_api_versions(line, api as i16).map_or(0, |range| *range.end());

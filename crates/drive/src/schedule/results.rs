@@ -5,7 +5,7 @@ use protocol::wire::Message;
 use protocol::wire::controller_rpc::{ControllerMessage, UpdateFeaturesRequest};
 use quorum_controller::request::{ConfigResource, HeartbeatReply};
 use quorum_controller::{ApiError, ControllerResponse, ErrorCode, RequestError};
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use releases::Rules;
 use releases::client::{ClientFormats, ReplyText};
 use serde_json::Value;
@@ -42,7 +42,7 @@ fn empty_request() -> ControllerMessage {
     ControllerMessage::UpdateFeaturesRequest(UpdateFeaturesRequest::default())
 }
 
-fn rpc_response(response: &ControllerResponse, line: Line) -> Option<Value> {
+fn rpc_response(response: &ControllerResponse, line: ReleaseLine) -> Option<Value> {
     let mut message = empty_request().response(response)?;
     let mut version = NEWEST_VERSION;
     // The Java driver prints Kafka's defaults where the wire format has null.
@@ -56,7 +56,9 @@ fn rpc_response(response: &ControllerResponse, line: Line) -> Option<Value> {
                 topic.configs.get_or_insert_default();
             }
         }
-        (_, ControllerResponse::Reassigned { .. }) if !line.is_at_least(Line::V4_1) => version = 0,
+        (_, ControllerResponse::Reassigned { .. }) if !line.is_at_least(ReleaseLine::V4_1) => {
+            version = 0;
+        }
         _ => {}
     }
     let mut json = bodies::to_json(&Message::Controller(message), version);
@@ -92,14 +94,14 @@ fn api_error(outcome: &Result<(), ApiError>) -> String {
 }
 
 /// The `toString()` of Kafka's reply, which changed when the class became a Java record.
-fn registration_reply(epoch: i64, line: Line) -> String {
+fn registration_reply(epoch: i64, line: ReleaseLine) -> String {
     match ClientFormats::of(line).broker_replies {
         ReplyText::Class => format!("BrokerRegistrationReply(epoch={epoch})"),
         ReplyText::Record => format!("BrokerRegistrationReply[epoch={epoch}]"),
     }
 }
 
-fn heartbeat_reply(reply: HeartbeatReply, line: Line) -> String {
+fn heartbeat_reply(reply: HeartbeatReply, line: ReleaseLine) -> String {
     let HeartbeatReply {
         is_caught_up,
         is_fenced,

@@ -1,17 +1,17 @@
 use determinism::visible;
 use invariants::one_line::{OneLineFormatter, joined};
 use records::control::ControlRecord;
-use records::feature::{FeatureTable, Line, MetadataVersion};
+use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use scenario::is_secret;
 
 /// Describes a feature level, such as `metadata.version 33 (4.4-IV2)` or `group.version 1`.
 pub fn feature_level(name: &str, level: i16) -> String {
     let lookup =
-        |line: &Line| FeatureTable::for_line(*line).metadata_version(MetadataVersion(level));
+        |line: &ReleaseLine| FeatureTable::for_line(*line).metadata_version(MetadataVersion(level));
     // Use the newest release line that knows the level, because older lines may have an outdated name for an unstable
     // level.
-    match Line::ALL.iter().rev().find_map(lookup) {
+    match ReleaseLine::ALL.iter().rev().find_map(lookup) {
         Some(info) if name == "metadata.version" => format!("{name} {level} ({})", info.name),
         _ => format!("{name} {level}"),
     }

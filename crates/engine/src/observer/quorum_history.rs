@@ -10,7 +10,7 @@ pub(super) struct QuorumHistory {
     /// The last epoch that each node led, and the start time of that leadership.
     pub(super) last_led: BTreeMap<NodeId, (i32, Time)>,
     /// The release line (minor version of Kafka) of the first process.
-    pub(super) first_line: Option<records::feature::Line>,
+    pub(super) first_line: Option<records::feature::ReleaseLine>,
     /// Every node that has ever been in a voter set.
     pub(super) voters: BTreeSet<NodeId>,
     /// The current voters that a kraft.version upgrade recorded with a directory id that no longer matches their disk.

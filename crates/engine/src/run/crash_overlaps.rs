@@ -14,7 +14,7 @@ pub struct CrashOverlaps {
     /// The node and the time of each crash during a clean shutdown.
     pub in_shutdown: BTreeSet<(NodeId, Time)>,
     /// The blocked commands: the node and the time of each command that needed a running process, but found that it had crashed.
-    pub missed: BTreeSet<(NodeId, Time)>,
+    pub blocked_commands: BTreeSet<(NodeId, Time)>,
 }
 
 fn has_crashed_at_disk(machine: &Machine) -> bool {
@@ -26,7 +26,7 @@ fn has_crashed_at_disk(machine: &Machine) -> bool {
 impl CrashOverlaps {
     pub(super) fn on_command(&mut self, machine: &Machine, now: Time) {
         if has_crashed_at_disk(machine) {
-            self.missed.insert((machine.id(), now));
+            self.blocked_commands.insert((machine.id(), now));
         }
     }
 

@@ -16,8 +16,8 @@ pub(super) struct TopicFolders {
     skipped: BTreeSet<String>,
     log_directories: BTreeSet<String>,
     /// Folders with a `quorum-state`: renamed copies of the metadata log.
-    quorum_folders: BTreeSet<String>,
-    non_topic_folders: BTreeSet<String>,
+    metadata_log_copies: BTreeSet<String>,
+    misclassified: BTreeSet<String>,
 }
 
 impl TopicFolders {
@@ -26,11 +26,11 @@ impl TopicFolders {
         if [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME].contains(&entry.name()) {
             self.log_directories.insert(folder.to_owned());
         } else if entry.name() == "quorum-state" {
-            self.quorum_folders.insert(folder.to_owned());
+            self.metadata_log_copies.insert(folder.to_owned());
         }
         let should_skip = entry.kind != EntryKind::Directory
             && is_topic_file(entry.path)
-            && !self.non_topic_folders.contains(folder);
+            && !self.misclassified.contains(folder);
         if should_skip {
             self.skipped.insert(folder.to_owned());
         }
@@ -41,13 +41,13 @@ impl TopicFolders {
     pub(super) fn reclassify(&mut self) -> bool {
         let is_topic = |folder: &String| {
             self.log_directories.contains(path::parent(folder))
-                && !self.quorum_folders.contains(folder)
+                && !self.metadata_log_copies.contains(folder)
         };
         let (topic_folders, misclassified): (BTreeSet<_>, _) = std::mem::take(&mut self.skipped)
             .into_iter()
             .partition(is_topic);
         self.skipped = topic_folders;
-        self.non_topic_folders.extend(misclassified.iter().cloned());
+        self.misclassified.extend(misclassified.iter().cloned());
         !misclassified.is_empty()
     }
 

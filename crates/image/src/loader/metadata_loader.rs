@@ -51,6 +51,7 @@ pub struct Loader {
     safeguards: SafeguardRules,
     dialect: Dialect,
     queue: VecDeque<(Time, Event)>,
+    #[expect(clippy::struct_field_names, reason = "Kafka's name")]
     batch_loader: BatchLoader,
     image: MetadataImage,
     provenance: Provenance,

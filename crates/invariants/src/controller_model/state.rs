@@ -315,7 +315,7 @@ impl Replay {
     ) -> Option<AdminChange> {
         match record {
             MetadataRecord::BeginTransaction(_) => {
-                self.pre_transaction = Some(Box::new(self.state.clone()))
+                self.pre_transaction = Some(Box::new(self.state.clone()));
             }
             MetadataRecord::EndTransaction(_) => self.pre_transaction = None,
             MetadataRecord::AbortTransaction(_) => {

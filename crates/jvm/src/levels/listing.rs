@@ -5,7 +5,8 @@ use std::str::{FromStr, SplitWhitespace};
 use node::external::DriverError;
 use records::build::{Build, NewRecord, Shape};
 use records::feature::{
-    Feature, FeatureLevel, FeatureTable, Line, MetadataChange, MetadataVersion, MetadataVersionInfo,
+    Feature, FeatureLevel, FeatureTable, MetadataChange, MetadataVersion, MetadataVersionInfo,
+    ReleaseLine,
 };
 use records::metadata::{RecordKind, valid_versions};
 
@@ -114,7 +115,7 @@ impl Listing {
     }
 
     /// Registers the feature table and new records of the jars as a [`Build`]. Returns `None` if the jars do not differ from `line`.
-    pub(crate) fn declare(&self, line: Line) -> Result<Option<&'static Build>, DriverError> {
+    pub(crate) fn declare(&self, line: ReleaseLine) -> Result<Option<&'static Build>, DriverError> {
         let published = FeatureTable::for_line(line);
         let (features, records) = (self.feature_table(published), self.new_records(line)?);
         Ok((features != *published || !records.is_empty())
@@ -164,7 +165,7 @@ impl Listing {
     }
 
     /// Returns the record types and versions that `line` lacks. Fails if a new version removes or changes a known field.
-    fn new_records(&self, line: Line) -> Result<Vec<NewRecord>, DriverError> {
+    fn new_records(&self, line: ReleaseLine) -> Result<Vec<NewRecord>, DriverError> {
         let mut new_records = Vec::new();
         for record in &self.records {
             // A build of an older line can use the api key that a later release has assigned to another record type.

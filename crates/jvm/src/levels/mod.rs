@@ -12,7 +12,7 @@ use std::sync::OnceLock;
 use listing::Listing;
 use node::external::DriverError;
 use records::build::Build;
-use records::feature::Line;
+use records::feature::ReleaseLine;
 
 use crate::cache;
 use crate::jvm::{NEEDS_JDK, failure_reason};
@@ -23,7 +23,7 @@ const FILE_NAME: &str = "listing";
 /// The levels and records that the jars declare, and their differences from each release line, computed on demand.
 pub(crate) struct Levels {
     listing: Listing,
-    builds: [OnceLock<Result<Option<&'static Build>, DriverError>>; Line::ALL.len()],
+    builds: [OnceLock<Result<Option<&'static Build>, DriverError>>; ReleaseLine::ALL.len()],
 }
 
 fn write_listing(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> {
@@ -71,14 +71,14 @@ impl Levels {
     }
 
     /// Returns the feature table and new records of the jars; `None` if the jars do not differ from `line`.
-    pub(crate) fn build(&self, line: Line) -> Result<Option<&'static Build>, DriverError> {
+    pub(crate) fn build(&self, line: ReleaseLine) -> Result<Option<&'static Build>, DriverError> {
         self.builds[line as usize]
             .get_or_init(|| self.listing.declare(line))
             .clone()
     }
 
     /// Describes each difference from `line` in a message for the user.
-    pub(crate) fn notes(&self, line: Line) -> Result<Vec<String>, DriverError> {
+    pub(crate) fn notes(&self, line: ReleaseLine) -> Result<Vec<String>, DriverError> {
         Ok(self.build(line)?.map(notes::describe).unwrap_or_default())
     }
 }

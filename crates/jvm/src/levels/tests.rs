@@ -13,7 +13,7 @@ use invariants::{
 use raft::{Address, Draws, RaftConfig, Replica};
 use raft_log::batch::{Batch, BatchBuilder};
 use records::build::{Build, Schemas};
-use records::feature::{Line, METADATA_VERSION, MetadataVersion};
+use records::feature::{METADATA_VERSION, MetadataVersion, ReleaseLine};
 use records::metadata::{FeatureLevelRecord, RegisterControllerRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 use releases::Release;
@@ -43,7 +43,7 @@ fn edited_listing(from: &str, to: &str) -> Listing {
 fn prototype() -> Release {
     static BUILD: LazyLock<&Build> = LazyLock::new(|| {
         let listing = edited_listing("production 33", ADDED_LINES);
-        listing.declare(Line::V4_4).unwrap().unwrap()
+        listing.declare(ReleaseLine::V4_4).unwrap().unwrap()
     });
     Release::V4_4_0.with_build(&BUILD)
 }
@@ -113,7 +113,7 @@ fn activated_with(values: &[&[u8]]) -> Invariants {
 #[test]
 fn only_unpublished_levels_come_from_the_jars() {
     let differs = |from, to| {
-        let build = edited_listing(from, to).declare(Line::V4_4);
+        let build = edited_listing(from, to).declare(ReleaseLine::V4_4);
         build.unwrap().is_some()
     };
     assert!(!differs("4.4-IV2 true", "4.4-IV2 false"));
@@ -142,7 +142,7 @@ fn an_incomplete_listing_and_a_changed_field_are_refused() {
     for field in ["controller_id INT64", ""] {
         let added = ADDED_LINES.replace("controller_id INT32", field);
         let listing = edited_listing("production 33", &added);
-        assert!(listing.declare(Line::V4_4).is_err());
+        assert!(listing.declare(ReleaseLine::V4_4).is_err());
     }
 }
 

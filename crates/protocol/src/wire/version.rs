@@ -1,6 +1,6 @@
 use std::ops::RangeInclusive;
 
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use releases::raft::RaftApiVersions;
 use releases::{RaftRules, Rules, controller_api_versions};
 
@@ -31,7 +31,7 @@ fn newest_common(left: &RangeInclusive<i16>, right: &RangeInclusive<i16>) -> Opt
 
 /// Whether any release supports this version.
 pub(super) fn exists(api: Api, version: i16) -> bool {
-    let controller_ranges = Line::ALL
+    let controller_ranges = ReleaseLine::ALL
         .iter()
         .filter_map(|line| controller_api_versions(*line, api.code()));
     let mut ranges = RaftApiVersions::versions_of_any(api.code())

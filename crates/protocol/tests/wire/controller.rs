@@ -5,7 +5,7 @@ use kafka_protocol::protocol::Encodable;
 use protocol::controller::*;
 use protocol::wire::controller_rpc::*;
 use protocol::wire::{self, Api, Message, version_between};
-use records::feature::{Line, VersionRange};
+use records::feature::{ReleaseLine, VersionRange};
 use records::{NodeId, Uuid};
 use releases::{Release, controller_api_versions};
 
@@ -193,7 +193,7 @@ fn requests_round_trip_and_match_kafka_protocol() {
                 .into_iter()
                 .flatten()
         };
-        let newest = versions(Line::V4_4).max().unwrap();
+        let newest = versions(ReleaseLine::V4_4).max().unwrap();
         for version in 0..=newest {
             let Some(data) = ControllerMessage::from_request(&request, version) else {
                 assert!(version < newest, "{api:?}");
@@ -207,7 +207,7 @@ fn requests_round_trip_and_match_kafka_protocol() {
                 assert_eq!(data.into_request(), Ok(general_variant));
             }
             if let Some(reencode) = reference_codec(Api::from(api).request())
-                .filter(|_| versions(Line::V4_1).any(|supported| supported == version))
+                .filter(|_| versions(ReleaseLine::V4_1).any(|supported| supported == version))
             {
                 assert_eq!(
                     reencode(bytes.clone(), version),
@@ -220,7 +220,7 @@ fn requests_round_trip_and_match_kafka_protocol() {
 }
 
 fn assert_round_trip(api: ControllerApi, response: &impl Encodable) {
-    for version in controller_api_versions(Line::V4_1, api as i16).unwrap() {
+    for version in controller_api_versions(ReleaseLine::V4_1, api as i16).unwrap() {
         let mut bytes = Vec::new();
         response.encode(&mut bytes, version).unwrap();
         let decoded = wire::decode(Api::from(api).response(), version, &bytes.clone().into());

@@ -13,7 +13,7 @@ use protocol::transit::{WireFault, decode_reply, response_frame, to_wire_message
 use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
 use protocol::wire::frame::SIZE_BYTES;
 use protocol::wire::{self, Api, Message, Side};
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use records::wire::{Described as _, Layout};
 use records::{NodeId, Uuid};
 use releases::controller_api_versions;
@@ -67,7 +67,7 @@ pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
     let mut cases = Vec::new();
     for request in [requests(), additional_requests()].concat() {
         let api = ControllerApi::for_request(&request).unwrap();
-        let newest = *controller_api_versions(Line::V4_4, api as i16)
+        let newest = *controller_api_versions(ReleaseLine::V4_4, api as i16)
             .unwrap()
             .end();
         for version in 0..=newest {

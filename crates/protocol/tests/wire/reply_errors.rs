@@ -43,7 +43,8 @@ fn failure_response(
     (_, version, data): &(ControllerRequest, i16, ControllerMessage),
     code: Errors,
 ) -> ControllerMessage {
-    data.error_response_in(*version, code, "why").unwrap()
+    data.error_response_for_version(*version, code, "why")
+        .unwrap()
 }
 
 #[test]

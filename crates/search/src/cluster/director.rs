@@ -120,7 +120,7 @@ impl Director {
         }
     }
 
-    /// Prevents the supervisor from pending_starts this node.
+    /// Prevents the supervisor from starting this node.
     pub fn disable_restart(&mut self, id: NodeId) {
         self.restart_disabled.insert(id);
     }

@@ -1,7 +1,7 @@
 //! Builds an upgrade path from explicit steps.
 
 use records::build::Build;
-use records::feature::{FeatureTable, Line, METADATA_VERSION};
+use records::feature::{FeatureTable, METADATA_VERSION, ReleaseLine};
 use releases::Release;
 use scenario::Spanned;
 use scenario::action::{QuorumKind, RELEASE_VERSION};
@@ -34,7 +34,7 @@ impl FeatureLevel {
     /// Reads a level as scenarios write it: `("group.version", "1")`, `("metadata.version", "4.1-IV1")` or
     /// `("release-version", "4.4")`.
     pub fn parse(feature: &str, level: &str) -> Result<Self, Error> {
-        let newest_features = Line::ALL
+        let newest_features = ReleaseLine::ALL
             .last()
             .into_iter()
             .flat_map(|line| FeatureTable::for_line(*line).features);

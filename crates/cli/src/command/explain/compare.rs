@@ -102,7 +102,7 @@ impl Comparison {
         let text = shipped
             .find(|(name, _)| *name == "kip-1170/final.toml")
             .map(|(_, content)| String::from_utf8_lossy(content));
-        let final_kip = scenario::rule_file::rule_set(&text.unwrap_or_default())
+        let final_kip = scenario::rule_file::parse_rule_set(&text.unwrap_or_default())
             .expect("the program comes with this rule set");
         let mut comparison = Comparison::new(&[
             Release::V4_3_1,

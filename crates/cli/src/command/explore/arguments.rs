@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use campaign::jobs::MAX_JOBS;
 use campaign::shard::Shard;
-use campaign::{SeedKind, Seeds, UNBOUNDED};
+use campaign::{ProfileKind, Seeds, UNBOUNDED};
 use clap::Args;
 use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use determinism::Digest;
@@ -93,7 +93,7 @@ pub struct ExploreArgs {
         default_value = "bootstrap",
         default_value_if("length", ArgPredicate::IsPresent, Some("all"))
     )]
-    pub profile: SeedKind,
+    pub profile: ProfileKind,
     #[command(flatten)]
     pub(super) upgrade: super::upgrade_args::UpgradeArgs,
     /// The seeds: A..B without B, A..=B with it, or a number, which is one seed and not a count
@@ -239,7 +239,7 @@ impl ExploreArgs {
     }
 
     pub(super) fn runs_upgrade_paths(&self) -> bool {
-        self.profile == SeedKind::UpgradePath || self.upgrade.sources_and_targets().is_some()
+        self.profile == ProfileKind::UpgradePath || self.upgrade.sources_and_targets().is_some()
     }
 
     /// The name of the campaign in the output: the profile, or the source and target releases.
@@ -267,10 +267,10 @@ impl ExploreArgs {
             for release in to.0.iter_mut().filter(|release| !release.runs_on_jars()) {
                 *release = self.quirks.apply_rules(*release)?;
             }
-            (args.profile, args.upgrade.to) = (SeedKind::UpgradePath, Some(to));
+            (args.profile, args.upgrade.to) = (ProfileKind::UpgradePath, Some(to));
             args.quirks.rules.clear();
         }
-        if args.kafka.is_empty() && !args.table && args.profile != SeedKind::UpgradePath {
+        if args.kafka.is_empty() && !args.table && args.profile != ProfileKind::UpgradePath {
             args.kafka
                 .push(ReleaseSet(published().pop().into_iter().collect()));
         }
@@ -421,7 +421,7 @@ mod tests {
 
     #[test]
     fn the_help_explains_every_profile() {
-        for profile in SeedKind::names() {
+        for profile in ProfileKind::names() {
             assert!(AFTER_HELP.contains(&format!("\n  {profile} ")), "{profile}");
         }
         let count = Situation::ALL.len();

@@ -1,6 +1,6 @@
 //! Builds a campaign (one randomized simulation per seed) from the arguments of `explore`.
 
-use campaign::{Campaign, SeedKind};
+use campaign::{Campaign, ProfileKind};
 use engine::run::BugOverrides;
 use rehearse::upgrade::Scope;
 use releases::raft::VoterRecords;
@@ -40,7 +40,7 @@ impl ExploreArgs {
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
         let injected = self.quirks.injected_bugs().iter().copied();
         let has_delta_bugs =
-            self.runs_upgrade_paths() || self.profile == SeedKind::Faults(Profile::Limits);
+            self.runs_upgrade_paths() || self.profile == ProfileKind::Faults(Profile::Limits);
         injected
             .filter(|id| has_delta_bugs || !search::DELTA_BUGS.contains(id))
             .filter(|id| KnownBug::named(id).is_ok_and(is_in_all))
@@ -61,14 +61,14 @@ impl ExploreArgs {
             releases
         };
         let overrides = self.bug_overrides(releases)?;
-        let exploration = |profile: &SeedKind| {
+        let exploration = |profile: &ProfileKind| {
             check_quorum_kind(profile, releases, selection)?;
             let exploration = exploration_of(profile, releases, overrides.clone())?
                 .with_selection(selection.clone());
             exploration.map_err(|error| Diagnosis::new(error.to_string()))
         };
         match &self.profile {
-            SeedKind::UpgradePath => {
+            ProfileKind::UpgradePath => {
                 let scope = if self.beyond {
                     Scope::WITH_UNSUPPORTED
                 } else {
@@ -81,16 +81,16 @@ impl ExploreArgs {
                     paths
                 })
             }
-            kind @ (SeedKind::All | SeedKind::Full) => {
+            kind @ (ProfileKind::All | ProfileKind::Full) => {
                 // Profiles that the releases or options do not support are skipped, so the other profiles get more seeds.
-                let mix = if *kind == SeedKind::All {
-                    SeedKind::mix()
+                let mix = if *kind == ProfileKind::All {
+                    ProfileKind::mix()
                 } else {
-                    SeedKind::full_mix()
+                    ProfileKind::full_mix()
                 };
-                exploration(&SeedKind::Faults(Profile::Bootstrap))?;
-                let needs_model = |profile: &SeedKind| {
-                    self.has_jars() && *profile == SeedKind::Faults(Profile::Combined)
+                exploration(&ProfileKind::Faults(Profile::Bootstrap))?;
+                let needs_model = |profile: &ProfileKind| {
+                    self.has_jars() && *profile == ProfileKind::Faults(Profile::Combined)
                 };
                 let explorations = mix
                     .iter()
@@ -144,7 +144,7 @@ impl ExploreArgs {
         let mut overrides = self.quirks.overrides()?;
         if self.new_only {
             overrides = overrides.without_known_bugs(releases);
-            if self.profile == SeedKind::Faults(Profile::Limits) {
+            if self.profile == ProfileKind::Faults(Profile::Limits) {
                 overrides = overrides.without_pedantic_bugs(releases);
             }
         }
@@ -158,19 +158,19 @@ impl ExploreArgs {
 ///
 /// If `profile` is `all`, `full` or `upgrade`.
 pub(crate) fn exploration_of(
-    profile: &SeedKind,
+    profile: &ProfileKind,
     releases: &[Release],
     overrides: BugOverrides,
 ) -> Result<Exploration, Diagnosis> {
     let exploration = match profile {
-        SeedKind::Recipe { recipe, .. } => {
+        ProfileKind::Recipe { recipe, .. } => {
             Exploration::from_recipe(recipe.clone(), releases, overrides)
                 .map_err(|error| error.to_string())
         }
-        SeedKind::Faults(profile) => {
+        ProfileKind::Faults(profile) => {
             Exploration::new(*profile, releases, overrides).map_err(|error| error.to_string())
         }
-        SeedKind::UpgradePath | SeedKind::All | SeedKind::Full => {
+        ProfileKind::UpgradePath | ProfileKind::All | ProfileKind::Full => {
             unreachable!("this is not a single exploration")
         }
     };
@@ -179,13 +179,13 @@ pub(crate) fn exploration_of(
 
 /// Refuses runs that need KIP-853 on a release that lacks it.
 fn check_quorum_kind(
-    profile: &SeedKind,
+    profile: &ProfileKind,
     releases: &[Release],
     selection: &Selection,
 ) -> Result<(), Diagnosis> {
     let quorum = match profile {
-        SeedKind::Faults(Profile::Membership) => Some(QuorumKind::Dynamic),
-        SeedKind::Recipe { recipe, .. } => selection.quorum.or(recipe.quorum),
+        ProfileKind::Faults(Profile::Membership) => Some(QuorumKind::Dynamic),
+        ProfileKind::Recipe { recipe, .. } => selection.quorum.or(recipe.quorum),
         _ => selection.quorum,
     };
     let lacks_kip_853 =

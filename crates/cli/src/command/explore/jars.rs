@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use campaign::{ComparedFailure, SeedKind, Summary};
+use campaign::{ComparedFailure, ProfileKind, Summary};
 use engine::describe::counted;
 use engine::judge::describe_causes;
 use invariants::Skip;
@@ -82,12 +82,12 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
     }
     let unsupported = [
         (
-            args.profile == SeedKind::UpgradePath,
+            args.profile == ProfileKind::UpgradePath,
             "--profile upgrade",
             "--from and --to test upgrades on them",
         ),
         (
-            args.profile == SeedKind::Faults(Profile::Combined),
+            args.profile == ProfileKind::Faults(Profile::Combined),
             "--profile combined",
             "combined nodes need the model",
         ),

@@ -1,4 +1,4 @@
-use campaign::SeedKind;
+use campaign::ProfileKind;
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::error::ErrorKind;
 
@@ -7,16 +7,16 @@ use clap::error::ErrorKind;
 pub(super) struct ProfileParser;
 
 impl TypedValueParser for ProfileParser {
-    type Value = SeedKind;
+    type Value = ProfileKind;
 
     fn parse_ref(
         &self,
         command: &clap::Command,
         argument: Option<&clap::Arg>,
         value: &std::ffi::OsStr,
-    ) -> Result<SeedKind, clap::Error> {
+    ) -> Result<ProfileKind, clap::Error> {
         let text = value.to_string_lossy();
-        SeedKind::named(&text).map_err(|reason| {
+        ProfileKind::named(&text).map_err(|reason| {
             let argument = argument.map(ToString::to_string).unwrap_or_default();
             let message = format!("invalid value '{text}' for '{argument}': {reason}\n");
             clap::Error::raw(ErrorKind::ValueValidation, message).with_cmd(command)
@@ -24,6 +24,6 @@ impl TypedValueParser for ProfileParser {
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        Some(Box::new(SeedKind::names().map(PossibleValue::new)))
+        Some(Box::new(ProfileKind::names().map(PossibleValue::new)))
     }
 }

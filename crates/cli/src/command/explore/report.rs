@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use campaign::{Campaign, Ledger, Runner, SeedKind, Seeds, StopReason, Summary};
+use campaign::{Campaign, Ledger, ProfileKind, Runner, Seeds, StopReason, Summary};
 use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
 
@@ -140,7 +140,7 @@ fn print(
         .transpose()?;
     let traced_run = report.as_ref().filter(|_| args.trace.is_on());
     let unused_rules = super::rule_sets::report(args, summary, console)?;
-    let is_upgrade = args.profile == SeedKind::UpgradePath;
+    let is_upgrade = args.profile == ProfileKind::UpgradePath;
     if !is_text {
         let entry = |failure| failures.iter().find_map(|folder| folder.document(failure));
         let distinct = if is_upgrade {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use campaign::SeedKind;
+use campaign::ProfileKind;
 use campaign::shard::ShardFile;
 use clap::Parser;
 use files::limits::MAX_CONFIG_BYTES;
@@ -61,7 +61,7 @@ struct StoredOptions<'a> {
 /// file.
 pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     let name = args.profile.name();
-    let is_file = SeedKind::names().all(|known| known != name);
+    let is_file = ProfileKind::names().all(|known| known != name);
     let text = is_file
         .then(|| files::text_file::read(Path::new(name), MAX_CONFIG_BYTES))
         .transpose()
@@ -126,8 +126,8 @@ pub(super) fn arguments(file: &ShardFile, builds: &[Release]) -> Result<ExploreA
         .args;
     let name = options["profile"].as_str().unwrap_or_default();
     args.profile = match options["profile-file"].as_str() {
-        Some(text) => SeedKind::from_toml(name, text)?,
-        None if SeedKind::names().any(|known| known == name) => SeedKind::named(name)?,
+        Some(text) => ProfileKind::from_toml(name, text)?,
+        None if ProfileKind::names().any(|known| known == name) => ProfileKind::named(name)?,
         None => return Err(format!("the unknown profile `{name}`")),
     };
     args.seeds = file.seeds;

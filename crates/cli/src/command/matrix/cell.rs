@@ -3,7 +3,7 @@
 use engine::judge::{Judgement, Policy};
 use files::given::node_files;
 use invariants::SourceKind;
-use records::feature::{FeatureTable, Line, MetadataVersion};
+use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use rehearse::{PhaseVerdict, Plan, PlannedNode, rehearse};
 use releases::Release;
@@ -169,8 +169,8 @@ fn metadata_version(record: &VersionedRecord, server: Release) -> Option<&'stati
         return None;
     };
     let level = MetadataVersion(feature.feature_level);
-    let lookup = |line: &Line| FeatureTable::for_line(*line).metadata_version(level);
-    let info = Line::ALL
+    let lookup = |line: &ReleaseLine| FeatureTable::for_line(*line).metadata_version(level);
+    let info = ReleaseLine::ALL
         .iter()
         .rev()
         .find_map(lookup)

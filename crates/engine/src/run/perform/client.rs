@@ -11,7 +11,8 @@ use quorum_controller::{ControllerRequest, UpdateFeatures};
 use raft::message::{AddRaftVoterRequest, Errors, RemoveRaftVoterRequest, Request};
 use records::build::Build;
 use records::feature::{
-    Capability, FeatureTable, Line, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions,
+    Capability, FeatureTable, METADATA_VERSION, MetadataVersion, ReleaseLine,
+    UnstableFeatureVersions,
 };
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
@@ -159,7 +160,9 @@ impl Run {
         let newest = builds
             .map(|build| &build.features)
             .max_by_key(|table| table.latest_production);
-        newest.unwrap_or(FeatureTable::for_line(Line::ALL[Line::ALL.len() - 1]))
+        newest.unwrap_or(FeatureTable::for_line(
+            ReleaseLine::ALL[ReleaseLine::ALL.len() - 1],
+        ))
     }
 
     fn add_voter(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<AdminRequest> {

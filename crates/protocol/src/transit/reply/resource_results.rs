@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
 
-use records::feature::Line;
+use records::feature::ReleaseLine;
 use releases::Release;
 use releases::admin::AdminRules;
 use releases::topic_configs::TopicConfig;
@@ -122,7 +122,7 @@ fn topic_properties(
 fn effective_config(data: &CreatedConfig) -> DecodeResult<EffectiveConfig> {
     require_default("topics.configs.readOnly", data.read_only)?;
     require_default("topics.configs.isSensitive", data.is_sensitive)?;
-    let definition = Line::ALL
+    let definition = ReleaseLine::ALL
         .iter()
         .find_map(|line| TopicConfig::named(*line, &data.name))
         .ok_or_else(|| unexpected("topics.configs.name", "a known topic config", &data.name))?;

@@ -200,7 +200,12 @@ impl ControllerMessage {
 
     /// Like [`Self::error_response`], for a request of this version. Version 0 of `ELECT_LEADERS` has no top-level code,
     /// so each requested partition carries the error.
-    pub fn error_response_in(&self, version: i16, code: Errors, message: &str) -> Option<Self> {
+    pub fn error_response_for_version(
+        &self,
+        version: i16,
+        code: Errors,
+        message: &str,
+    ) -> Option<Self> {
         if let (Self::ElectLeadersRequest(request), 0) = (self, version)
             && let Some(topics) = &request.topic_partitions
         {
