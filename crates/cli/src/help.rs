@@ -246,7 +246,7 @@ mod tests {
                 assert!(long.contains(&format!(" --{}", arg.get_long().unwrap_or_default())));
             }
             let short = command.render_help().to_string();
-            assert!(short.lines().count() <= 30, "{short}");
+            assert!(short.lines().count() <= 24, "{short}");
         }
     }
 

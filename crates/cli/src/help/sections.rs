@@ -1,6 +1,6 @@
 //! Groups the options of `explore` and `rehearse` under help headings. Attributes cannot, because other commands share the options.
 
-use clap::{Arg, Command};
+use clap::{Arg, ArgAction, Command};
 
 struct Section {
     heading: &'static str,
@@ -52,7 +52,7 @@ const EXPLORE: [Section; 5] = [
             ),
             ("json", "Print JSON instead of text"),
         ],
-        advanced: "write keep trace log",
+        advanced: "write keep trace log help",
     },
 ];
 
@@ -88,11 +88,8 @@ const REHEARSE: [Section; 4] = [
     },
     Section {
         heading: "Output",
-        main: &[
-            ("report", "Write an HTML report"),
-            ("json", "Print JSON instead of text"),
-        ],
-        advanced: "junit markdown verbose write keep log show-secrets",
+        main: &[("json", "Print JSON instead of text")],
+        advanced: "report junit markdown verbose write keep log show-secrets help",
     },
 ];
 
@@ -105,7 +102,11 @@ pub(super) fn rehearse(command: Command) -> Command {
 }
 
 /// Puts the options under their headings, and leaves the full texts to `--help`.
-fn arrange(mut command: Command, sections: &[Section]) -> Command {
+fn arrange(command: Command, sections: &[Section]) -> Command {
+    // clap's own flag would get a heading of its own, which costs three lines of the screen.
+    let help = Arg::new("help").short('h').long("help");
+    let help = help.action(ArgAction::Help).help("Print help");
+    let mut command = command.disable_help_flag(true).arg(help);
     for section in sections {
         let main = section.main.iter().map(|(name, text)| (*name, Some(*text)));
         let advanced = section.advanced.split(' ').map(|name| (name, None));
