@@ -17,8 +17,7 @@ pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
     let mut lines = Vec::new();
     if replay.begins_command(stop) {
         lines.extend(preceding_comments(replay, stop));
-        let command = replay.statement(stop).command.value.to_string();
-        lines.push(format!("> {}", replay.redact(&command)));
+        lines.push(format!("> {}", replay.command_text(stop)));
     }
     lines.extend(
         replay

@@ -76,6 +76,12 @@ impl Replay {
         statement.expect("every stop belongs to a command")
     }
 
+    /// That command as the user wrote it. Printing it would replace standard keywords by their legacy aliases.
+    pub(super) fn command_text(&self, stop: usize) -> String {
+        let line = self.text.lines().nth(self.line(stop));
+        self.redact(line.unwrap_or_default().trim())
+    }
+
     /// The zero-based line number of the command during which `stop` happened.
     pub(super) fn line(&self, stop: usize) -> usize {
         LineColumn::from_offset(&self.text, self.statement(stop).command.span.start).line - 1
@@ -126,7 +132,7 @@ impl Replay {
         let command = &self.statement(stop).command.value;
         let mut text = match main {
             Some(main) if matches!(command, Command::Timing(_)) => self.describe(main),
-            _ => self.redact(&command.to_string()),
+            _ => self.command_text(stop),
         };
         if entries.len() > 1 && matches!(command, Command::Timing(_)) {
             text = format!("{text} (+{})", entries.len() - 1);

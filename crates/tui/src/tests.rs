@@ -136,6 +136,14 @@ fn a_small_terminal_shows_the_required_size() {
 }
 
 #[test]
+fn a_command_is_shown_as_written() {
+    let mut stepper = stepper(&TEXT.replace("run 2s", "run until quiescent within 9s"));
+    press(&mut stepper, KeyCode::End);
+    let screen = screen(&stepper, 100, 30);
+    assert!(screen.lines().next().unwrap().contains("until quiescent"));
+}
+
+#[test]
 fn stepping_and_jumping_reach_the_same_screens() {
     let mut stepper = stepper(TEXT);
     press(&mut stepper, KeyCode::Char('m'));

@@ -73,7 +73,7 @@ fn draw_header(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let number = stepper.earlier_stops().count() + 1;
     let count = number + stepper.later_stops().count();
     let right = format!(" event {number} of {count} ");
-    let command = replay.redact(&replay.statement(cursor).command.value.to_string());
+    let command = replay.command_text(cursor);
     let left = format!(" {}:{}  {command}", stepper.name, replay.line(cursor) + 1);
     frame.render_widget(Line::from(left).reversed(), area);
     let width = (right.chars().count() as u16).min(area.width);
