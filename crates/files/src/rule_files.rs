@@ -20,6 +20,12 @@ pub fn release(token: &str) -> Result<Release, String> {
         Err("only a scenario names jars like this; an option names them as jars:DIR".to_owned())
     } else if is_rule_file(token) {
         read(Path::new(token))
+    } else if let Some((first, _)) = token.split_once(':')
+        && Path::new(first).exists()
+    {
+        Err(format!(
+            "this is not a release; a class path begins with `jars:`, as in `jars:{token}`"
+        ))
     } else {
         token
             .parse()
@@ -82,4 +88,9 @@ pub fn with_file_names(new: &str, path: &Path) -> String {
         }
     }
     new
+}
+
+#[test]
+fn a_class_path_without_its_prefix_is_not_corrected_to_a_release() {
+    assert!(release("src:4.4.0").unwrap_err().contains("jars:src:4.4.0"));
 }
