@@ -18,7 +18,10 @@ pub const CONDITIONS: &[(&str, &str)] = &[
         "claimed [NODE]",
         "this controller, or any, leads, and has not completed its activation yet",
     ),
-    ("leader [NODE]", "this node, or any, is a raft leader"),
+    (
+        "leader [NODE]",
+        "this node, or any, is a raft leader, even one that has resigned; `writable` requires a working quorum",
+    ),
     (
         "leads ID epoch N",
         "the node leads this epoch, and no node leads a higher one",

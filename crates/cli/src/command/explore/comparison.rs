@@ -114,9 +114,9 @@ fn entry(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
         let mut failed_counts = [search.failed, search.failed_on_other_build];
         failed_counts.rotate_left(usize::from(failure.seeds == 0));
         lines.push(format!(
-            "  in {} of {} around that seed, baseline {}",
+            "  in {} of {} with other delays, baseline {}",
             failed_counts[0],
-            counted(search.runs, "run"),
+            counted(search.runs, "rerun"),
             failed_counts[1]
         ));
     }

@@ -180,7 +180,7 @@ impl UpgradeTable {
             None if self.rollbacks.iter().any(|row| row.failed > 0) => {
                 "none, because a rollback failed".to_owned()
             }
-            None => "unknown, because too few of the earliest rollbacks passed".to_owned(),
+            None => "unknown, because too few early rollbacks passed; run more seeds".to_owned(),
         };
         lines.push(format!("last step that can be rolled back: {last}"));
         let untested_rows = self
