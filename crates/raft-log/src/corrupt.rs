@@ -18,6 +18,7 @@ pub enum CorruptionKind {
     Batch,
     NoSnapshotHeader,
     EmptyQuorumState,
+    /// `quorum-state` is not valid JSON.
     JsonSyntax,
 }
 
@@ -37,7 +38,6 @@ pub struct Corrupt {
 }
 
 impl Corrupt {
-    /// Creates an error for invalid bytes at `position`.
     pub fn invalid(
         file: &str,
         position: u64,

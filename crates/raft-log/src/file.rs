@@ -50,7 +50,7 @@ pub fn rename_over(disk: &mut dyn Disk, from: &str, to: &str) -> Result<(), Disk
     }
 }
 
-/// Removes the empty directory that caused `error`. If an empty directory was not the cause, it returns `error`.
+/// Handles the `error` of a file operation: removes `path` if it is an empty directory, and returns `error` otherwise.
 fn remove_empty_directory(
     disk: &mut dyn Disk,
     path: &str,

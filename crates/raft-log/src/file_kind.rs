@@ -1,13 +1,13 @@
-//! Recognizes the files of a controller's directories by their names.
+//! Recognizes the files of a controller's directories by their names or their content.
 
 /// The kinds of files in a controller's directories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FileKind {
     /// `<offset>.log`
     Segment,
-    /// `<offset>-<epoch>.checkpoint`, and its `.part` and `.deleted` forms.
+    /// `<offset>-<epoch>.checkpoint`, also with the suffix `.part` or `.deleted`.
     Checkpoint,
-    /// `bootstrap.checkpoint`
+    /// `bootstrap.checkpoint`: the legacy location of the bootstrap records.
     Legacy,
     QuorumState,
     /// `leader-epoch-checkpoint`
@@ -47,7 +47,6 @@ impl FileKind {
         }
     }
 
-    /// The kind of the file with this name.
     pub fn from_name(name: &str) -> FileKind {
         match name {
             "bootstrap.checkpoint" => return FileKind::Legacy,
@@ -97,8 +96,8 @@ impl FileKind {
         // A batch header has 61 bytes. Byte 16 is the magic, and byte 22 has the control bit.
         let is_batch = content.get(16) == Some(&2) && content.len() >= 61;
         if is_batch {
-            let control = content[22] & 0x20 != 0;
-            return if control && content.starts_with(&0_i64.to_be_bytes()) {
+            let is_control = content[22] & 0x20 != 0;
+            return if is_control && content.starts_with(&0_i64.to_be_bytes()) {
                 FileKind::Checkpoint
             } else {
                 FileKind::Segment

@@ -47,7 +47,7 @@ pub fn to_bytes(entries: &[EpochEntry]) -> Bytes {
     ))
 }
 
-/// The epochs of a log in ascending order. Epochs and start offsets are both strictly increasing
+/// The leader epoch cache of a log. Epochs and start offsets are both strictly increasing
 /// (4.4:storage/…/LeaderEpochFileCache.java).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaderEpochs {
@@ -69,7 +69,7 @@ impl From<bool> for Changed {
 }
 
 impl LeaderEpochs {
-    /// Adds the entries of a file in their order. A later entry removes earlier entries that contradict it.
+    /// Builds the cache from the entries of a file, in their order. A later entry removes earlier entries that contradict it.
     pub fn from_entries(entries: impl IntoIterator<Item = EpochEntry>) -> LeaderEpochs {
         let mut epochs = LeaderEpochs::default();
         for entry in entries {
@@ -78,17 +78,15 @@ impl LeaderEpochs {
         epochs
     }
 
-    /// The entries in ascending order.
     pub fn entries(&self) -> &[EpochEntry] {
         &self.entries
     }
 
-    /// The last epoch that has records.
+    /// The entry with the highest epoch.
     pub fn latest(&self) -> Option<EpochEntry> {
         self.entries.last().copied()
     }
 
-    /// The first epoch that has records.
     pub fn earliest(&self) -> Option<EpochEntry> {
         self.entries.first().copied()
     }

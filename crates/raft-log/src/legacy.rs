@@ -1,5 +1,5 @@
-//! `bootstrap.checkpoint`: the bootstrap records in a log directory. `kafka-storage format` writes this file up to 4.3,
-//! and every release reads it.
+//! `bootstrap.checkpoint`: the bootstrap records in a log directory. `kafka-storage format` writes this file up to Kafka 4.3,
+//! and every release reads it. It is called legacy because later releases write the records to the snapshot at offset 0.
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, path};
@@ -29,7 +29,7 @@ pub enum LegacyBatch {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LegacyFile {
     pub batches: Vec<LegacyBatch>,
-    /// The position and the reason, if the file ends inside a batch. Kafka treats this point as the end of the file.
+    /// The error for an incomplete last batch, which Kafka ignores; `None` if all batches are complete.
     pub torn: Option<Corrupt>,
 }
 

@@ -1,7 +1,7 @@
 //! The files of a controller: batches, segments, checkpoints, `bootstrap.checkpoint` and quorum-state.
 //!
 //! This crate contains no election or replication logic, and does not interpret metadata records. It converts
-//! bytes to typed values and back without any loss, and manages the directory of the metadata log like Kafka.
+//! bytes to Rust structs and back without any loss, and manages the directory of the metadata log like Kafka.
 //!
 //! In reading order:
 //!

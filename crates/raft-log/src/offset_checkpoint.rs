@@ -10,7 +10,6 @@ pub const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
 pub const LOG_STARTS: &str = "log-start-offset-checkpoint";
 pub const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
 pub const CLEANER_OFFSETS: &str = "cleaner-offset-checkpoint";
-/// The names of all four files.
 pub const FILE_NAMES: [&str; 4] = [
     HIGH_WATERMARKS,
     LOG_STARTS,
@@ -18,7 +17,7 @@ pub const FILE_NAMES: [&str; 4] = [
     CLEANER_OFFSETS,
 ];
 
-/// The offsets in the file, each with the directory name of its partition.
+/// The entries of the file, as `("<topic>-<partition>", offset)`.
 pub fn parse(file: &str, bytes: &Bytes) -> Result<Vec<(String, i64)>, Corrupt> {
     checkpoint_entries(file, bytes, |at, line| {
         let fields: Vec<&str> = line.split_ascii_whitespace().collect();

@@ -12,7 +12,7 @@ pub const FILE_NAME: &str = "partition.metadata";
 /// The content of `partition.metadata`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PartitionMetadata {
-    /// Format version; it is 0, and higher versions are read in the same way.
+    /// Format version. Kafka writes 0, and reads higher versions in the same way.
     pub version: i32,
     /// Topic id; [`Uuid::METADATA_TOPIC_ID`] for the metadata log.
     pub topic_id: Uuid,
@@ -47,7 +47,6 @@ impl PartitionMetadata {
         Ok(PartitionMetadata { version, topic_id })
     }
 
-    /// The file's content.
     pub fn to_bytes(&self) -> Bytes {
         Bytes::from(format!(
             "version: {}\ntopic_id: {}",
@@ -56,7 +55,7 @@ impl PartitionMetadata {
     }
 }
 
-/// The text after the colon and one or more spaces, with its position.
+/// The byte position and the text of the value in a `key: value` line. At least one space or tab must follow the colon.
 fn value<'a>(
     file: &str,
     bytes: &Bytes,

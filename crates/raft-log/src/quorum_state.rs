@@ -1,4 +1,4 @@
-//! `quorum-state`: the epoch, leader and vote that a replica last synced.
+//! `quorum-state`: the epoch, leader and vote that a replica has persisted.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -40,7 +40,7 @@ pub enum QuorumStateVersion {
         cluster_id: String,
         /// Always 0.
         applied_offset: i64,
-        /// The voters at the time of writing. Only 3.7 checks them.
+        /// The voters at the time of writing. Only Kafka 3.7 checks them.
         current_voters: Vec<NodeId>,
     },
     /// `data_version` 1.
@@ -51,7 +51,7 @@ pub enum QuorumStateVersion {
 }
 
 impl QuorumStateFile {
-    /// The content with the fields of `data_version` 0.
+    /// Creates a state with `data_version` 0.
     pub fn v0(
         leader_epoch: i32,
         leader_id: Option<NodeId>,
@@ -72,7 +72,7 @@ impl QuorumStateFile {
         }
     }
 
-    /// The content with the fields of `data_version` 1.
+    /// Creates a state with `data_version` 1.
     pub fn v1(
         leader_epoch: i32,
         leader_id: Option<NodeId>,
@@ -265,7 +265,7 @@ impl<'a> Fields<'a> {
         parsed.map_err(|_| self.invalid(value, format!("{name} as an integer")))
     }
 
-    /// The lowest 16 bits of the number, like Jackson's `shortValue`; 0 if the value is not a number.
+    /// The lowest 16 bits of `data_version`, like Jackson's `shortValue`; 0 if the value is not a number.
     fn data_version(&self) -> Result<i16, Corrupt> {
         let value = self.field("data_version")?;
         let (sign, digits) = match value.strip_prefix('-') {
@@ -310,8 +310,8 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Returns an error if a value exceeds the limits of Jackson (`StreamReadConstraints`): 1000 levels, including the
-/// surrounding object, and 1000 characters for a number.
+/// Returns an error if a value exceeds the limits of Jackson (`StreamReadConstraints`): 1000 nesting levels, including the
+/// surrounding object, and 1000 digits in a number.
 fn check_limits(file: &str, line: &str, value: &str) -> Result<(), Corrupt> {
     const LIMIT: usize = 1000;
     let (mut depth, mut digits, mut in_string, mut escaped) = (1, 0, false, false);
@@ -329,9 +329,9 @@ fn check_limits(file: &str, line: &str, value: &str) -> Result<(), Corrupt> {
         }
         digits = if byte.is_ascii_digit() { digits + 1 } else { 0 };
         if depth > LIMIT || digits > LIMIT {
-            let index = (position_in(line, value) + index) as u64;
+            let position = (position_in(line, value) + index) as u64;
             let expected = "at most 1000 levels, and 1000 digits of a number";
-            return Err(Corrupt::invalid(file, index, expected, "more"));
+            return Err(Corrupt::invalid(file, position, expected, "more"));
         }
     }
     Ok(())

@@ -3,7 +3,7 @@ use crate::file::Step;
 /// The syncs and checks that keep a log consistent. Each can be omitted, to model an early Kafka release or to inject a bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SafetySteps {
-    /// After a new segment was created, a flush syncs the directory (KAFKA-3968).
+    /// After a new segment was created, a flush syncs the directory, which makes the file name durable (KAFKA-3968).
     pub sync_new_names: Step,
     /// `leader-epoch-checkpoint` is synced before it replaces the old file (KAFKA-16541).
     pub sync_epochs: Step,
@@ -13,7 +13,7 @@ pub struct SafetySteps {
     pub verify_snapshots: Step,
     /// Time-based topic retention does not delete segments (KAFKA-14238).
     pub keep_old_segments: Step,
-    /// A log that starts after its latest checkpoint is refused (KAFKA-14240).
+    /// A log that starts after its latest checkpoint fails to open (KAFKA-14240).
     pub require_first_snapshot: Step,
     /// The directory is synced after a checkpoint is renamed to its final name.
     pub sync_snapshot_names: Step,
@@ -34,7 +34,7 @@ pub struct SafetySteps {
 }
 
 impl SafetySteps {
-    /// All steps are done.
+    /// No step is omitted.
     pub const ALL: SafetySteps = SafetySteps {
         sync_new_names: Step::Done,
         sync_epochs: Step::Done,

@@ -10,11 +10,11 @@ pub struct SegmentOffsets {
     pub offsets: Range<i64>,
     /// The offsets that are missing between consecutive segments, because of data loss or compaction.
     pub gaps: Vec<Range<i64>>,
-    /// The parts of `gaps` that were lost rather than compacted, as proven by a torn batch or a time index.
+    /// The parts of `gaps` that were lost rather than compacted, as an incomplete batch or a `.timeindex` entry proves.
     pub truncated: Vec<Range<i64>>,
-    /// Evidence of a lost log tail: an offset above `offsets.end` that a torn batch, an index or a producer snapshot mentions.
+    /// Evidence of a lost log tail: an offset above `offsets.end` found in an incomplete batch, an index or a producer snapshot.
     pub torn_end: Option<i64>,
-    /// The files that [are misnamed](crate::FileKind::is_misnamed), or are not regular files.
+    /// The directory entries that [lack an offset in their name](crate::FileKind::is_misnamed), or are not regular files.
     pub misnamed: Vec<String>,
     /// Trailing garbage: the segments with bytes after their last complete batch, as `(file name, trailing byte count, is last segment)`.
     pub excess: Vec<(String, u64, bool)>,

@@ -9,7 +9,7 @@ pub enum SourceKind {
     ZeroCheckpoint,
     /// No file: the default metadata.version of the release.
     Default,
-    /// `inter.broker.protocol.version`, or its default (3.9).
+    /// No file: the metadata.version that the setting `inter.broker.protocol.version`, or its default, implies (Kafka 3.9).
     Configured,
     /// No source: the log was not empty, so no bootstrap records were written.
     None,

@@ -65,7 +65,7 @@ pub(crate) fn padded(number: i64, width: usize) -> String {
     [sign, &"00000000000000000000"[..zeros], &digits].concat()
 }
 
-/// The entries of a text checkpoint file such as `leader-epoch-checkpoint`, which follow a version and a count
+/// Parses a text checkpoint file such as `leader-epoch-checkpoint`: a version line, a count line, and one line per entry
 /// (`4.4:server-common/…/CheckpointFile.java`). `parse_entry` gets the position and the text of a line.
 pub(crate) fn checkpoint_entries<T>(
     file: &str,
@@ -83,12 +83,12 @@ pub(crate) fn checkpoint_entries<T>(
     let Some(count) = lines.next() else {
         return Ok(Vec::new());
     };
-    let expected: i32 = number(file, count.position, "the number of entries", count.text)?;
+    let entry_count: i32 = number(file, count.position, "the number of entries", count.text)?;
     let entries: Result<Vec<T>, Corrupt> = lines
         .map(|line| parse_entry(line.position, line.text))
         .collect();
     let entries = entries?;
-    if i32::try_from(entries.len()) != Ok(expected) {
+    if i32::try_from(entries.len()) != Ok(entry_count) {
         let expected = format!("the {} entries that follow", entries.len());
         let at = count.position as u64;
         return Err(Corrupt::invalid(file, at, expected, quoted(count.text)));

@@ -1,6 +1,6 @@
-//! The text form in which some values are hashed, such as `ReplicaKey { id: NodeId(1), directory_id: None }`.
+//! A stable, `Debug`-like text of values for hashing, such as `ReplicaKey { id: NodeId(1), directory_id: None }`.
 //!
-//! Stored hashes depend on the exact text and on its token boundaries. `Debug` is not used, because it guarantees neither.
+//! Stored hashes depend on the exact text and on how it is split into tokens (calls of the sink). `Debug` guarantees neither.
 
 use std::fmt::{self, Write as _};
 use std::sync::Arc;
@@ -71,7 +71,7 @@ pub fn tuple(name: &str, value: &(impl Text + ?Sized), out: TokenSink) {
     out(")");
 }
 
-fn display(value: &dyn fmt::Display, out: TokenSink) {
+fn write_display(value: &dyn fmt::Display, out: TokenSink) {
     struct Sink<'a>(TokenSink<'a>);
     impl fmt::Write for Sink<'_> {
         fn write_str(&mut self, token: &str) -> fmt::Result {
@@ -83,7 +83,7 @@ fn display(value: &dyn fmt::Display, out: TokenSink) {
 }
 
 digest_text! {
-    bool, u16, u32, i8, i16, i32, i64, Uuid => |value, out| display(value, out);
+    bool, u16, u32, i8, i16, i32, i64, Uuid => |value, out| write_display(value, out);
     String, Arc<str> => |text, out| str::write(text, out);
     NodeId => |id, out| tuple("NodeId", &id.0, out);
     TaggedFields => |fields, out| tuple("TaggedFields", fields.as_slice(), out);
@@ -93,7 +93,7 @@ digest_text! {
             match byte {
                 0 => out("\\0"),
                 b'\'' => out("'"),
-                _ => display(&byte.escape_ascii(), out),
+                _ => write_display(&byte.escape_ascii(), out),
             }
         }
         out("\"");
@@ -129,7 +129,7 @@ impl Text for str {
             let is_plain = matches!(character, ' '..='~') && !matches!(character, '"' | '\\');
             if !is_plain && character.escape_debug().len() > 1 {
                 out(&self[start..position]);
-                display(&character.escape_debug(), out);
+                write_display(&character.escape_debug(), out);
                 start = position + character.len_utf8();
             }
         }

@@ -28,7 +28,7 @@ pub enum DecodeError {
         expected: &'static str,
         found: String,
     },
-    /// Frame version 0, which only the preview in 2.8 wrote, or a frame version that no release writes.
+    /// Frame version 0, which only the preview in Kafka 2.8 wrote, or a frame version that no release writes.
     #[error("byte 0: frame version: expected 1, found {found}{}", preview_note(*found))]
     FrameVersion { found: u32 },
     /// No metadata record has this API key.
@@ -92,10 +92,10 @@ impl DecodeError {
     }
 }
 
-/// A value that its version cannot represent.
+/// A record that cannot be encoded in its schema version.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EncodeError {
-    /// The version lacks a field, and the field does not have its default value.
+    /// The schema version lacks a field, and the field does not have its default value.
     #[error(
         "{record}: field {field} exists since version {since}; version {version} cannot carry a non-default value"
     )]
@@ -112,7 +112,6 @@ pub enum EncodeError {
     StringTooLong {
         /// The field, by its JSON name.
         field: &'static str,
-        /// Its length in bytes.
         len: usize,
     },
     /// An array or byte string whose length the format cannot represent.
@@ -143,7 +142,6 @@ pub enum TagProblem {
 }
 
 impl TagProblem {
-    /// A description for use in error messages.
     pub const fn reason(self) -> &'static str {
         match self {
             TagProblem::Known => "the schema has a field of this tag",

@@ -68,7 +68,6 @@ impl BatchBuilder {
         self.base_offset + i64::from(self.count)
     }
 
-    /// Number of records so far.
     pub fn count(&self) -> i32 {
         self.count
     }
@@ -104,15 +103,15 @@ impl BatchBuilder {
         Ok(self.append(Some(&key), Some(&value)))
     }
 
-    /// Appends any record, and returns its offset.
+    /// Appends a record with this encoded key and value (`None` is null), and returns its offset.
     pub fn append(&mut self, key: Option<&[u8]>, value: Option<&[u8]>) -> i64 {
         let body = body_length(self.count, key.map(<[u8]>::len), value.map(<[u8]>::len));
         let out = &mut self.bytes;
         out.reserve(body + 5);
         write_varint(body as i32, out);
-        out.push(0);
-        write_varlong(0, out);
-        write_varint(self.count, out);
+        out.push(0); // attributes
+        write_varlong(0, out); // timestamp delta
+        write_varint(self.count, out); // offset delta
         for field in [key, value] {
             match field {
                 None => write_varint(-1, out),
@@ -122,7 +121,7 @@ impl BatchBuilder {
                 }
             }
         }
-        out.push(0);
+        out.push(0); // header count
         let offset = self.next_offset();
         self.count += 1;
         offset
@@ -144,10 +143,10 @@ impl BatchBuilder {
 }
 
 /// The size of a record after its length field: attributes, timestamp delta, offset delta, key, value and header count.
-fn body_length(index: i32, key: Option<usize>, value: Option<usize>) -> usize {
-    let field = |length: Option<usize>| match length {
+fn body_length(index: i32, key_len: Option<usize>, value_len: Option<usize>) -> usize {
+    let field_size = |length: Option<usize>| match length {
         None => varint_len(-1),
         Some(length) => varint_len(length as i32) + length,
     };
-    1 + 1 + varint_len(index) + field(key) + field(value) + 1
+    1 + 1 + varint_len(index) + field_size(key_len) + field_size(value_len) + 1
 }

@@ -53,8 +53,9 @@ pub struct UnsupportedBatch {
     cause: CodecError,
 }
 
-/// The first [`UnsupportedBatch`] in a file, if any. Only the headers of uncompressed batches are read.
+/// The first [`UnsupportedBatch`] in a file, if any. For an uncompressed batch, only its header is read.
 pub fn first_unsupported(kind: FileKind, content: &Bytes) -> Option<UnsupportedBatch> {
+    // Only these files contain batches. `Legacy` is `bootstrap.checkpoint`.
     if !matches!(
         kind,
         FileKind::Segment | FileKind::Checkpoint | FileKind::Legacy

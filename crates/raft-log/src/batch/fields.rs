@@ -1,4 +1,4 @@
-//! The integer fields in the header of a batch and around its records, with their positions.
+//! The integer fields of a batch header and of each record's framing, with their byte positions.
 
 use std::ops::Range;
 
@@ -41,10 +41,10 @@ impl Batch {
             let bytes = position..position + size;
             position = bytes.end;
             let is_negative = name != CRC && (self.bytes()[bytes.start] as i8) < 0;
-            let sign = -i64::from(is_negative);
+            let sign_extension = -i64::from(is_negative);
             let value = self.bytes()[bytes.clone()]
                 .iter()
-                .fold(sign, |value, byte| (value << 8) | i64::from(*byte));
+                .fold(sign_extension, |acc, byte| (acc << 8) | i64::from(*byte));
             BatchField { name, bytes, value }
         });
         let fields: Vec<BatchField> = fields.collect();

@@ -23,6 +23,7 @@ pub(super) struct SegmentIndex {
     pub(super) memo: Memo,
 }
 
+/// Up to [`CHUNK_BATCHES`] consecutive batches, which are parsed on first use.
 struct Chunk {
     position: usize,
     base_offset: i64,
@@ -91,7 +92,7 @@ impl SegmentIndex {
         batch.bytes().as_ptr().addr() - self.content.as_ptr().addr()
     }
 
-    /// The number of batches that end before `offset`.
+    /// The index of the first batch that ends at or after `offset`; `len` if there is none.
     pub(super) fn index_at(&self, offset: i64) -> usize {
         self.count_leading(
             |chunk| chunk.base_offset <= offset,
@@ -107,7 +108,7 @@ impl SegmentIndex {
         )
     }
 
-    /// The number of leading batches that satisfy `batch_precedes`. The search is narrowed to one chunk first.
+    /// The number of leading batches that satisfy `batch_precedes`. Only the last chunk that satisfies `chunk_precedes` is searched.
     fn count_leading(
         &self,
         chunk_precedes: impl Fn(&Chunk) -> bool,

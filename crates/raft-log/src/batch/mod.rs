@@ -121,7 +121,7 @@ impl Batch {
         self.attributes() & CONTROL_BIT != 0
     }
 
-    /// Number of the compression codec. Kafka writes metadata files only with 0, which means no compression.
+    /// Id of the compression codec. Kafka writes metadata files only with 0, which means no compression.
     pub fn compression(&self) -> i16 {
         self.attributes() & COMPRESSION_MASK
     }
@@ -167,7 +167,6 @@ impl Batch {
         self.bytes.len()
     }
 
-    /// The encoded batch.
     pub fn bytes(&self) -> &Bytes {
         &self.bytes
     }
@@ -182,12 +181,12 @@ impl Batch {
         Records::new(self, rules)
     }
 
-    /// The metadata records of a data batch.
+    /// Decodes the metadata records of a data (non-control) batch.
     pub fn data_records(&self) -> Result<Vec<VersionedRecord>, RecordError> {
         self.data_records_in(Schemas::Published)
     }
 
-    /// Like [`Batch::data_records`], but `schemas` may include the record types of an unreleased Kafka build.
+    /// Like [`Batch::data_records`], but `schemas` may include the record types of a custom Kafka build.
     #[doc(hidden)]
     pub fn data_records_in(&self, schemas: Schemas) -> Result<Vec<VersionedRecord>, RecordError> {
         // Most batches have one record. The count in the header is not used, because it can be wrong.
@@ -198,7 +197,7 @@ impl Batch {
         Ok(records)
     }
 
-    /// The cached result of [`Batch::data_records`].
+    /// Like [`Batch::data_records`], but batches with equal records share the result through a thread-local cache.
     pub fn shared_data_records(&self) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
         thread_local!(static DECODED: RecentResults<Arc<Vec<VersionedRecord>>> = const { RecentResults::new() });
         DECODED.with(|cache| self.decode_cached(cache, Batch::data_records))
@@ -217,7 +216,7 @@ impl Batch {
         }
     }
 
-    /// The cached result of [`Batch::control_records`].
+    /// Like [`Batch::control_records`], but batches with equal records share the result through a thread-local cache.
     pub fn shared_control_records(&self) -> Result<Arc<Vec<ControlRecord>>, RecordError> {
         thread_local!(static DECODED: RecentResults<Arc<Vec<ControlRecord>>> = const { RecentResults::new() });
         DECODED.with(|cache| self.decode_cached(cache, Batch::control_records))

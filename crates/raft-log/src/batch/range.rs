@@ -18,8 +18,8 @@ pub struct BatchRange {
     batches: Range<usize>,
 }
 
-/// Reads a segment that consists of `extents`. Returns the ranges of shared batches at its start, while `accept` returns true, and a
-/// reader for the rest. Together they yield the same batches, positions and errors as [`read_batches`].
+/// Reads a segment file whose content is the concatenation of `extents`. Returns the leading ranges that are in `shared` and pass
+/// `accept`, and a reader for the rest. Together they yield the same batches, positions and errors as [`read_batches`].
 pub fn read_segment(
     file: &str,
     extents: &[Bytes],
@@ -52,6 +52,7 @@ pub fn read_segment(
 }
 
 impl BatchRange {
+    /// The whole batches in `bytes`; `None` if there are none, or `bytes` does not begin at a batch of a shared file.
     fn at_start_of(bytes: &Bytes, shared: &SharedFiles) -> Option<Self> {
         let file_slice = shared.find(bytes)?;
         let index = file_slice
@@ -64,7 +65,6 @@ impl BatchRange {
         is_aligned.then_some(BatchRange { index, batches })
     }
 
-    /// The number of batches.
     pub fn count(&self) -> usize {
         self.batches.len()
     }
@@ -94,7 +94,7 @@ impl BatchRange {
         self.batch(self.count() - 1)
     }
 
-    /// Iterates over the batches and caches them. Use [`Self::scan`] for a full pass.
+    /// Iterates over the batches and caches them. For a single pass, [`Self::scan`] needs less memory.
     pub fn batches(&self) -> impl DoubleEndedIterator<Item = &Batch> {
         self.batches.clone().map(|index| self.index.batch(index))
     }
@@ -106,7 +106,7 @@ impl BatchRange {
             .take(self.count())
     }
 
-    /// The number of batches that end before `offset`.
+    /// The index of the first batch that ends at or after `offset`; [`Self::count`] if there is none.
     pub fn index_at(&self, offset: i64) -> usize {
         if offset > self.last().last_offset() {
             return self.count();
@@ -132,7 +132,7 @@ impl BatchRange {
         })
     }
 
-    /// The index of the next batch after `index` that begins an epoch, or the number of batches.
+    /// The index of the next batch after `index` that begins a leader epoch; [`Self::count`] if there is none.
     pub fn epoch_end(&self, index: usize) -> usize {
         let (starts, Range { start, end }) = (&self.index.epoch_starts, self.batches.clone());
         let next = starts.get(starts.partition_point(|at| *at <= start + index));

@@ -60,12 +60,12 @@ impl BatchReader {
         }
     }
 
-    /// The bytes after the last valid batch so far.
+    /// The bytes after the last batch that was returned.
     pub(crate) fn remaining(&self) -> &[u8] {
         &self.bytes[self.position..]
     }
 
-    /// Position after the last valid batch so far.
+    /// The file position after the last batch that was returned.
     pub fn position(&self) -> u64 {
         (self.base_position + self.position) as u64
     }
@@ -95,7 +95,7 @@ impl BatchReader {
         let magic = rest[MAGIC_AT] as i8;
         let wrong_magic = || invalid(MAGIC_AT, "magic 2", format!("magic {magic}"));
         // The order of these checks decides whether an invalid tail counts as torn (an incomplete write) or as corrupt. Kafka treats a torn
-        // batch as the end of the file, and a corrupt batch as an error. Only the log reader checks the magic early.
+        // batch as the end of the file, and a corrupt batch as an error. Only its log reader checks the magic before the size.
         let size = match usize::try_from(length) {
             Ok(length) if length >= MIN_LENGTH => length + LOG_OVERHEAD,
             _ => return Err(wrong_length(MIN_LENGTH)),

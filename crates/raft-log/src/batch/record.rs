@@ -13,11 +13,11 @@ use crate::varint::{read_varint, read_varlong};
 /// One record of a batch. Its key and value share the bytes of the batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordView {
-    /// Offset of the record: the base offset of the batch plus the record's position.
+    /// Offset of the record: the base offset of the batch plus the record's index in it.
     pub offset: i64,
     /// Position of the record's length field in the batch.
     pub position: usize,
-    /// The written offset delta, which Kafka's reader ignores.
+    /// The stored offset delta, which Kafka's reader ignores.
     pub offset_delta: i32,
     /// Position of the first value byte in the batch.
     pub value_position: usize,
@@ -165,7 +165,7 @@ impl Records {
     }
 
     /// Reads a length-prefixed field within `at..end`. Returns the field (`None` for a negative length) and the next position.
-    fn field(
+    fn read_field(
         &self,
         at: usize,
         end: usize,
@@ -197,11 +197,11 @@ impl Records {
             return Err(self.error(at, "header count 0", count.to_string()));
         }
         for _ in 0..count {
-            let (key, value_at) = self.field(position, end, "header key")?;
+            let (key, value_at) = self.read_field(position, end, "header key")?;
             if key.is_none() {
                 return Err(self.error(position, "a header key", "a negative length"));
             }
-            position = self.field(value_at, end, "header value")?.1;
+            position = self.read_field(value_at, end, "header value")?.1;
         }
         if position != end {
             let found = format!("{} more bytes", end - position);
@@ -210,22 +210,23 @@ impl Records {
         Ok(())
     }
 
+    /// Reads the record at `self.position`. Returns it and the position after it.
     fn next_record(&self) -> Result<(RecordView, usize), RecordError> {
         let bytes = self.batch.bytes();
         let at = self.position;
         let (length, varint_size) = read_varint(&bytes[at..])
             .ok_or_else(|| self.error(at, "the length of a record", "no varint"))?;
-        let body = at + varint_size;
+        let body_at = at + varint_size;
         let end = usize::try_from(length)
             .ok()
-            .filter(|length| *length > 0 && *length <= bytes.len() - body)
-            .map(|length| body + length)
+            .filter(|length| *length > 0 && *length <= bytes.len() - body_at)
+            .map(|length| body_at + length)
             .ok_or_else(|| {
-                let expected = format!("a record of 1 to {} bytes", bytes.len() - body);
+                let expected = format!("a record of 1 to {} bytes", bytes.len() - body_at);
                 self.error(at, &expected, length.to_string())
             })?;
         // The first byte contains the attributes, which Kafka ignores.
-        let timestamp_at = body + 1;
+        let timestamp_at = body_at + 1;
         let (timestamp_delta, varint_size) = read_varlong(&bytes[timestamp_at..end])
             .ok_or_else(|| self.error(timestamp_at, "a timestamp delta", "no varint"))?;
         if timestamp_delta != 0 && self.rules == RecordRules::Raft {
@@ -238,8 +239,8 @@ impl Records {
         let offset_at = timestamp_at + varint_size;
         let (offset_delta, varint_size) = read_varint(&bytes[offset_at..end])
             .ok_or_else(|| self.error(offset_at, "an offset delta", "no varint"))?;
-        let (key, value_at) = self.field(offset_at + varint_size, end, "key")?;
-        let (value, headers_at) = self.field(value_at, end, "value")?;
+        let (key, value_at) = self.read_field(offset_at + varint_size, end, "key")?;
+        let (value, headers_at) = self.read_field(value_at, end, "value")?;
         let value_position = headers_at - value.as_ref().map_or(0, Bytes::len);
         self.check_headers(headers_at, end)?;
         let offset = self.batch.base_offset().wrapping_add(i64::from(self.index));

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::Damage;
 
-/// The file `bootstrap.checkpoint` that 3.9.2 wrote, with metadata.version 3.9-IV0.
+/// The file `bootstrap.checkpoint` that Kafka 3.9.2 wrote at metadata.version 3.9-IV0. Its batches begin at bytes 0, 83 and 174.
 fn kafka_file() -> Bytes {
     let text = "
         0000000000000000 00000047 00000000 02 083bf9f7 0020 00000000 000001a229115256 000001a229115256
@@ -29,7 +29,7 @@ fn builder_like(batch: &Batch) -> BatchBuilder {
     }
 }
 
-fn rebuild(batch: &Batch) -> Batch {
+fn copy_raw_records(batch: &Batch) -> Batch {
     let mut builder = builder_like(batch);
     for record in batch.records() {
         let record = record.unwrap();
@@ -69,7 +69,7 @@ fn a_file_written_by_kafka_round_trips() {
         .collect();
     assert_eq!(sizes, [(0, true, 83), (1, false, 91), (2, true, 75)]);
     for batch in &batches {
-        assert_eq!(rebuild(batch), *batch);
+        assert_eq!(copy_raw_records(batch), *batch);
         assert_eq!(reencode(batch), *batch);
     }
     let value = batches[1].records().next().unwrap().unwrap().value.unwrap();

@@ -1,7 +1,7 @@
 //! Checkpoints (snapshots): files with the state of the log up to an offset.
 //!
 //! [`Checkpoint`] reads a checkpoint like Kafka's snapshot reader. [`CheckpointWriter`] builds the batches of a
-//! checkpoint. [`RawSnapshotWriter`] writes bytes to a checkpoint file and renames it in the same steps as Kafka.
+//! checkpoint. [`RawSnapshotWriter`] writes bytes to a checkpoint file and syncs and renames it like Kafka.
 
 mod name;
 mod raw_writer;

@@ -21,7 +21,7 @@ pub enum SnapshotState {
     Deleted,
 }
 
-/// The information in the name of a checkpoint file.
+/// The parsed name of a checkpoint file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotName {
     /// End offset (exclusive) and epoch of the last record.
@@ -69,13 +69,13 @@ fn char_range(name: &str, from: usize, to: usize) -> Option<&str> {
     if name.is_ascii() {
         return name.get(from..to);
     }
-    let mut ends = name.char_indices().map(|(at, _)| at).chain([name.len()]);
-    let begin = ends.nth(from)?;
-    let end = ends.nth(to - from - 1)?;
+    let mut boundaries = name.char_indices().map(|(at, _)| at).chain([name.len()]);
+    let begin = boundaries.nth(from)?;
+    let end = boundaries.nth(to - from - 1)?;
     name.get(begin..end)
 }
 
-/// Reads the name of a file; `None` if it is not the name of a checkpoint.
+/// Parses a file name; `None` if it has no checkpoint suffix.
 pub fn parse_name(name: &str) -> Result<Option<SnapshotName>, NameError> {
     let state = if name.ends_with(PARTIAL_SUFFIX) {
         SnapshotState::Partial
@@ -90,18 +90,17 @@ pub fn parse_name(name: &str) -> Result<Option<SnapshotName>, NameError> {
         name: name.to_owned(),
         reason,
     };
-    let part = |from: usize, to: usize| {
-        let part = char_range(name, from, to);
-        part.ok_or_else(|| {
+    let substring = |from: usize, to: usize| {
+        char_range(name, from, to).ok_or_else(|| {
             let length = name.chars().count();
             error(format!("begin {from}, end {to}, length {length}"))
         })
     };
-    let offset = part(0, OFFSET_DIGITS)?;
+    let offset = substring(0, OFFSET_DIGITS)?;
     let offset = offset
         .parse()
         .map_err(|_| error(format!("`{offset}` is not a number")))?;
-    let epoch = part(OFFSET_DIGITS + 1, OFFSET_DIGITS + 1 + EPOCH_DIGITS)?;
+    let epoch = substring(OFFSET_DIGITS + 1, OFFSET_DIGITS + 1 + EPOCH_DIGITS)?;
     let epoch = epoch
         .parse()
         .map_err(|_| error(format!("`{epoch}` is not a number")))?;

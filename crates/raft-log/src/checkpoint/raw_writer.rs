@@ -24,8 +24,8 @@ pub struct RawSnapshotWriter {
 }
 
 impl RawSnapshotWriter {
-    /// Creates the `.part` file in the directory of a partition. It creates the directory if it is missing. `random`
-    /// is the number in the file name, which Kafka picks at random.
+    /// Creates the `.part` file in the directory of a partition. It creates the directory if it is missing.
+    /// `random` is the number that makes the file name unique.
     pub fn create(
         disk: &mut dyn Disk,
         dir: &str,
@@ -44,7 +44,7 @@ impl RawSnapshotWriter {
         })
     }
 
-    /// Selects the syncs that `freeze` performs. Omitting the file sync reproduces KAFKA-15312.
+    /// Selects the syncs that `freeze` performs. Without the file sync, a power loss can truncate the checkpoint (KAFKA-15312).
     #[must_use]
     pub(crate) fn with_steps(self, steps: SafetySteps) -> Self {
         RawSnapshotWriter { steps, ..self }
@@ -119,7 +119,7 @@ pub struct SnapshotWriter {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FrozenSnapshot {
     pub path: String,
-    /// The buffer operations of the writer, in order, for raft's model of its buffer pool.
+    /// The writer's buffer allocations and releases, in order. The raft client replays them on its own buffer pool.
     pub buffer_steps: Vec<BufferStep>,
 }
 
@@ -157,7 +157,7 @@ impl SnapshotWriter {
         Ok(())
     }
 
-    /// Completes the checkpoint.
+    /// Appends the footer, and gives the file its final name.
     pub fn freeze(
         self,
         disk: &mut dyn Disk,

@@ -23,7 +23,6 @@ pub struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// The file with this name, id and content.
     pub fn new(name: &str, id: OffsetAndEpoch, bytes: Bytes) -> Checkpoint {
         Checkpoint {
             name: name.to_owned(),
@@ -33,7 +32,7 @@ impl Checkpoint {
         }
     }
 
-    /// Disables the verification of checksums (KAFKA-14104).
+    /// Disables the verification of checksums, to reproduce the bug KAFKA-14104.
     #[must_use]
     pub fn unverified(self) -> Checkpoint {
         Checkpoint {
@@ -61,7 +60,6 @@ impl Checkpoint {
         &self.bytes
     }
 
-    /// Size in bytes.
     pub fn size(&self) -> u64 {
         self.bytes.len() as u64
     }
@@ -93,7 +91,7 @@ impl Checkpoint {
         Ok(batches.header)
     }
 
-    /// The control batches, undecodable data batches and errors of [`Self::batches`]. The result is cached for files in `shared`.
+    /// The items of [`Self::batches`], except for valid data batches. The result is cached if the file is in `shared`.
     pub fn control_batches_and_errors(
         &self,
         shared: &SharedFiles,
@@ -152,7 +150,7 @@ impl CheckpointBatches {
         self.header.as_ref()
     }
 
-    /// The position and the reason, if the file ends inside a batch. Known when the iterator has ended.
+    /// The error for an incomplete last batch; `None` if there is none, or the iterator has not reached it yet.
     pub fn torn(&self) -> Option<&Corrupt> {
         self.torn.as_ref()
     }

@@ -20,7 +20,8 @@ fn feature(name: &str, level: i16) -> VersionedRecord {
     )
 }
 
-fn zero_checkpoint(kraft_records: KRaftRecords) -> Checkpoint {
+/// A checkpoint with one data record. Without `KRaft` records, it has 249 bytes, and its batches begin at bytes 0, 83 and 174.
+fn sample_checkpoint(kraft_records: KRaftRecords) -> Checkpoint {
     let mut writer = CheckpointWriter::new(BOOTSTRAP_SNAPSHOT_ID, 5, kraft_records, 6).unwrap();
     let mut batches = writer
         .append(&[feature("metadata.version", 21)], 7)
@@ -80,7 +81,7 @@ fn names_are_written_and_read() {
 
 #[test]
 fn sizes_match_the_files_that_kafka_writes() {
-    assert_eq!(zero_checkpoint(KRaftRecords::Absent).size(), 249);
+    assert_eq!(sample_checkpoint(KRaftRecords::Absent).size(), 249);
     let version = KRaftVersionRecord {
         kraft_version: 1,
         ..Default::default()
@@ -89,12 +90,12 @@ fn sizes_match_the_files_that_kafka_writes() {
         version,
         voters: None,
     };
-    assert_eq!(zero_checkpoint(kraft_records).size(), 249 + 16);
+    assert_eq!(sample_checkpoint(kraft_records).size(), 249 + 16);
 }
 
 #[test]
 fn a_checkpoint_is_read_back() {
-    let checkpoint = zero_checkpoint(KRaftRecords::Absent);
+    let checkpoint = sample_checkpoint(KRaftRecords::Absent);
     let header = checkpoint.header().unwrap().unwrap();
     assert_eq!(header.last_contained_log_timestamp, 5);
     let batches: Vec<_> = checkpoint.batches().collect::<Result<_, _>>().unwrap();
@@ -121,7 +122,7 @@ fn a_checkpoint_is_read_back() {
 
 #[test]
 fn a_torn_batch_ends_the_checkpoint() {
-    let original = zero_checkpoint(KRaftRecords::Absent);
+    let original = sample_checkpoint(KRaftRecords::Absent);
     for length in (0..original.bytes().len()).filter(|length| !(1..17).contains(length)) {
         let checkpoint = Checkpoint::new("cut", original.id(), original.bytes().slice(..length));
         let mut batches = checkpoint.batches();
@@ -142,7 +143,7 @@ fn a_torn_batch_ends_the_checkpoint() {
 
 #[test]
 fn the_first_batch_must_begin_with_a_header() {
-    let original = zero_checkpoint(KRaftRecords::Absent);
+    let original = sample_checkpoint(KRaftRecords::Absent);
     for (from, found) in [(83, "a data batch"), (174, "SnapshotFooter")] {
         let checkpoint = Checkpoint::new("f", original.id(), original.bytes().slice(from..));
         let error = checkpoint.batches().next().unwrap().unwrap_err();

@@ -35,9 +35,9 @@ pub enum WriteError {
     },
 }
 
-/// An operation on the pool of batch buffers. The numbers identify batches.
+/// An operation on the pool of batch buffers. A batch is identified by its sequence number in the checkpoint.
 ///
-/// Kafka's snapshot writer shares this pool with the leader's accumulator, so raft replays these operations on its own pool.
+/// Kafka's snapshot writer shares this pool with the leader's accumulator, so the raft client replays these operations on its pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BufferStep {
     /// A buffer is allocated for the batch.
@@ -101,7 +101,7 @@ impl CheckpointWriter {
 
     /// Completes the open batch and adds a control batch. As in Kafka, its buffer is allocated first.
     fn push_control(&mut self, records: &[ControlRecord], now_ms: i64) -> Result<(), EncodeError> {
-        let number = self.take_buffer();
+        let number = self.allocate_buffer();
         self.complete_current();
         let mut builder = BatchBuilder::control(self.next_offset, self.epoch, now_ms);
         for record in records {
@@ -112,7 +112,7 @@ impl CheckpointWriter {
         Ok(())
     }
 
-    fn take_buffer(&mut self) -> usize {
+    fn allocate_buffer(&mut self) -> usize {
         let number = self.batch_count;
         self.batch_count += 1;
         self.buffer_steps.push(BufferStep::Taken(number));
@@ -134,7 +134,7 @@ impl CheckpointWriter {
 
     fn begin_batch(&mut self, now_ms: i64) {
         self.current = Some(OpenBatch {
-            number: self.take_buffer(),
+            number: self.allocate_buffer(),
             builder: BatchBuilder::data(self.next_offset, self.epoch, now_ms),
         });
     }
@@ -171,6 +171,7 @@ impl CheckpointWriter {
             record.encode(&mut encoded)?;
             values.push(start..encoded.len());
         }
+        // The size of a record depends on its index in the batch, which is stored as a varint.
         let size_from_index = |first: i32| -> usize {
             let indexed = (first..).zip(&values);
             indexed

@@ -77,12 +77,12 @@ impl MetadataLog {
         };
         self.check_online(Operation::Append)?;
         let mut epochs_changed = Changed::No;
-        // An injected bug can skip the update of the leader epoch cache.
-        let epoch_batches = match self.config.steps.note_epochs {
+        // `note_epochs` is the update of the leader epoch cache. It is omitted only to inject a bug.
+        let batches_to_cache = match self.config.steps.note_epochs {
             Step::Done => batches,
             Step::Omitted => &[],
         };
-        for batch in epoch_batches {
+        for batch in batches_to_cache {
             let changed = self.assign_epoch(batch.leader_epoch(), batch.base_offset())?;
             if changed == Changed::Yes {
                 epochs_changed = Changed::Yes;
@@ -168,6 +168,7 @@ impl MetadataLog {
         for segment in unflushed {
             disk.sync(&self.path(&segment.file_name()))?;
         }
+        // The name of a new segment is durable only after a sync of the directory.
         if has_new_segment && self.config.steps.sync_new_names == Step::Done {
             disk.sync_dir(&self.dir)?;
         }
@@ -175,7 +176,7 @@ impl MetadataLog {
         Ok(())
     }
 
-    /// Closes the log like a clean shutdown. It does not sync unsynced data, so call `flush` first.
+    /// Writes the producer snapshot of a clean shutdown. It does not sync the segments, so call `flush` first.
     pub fn close(&mut self, disk: &mut dyn Disk) -> Result<(), DiskError> {
         let name = producer_snapshot::file_name(self.end_offset);
         if self.end_offset > self.start_offset && disk.size(&self.path(&name))?.is_none() {

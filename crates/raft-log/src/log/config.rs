@@ -16,7 +16,7 @@ pub struct LogConfig {
     /// Time before a file with the suffix `.deleted` is removed; a constant in Kafka.
     pub file_delete_delay_ms: i64,
     pub missing_snapshot: MissingSnapshot,
-    /// The syncs and checks that the log performs.
+    /// The syncs and checks that the log performs. Omitting one reproduces a bug.
     pub steps: SafetySteps,
 }
 

@@ -34,7 +34,7 @@ impl Deletions {
         }
     }
 
-    /// Renames `name` in `dir` to `deleted_name`, and removes it at `due_ms`.
+    /// Renames `name` in `dir` to `deleted_name`, and schedules its removal for `due_ms`.
     pub(super) fn schedule(
         &mut self,
         disk: &mut dyn Disk,
@@ -55,13 +55,11 @@ impl Deletions {
         }
     }
 
-    /// The earliest deadline; `None` if no file is scheduled.
-    pub(super) fn next_ms(&self) -> Option<i64> {
+    pub(super) fn next_deadline_ms(&self) -> Option<i64> {
         self.files.iter().map(|file| file.due_ms).min()
     }
 
-    /// Removes all files that are due.
-    pub(super) fn run(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), DiskError> {
+    pub(super) fn remove_due(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), DiskError> {
         let is_due = |file: &mut PendingDeletion| file.due_ms <= now_ms;
         let due_files: Vec<_> = self.files.extract_if(.., is_due).collect();
         due_files

@@ -6,7 +6,7 @@ use records::{OffsetAndEpoch, Uuid};
 use crate::checkpoint::NameError;
 use crate::{Corrupt, ReadError};
 
-/// The log cannot be opened. Real Kafka does not start either.
+/// The log cannot be opened. Kafka would fail to start on the same files.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OpenError {
     #[error(transparent)]
@@ -79,7 +79,7 @@ pub struct OffsetOutOfRange {
     pub end_offset: i64,
 }
 
-/// The log has no epoch entries, and its latest checkpoint is not at its start and end offset.
+/// The last epoch is unknown: the leader epoch cache is empty, and the log does not both start and end at its latest checkpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the log holds no epoch, and its latest checkpoint {snapshot} is not where it starts ({start_offset}) and ends ({end_offset})"

@@ -1,5 +1,6 @@
 //! Cleans up the files that an interrupted deletion, cleaning or split left, like Kafka's log loader
-//! (4.4:storage/…/LogLoader.java, `load`).
+//! (4.4:storage/…/LogLoader.java, `load`). Kafka rewrites a segment as `.cleaned`, renames it to `.swap` when it is complete,
+//! and then swaps it in: it deletes the old segments and drops the suffix.
 
 use bytes::Bytes;
 use disk::{Disk, DiskError};
@@ -19,7 +20,7 @@ const MIN_BATCH_LENGTH: i32 = 14;
 
 impl MetadataLog {
     /// Removes segments with the suffix `.deleted`, and indexes without a segment. Completes an interrupted swap: it
-    /// removes the segments that the swap replaces, and renames the `.swap` files. Checkpoints are cleaned up later.
+    /// removes the segments that the swap replaces, and renames the `.swap` files. It leaves checkpoints untouched.
     pub(super) fn clean_up_leftovers(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
         let swaps = self.remove_temporary_files(disk)?;
         self.complete_swaps(disk, &swaps)?;
@@ -35,7 +36,7 @@ impl MetadataLog {
         Ok(())
     }
 
-    /// Removes temporary files, and returns the valid swap files. A swap file at or after the offset of a `.cleaned`
+    /// Removes temporary files, and returns the names of the valid swap files. A swap file at or after the offset of a `.cleaned`
     /// file is not valid, because it belongs to an unfinished split.
     fn remove_temporary_files(&mut self, disk: &mut dyn Disk) -> Result<Vec<String>, OpenError> {
         let names = self.file_names(disk)?;
@@ -74,7 +75,7 @@ impl MetadataLog {
             let content = disk.read(&self.path(name))?;
             swap_start = swap_start.min(base);
             swap_end = swap_end
-                .max(next_offset(&content, base).ok_or_else(|| self.short_batch_error(name))?);
+                .max(end_offset(&content, base).ok_or_else(|| self.short_batch_error(name))?);
         }
         for name in self.file_names(disk)? {
             let offset = offset_in_name(&name).filter(|_| name.contains('.'));
@@ -116,7 +117,7 @@ fn parse_offset(name: &str) -> Result<i64, OpenError> {
 
 /// The end offset of a segment according to its batch headers, which are not verified. It returns `base` if there is
 /// no complete batch, and `None` if a batch has an impossible length.
-fn next_offset(content: &Bytes, base: i64) -> Option<i64> {
+fn end_offset(content: &Bytes, base: i64) -> Option<i64> {
     let mut next = base;
     let mut rest: &[u8] = content;
     while rest.len() > HEADER_UP_TO_MAGIC {
@@ -132,9 +133,9 @@ fn next_offset(content: &Bytes, base: i64) -> Option<i64> {
         if end > rest.len() {
             break;
         }
-        let first = i64::from_be_bytes(rest[..8].try_into().ok()?);
+        let base_offset = i64::from_be_bytes(rest[..8].try_into().ok()?);
         let delta = int_bytes(LAST_OFFSET_DELTA_AT).map_or(0, i32::from_be_bytes);
-        next = first.wrapping_add(i64::from(delta)).wrapping_add(1);
+        next = base_offset.wrapping_add(i64::from(delta)).wrapping_add(1);
         rest = &rest[end..];
     }
     Some(next)

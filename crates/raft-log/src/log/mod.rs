@@ -3,8 +3,8 @@
 //! [`MetadataLog`] combines the functions of Kafka's metadata log and of the log layer below it
 //! (3.9:core/…/KafkaMetadataLog.scala, 4.4:raft/…/KafkaRaftLog.java): recovery, append, roll, read, truncate,
 //! checkpoints and cleaning. It reads each file once, when it opens the log. After that, every batch stays in memory,
-//! and all readers share its bytes. The part of a segment that is in a [shared file](disk::SharedFiles) is checked only
-//! by the first log that opens it.
+//! and all readers share its bytes. If several simulations [share a segment file](disk::SharedFiles), only the first
+//! log that opens it validates its batches.
 //!
 //! Index files are not modelled. The log does not need them, because it knows the position of every batch. It ignores
 //! the index files that Kafka left, and removes them together with their segment. Kafka creates them again at its
@@ -58,6 +58,7 @@ pub struct MetadataLog {
     start_offset: i64,
     end_offset: i64,
     high_watermark: i64,
+    /// The offset up to which the log is synced to disk.
     recovery_point: i64,
     epochs: LeaderEpochs,
     snapshots: BTreeSet<OffsetAndEpoch>,
@@ -87,7 +88,7 @@ impl MetadataLog {
         self.end_offset
     }
 
-    /// The high watermark that raft last set. After opening it is the start offset, because it is not stored on disk.
+    /// The high watermark that the raft client last set. After opening, it is the start offset, because it is not stored on disk.
     pub fn high_watermark(&self) -> i64 {
         self.high_watermark
     }
@@ -106,7 +107,6 @@ impl MetadataLog {
         self.segments.iter().flat_map(|segment| segment.batches())
     }
 
-    /// The epochs and their start offsets.
     pub fn epochs(&self) -> &LeaderEpochs {
         &self.epochs
     }
@@ -128,12 +128,12 @@ impl MetadataLog {
 
     /// The next time at which [`MetadataLog::run_deletions`] will remove a file.
     pub fn next_deletion_ms(&self) -> Option<i64> {
-        self.deletions.next_ms()
+        self.deletions.next_deadline_ms()
     }
 
     /// Removes the `.deleted` files that are due.
     pub fn run_deletions(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), DiskError> {
-        self.deletions.run(disk, now_ms)
+        self.deletions.remove_due(disk, now_ms)
     }
 
     fn path(&self, name: &str) -> String {

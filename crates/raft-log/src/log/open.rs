@@ -24,7 +24,7 @@ impl MetadataLog {
     ///
     /// The steps are in Kafka's order. First it removes the leftovers of deletions and indexes without a segment, and
     /// completes interrupted swaps. Then it scans every segment, and truncates the log at the first torn or invalid
-    /// batch. It adjusts the epochs to the log. It removes checkpoints that are unfinished, or that end before the
+    /// batch. It aligns the leader epoch cache with the log. It removes checkpoints that are unfinished, or that end before the
     /// start of the log. If the log is behind its latest checkpoint, it discards the log and restarts it there.
     /// [`MetadataLog::recovery`] returns the list of repairs.
     pub fn open(
@@ -55,7 +55,7 @@ impl MetadataLog {
         log.reconcile_producer_snapshots(disk)?;
         log.check_topic_id(disk)?;
         log.load_snapshots(disk)?;
-        if let Some(id) = log.snapshot_ahead() {
+        if let Some(id) = log.snapshot_ahead_of_log() {
             log.restart_at(disk, id, now_ms)?;
             log.recovery.push(RecoveryStep::RestartedAtSnapshot { id });
         }
@@ -138,8 +138,8 @@ impl MetadataLog {
         let path = self.path(&name);
         let extents = disk.read_extents(&path)?;
         let mut segment = Segment::new(base, now_ms);
-        let mut next = base;
-        let accept = |range: &_| accept_offsets(base, &mut next, range);
+        let mut next_offset = base;
+        let accept = |range: &_| accept_offsets(base, &mut next_offset, range);
         let (ranges, mut reader) = read_segment(&path, &extents, &disk.shared_files(), accept);
         for range in ranges {
             segment.push_shared(range);
@@ -237,6 +237,7 @@ impl MetadataLog {
         Ok(())
     }
 
+    /// Verifies the topic id in `partition.metadata`, or creates the file if it is missing.
     fn check_topic_id(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
         let file = self.path(partition_metadata::FILE_NAME);
         let metadata = PartitionMetadata::METADATA_LOG;
@@ -292,23 +293,23 @@ impl MetadataLog {
 
     /// The latest checkpoint, if it is ahead of the log. This happens after a crash between fetching the checkpoint
     /// and restarting the log.
-    pub(super) fn snapshot_ahead(&self) -> Option<OffsetAndEpoch> {
+    pub(super) fn snapshot_ahead_of_log(&self) -> Option<OffsetAndEpoch> {
         let latest = self.snapshots.last().copied()?;
         let epoch = self.epochs.latest().map_or(0, |entry| entry.epoch);
-        let ahead =
+        let is_ahead =
             latest.epoch > epoch || (latest.epoch == epoch && latest.offset > self.end_offset);
-        ahead.then_some(latest)
+        is_ahead.then_some(latest)
     }
 }
 
 /// Returns an error for a complete batch with a valid checksum and a magic above 2. Kafka's recovery accepts such a
-/// batch, but the process exits when raft reads it.
+/// batch, but the process exits when the raft client reads it. `rest` begins with the batch that caused `error`, at byte `position`.
 fn refuse_unknown_magic(rest: &[u8], position: u64, error: &Corrupt) -> Result<(), Corrupt> {
-    let at = position as usize + MAGIC_AT;
+    let magic_at = position as usize + MAGIC_AT;
     let is_unknown_magic = rest
         .get(MAGIC_AT)
         .is_some_and(|magic| (3..=127).contains(magic));
-    if !is_unknown_magic || error.damage == Damage::Torn || error.position != at as u64 {
+    if !is_unknown_magic || error.damage == Damage::Torn || error.position != magic_at as u64 {
         return Ok(());
     }
     let mut with_known_magic = rest.to_vec();

@@ -66,7 +66,7 @@ impl MetadataLog {
     /// The position of the batch that contains an offset. At the end of the log, it is the position of the next
     /// batch, if that batch does not begin a new segment.
     pub fn position(&self, offset: i64) -> LogPosition {
-        let end = || {
+        let log_end = || {
             let last = self.segments.last();
             last.map_or_else(LogPosition::default, |segment| LogPosition {
                 segment: segment.base_offset(),
@@ -74,7 +74,7 @@ impl MetadataLog {
             })
         };
         if offset >= self.end_offset {
-            return end();
+            return log_end();
         }
         let first = self.segment_index(offset);
         let mut positions = self.segments[first..].iter().flat_map(|segment| {
@@ -84,7 +84,7 @@ impl MetadataLog {
                 byte,
             })
         });
-        positions.next().unwrap_or_else(end)
+        positions.next().unwrap_or_else(log_end)
     }
 
     /// Returns batches, beginning with the one that contains `from_offset`: as many as fit into `max_bytes`, but at
@@ -93,7 +93,7 @@ impl MetadataLog {
         self.read_up_to(from_offset, max_bytes, self.end_offset)
     }
 
-    /// Like [`MetadataLog::read`], but also returns the partial batch that fills up `max_bytes`, as Kafka's file slice does.
+    /// Like [`MetadataLog::read`], but also returns the start of the next batch, up to `max_bytes` in total, as Kafka's file slice does.
     pub fn read_bytes(
         &self,
         from_offset: i64,
@@ -228,6 +228,7 @@ impl MetadataLog {
         }
         let end = self.end_offset_for_epoch(epoch)?;
         let diverges = end.epoch != epoch || end.offset < offset;
+        // An injected bug omits `find_divergence`. Only an offset beyond the log end is then reported as diverging.
         let reports_divergence =
             self.config.steps.find_divergence == Step::Done || offset > self.end_offset;
         if diverges && reports_divergence {

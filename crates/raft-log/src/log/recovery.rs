@@ -21,7 +21,7 @@ pub enum RecoveryStep {
     DroppedSegment { name: String, size: u64 },
     /// The file was a leftover of an interrupted deletion or write, or an index without a segment. It was removed.
     RemovedFile { name: String },
-    /// A swap was interrupted before its file replaced the old segments. It is now complete.
+    /// A rewritten segment (a `.swap` file) had not yet replaced the old segments. Recovery completed the replacement.
     CompletedSwap {
         /// Name of the file without `.swap`.
         name: String,

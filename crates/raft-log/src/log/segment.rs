@@ -21,11 +21,10 @@ pub fn offset_in_name(name: &str) -> Option<i64> {
 }
 
 /// Checks the offsets of a batch at byte `position` of a segment. `base` is the base offset of the segment, and
-/// `next` is the expected offset.
+/// `next` is the lowest offset at which the batch may begin.
 ///
-/// Kafka's recovery accepts all offsets, and splits a segment if they do not match its file name. This check fails
-/// if an offset goes backwards or is outside the segment's range. The checksum does not cover offsets, so it is
-/// unknown which of two batches is right.
+/// Fails if an offset goes backwards or is outside the segment's range. This is stricter than Kafka, whose recovery accepts all
+/// offsets and splits an overflowing segment. The checksum does not cover offsets, so two conflicting batches cannot be repaired.
 pub fn check_offsets(
     file: &str,
     position: u64,
@@ -93,7 +92,7 @@ impl Segment {
         self.base_offset
     }
 
-    /// The base offset with twenty digits, and `.log`.
+    /// The base offset, padded to twenty digits, followed by `.log`.
     pub fn file_name(&self) -> String {
         self.file_name.clone()
     }
@@ -108,7 +107,7 @@ impl Segment {
         ranges.chain(self.entries.iter().map(|entry| &entry.batch))
     }
 
-    /// The batches that may begin an epoch, in order.
+    /// A superset of the batches that begin a leader epoch, in order.
     pub(super) fn epoch_candidates(&self) -> impl Iterator<Item = &Batch> {
         let ranges = self
             .ranges
@@ -119,7 +118,7 @@ impl Segment {
 
     /// The batches that end at `offset` or later, with their positions, in order.
     pub fn batches_from(&self, offset: i64) -> impl Iterator<Item = (u64, &Batch)> {
-        let first = self.index_of(offset);
+        let first = self.entry_index(offset);
         let ranges = self.ranges.iter().flat_map(move |(start, range)| {
             let indexes = range.index_at(offset)..range.count();
             indexes.map(move |index| (start + range.position(index), range.batch(index)))
@@ -131,7 +130,7 @@ impl Segment {
         )
     }
 
-    fn index_of(&self, offset: i64) -> usize {
+    fn entry_index(&self, offset: i64) -> usize {
         partition_point_near_end(&self.entries, |entry| entry.batch.last_offset() < offset)
     }
 
@@ -165,7 +164,7 @@ impl Segment {
             return self.size;
         };
         self.size = position;
-        self.entries.truncate(self.index_of(offset));
+        self.entries.truncate(self.entry_index(offset));
         let truncate_range = |(start, range): &(u64, BatchRange)| {
             Some((*start, range.slice(0..range.index_at(offset))?))
         };
@@ -176,7 +175,7 @@ impl Segment {
         self.size
     }
 
-    /// The time that is compared with `segment.ms` when a batch with this timestamp is appended. It counts from the
+    /// The age of the segment, which an append of a batch with `timestamp_ms` compares with `segment.ms`. It counts from the
     /// first batch, or, in an empty segment, from its creation (4.4:storage/…/LogSegment.java, `timeWaitedForRoll`).
     pub(super) fn time_waited_for_roll_ms(&self, now_ms: i64, timestamp_ms: i64) -> i64 {
         match self.batches().next().map(Batch::max_timestamp) {

@@ -10,7 +10,7 @@ use crate::{Corrupt, ReadError};
 /// The default of a topic's `retention.ms`: 7 days.
 const TOPIC_RETENTION_MS: i64 = 7 * 24 * 60 * 60 * 1000;
 
-/// Whether a new checkpoint is useful for the log.
+/// Whether a proposed checkpoint should be written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IsNeeded {
     Yes,
@@ -176,20 +176,20 @@ impl MetadataLog {
         Ok(deleted_segment_count > 0 || self.snapshots.len() < snapshot_count)
     }
 
-    /// The offset after the committed segments that the default topic retention would delete (KAFKA-14238). The last
-    /// segment does not count.
+    /// The end offset of the committed segments that the default topic retention would delete (KAFKA-14238); 0 if there are
+    /// none. The active segment never expires.
     fn expired_segments_end_offset(&self, now_ms: i64) -> i64 {
-        let oldest_ms = now_ms.saturating_sub(TOPIC_RETENTION_MS);
+        let cutoff_ms = now_ms.saturating_sub(TOPIC_RETENTION_MS);
         let expired_pairs = self.segments.windows(2).take_while(|pair| {
             pair[1].base_offset() <= self.high_watermark
                 && pair[0]
                     .batches()
-                    .all(|batch| batch.max_timestamp() < oldest_ms)
+                    .all(|batch| batch.max_timestamp() < cutoff_ms)
         });
         expired_pairs.last().map_or(0, |pair| pair[1].base_offset())
     }
 
-    /// Moves the log start offset forward and deletes the segments that end before it. Returns their number.
+    /// Moves the log start offset forward and deletes the segments that end before it. Returns how many were deleted.
     pub fn advance_log_start(
         &mut self,
         disk: &mut dyn Disk,
@@ -238,9 +238,9 @@ impl MetadataLog {
     /// Deletes old checkpoints and the part of the log before them, oldest first, as long as the log exceeds its
     /// limits of size or age. The latest checkpoint always stays. Returns whether anything was deleted.
     pub fn maybe_clean(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<bool, ReadError> {
-        let by_size = self.clean_by_size(disk, now_ms)?;
-        let by_age = self.clean_by_age(disk, now_ms)?;
-        Ok(by_size || by_age)
+        let cleaned_by_size = self.clean_by_size(disk, now_ms)?;
+        let cleaned_by_age = self.clean_by_age(disk, now_ms)?;
+        Ok(cleaned_by_size || cleaned_by_age)
     }
 
     fn clean_by_size(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<bool, ReadError> {
@@ -252,13 +252,13 @@ impl MetadataLog {
         for id in &ids {
             sizes.push(self.snapshot_size(disk, *id)?.unwrap_or(0));
         }
-        let mut total: u64 = sizes.iter().sum();
+        let mut snapshot_bytes: u64 = sizes.iter().sum();
         let mut cleaned = false;
         for (pair, size) in ids.windows(2).zip(&sizes) {
-            if self.size() + total <= limit {
+            if self.size() + snapshot_bytes <= limit {
                 break;
             }
-            total -= size;
+            snapshot_bytes -= size;
             if !self.delete_before_snapshot(disk, pair[1], now_ms)? {
                 break;
             }

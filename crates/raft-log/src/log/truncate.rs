@@ -1,4 +1,4 @@
-//! Truncating the log, or discarding it completely.
+//! Truncating the log, or discarding it to restart at a checkpoint (snapshot).
 
 use std::sync::Arc;
 
@@ -63,7 +63,7 @@ impl MetadataLog {
         disk: &mut dyn Disk,
         now_ms: i64,
     ) -> Result<Truncated, DiskError> {
-        match self.snapshot_ahead() {
+        match self.snapshot_ahead_of_log() {
             None => Ok(Truncated::No),
             Some(id) => {
                 self.restart_at(disk, id, now_ms)?;

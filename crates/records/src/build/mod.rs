@@ -1,4 +1,4 @@
-//! The feature levels and records that a custom Kafka build adds to its release line (minor version). This is not a stable API.
+//! The feature levels and records that a custom Kafka build adds to the minor release it is based on. This is not a stable API.
 //!
 //! * [`Build`] describes the additions of one build, and [`Schemas`] uses them to decode records.
 //! * A record of an unknown type is kept as bytes: see [`VersionedRecord::as_opaque`](crate::metadata::VersionedRecord::as_opaque).

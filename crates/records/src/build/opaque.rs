@@ -11,7 +11,7 @@ use crate::metadata::{MetadataRecord, NoOpRecord, VersionedRecord};
 const NAME_TAG: u32 = u32::MAX - 1;
 const BYTES_TAG: u32 = u32::MAX;
 
-/// The content of a record whose meaning is unknown.
+/// The name and the undecoded bytes of a record of an unknown type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OpaqueRecord<'a> {

@@ -5,16 +5,16 @@ use std::sync::OnceLock;
 use super::shape::Shape;
 use crate::feature::{FeatureTable, MetadataVersion};
 
-/// A metadata record type or version that a custom build adds to its release line.
+/// A metadata record type or version that a custom build adds to its release line (the minor release it is based on).
 #[derive(Clone, Debug)]
 pub struct NewRecord {
     pub api_key: u32,
     pub version: i16,
     /// Kafka's name of the type, such as `TOPIC_RECORD`.
     pub type_name: String,
-    /// The fields of this version of a known type; `None` for a new type.
+    /// The byte layout, if this is a new version of a known type; `None` for a new type.
     pub shape: Option<Shape>,
-    /// The first metadata.version that selects this version; `None` if the build does not specify one.
+    /// The first metadata.version at which this version is written; `None` if the build does not specify one.
     pub since: Option<MetadataVersion>,
 }
 
@@ -23,6 +23,7 @@ pub struct NewRecord {
 pub struct Build {
     pub features: FeatureTable,
     pub records: Vec<NewRecord>,
+    /// The next build in the list that begins at `HEAD`.
     next: OnceLock<&'static Build>,
 }
 
@@ -30,8 +31,8 @@ pub struct Build {
 static HEAD: OnceLock<&'static Build> = OnceLock::new();
 
 impl Build {
-    /// Registers a build for the rest of the process. Scenarios can then use its levels, and checkers and tools can
-    /// decode its records. A simulated node can decode them only if its release has this build's `features`.
+    /// Registers a build for the rest of the process. Scenarios can then use its feature levels, and invariant checkers and
+    /// tools can decode its records. A simulated node can decode them only if its release has this build's `features`.
     pub fn declare(features: FeatureTable, records: Vec<NewRecord>) -> &'static Build {
         let build: &'static Build = Box::leak(Box::new(Build {
             features,

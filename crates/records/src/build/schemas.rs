@@ -14,7 +14,7 @@ pub enum Schemas {
     Published,
     /// The published schemas, plus the additions of one build.
     WithBuild(&'static Build),
-    /// The published schemas, plus the additions of all declared builds, for readers that see the records of all nodes.
+    /// The published schemas, plus the additions of every build registered with [`Build::declare`], to decode the records of any node.
     Declared,
 }
 
@@ -37,7 +37,7 @@ impl Schemas {
         self.builds().any(|build| !build.records.is_empty())
     }
 
-    /// Reads the value of one data record. If no schema that a build adds matches, the published schemas are used.
+    /// Decodes the value of one data record. It tries the additions of the builds first, and then the published schemas.
     pub fn decode(self, bytes: &[u8]) -> Result<VersionedRecord, DecodeError> {
         let record = self
             .builds()
@@ -46,6 +46,7 @@ impl Schemas {
     }
 }
 
+/// `None` unless `bytes` is a valid record (frame version 1, API key, version, body) of a type or version that `build` adds.
 fn decode_added_record(build: &Build, bytes: &[u8]) -> Option<VersionedRecord> {
     let (mut reader, path) = (Reader::new(bytes), Path::Root("frame"));
     let [Ok(1), Ok(api_key), Ok(version)] = [(); 3].map(|()| reader.uvarint(&path)) else {

@@ -3,7 +3,7 @@
 use crate::metadata::RecordKind;
 use crate::wire::{FieldKind, FieldSchema, Path, Reader, StructSchema, write_uvarint};
 
-/// The layout of a value in the flexible encoding.
+/// The layout of a value in the encoding of Kafka's flexible versions (KIP-482).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Shape {
@@ -19,17 +19,18 @@ pub enum Shape {
     Nullable(Box<Shape>),
 }
 
-fn uvarint(input: &mut &[u8]) -> Option<u32> {
+fn take_uvarint(input: &mut &[u8]) -> Option<u32> {
     let mut reader = Reader::new(input);
     let value = reader.uvarint(&Path::Root("length")).ok()?;
     *input = &input[reader.position()..];
     Some(value)
 }
 
+/// Removes the tagged fields from the front of `input`, and returns their bytes; `None` if they are malformed.
 fn take_tagged<'a>(input: &mut &'a [u8]) -> Option<&'a [u8]> {
     let start = *input;
-    for _ in 0..uvarint(input)? {
-        let (_tag, size) = (uvarint(input)?, uvarint(input)?);
+    for _ in 0..take_uvarint(input)? {
+        let (_tag, size) = (take_uvarint(input)?, take_uvarint(input)?);
         input.split_off(..size as usize)?;
     }
     Some(&start[..start.len() - input.len()])
@@ -82,17 +83,17 @@ impl Shape {
         }
     }
 
-    /// Removes one value from the front of `input`; `None` if the input ends inside it.
+    /// Removes one value from the front of `input`, and returns its bytes; `None` if the input ends inside it.
     fn take<'a>(&self, input: &mut &'a [u8]) -> Option<&'a [u8]> {
         let start = *input;
         match self {
             Shape::Fixed(size) => _ = input.split_off(..*size)?,
             Shape::Bytes => {
-                let size = uvarint(input)?.saturating_sub(1);
+                let size = take_uvarint(input)?.saturating_sub(1);
                 input.split_off(..size as usize)?;
             }
             Shape::Array(element) => {
-                for _ in 1..uvarint(input)? {
+                for _ in 1..take_uvarint(input)? {
                     element.take(input)?;
                 }
             }
@@ -112,6 +113,7 @@ impl Shape {
     }
 
     /// Removes the body of a record from `input`, and appends it to `out` without the untagged fields that kraftsim does not know.
+    /// Returns `None` if `input` is malformed, or this shape lacks a known field.
     pub(super) fn copy_known_fields(
         &self,
         kind: RecordKind,
@@ -132,7 +134,7 @@ impl Shape {
         match (self, expected) {
             (_, FieldKind::Nullable(inner)) => self.copy(*inner, version, input, out)?,
             (Shape::Array(element), FieldKind::Array(inner)) => {
-                let count_plus_one = uvarint(input)?;
+                let count_plus_one = take_uvarint(input)?;
                 write_uvarint(out, count_plus_one);
                 for _ in 1..count_plus_one {
                     element.copy(*inner, version, input, out)?;

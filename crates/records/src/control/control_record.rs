@@ -10,7 +10,7 @@ use crate::{DecodeError, EncodeError};
 const KEY_VERSION: i16 = 0;
 const KEY_VERSION_FIELD: Path<'_> = Path::Root("version of a control record's key");
 
-/// Lists the known types and generates the enums.
+/// Generates `ControlKind` and `ControlRecord` from rows of `Variant(Message) = type id, newest version, description`.
 macro_rules! control_records {
     ($($variant:ident($message:ident) = $type_id:literal, newest $newest:literal, $doc:literal;)*) => {
         /// The type of a control record: Kafka's `ControlRecordType`, limited to the types of the metadata log.
@@ -23,10 +23,9 @@ macro_rules! control_records {
         }
 
         impl ControlKind {
-            /// All known kinds, ordered by type number.
+            /// All known kinds, ordered by type id.
             pub const ALL: &'static [ControlKind] = &[$(ControlKind::$variant),*];
 
-            /// The kind with this type number.
             pub fn from_type_id(type_id: i16) -> Option<Self> {
                 match type_id {
                     $($type_id => Some(ControlKind::$variant),)*
@@ -34,7 +33,7 @@ macro_rules! control_records {
                 }
             }
 
-            /// The type number in the key.
+            /// The type id in the key.
             pub const fn type_id(self) -> i16 {
                 self as i16
             }
@@ -84,7 +83,7 @@ macro_rules! control_records {
             Unknown {
                 key_version: i16,
                 type_id: i16,
-                /// The bytes of the key after the version and the type number.
+                /// The bytes of the key after the version and the type id.
                 rest_of_key: Bytes,
                 /// The undecoded value.
                 value: Bytes,
@@ -92,7 +91,6 @@ macro_rules! control_records {
         }
 
         impl ControlRecord {
-            /// The kind of the record, if it is known.
             pub const fn kind(&self) -> Option<ControlKind> {
                 match self {
                     $(ControlRecord::$variant(_) => Some(ControlKind::$variant),)*
@@ -100,7 +98,7 @@ macro_rules! control_records {
                 }
             }
 
-            /// The type number in the key.
+            /// The type id in the key.
             pub const fn type_id(&self) -> i16 {
                 match self {
                     $(ControlRecord::$variant(_) => $type_id,)*
@@ -184,7 +182,7 @@ impl ControlRecord {
         }
     }
 
-    /// Appends the key: its version, then the type number.
+    /// Appends the key: its version, then the type id.
     pub fn encode_key(&self, out: &mut Vec<u8>) {
         match self {
             ControlRecord::Unknown {
@@ -204,8 +202,7 @@ impl ControlRecord {
         }
     }
 
-    /// Reads one record. Positions in an error count from the first byte of the key; after the key has been read,
-    /// they count from the first byte of the value.
+    /// Decodes one record. The position in an error is relative to `key` or to `value`, whichever is invalid.
     pub fn decode(key: &[u8], value: &[u8]) -> Result<Self, DecodeError> {
         Self::decode_with(key, value, Reader::new(value))
     }

@@ -1,4 +1,5 @@
-//! The values of control records. The modifier `hidden` hides a field from visitors.
+//! The values of control records. A field is `name: type = "JSON name", since <first version>`.
+//! A [`Visitor`](crate::visit::Visitor) skips the fields marked `hidden`.
 
 use crate::Uuid;
 use crate::wire::message;

@@ -14,17 +14,17 @@ pub enum Capability {
     InControlledShutdown,
     /// A migration from `ZooKeeper` is possible.
     ZkMigration,
-    /// The log contains SCRAM credentials.
+    /// The log may contain SCRAM credentials.
     Scram,
     /// A partition keeps its leader epoch when its ISR shrinks.
     LeaderEpochKeptOnIsrShrink,
     MetadataTransactions,
-    /// The log contains delegation tokens.
+    /// The log may contain delegation tokens.
     DelegationTokens,
     ControllerRegistration,
     /// Replicas are assigned to log directories.
     DirectoryAssignment,
-    /// The log contains eligible leader replicas.
+    /// Partition records may contain eligible leader replicas (ELR).
     ElrRecords,
     /// Brokers report the log directories that accept no new replicas.
     CordonedLogDirs,
@@ -53,7 +53,7 @@ impl Capability {
 
     /// The first metadata.version with this capability on `line`; `None` if the line does not have it.
     ///
-    /// Source: `…:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java` of each branch.
+    /// Source: `server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java` on each release branch of Kafka.
     pub(super) const fn since(self, line: ReleaseLine) -> Option<MetadataVersion> {
         Some(MetadataVersion(match self {
             Capability::NoOpRecord => 5,

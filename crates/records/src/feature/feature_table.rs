@@ -20,7 +20,7 @@ pub struct FeatureTable {
     pub minimum_supported: MetadataVersion,
     /// Lowest level that bootstrap records may contain.
     pub minimum_bootstrap: MetadataVersion,
-    /// The other features, in Kafka's order.
+    /// All features except `metadata.version`, in the order in which Kafka declares them.
     pub features: &'static [Feature],
 }
 
@@ -31,7 +31,7 @@ pub struct Feature {
     pub name: &'static str,
     /// Levels in ascending order from 0, without gaps.
     pub levels: &'static [FeatureLevel],
-    /// Highest production level.
+    /// Highest level that is not unstable.
     pub latest_production: i16,
 }
 
@@ -43,7 +43,7 @@ pub struct FeatureLevel {
     pub name: &'static str,
     /// From this metadata.version on, the level is the default.
     pub bootstrap_metadata_version: MetadataVersion,
-    /// Required levels of other features.
+    /// The features that this level requires, as `(name, minimum level)`.
     pub dependencies: &'static [(&'static str, i16)],
 }
 
@@ -55,7 +55,7 @@ pub enum UnstableFeatureVersions {
     Enabled,
 }
 
-/// The lowest and highest level of a feature that a process supports.
+/// The lowest and highest level of a feature that a process supports, both inclusive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VersionRange {
     pub min: i16,
@@ -63,7 +63,6 @@ pub struct VersionRange {
 }
 
 impl VersionRange {
-    /// Whether `level` is in the range, ends included.
     pub fn contains(self, level: i16) -> bool {
         (self.min..=self.max).contains(&level)
     }
@@ -79,7 +78,6 @@ impl Feature {
         self.levels.first().map_or(0, |level| level.level)
     }
 
-    /// Looks up a level by its number.
     pub fn level(&self, level: i16) -> Option<&FeatureLevel> {
         self.levels
             .iter()
@@ -123,7 +121,7 @@ impl FeatureTable {
         })
     }
 
-    /// Whether a level of `metadata.version` is a production level.
+    /// Whether a level of `metadata.version` is production-ready rather than unstable.
     pub fn is_production(&self, version: MetadataVersion) -> bool {
         version <= self.latest_production
     }
@@ -140,8 +138,7 @@ impl FeatureTable {
         self.features.iter().find(|feature| feature.name == name)
     }
 
-    /// Default level of every feature except `metadata.version` at `version`, in Kafka's order and with
-    /// `kraft.version`.
+    /// The name and the default level at `version` of each of [`Self::features`], which include `kraft.version`.
     pub fn default_levels(
         &self,
         version: MetadataVersion,
@@ -160,7 +157,7 @@ impl FeatureTable {
         &self,
         unstable: UnstableFeatureVersions,
     ) -> Vec<(&'static str, VersionRange)> {
-        let metadata = VersionRange {
+        let metadata_range = VersionRange {
             min: self.minimum_supported.0,
             max: match unstable {
                 UnstableFeatureVersions::Disabled => self.latest_production.0,
@@ -180,7 +177,7 @@ impl FeatureTable {
                 },
             )
         });
-        let mut supported = vec![(METADATA_VERSION, metadata)];
+        let mut supported = vec![(METADATA_VERSION, metadata_range)];
         supported.extend(others.filter(|(_, range)| range.max > 0));
         HashTable::with_capacity(1).sort(&mut supported, |(name, _)| hash_string(name));
         supported

@@ -5,13 +5,13 @@ fn three_checkpoints(config: LogConfig) -> Fixture {
     let mut fixture = Fixture::new(config);
     fixture.append_batches(1, 10);
     for (offset, timestamp) in [(3, 100), (6, 200), (9, 300)] {
-        fixture.snapshot(id(offset, 1), timestamp);
+        fixture.write_snapshot(id(offset, 1), timestamp);
     }
     fixture.log.update_high_watermark(10);
     fixture
 }
 
-/// Returns whether anything was deleted, and the log start offset.
+/// Applies the retention limits. Returns whether anything was deleted, and the log start offset.
 fn clean(fixture: &mut Fixture, now_ms: i64) -> (bool, i64) {
     let cleaned = fixture.log.maybe_clean(&mut fixture.disk, now_ms).unwrap();
     (cleaned, fixture.log.start_offset())
@@ -66,8 +66,8 @@ fn uncommitted_records_block_cleaning() {
         ..SMALL_SEGMENTS
     });
     fixture.append_batches(1, 10);
-    fixture.snapshot(id(3, 1), 0);
-    fixture.snapshot(id(6, 1), 0);
+    fixture.write_snapshot(id(3, 1), 0);
+    fixture.write_snapshot(id(6, 1), 0);
     fixture.log.update_high_watermark(5);
     assert_eq!(clean(&mut fixture, 0), (false, 0));
 }

@@ -52,8 +52,8 @@ impl Fixture {
         Fixture { disk, log }
     }
 
-    fn append(&mut self, epoch: i32, count: usize) -> Batch {
-        self.append_at(epoch, count, 0)
+    fn append(&mut self, epoch: i32, record_count: usize) -> Batch {
+        self.append_at(epoch, record_count, 0)
     }
 
     /// Appends `count` batches of one record each.
@@ -82,14 +82,14 @@ impl Fixture {
     }
 
     fn has_file(&mut self, name: &str) -> bool {
-        self.names().iter().any(|file| file == name)
+        self.file_names().iter().any(|file| file == name)
     }
 
     fn reopen(&mut self) {
         self.log = MetadataLog::open(&mut self.disk, DIR, *self.log.config(), 0).unwrap();
     }
 
-    fn names(&mut self) -> Vec<String> {
+    fn file_names(&mut self) -> Vec<String> {
         self.disk
             .list(DIR)
             .unwrap()
@@ -99,7 +99,7 @@ impl Fixture {
     }
 
     fn files_ending(&mut self, suffix: &str) -> Vec<String> {
-        self.names()
+        self.file_names()
             .into_iter()
             .filter(|name| name.ends_with(suffix))
             .collect()
@@ -118,7 +118,7 @@ impl Fixture {
     }
 
     /// Creates a checkpoint without records. Its last contained record was appended at `timestamp_ms`.
-    fn snapshot(&mut self, id: OffsetAndEpoch, timestamp_ms: i64) {
+    fn write_snapshot(&mut self, id: OffsetAndEpoch, timestamp_ms: i64) {
         let raw = self
             .log
             .create_new_snapshot(&mut self.disk, id, 1)

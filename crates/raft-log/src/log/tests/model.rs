@@ -25,17 +25,17 @@ fn step() -> impl Strategy<Value = Step> {
 
 struct Model {
     epochs: Vec<i32>,
-    /// End offsets of batches. A truncation at these offsets removes no additional records.
+    /// The end offset of each batch. The test truncates only at these offsets, so that no batch is split.
     batch_ends: Vec<usize>,
 }
 
-fn check(log: &MetadataLog, model: &Model) -> Result<(), TestCaseError> {
+fn check_against_model(log: &MetadataLog, model: &Model) -> Result<(), TestCaseError> {
     prop_assert_eq!(log.end_offset() as usize, model.epochs.len());
     let mut offset = log.segments().next().unwrap().base_offset();
     for batch in log.batches() {
         prop_assert_eq!(batch.base_offset(), offset);
-        for record in offset..batch.next_offset() {
-            prop_assert_eq!(batch.leader_epoch(), model.epochs[record as usize]);
+        for record_offset in offset..batch.next_offset() {
+            prop_assert_eq!(batch.leader_epoch(), model.epochs[record_offset as usize]);
         }
         offset = batch.next_offset();
     }
@@ -95,7 +95,7 @@ proptest! {
                         fixture.log.update_high_watermark(high_watermark);
                         let id = id(offset as i64, model.epochs[last]);
                         if !fixture.log.snapshot_ids().any(|existing_id| existing_id == id) {
-                            fixture.snapshot(id, 0);
+                            fixture.write_snapshot(id, 0);
                         }
                     }
                 }
@@ -112,7 +112,7 @@ proptest! {
                     }).count(), 0);
                 }
             }
-            check(&fixture.log, &model)?;
+            check_against_model(&fixture.log, &model)?;
         }
     }
 }

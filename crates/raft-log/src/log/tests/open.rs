@@ -6,7 +6,7 @@ use crate::{Damage, partition_metadata};
 fn a_new_directory_gets_an_empty_log() {
     let mut fixture = Fixture::new(LogConfig::default());
     assert_eq!(
-        fixture.names(),
+        fixture.file_names(),
         [
             "00000000000000000000.log",
             "leader-epoch-checkpoint",
@@ -53,6 +53,7 @@ fn recovery_keeps_the_complete_batches_of_a_torn_segment() {
         fixture.append(1, count);
     }
     let content = fixture.file("00000000000000000000.log");
+    // The file size and the log end offset at each batch boundary.
     let ends: Vec<(u64, i64)> = std::iter::once((0, 0))
         .chain(fixture.log.batches().scan(0, |position, batch| {
             *position += batch.size() as u64;
@@ -163,7 +164,7 @@ fn recovery_removes_leftovers_and_orphaned_indexes() {
 
 #[test]
 fn malformed_file_names_are_fatal() {
-    for (name, found) in [
+    for (name, message) in [
         ("x.checkpoint", "begin 0, end 20, length 12"),
         ("x.log", "x.log"),
         ("x.snapshot", "x.snapshot"),
@@ -172,7 +173,7 @@ fn malformed_file_names_are_fatal() {
         let mut fixture = Fixture::new(LogConfig::default());
         fixture.write_file(name, b"");
         let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
-        assert!(error.to_string().contains(found), "{error}");
+        assert!(error.to_string().contains(message), "{error}");
     }
 }
 
@@ -194,8 +195,8 @@ fn the_topic_id_must_be_that_of_the_metadata_log() {
 fn a_log_behind_its_checkpoint_is_fully_truncated() {
     let mut fixture = Fixture::new(SMALL_SEGMENTS);
     fixture.append_batches(2, 5);
-    fixture.snapshot(id(3, 2), 0);
-    fixture.snapshot(id(9, 2), 0);
+    fixture.write_snapshot(id(3, 2), 0);
+    fixture.write_snapshot(id(9, 2), 0);
     fixture.reopen();
     assert_eq!(fixture.offsets(), (9, 9));
     assert_eq!(fixture.log.last_epoch(), Ok(2));
@@ -218,7 +219,7 @@ fn a_log_that_starts_above_zero_needs_a_checkpoint() {
         .disk
         .remove(&format!("{DIR}/00000000000000000000.log"))
         .unwrap();
-    fixture.snapshot(id(2, 1), 0);
+    fixture.write_snapshot(id(2, 1), 0);
     let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
     assert_eq!(
         error,
@@ -227,7 +228,7 @@ fn a_log_that_starts_above_zero_needs_a_checkpoint() {
             latest: None
         }
     );
-    fixture.snapshot(id(4, 1), 0);
+    fixture.write_snapshot(id(4, 1), 0);
     fixture.reopen();
     assert_eq!(fixture.log.snapshot_ids().collect::<Vec<_>>(), [id(4, 1)]);
     assert_eq!(fixture.log.start_offset(), 3);
@@ -259,7 +260,7 @@ fn opening_fails_if_an_obsolete_checkpoint_is_misnamed() {
     let mut fixture = Fixture::new(SMALL_SEGMENTS);
     fixture.append(1, 1);
     fixture.write_file("00000000000000000001-0000000001-old.checkpoint", b"");
-    fixture.snapshot(id(2, 1), 0);
+    fixture.write_snapshot(id(2, 1), 0);
     let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
     let OpenError::Disk(error) = error else {
         panic!("{error}");
@@ -310,7 +311,7 @@ fn a_fully_cleaned_log_restarts_at_its_checkpoint() {
     fixture.append(1, 1);
     fixture.append(1, 1);
     fixture.log.update_high_watermark(2);
-    fixture.snapshot(id(2, 1), 0);
+    fixture.write_snapshot(id(2, 1), 0);
     let Fixture { disk, log } = &mut fixture;
     assert!(log.delete_before_snapshot(disk, id(2, 1), 0).is_ok());
     // Reopening drops the epoch entry, which now starts at the log end. The checkpoint is then ahead of the log.

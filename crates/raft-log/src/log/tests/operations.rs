@@ -179,9 +179,9 @@ fn a_fetched_checkpoint_fully_truncates_the_log() {
             .truncate_fully_to_latest_snapshot(&mut fixture.disk, 0)
             .unwrap()
     };
-    fixture.snapshot(id(4, 1), 0);
+    fixture.write_snapshot(id(4, 1), 0);
     assert_eq!(restart(&mut fixture), Truncated::No);
-    fixture.snapshot(id(3, 2), 0);
+    fixture.write_snapshot(id(3, 2), 0);
     assert_eq!(restart(&mut fixture), Truncated::AtSnapshot(id(3, 2)));
     assert_eq!(fixture.log.end(), Ok(id(3, 2)));
     assert_eq!(fixture.log.high_watermark(), 3);
@@ -211,7 +211,7 @@ fn fetch_positions_are_validated() {
     assert_eq!(validate(log, 6, 4), (Validity::Diverging, id(5, 4)));
     assert_eq!(validate(log, 5, 7), (Validity::Diverging, id(5, 4)));
     assert_eq!(validate(log, 1, 1), (Validity::Diverging, id(0, 1)));
-    fixture.snapshot(id(3, 4), 0);
+    fixture.write_snapshot(id(3, 4), 0);
     fixture.log.update_high_watermark(5);
     let Fixture { disk, log } = &mut fixture;
     assert!(log.delete_before_snapshot(disk, id(3, 4), 0).is_ok());
@@ -241,7 +241,7 @@ fn a_checkpoint_covers_only_committed_records() {
     assert_eq!(check(id(3, 1)), Ok(IsNeeded::Yes));
     let mut create = |id| fixture.log.create_new_snapshot(&mut fixture.disk, id, 7);
     assert!(create(id(3, 1)).unwrap().is_some());
-    fixture.snapshot(id(2, 1), 5);
+    fixture.write_snapshot(id(2, 1), 5);
     let mut create = |id| fixture.log.create_new_snapshot(&mut fixture.disk, id, 7);
     assert!(create(id(2, 1)).unwrap().is_none());
     let snapshot = fixture
@@ -264,7 +264,7 @@ fn a_checkpoint_covers_only_committed_records() {
 fn truncating_below_the_checkpoint_loses_the_last_epoch() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(3, 2);
-    fixture.snapshot(id(2, 3), 0);
+    fixture.write_snapshot(id(2, 3), 0);
     fixture.log.truncate_to(&mut fixture.disk, 0, 0).unwrap();
     let error = NoLastEpoch {
         snapshot: id(2, 3),
