@@ -18,7 +18,7 @@ const MAX_LISTED: usize = 5;
 #[non_exhaustive]
 pub struct BrokerOutcome {
     /// The brokers that serve no clients at the end of the phase, with the reason.
-    /// An exited broker is included only if it was simulated from its registration; the exits of input nodes are reported separately.
+    /// An exited broker is listed only if it is simulated from its registration record. Nodes with input files are reported separately.
     pub not_serving: BTreeMap<NodeId, String>,
     /// Non-fatal errors that a broker logged, except those already reported for an earlier phase.
     pub warnings: BTreeSet<(NodeId, String)>,
@@ -27,7 +27,7 @@ pub struct BrokerOutcome {
     pub at_end: Availability,
     /// Number of partitions whose ISR lacks a replica at the end.
     pub under_replicated: usize,
-    /// The release to which the brokers that did not support a feature level ([`OldBroker`]) were rolled before it was raised.
+    /// The release to which each [`OldBroker`] was upgraded before a feature update, although the plan has no step for that.
     pub implied_roll: Option<Release>,
 }
 
@@ -137,7 +137,7 @@ impl BrokerMonitor {
                 .iter()
                 .map(|text| (broker.id(), text.clone()))
         });
-        let (implied_roll, old) = self.implied_roll.take().unzip();
+        let (implied_roll, old_brokers) = self.implied_roll.take().unzip();
         let outcome = BrokerOutcome {
             not_serving: fenced.chain(exited).chain(slow_heartbeats(run)).collect(),
             warnings: warnings
@@ -148,12 +148,12 @@ impl BrokerMonitor {
             under_replicated,
             implied_roll,
         };
-        (outcome, old.unwrap_or_default())
+        (outcome, old_brokers.unwrap_or_default())
     }
 }
 
 /// Adds the unavailable partitions to `unavailable`, and returns the number of under-replicated partitions. Without an active controller,
-/// it uses the most recent image of any node.
+/// it uses the most recent metadata image of any node.
 fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize {
     let offset = |node: &NodeView<'_>| node.loader().map(|loader| loader.offset);
     let newest = || {
@@ -173,21 +173,21 @@ fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize 
     let down: Vec<NodeId> = registered
         .filter(|id| run.brokers().all(|broker| broker.id() != *id))
         .collect();
-    let mut count = 0;
+    let mut under_replicated = 0;
     PartitionStates::of_process(run, node).visit(&down, |topic, number, state| {
-        count += 1;
+        under_replicated += 1;
         if state != PartitionState::UnderReplicated {
             *unavailable.entry((topic.to_owned(), number)).or_default() |=
                 state == PartitionState::Offline;
         }
     });
-    count
+    under_replicated
 }
 
 /// Finds brokers whose heartbeat interval is not below the session timeout. They lose their session between any two heartbeats, although
 /// a phase can end before that happens.
 fn slow_heartbeats(run: &Run) -> impl Iterator<Item = (NodeId, String)> {
-    let session = run
+    let timeout = run
         .active_process()
         .map(|node| node.config().server().quorum.broker_session_timeout_ms);
     let brokers = run
@@ -197,8 +197,8 @@ fn slow_heartbeats(run: &Run) -> impl Iterator<Item = (NodeId, String)> {
         .filter(|node| node.broker().is_some());
     brokers.filter_map(move |node| {
         let interval = node.config().server().quorum.broker_heartbeat_interval_ms;
-        let session = session.filter(|session| *session <= interval)?;
-        let text = format!("fenced repeatedly, because broker.heartbeat.interval.ms={interval} is not below the controller's broker.session.timeout.ms={session}");
+        let timeout = timeout.filter(|timeout| *timeout <= interval)?;
+        let text = format!("fenced repeatedly, because broker.heartbeat.interval.ms={interval} is not below the controller's broker.session.timeout.ms={timeout}");
         Some((node.id(), text))
     })
 }

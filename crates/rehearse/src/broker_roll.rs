@@ -29,7 +29,7 @@ impl PlanRunner<'_> {
         self.roll(&changes, &RollOrder::Given(ids.to_vec()));
     }
 
-    /// Restarts a broker that is known only from its registration. Returns whether it could be stopped.
+    /// Restarts a broker that is known only from its registration. Returns `false` if it did not stop in time.
     pub(super) fn restart_registered(&mut self, id: NodeId, release: Option<Release>) -> bool {
         if !self.stop_registered(id) {
             return false;
@@ -39,7 +39,7 @@ impl PlanRunner<'_> {
         true
     }
 
-    /// Stops a broker that is known only from its registration. Returns whether it did stop.
+    /// Stops a broker that is known only from its registration. Returns `false` if it did not stop in time.
     pub(super) fn stop_registered(&mut self, id: NodeId) -> bool {
         let is_down = |run: &Run| !run.registered_brokers()[&id].is_up();
         self.cluster.act(ClientAction::StopBroker(id));
@@ -51,7 +51,7 @@ impl PlanRunner<'_> {
     }
 
     /// Before a feature is raised, rolls the brokers that do not support the level to the release of the active controller. Returns
-    /// whether the plan can continue.
+    /// whether the plan can continue. Does nothing if the plan has a broker roll of its own.
     pub(super) fn roll_old_brokers(&mut self, feature: &str, level: i16) -> bool {
         let feature = underlying_feature(feature);
         let has_broker_roll = self

@@ -28,6 +28,7 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
         let count = u32::try_from(count).unwrap_or(u32::MAX);
         (1..=count).map(move |nth| CrashPoint::Disk { node, nth })
     });
+    // `Saw` wraps an event of the simulator's trace.
     let journal = run.observer().journal().iter();
     let arrivals: BTreeSet<CrashPoint> = journal
         .filter(|entry| matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. })))

@@ -37,7 +37,7 @@ impl Plan {
     /// A node's configuration after all edits, or `None` if its release rejects it.
     pub fn edited_config(&self, node: &PlannedNode) -> Option<NodeConfig> {
         let mut lines = node.server().lines.clone();
-        for (key, value) in self.properties_set(node.id()) {
+        for (key, value) in self.property_edits(node.id()) {
             match value {
                 Some(value) => lines.insert(key.to_owned(), value.to_owned()),
                 None => lines.remove(key),
@@ -52,13 +52,13 @@ impl Plan {
 
     /// The id with which a node starts after the edits.
     pub fn renumbered(&self, id: NodeId) -> NodeId {
-        let set = self.properties_set(id).filter(|(key, _)| *key == NODE_ID);
+        let set = self.property_edits(id).filter(|(key, _)| *key == NODE_ID);
         set.last()
             .and_then(|(_, value)| value?.parse().ok())
             .map_or(id, NodeId)
     }
 
-    fn properties_set(&self, id: NodeId) -> impl Iterator<Item = (&str, Option<&str>)> {
+    fn property_edits(&self, id: NodeId) -> impl Iterator<Item = (&str, Option<&str>)> {
         self.edits.iter().filter_map(move |edit| match edit {
             Edit::Set { node, key, value } if *node == id => Some((key.as_str(), value.as_deref())),
             _ => None,
@@ -86,7 +86,7 @@ impl PlanRunner<'_> {
             Edit::Format(format) => {
                 let nodes =
                     Nodes::from_ids(edit.nodes().into_iter().map(|id| self.plan.renumbered(id)));
-                // A selector such as `all` needs no translation.
+                // Only numeric ids are renumbered; a selector such as `all` stays as it is.
                 let mut format = format.clone();
                 if nodes.0.len() == format.nodes.0.len() {
                     format.nodes = nodes;

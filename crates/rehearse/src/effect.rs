@@ -62,7 +62,7 @@ impl MissingEffect {
 }
 
 impl PlanRunner<'_> {
-    /// The first change that the step of `phase` requested and did not make. `None` if it made all, or if no controller is active.
+    /// The first change that step `phase` (from 1) requested and did not make. `None` if it made all, or if no controller is active.
     pub(super) fn missing_effect(&self, phase: usize) -> Option<MissingEffect> {
         let (step, later) = self.plan.steps[phase.checked_sub(1)?..].split_first()?;
         let active = self.run().active_process()?;
@@ -148,8 +148,8 @@ impl PlanRunner<'_> {
         assigned.or(self.plan.node(node).map(|planned| planned.release))
     }
 
-    /// The first release or configuration that was not applied. A roll may skip stopped or unlisted nodes if another node gets the
-    /// release.
+    /// The first release or configuration that was not applied. A rolling restart may skip nodes that are stopped or not in
+    /// `order`, if another node gets the release.
     fn missing_node_changes(
         &self,
         changes: &NodeChanges,

@@ -1,4 +1,4 @@
-//! The voters and finalized features as the leader of a quorum sees them.
+//! The voters and finalized features according to the leader of a quorum.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use world::{Machine, World};
 
 use crate::plan::Step;
 
-/// Whether the leader that a node knows is running and still leads. A node remembers a dead leader until it votes for another one.
+/// Whether the leader in a node's quorum state is running and still leads. That state names a dead leader until the node votes again.
 pub(crate) fn has_running_leader(world: &World, node: NodeView<'_>) -> bool {
     let leader = node.leader_and_epoch().leader;
     let leader = leader.and_then(|id| world.machine(id)?.process());
@@ -91,7 +91,6 @@ pub(super) fn unsupported(name: &str, level: i16, rules: &Rules) -> Option<Strin
     ))
 }
 
-/// The levels of a feature that a release supports.
 pub(super) fn supported_range(name: &str, rules: &Rules) -> Option<VersionRange> {
     let features = rules.features;
     let mut all = features
@@ -110,7 +109,6 @@ pub(crate) fn underlying_feature(feature: &str) -> &str {
     }
 }
 
-/// The feature levels that a step requests.
 pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
     let Step::UpdateFeature {
         feature,
@@ -157,7 +155,7 @@ pub(super) fn replaced_voters(run: &Run) -> Vec<NodeId> {
     nodes.filter(is_replaced).map(NodeView::id).collect()
 }
 
-/// Whether the quorum works now, and would have no majority without these nodes.
+/// Whether the quorum has a leader now, and would have no majority without these nodes.
 pub(super) fn quorum_needs(run: &Run, ids: &[NodeId]) -> bool {
     run.leading_process().is_some_and(|leader| {
         let voters = leader.voters();

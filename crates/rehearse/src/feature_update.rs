@@ -58,7 +58,7 @@ impl PlanRunner<'_> {
     }
 }
 
-/// Replaces the numeric level with its name in the displayed request. The run keeps the number, so its script and hash are unchanged.
+/// Replaces the numeric level with its name in the request text of each (request, response) pair. Only the report is affected.
 pub(super) fn insert_level_name(step: Option<&Step>, responses: &mut [(String, String)]) {
     let Some(Step::UpdateFeature {
         feature,

@@ -19,7 +19,7 @@ use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::Quorum;
 use crate::plan::Edit;
 
-/// The voters as one node knows them.
+/// One node's voter set, with the address of each voter.
 type Voters = [(NodeId, Address)];
 
 pub(super) fn voter_addresses(node: NodeView<'_>) -> Vec<(NodeId, Address)> {
@@ -116,22 +116,23 @@ fn check_address(config: &NodeConfig, address: &Address) -> AddressCheck {
 }
 
 /// Whether no request to this address reaches the controller. A sole voter's port may be forwarded, unless its broker listener uses it.
-fn is_unreachable(local: &NodeConfig, address: &Address, voters: usize) -> bool {
-    let is_taken = local
+fn is_unreachable(config: &NodeConfig, address: &Address, voter_count: usize) -> bool {
+    let is_taken = config
         .server()
         .listeners
         .iter()
         .any(|listener| listener.port == i32::from(address.port));
-    local.server().has_role(ProcessRole::Controller)
-        && local.match_address(address) == AddressMatch::No
-        && (voters > 1 || is_taken)
+    config.server().has_role(ProcessRole::Controller)
+        && config.match_address(address) == AddressMatch::No
+        && (voter_count > 1 || is_taken)
 }
 
+/// The input node that has the voter's address, if the voter itself does not have it.
 fn other_node<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Option<&'a Machine> {
     let is_own = quorum
         .world
         .machine(*id)
-        .is_some_and(|local| has_address(local.config(), address));
+        .is_some_and(|machine| has_address(machine.config(), address));
     let mut machines = quorum.world.machines();
     machines.find(|machine| !is_own && has_address(machine.config(), address))
 }
@@ -199,11 +200,11 @@ pub(super) fn unreachable_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec
 }
 
 fn has_wrong_address(quorum: &Quorum<'_>, voter: &(NodeId, Address)) -> bool {
-    let local = quorum.world.machine(voter.0).map(Machine::config);
+    let config = quorum.world.machine(voter.0).map(Machine::config);
     other_node(quorum, voter).is_some()
-        || local.is_some_and(|local| {
-            local.match_address(&voter.1) == AddressMatch::No
-                || check_address(local, &voter.1) == AddressCheck::Wrong
+        || config.is_some_and(|config| {
+            config.match_address(&voter.1) == AddressMatch::No
+                || check_address(config, &voter.1) == AddressCheck::Wrong
         })
 }
 
@@ -241,7 +242,7 @@ fn finding(
 /// A procedure that sets `controller.quorum.voters` to `voters`; `None` if a voter has no known address.
 pub(super) fn set_static_voters(
     quorum: &Quorum<'_>,
-    known: &Voters,
+    addresses: &Voters,
     voters: &[NodeId],
 ) -> Option<RecoveryProcedure> {
     let address = |id: &NodeId| {
@@ -249,7 +250,7 @@ pub(super) fn set_static_voters(
             .world
             .machine(*id)
             .and_then(|machine| machine.config().endpoints().iter().next());
-        let listed_address = known
+        let listed_address = addresses
             .iter()
             .find(|(voter, _)| voter == id)
             .map(|(_, endpoint)| endpoint);
@@ -272,13 +273,13 @@ pub(super) fn set_static_voters(
         .iter()
         .map(|id| Edit::set(*id, VOTERS, Some(value.clone())));
     let edits = edits.chain(others.iter().copied().map(Edit::KeepStopped));
-    let rest = others
+    let suffix = others
         .first()
         .map(|_| format!(" only, and keep {} stopped", nodes(&others)));
     let title = format!(
         "set {VOTERS}={value} on {}{}",
         nodes(&listed),
-        rest.unwrap_or_default()
+        suffix.unwrap_or_default()
     );
     Some(RecoveryProcedure::new(title, edits.collect()))
 }
@@ -313,10 +314,10 @@ pub(super) fn controllers_advertising_hostname(quorum: &Quorum<'_>) -> Vec<NodeI
         let server = machine.config().server();
         let rule = machine.rules().config.unadvertised_controller;
         let listeners = server.effective_advertised_controller_listeners(rule);
-        let local = server.quorum_voter(machine.id());
+        let voter = server.quorum_voter(machine.id());
         rule == releases::config::UnadvertisedController::AtMachineName
             && quorum.facts.len() > 1
-            && local.is_some_and(|local| !ip(&local.host).is_some_and(|host| host.is_loopback()))
+            && voter.is_some_and(|voter| !ip(&voter.host).is_some_and(|host| host.is_loopback()))
             && listeners
                 .first()
                 .is_some_and(Listener::binds_all_interfaces)

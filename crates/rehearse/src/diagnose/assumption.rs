@@ -15,10 +15,10 @@ pub enum Assumption {
     #[non_exhaustive]
     VoterAddresses {
         addresses: Vec<(NodeId, String)>,
-        /// Whether a majority needs these voters.
+        /// Whether no leader can be elected without these voters.
         decides_leader: bool,
     },
-    /// The other nodes can resolve the machine names that these controllers advertise (KAFKA-20380).
+    /// The other nodes can resolve the host names that these controllers advertise (KAFKA-20380).
     #[non_exhaustive]
     MachineNames {
         nodes: Vec<NodeId>,
@@ -28,13 +28,13 @@ pub enum Assumption {
     #[non_exhaustive]
     Deployment {
         what: String,
-        /// Whether a majority needs the affected controllers.
+        /// Whether no leader can be elected without the affected controllers.
         decides_leader: bool,
     },
     /// Each of these advertised addresses reaches the inter-broker listener of its broker.
     #[non_exhaustive]
     BrokerAddresses { addresses: Vec<(NodeId, String)> },
-    /// These limits, which the simulation does not apply, are high enough for a start.
+    /// The unusually low values of these configuration keys, which the simulation ignores, still let the nodes start.
     #[non_exhaustive]
     LowLimits { keys: Vec<&'static str> },
 }

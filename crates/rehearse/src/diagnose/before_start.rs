@@ -86,21 +86,21 @@ fn cluster_id_mismatch(
         .filter(|log| log.cluster_id.is_some());
     let (matching, others): (Vec<&StoredLog>, Vec<&StoredLog>) =
         formatted.partition(|log| log.cluster_id.as_deref() == Some(cluster));
-    let best = matching
+    let newest = matching
         .into_iter()
         .filter(|log| log.end > 0)
         .max_by_key(|log| log.position())?;
     let others: Vec<NodeId> = others.iter().map(|log| log.node).collect();
     others.first()?;
-    let procedure = restore_log(quorum, best.node, &others);
+    let procedure = restore_log(quorum, newest.node, &others);
     let description = format!(
         "node {} has the metadata of cluster {cluster}, which is not the cluster of {}",
-        best.node,
+        newest.node,
         nodes(&others)
     );
     Some(
         Finding::new(Cause::OtherClusterId, description)
-            .with_key(Some(best.node), "source")
+            .with_key(Some(newest.node), "source")
             .with_procedures(procedure),
     )
 }
@@ -133,19 +133,22 @@ fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Fin
 
 /// A procedure that moves `log` away, as a leftover copy. `None` unless the node's configured log contains all of its records.
 fn remove_leftover_log(inventory: &Inventory, log: &StoredLog) -> Option<RecoveryProcedure> {
-    let matching = inventory
+    let configured = inventory
         .configured()
         .find(|other| other.node == log.node)?;
-    let why = format!("the log in {} holds all of it", matching.dir);
-    (matching.end >= log.end && crate::inventory::Relation::of(matching, log).fork.is_none())
-        .then(|| move_away(log.node, &log.folder(), &why))
+    let why = format!("the log in {} holds all of it", configured.dir);
+    (configured.end >= log.end
+        && crate::inventory::Relation::of(configured, log)
+            .fork
+            .is_none())
+    .then(|| move_away(log.node, &log.folder(), &why))
 }
 
 fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Vec<Finding> {
     let intact = inventory
         .configured()
         .filter(|other| !other.is_corrupt() && other.end > 0);
-    let best = intact
+    let newest_intact = intact
         .max_by_key(|other| other.position())
         .filter(|_| log.is_configured);
     let damage = log
@@ -157,9 +160,9 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
         let is_snapshot = matches!(kind, FileKind::Checkpoint | FileKind::Legacy) && log.end > 0;
         let why = "the node starts from its other files";
         let move_aside = is_snapshot.then(|| move_away(log.node, &damage.file, why));
-        let source = best.filter(|_| kind != FileKind::Legacy);
-        let replacements = source.map(|best| [copy_log(best.node, &[log.node]), resync(machine)]);
-        let renamed = original_segment(path::file_name(&damage.file)).map(|name| {
+        let source = newest_intact.filter(|_| kind != FileKind::Legacy);
+        let replacements = source.map(|from| [copy_log(from.node, &[log.node]), resync(machine)]);
+        let rename_back = original_segment(path::file_name(&damage.file)).map(|name| {
             let (node, from) = (log.node, damage.file.clone());
             let to = path::join(&log.folder(), name);
             RecoveryProcedure::new(
@@ -170,14 +173,14 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
         Finding::new(Cause::DamagedFile, damage.to_string())
             .with_key(Some(log.node), "")
             .with_evidence(Some(FileLocation::whole_file(damage.file.clone())))
-            .with_procedures(renamed)
+            .with_procedures(rename_back)
             .with_procedures(move_aside)
             .with_procedures(replacements.into_iter().flatten())
     });
     findings.collect()
 }
 
-/// Finds the causes of a loss in a cluster whose nodes all start: diverged logs, or bootstrap records that the leader does not read.
+/// Finds the causes of a metadata loss although all nodes start: diverged logs, or bootstrap records that the leader does not read.
 pub fn causes_of_loss(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     if inventory.is_new_cluster() {
         let description = "no metadata log has content yet, and the first active controller appends only the records of its own bootstrap file, if its release reads that file";

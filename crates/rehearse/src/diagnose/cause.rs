@@ -35,7 +35,7 @@ impl Cause {
     /// The standard name for [`Self::LogsApart`].
     pub const LOGS_DIFFER: Self = Self::LogsApart;
 
-    /// The first eleven of [`Cause::all`]. Extending this public array would change its type.
+    /// Only the first eleven causes, because the length is part of this public type. [`Cause::all`] yields every cause.
     pub const ALL: [Cause; 11] = [
         Cause::NoVoterKnown,
         Cause::TooFewVoters,
@@ -50,7 +50,6 @@ impl Cause {
         Cause::OwnWords,
     ];
 
-    /// Every cause, in declaration order.
     pub fn all() -> impl Iterator<Item = Cause> {
         Self::ALL.into_iter().chain([
             Cause::Configuration,

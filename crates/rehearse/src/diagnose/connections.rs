@@ -82,7 +82,7 @@ fn advertised_loopback(
     )
 }
 
-/// Explains why controller `to` rejects broker `from` regardless of ACLs; `None` if it does not. Preflight checks pairs of controllers.
+/// Explains why controller `to` rejects broker `from` regardless of ACLs; `None` if it does not. `preflight` covers controller pairs.
 fn controller_rejection(from: &ServerConfig, to: &ServerConfig) -> Option<String> {
     if from.has_role(ProcessRole::Controller) || !to.has_role(ProcessRole::Controller) {
         return None;
@@ -128,7 +128,7 @@ fn is_bound_to_loopback(server: &ServerConfig, name: &str) -> bool {
         .any(|listener| listener.name == name && listener.host.as_deref().is_some_and(is_loopback))
 }
 
-fn has_local_quorum(server: &ServerConfig) -> bool {
+fn has_loopback_quorum(server: &ServerConfig) -> bool {
     let voters = server.quorum_voters.iter().map(|(_, endpoint)| endpoint);
     let mut quorum = voters.chain(&server.quorum_bootstrap_servers).peekable();
     quorum.peek().is_some() && quorum.all(|endpoint| is_loopback(&endpoint.host))
@@ -174,31 +174,31 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
 /// Describes a port conflict between two nodes. Nodes that find their quorum at loopback addresses are on one machine, and so are nodes
 /// that bind the same IP address.
 fn port_conflict(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
-    let is_local =
-        |server: &ServerConfig| !isolated.contains(&server.node_id) && has_local_quorum(server);
+    let is_on_localhost =
+        |server: &ServerConfig| !isolated.contains(&server.node_id) && has_loopback_quorum(server);
     let ip = |listener: &Listener| {
         let host = listener.host.as_deref()?.replace("localhost", "127.0.0.1");
         host.parse::<IpAddr>().ok()
     };
-    let collide = |local: &Listener, other: &Listener| {
-        let same = ip(local).filter(|local| Some(*local) == ip(other) && !local.is_unspecified());
+    let collide = |own: &Listener, other: &Listener| {
+        let shared_ip = ip(own).filter(|addr| Some(*addr) == ip(other) && !addr.is_unspecified());
         let overlap =
-            same.is_some() || local.binds_all_interfaces() || other.binds_all_interfaces();
-        local.port == other.port
-            && local.port != 0
-            && (is_local(from) && is_local(to) && overlap
-                || same.is_some_and(|ip| !ip.is_loopback()))
+            shared_ip.is_some() || own.binds_all_interfaces() || other.binds_all_interfaces();
+        own.port == other.port
+            && own.port != 0
+            && (is_on_localhost(from) && is_on_localhost(to) && overlap
+                || shared_ip.is_some_and(|ip| !ip.is_loopback()))
     };
-    // The preflight check reports two controllers at one address.
+    // `config::preflight` reports two controllers at one address.
     let is_broker_listener = |server: &ServerConfig, listener: &Listener| {
         !server.controller_listener_names.contains(&listener.name)
     };
-    let mut local = from
+    let mut broker_listeners = from
         .listeners
         .iter()
         .filter(|listener| is_broker_listener(from, listener));
-    let port = local
-        .find(|local| to.listeners.iter().any(|other| collide(local, other)))?
+    let port = broker_listeners
+        .find(|own| to.listeners.iter().any(|other| collide(own, other)))?
         .port;
     Some(format!(
         "listens on port {port}, as another node on its machine does, so one of them exits: correct listeners"
@@ -232,11 +232,11 @@ fn fetch_failure(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) ->
     let controller = to.controller_listeners().filter_map(address);
     let voter = to
         .quorum_voter(id)
-        .map(|local| format!("{}:{}", local.host.to_lowercase(), local.port));
-    if controller.chain(voter).any(|local| local == endpoint)
+        .map(|voter| format!("{}:{}", voter.host.to_lowercase(), voter.port));
+    if controller.chain(voter).any(|taken| taken == endpoint)
         && to
             .controller_listeners()
-            .any(|local| local.port == peer.port)
+            .any(|listener| listener.port == peer.port)
     {
         return Some(format!(
             "cannot replicate from broker {id}, which advertises {name} at its controller listener, {endpoint}: correct advertised.listeners"
@@ -249,7 +249,7 @@ fn fetch_failure(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) ->
 }
 
 /// Assumes port forwarding for brokers that advertise an address at which they do not listen, or a loopback address in a cluster that
-/// is not local.
+/// spans several hosts.
 pub(super) fn port_forwarding_assumption(all: &[&ServerConfig]) -> Option<Assumption> {
     let brokers = all
         .iter()
@@ -263,7 +263,7 @@ pub(super) fn port_forwarding_assumption(all: &[&ServerConfig]) -> Option<Assump
             .find(|listener| listener.name == advertised.name)?;
         let is_local = is_loopback(advertised.host.as_deref()?);
         let is_uncertain = if is_local {
-            !has_local_quorum(server)
+            !has_loopback_quorum(server)
         } else {
             is_bound_to_loopback(server, &bound.name)
         };

@@ -1,4 +1,4 @@
-//! Finds contradictions in the input files. A run can miss their effect, because it depends on timing or on the network.
+//! Finds contradictions in the input files. A simulated run can miss their effect, because it depends on timing or on the network.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ use super::partition_folders::{
     replicas_with_holes,
 };
 use super::quorum::{Quorum, directory_id};
-use super::shared_procedures::meta_properties;
+use super::shared_procedures::write_meta_properties;
 use super::{addresses, connections, epoch_checkpoint};
 use crate::inventory::Inventory;
 use crate::messages::UnknownReason;
@@ -25,7 +25,7 @@ use crate::plan::{Plan, Step};
 use crate::plan_runner::PlanRunner;
 use crate::text::join_ids;
 
-/// The highest offset at which the voters record from `kafka-storage format` can appear, in the zero checkpoint or the log.
+/// The highest offset at which the voters record from `kafka-storage format` can appear, in the snapshot at offset 0 or the log.
 const LAST_FORMATTED_OFFSET: i64 = 2;
 
 /// The contradictions and assumptions in the files and configurations of a plan, after its edits and before any node starts.
@@ -99,7 +99,7 @@ impl CrossCheck {
         }
     }
 
-    /// Checks the connections of brokers, with the configurations of the start and of each later step.
+    /// Checks the connections of brokers, at the start and after each step. The `isolated` nodes each have their own loopback interface.
     pub(crate) fn add_connections(&mut self, plan: &Plan, input_count: usize, isolated: &[NodeId]) {
         // Skip the nodes that a procedure appended to the plan: the operator has yet to write their configurations.
         let edited = plan.nodes.iter().take(input_count).map(|node| {
@@ -151,17 +151,17 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
             .iter()
             .find(|node| has_registered(*node))
             .unwrap_or(&ids[0]);
-        let clones = holders
+        let rewrites = holders
             .iter()
             .filter(|(node, _)| node != owner)
             .map(|(node, dir)| {
                 let facts = &quorum.facts[node];
-                let as_voter = quorum
+                let directory = quorum
                     .voter_directory(*node)
                     .filter(|_| facts.metadata_dir == **dir);
-                meta_properties(*node, dir, facts.cluster_id.as_deref(), as_voter)
+                write_meta_properties(*node, dir, facts.cluster_id.as_deref(), directory)
             });
-        let procedure = clones.reduce(|all, next| all.and(&next))?;
+        let procedure = rewrites.reduce(|all, next| all.and(&next))?;
         let description = format!(
             "{} have the same directory.id, {id}, as after cloning a disk: \
                 the controller registers only one of these brokers",
@@ -180,7 +180,7 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
 fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
     let (location, _) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0)?;
     let (id, voters) = (facts.node, facts.voter_ids());
-    let is_formatted =
+    let is_from_format =
         matches!(location.at, Position::Offset(..=LAST_FORMATTED_OFFSET)) && facts.log_start() == 0;
     let is_in_other_quorum = |other: &&NodeFacts| {
         !voters.contains(&other.node) && other.voter_ids().contains(&other.node)
@@ -188,7 +188,7 @@ fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
     let others: Vec<&NodeFacts> = quorum.facts.values().filter(is_in_other_quorum).collect();
     let peer_voters = others
         .first()
-        .filter(|_| is_formatted && voters.contains(&id))?
+        .filter(|_| is_from_format && voters.contains(&id))?
         .voter_ids();
     // A node that was added later has a longer log of the same quorum.
     let continues_this_log = |other: &&NodeFacts| {

@@ -15,7 +15,7 @@ use scenario::action::{Format, FormatVoters, ReformatPolicy};
 use world::Machine;
 
 use super::finding::RecoveryProcedure;
-use super::quorum::{Quorum, formatted_level, meta_property, meta_property_in};
+use super::quorum::{Quorum, bootstrap_level, meta_property, meta_property_in};
 use super::shared_procedures::supports;
 use crate::edits::NODE_ID;
 use crate::facts::level_name;
@@ -27,6 +27,7 @@ const NEVER_FORMATTED: &str =
 pub(super) const VOTERS: &str = "controller.quorum.voters";
 pub(super) const LOG_DIRS: &str = "log.dirs";
 
+/// The simulation removes the file, whereas the operator is advised to move it aside.
 fn move_aside(node: NodeId, dir: &str, name: &str) -> Edit {
     let file = path::join(dir, name);
     Edit::Remove { node, file }
@@ -53,13 +54,13 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
     let machines = || quorum.world.machines();
     let old = machines().filter_map(|machine| Some((machine.id(), mismatched_node_id(machine)?)));
     let old: BTreeMap<NodeId, NodeId> = old.collect();
-    let (mut ids, mut lists) = (Vec::new(), Vec::new());
+    let (mut id_edits, mut list_edits) = (Vec::new(), Vec::new());
     for machine in machines() {
         let (node, server) = (machine.id(), machine.config().server());
         if let Some(id) = old.get(&node) {
             let keys = [NODE_ID, "broker.id"].into_iter();
             let keys = keys.filter(|key| *key == NODE_ID || server.lines.contains_key(*key));
-            ids.extend(keys.map(|key| Edit::set(node, key, Some(id.to_string()))));
+            id_edits.extend(keys.map(|key| Edit::set(node, key, Some(id.to_string()))));
         }
         if server
             .quorum_voters
@@ -69,23 +70,23 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
             let voters = server.quorum_voters.iter();
             let voters = voters.map(|(id, at)| format!("{}@{at}", old.get(id).unwrap_or(id)));
             let value = voters.collect::<Vec<_>>().join(",");
-            lists.push(Edit::set(node, VOTERS, Some(value)));
+            list_edits.push(Edit::set(node, VOTERS, Some(value)));
         }
     }
     let changes = old
         .iter()
-        .map(|(now, old)| format!("to {old} in the configuration that has {now}"));
+        .map(|(configured, old)| format!("to {old} in the configuration that has {configured}"));
     let title = format!(
         "set {NODE_ID} back {}",
         changes.collect::<Vec<_>>().join(", ")
     );
-    let with_lists = (!lists.is_empty()).then(|| {
+    let with_lists = (!list_edits.is_empty()).then(|| {
         RecoveryProcedure::new(
             format!("{title}, also in {VOTERS}, where the brokers need the same list"),
-            [ids.clone(), lists].concat(),
+            [id_edits.clone(), list_edits].concat(),
         )
     });
-    let mut procedures = vec![RecoveryProcedure::new(title, ids)];
+    let mut procedures = vec![RecoveryProcedure::new(title, id_edits)];
     procedures.extend(with_lists);
     procedures
 }
@@ -151,7 +152,7 @@ pub(super) fn format_action(quorum: &Quorum<'_>, machine: &Machine) -> Format {
     let mut levels = levels
         .flat_map(|facts| &facts.metadata_versions)
         .map(|(_, level)| *level);
-    let level = levels.next().or_else(|| formatted_level(machine));
+    let level = levels.next().or_else(|| bootstrap_level(machine));
     let can_format = |level: &i16| {
         supports(release, *level) && *level >= machine.rules().features.minimum_bootstrap.0
     };
@@ -194,7 +195,7 @@ pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<R
         remove_log_dirs(machine, &unformatted).into_iter().collect();
     let mut title =
         format!("format {names} of node {id} with kafka-storage format --ignore-formatted");
-    // The procedures of several nodes are joined, so only the first title gets the hint.
+    // The titles of several nodes' procedures are concatenated, so only the first title gets the hint.
     if is_new_cluster(quorum) && quorum.ids().first() == Some(&id) {
         title = format!("{title} ({NEVER_FORMATTED})");
     }
@@ -302,8 +303,8 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
     })
 }
 
-/// Moves away the folders that keep a broker from starting, such as `lost+found`. A folder with a topic id may be the only copy of a
-/// partition, so it stays unless the partition's original folder exists too.
+/// Moves away the non-partition folders that keep a broker from starting, such as `lost+found`. A folder with a topic id may be the
+/// only copy of a partition, so it stays unless the partition's original folder exists too.
 pub(super) fn remove_foreign_folders(machine: &Machine) -> Option<RecoveryProcedure> {
     let is_foreign = |name: &str| {
         let renamed = ["-delete", "-future", "-stray"]

@@ -1,5 +1,5 @@
 //! Compares the `leader-epoch-checkpoint` of a metadata log with its records. A leader finds diverged logs by that file alone, so a
-//! wrong one shows in a run only if its node wins an election.
+//! wrong file affects a simulated run only if its node wins an election.
 
 use std::ops::Range;
 
@@ -51,13 +51,13 @@ fn first_mismatch(
     let _ = kept.truncate_from_end(log.end);
     let (latest, kept) = (kept.latest()?.epoch, kept.entries());
     epochs.iter().find_map(|(epoch, offsets)| {
-        let ends = [offsets.start.max(start), offsets.end - 1];
+        let first_and_last = [offsets.start.max(start), offsets.end - 1];
         let is_wrong = |offset: &i64| {
             let entry = kept[..kept.partition_point(|entry| entry.start_offset <= *offset)].last();
             entry.map(|entry| entry.epoch) != Some(*epoch)
         };
         let is_needed = offsets.end > start && *epoch <= latest;
-        let offset = ends.into_iter().find(is_wrong)?;
+        let offset = first_and_last.into_iter().find(is_wrong)?;
         is_needed.then_some((offset, *epoch))
     })
 }

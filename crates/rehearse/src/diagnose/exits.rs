@@ -17,8 +17,8 @@ use super::facts::{FileLocation, NodeFacts};
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::{Quorum, directory_id, meta_property};
 use super::shared_procedures::{
-    meta_properties, missing_version_procedures, move_away, newer_release,
-    raise_level_on_older_release,
+    missing_version_procedures, move_away, newer_release, raise_level_on_older_release,
+    write_meta_properties,
 };
 use crate::facts::unsupported;
 use crate::plan::Edit;
@@ -61,7 +61,7 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
             let why = format!("{} cannot be used: {why}", path::file_name(&location.file));
             (Cause::DamagedFile, why, Some(location))
         }
-        Reason::Level(location, _, why) => {
+        Reason::UnsupportedLevel(location, _, why) => {
             let why = format!("{} has {why}", path::file_name(&location.file));
             (Cause::UnsupportedMetadataVersion, why, Some(location))
         }
@@ -161,11 +161,10 @@ fn misnamed_files(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure
 enum Reason<'a> {
     /// A damaged file, and what is wrong with it.
     Damage(&'a FileLocation, String),
-    /// A level that the release does not support, and why not.
-    Level(&'a FileLocation, i16, String),
+    /// A metadata.version level that the release does not support: its location, the level, and the explanation.
+    UnsupportedLevel(&'a FileLocation, i16, String),
     /// The log is empty, and the other nodes already have a leader.
     TooEarly,
-    /// The log has metadata records but no `metadata.version`.
     NoMetadataVersion,
     Other,
 }
@@ -188,7 +187,7 @@ fn reason<'a>(
     let mut levels = facts.metadata_versions.iter();
     let unsupported_level = levels.find_map(|(location, level)| {
         let why = unsupported(METADATA_VERSION, *level, machine.rules())?;
-        Some(Reason::Level(location, *level, why))
+        Some(Reason::UnsupportedLevel(location, *level, why))
     });
     let exited_empty = facts.batches.is_empty() && matches!(down, DownReason::Ended(_));
     let too_early = exited_empty && quorum.has_leader();
@@ -212,7 +211,7 @@ fn recovery_procedures(
 ) -> Vec<RecoveryProcedure> {
     let (id, release) = (machine.id(), machine.rules().release);
     let mut procedures = Vec::new();
-    if let Reason::Level(_, level, _) = reason(quorum, machine, facts, down) {
+    if let Reason::UnsupportedLevel(_, level, _) = reason(quorum, machine, facts, down) {
         procedures.extend(newer_release(release, level));
         procedures.extend(raise_level_on_older_release(quorum, release, level));
     }
@@ -267,7 +266,7 @@ fn rewrite_meta_properties(quorum: &Quorum<'_>, machine: &Machine) -> Option<Rec
     let directory = quorum.voter_directory(id).or(stored_id);
     let cluster = meta_property(machine, "cluster.id");
     let cluster = cluster.as_deref().or(quorum.cluster_id());
-    Some(meta_properties(id, dir, cluster, directory))
+    Some(write_meta_properties(id, dir, cluster, directory))
 }
 
 /// A procedure that moves a damaged file away, if the node can start without it.

@@ -17,13 +17,12 @@ use world::{Machine, SimDisk};
 
 use crate::plan::PlannedNode;
 
-/// The facts in the files of one node.
+/// The ids, voters, log range and damage that the files of one node record.
 #[derive(Clone, Debug, Default)]
 pub struct NodeFacts {
     pub node: NodeId,
     /// The directory that contains `meta.properties` and the metadata log.
     pub metadata_dir: String,
-    /// The cluster id in `meta.properties`.
     pub cluster_id: Option<String>,
     pub directory_id: Option<Uuid>,
     /// The last kraft.version in the log, or else in the newest snapshot.
@@ -36,32 +35,29 @@ pub struct NodeFacts {
     pub led_voters: Vec<NodeId>,
     /// The log start offset and the log end offset.
     pub log: (i64, i64),
-    /// The epoch of the last batch.
     pub last_epoch: Option<i32>,
     /// The candidate and the epoch of the node's last vote.
     pub vote: Option<(ReplicaKey, i32)>,
     /// Each location that sets metadata.version, in order of precedence: the log, snapshots, `bootstrap.checkpoint`.
     pub metadata_versions: Vec<(FileLocation, i16)>,
-    /// Whether the log holds metadata records.
     pub holds_metadata: bool,
     /// Files that a controller cannot use, with the reason.
     pub damage: Vec<(FileLocation, String)>,
     pub(super) batches: LogBatches,
 }
 
-/// A location on a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FileLocation {
     pub file: String,
     pub at: Position,
 }
 
-/// A location in a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Position {
     #[default]
     Whole,
     Byte(u64),
+    /// A Kafka record offset.
     Offset(i64),
 }
 
@@ -84,12 +80,10 @@ impl std::fmt::Display for FileLocation {
 }
 
 impl NodeFacts {
-    /// Reads a machine's disk.
     pub fn of(machine: &Machine) -> Self {
         Self::read(machine.config(), machine.disk())
     }
 
-    /// Reads the disk of a node before its start.
     pub fn of_planned(node: &PlannedNode) -> Self {
         Self::read(&node.config, &node.disk)
     }
@@ -135,7 +129,7 @@ impl NodeFacts {
         self.log.1
     }
 
-    pub(super) fn meta_properties(&self) -> FileLocation {
+    pub(super) fn meta_properties_location(&self) -> FileLocation {
         FileLocation::whole_file(path::join(&self.metadata_dir, meta_properties::FILE_NAME))
     }
 
@@ -143,12 +137,12 @@ impl NodeFacts {
         FileLocation::whole_file(path::join(&self.metadata_dir, METADATA_LOG_DIR_NAME))
     }
 
-    /// The level that is in effect in the log and its snapshots. A zero checkpoint counts only for an empty log.
+    /// The level in effect, and where it is set. The snapshot at offset 0, which formatting writes, counts only for a log without metadata.
     pub fn finalized_metadata_version(&self) -> Option<&(FileLocation, i16)> {
         let zero_checkpoint = snapshot_file_name(OffsetAndEpoch::new(0, 0));
         let is_effective = |location: &FileLocation| {
             let is_zero = location.file.ends_with(&zero_checkpoint);
-            !is_legacy(location) && (!is_zero || !self.holds_metadata)
+            !is_in_bootstrap_file(location) && (!is_zero || !self.holds_metadata)
         };
         let mut versions = self.metadata_versions.iter();
         versions.find(|(location, _)| is_effective(location))
@@ -298,8 +292,8 @@ impl NodeFacts {
     }
 }
 
-/// Whether a location is in `bootstrap.checkpoint`, which is used only for an empty log.
-pub(super) fn is_legacy(location: &FileLocation) -> bool {
+/// Whether a location is in `bootstrap.checkpoint` (`legacy::FILE_NAME`), which is used only for an empty log.
+pub(super) fn is_in_bootstrap_file(location: &FileLocation) -> bool {
     path::file_name(&location.file) == legacy::FILE_NAME
 }
 

@@ -15,7 +15,7 @@ use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
 pub struct Finding {
     /// The node that the description is about. `None` unless the description has the form `node {node} {fact}`.
     pub(super) node: Option<NodeId>,
-    /// The description without the leading `node N`. Findings with equal facts are merged.
+    /// The description without the leading `node N`. [`deduplicate`] merges the findings in which it is equal.
     fact: Option<String>,
     /// A node and a tag that distinguish findings with the same cause and evidence. `--assume` matches the tag.
     key: (Option<NodeId>, &'static str),
@@ -24,7 +24,6 @@ pub struct Finding {
     pub cause: Cause,
     /// The description: the node, the fact and its consequence.
     pub sentence: String,
-    /// The location of the evidence.
     pub evidence: Option<FileLocation>,
     /// Candidate recovery procedures, the least harmful first. They are not verified: run [`RecoveryProcedure::applied_to`] to test one.
     pub ways_out: Vec<RecoveryProcedure>,
@@ -75,7 +74,7 @@ impl Finding {
         super::Assumption::NAMES.contains(&name) && self.key.1 == name
     }
 
-    /// Whether the finding concerns only the messages of some replicas, and so does not keep the cluster from starting.
+    /// Whether the finding concerns only the topic data of some partition replicas, and so does not keep the cluster from starting.
     pub(crate) fn is_about_replicas(&self) -> bool {
         self.cause == Cause::ReplicaBehind || self.key.1 == Self::DAMAGED_REPLICA
     }
@@ -123,16 +122,15 @@ impl fmt::Display for Finding {
 pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Finding> {
     let mut groups: Vec<(Finding, BTreeSet<NodeId>)> = Vec::new();
     for finding in findings {
-        let same = |(known, _): &&mut (Finding, _)| {
-            known.sentence == finding.sentence
-                || (known.fact.is_some() && known.fact == finding.fact)
+        let same = |(kept, _): &&mut (Finding, _)| {
+            kept.sentence == finding.sentence || (kept.fact.is_some() && kept.fact == finding.fact)
         };
         match groups.iter_mut().find(same) {
-            Some((known, nodes)) => {
+            Some((kept, nodes)) => {
                 nodes.extend(finding.node);
                 let mut new = finding.ways_out.clone();
-                new.retain(|procedure| !known.ways_out.contains(procedure));
-                known.ways_out.extend(new);
+                new.retain(|procedure| !kept.ways_out.contains(procedure));
+                kept.ways_out.extend(new);
             }
             None => groups.push((finding.clone(), finding.node.into_iter().collect())),
         }
@@ -160,7 +158,6 @@ pub struct RecoveryProcedure {
     pub created: Vec<CreatedNode>,
     /// The release of the first start, or `None` to keep the planned one.
     pub first: Option<Release>,
-    /// The steps to execute once the nodes are running.
     pub steps: Vec<Step>,
 }
 
@@ -188,7 +185,6 @@ impl RecoveryProcedure {
         self
     }
 
-    /// Returns `plan` with this procedure applied.
     pub fn applied_to(&self, plan: &Plan) -> Plan {
         let mut plan = plan.clone();
         let created = self.created.iter();

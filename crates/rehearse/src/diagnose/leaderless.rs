@@ -19,13 +19,13 @@ use super::finding::{Finding, RecoveryProcedure, restart_with};
 use super::logs::copy_log;
 use super::lost_voters::recreate_voters;
 use super::quorum::{Quorum, directory_id};
-use super::shared_procedures::{meta_properties, published};
+use super::shared_procedures::{published_releases, write_meta_properties};
 use crate::facts::{has_running_leader, replica_key};
 use crate::plan::{NodeChanges, Step};
 
 pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
     let leaderless = quorum
-        .live
+        .running
         .iter()
         .filter(|node| !has_running_leader(quorum.world, **node));
     leaderless
@@ -72,7 +72,7 @@ fn node_findings(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
 /// Reports a node whose cluster id differs from a peer's. Kafka rejects a request with another cluster id with `INCONSISTENT_CLUSTER_ID`.
 fn cluster_id_mismatch(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     let (id, cluster_id) = (node.id(), node.cluster_id());
-    let others = quorum.live.iter();
+    let others = quorum.running.iter();
     let others = others.filter(|process| process.cluster_id() != cluster_id);
     let others: Vec<NodeId> = others.map(|process| process.id()).collect();
     if others.is_empty() {
@@ -86,7 +86,7 @@ fn cluster_id_mismatch(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Findin
     let finding = Finding::new(Cause::OtherClusterId, description);
     let finding = finding
         .with_key(Some(id), "")
-        .with_evidence(Some(facts.meta_properties()));
+        .with_evidence(Some(facts.meta_properties_location()));
     let is_in_minority = quorum.cluster_id() != Some(cluster_id);
     let machine = quorum.world.machine(id)?;
     let rewrite = rewrite_cluster_id(machine, quorum.cluster_id()).filter(|_| is_in_minority);
@@ -94,12 +94,16 @@ fn cluster_id_mismatch(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Findin
     Some(finding.with_procedures(procedures.into_iter().flatten()))
 }
 
-/// A procedure that rewrites the cluster id in all directories of a node.
 fn rewrite_cluster_id(machine: &Machine, cluster: Option<&str>) -> Option<RecoveryProcedure> {
     let dirs = machine.config().server().all_directories();
     let procedures = dirs.iter().filter_map(|dir| {
         let directory = directory_id(machine, dir)?;
-        Some(meta_properties(machine.id(), dir, cluster, Some(directory)))
+        Some(write_meta_properties(
+            machine.id(),
+            dir,
+            cluster,
+            Some(directory),
+        ))
     });
     procedures.reduce(|all, next| all.and(&next))
 }
@@ -126,8 +130,9 @@ fn no_known_voter_finding(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
         "knows no voter: kraft.version is {}, and {VOTERS} is not set",
         node.log_kraft_version()
     );
+    // `led_voters` are the voters in the last leader change record.
     let mut voters = quorum.facts[&id].led_voters.clone();
-    // If the epoch has lasted long, retention may have deleted the last leader change record, which lists the voters.
+    // If the epoch has lasted long, retention may have deleted that record.
     if voters.is_empty()
         && node.config().server().quorum_bootstrap_servers.len() == quorum.controllers().len()
     {
@@ -140,7 +145,7 @@ fn no_known_voter_finding(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
     finding.with_procedures(procedures.into_iter().flatten())
 }
 
-/// A procedure that restores the voter list only until the voters are stored in the log.
+/// Extends `restore_voters`: raises kraft.version so that the log stores the voters, and then removes the static voter list again.
 fn upgrade_to_dynamic_quorum(
     quorum: &Quorum<'_>,
     restore_voters: &RecoveryProcedure,
@@ -150,7 +155,7 @@ fn upgrade_to_dynamic_quorum(
         release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Online
     };
     let current = quorum.releases().into_values().max();
-    let mut later = published().skip_while(|release| Some(*release) != current);
+    let mut later = published_releases().skip_while(|release| Some(*release) != current);
     let first = later
         .find(can_upgrade)
         .filter(|first| Some(*first) != current);
@@ -179,7 +184,7 @@ fn upgrade_to_dynamic_quorum(
 
 fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
     let id = voter.voter_key.id;
-    let actual = quorum.live.iter().find(|process| process.id() == id)?;
+    let actual = quorum.running.iter().find(|process| process.id() == id)?;
     let actual = replica_key(*actual);
     if voter.is_voter(actual) {
         return None;
@@ -193,8 +198,8 @@ fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Findi
     let finding = Finding::new(Cause::OtherDirectoryId, description);
     let finding = finding
         .with_key(Some(id), "")
-        .with_evidence(Some(facts.meta_properties()));
-    let mut procedure = meta_properties(
+        .with_evidence(Some(facts.meta_properties_location()));
+    let mut procedure = write_meta_properties(
         id,
         &facts.metadata_dir,
         facts.cluster_id.as_deref(),
@@ -213,7 +218,7 @@ fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Findi
 }
 
 fn voter_count(quorum: &Quorum<'_>) -> usize {
-    let counts = quorum.live.iter().map(|node| node.voters().len());
+    let counts = quorum.running.iter().map(|node| node.voters().len());
     counts.max().unwrap_or(0)
 }
 

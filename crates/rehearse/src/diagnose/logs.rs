@@ -10,7 +10,7 @@ use super::directories::{empty_dirs_precondition, format_action, mismatched_node
 use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::{Quorum, directory_id, meta_property_in, voter_directory};
-use super::shared_procedures::meta_properties;
+use super::shared_procedures::write_meta_properties;
 use crate::inventory::{Inventory, Relation, StoredLog};
 use crate::plan::{Edit, Plan};
 use crate::plan_runner::PlanRunner;
@@ -104,14 +104,14 @@ pub(super) fn permanent_fork(quorum: &Quorum<'_>, inventory: &Inventory) -> Opti
 /// epoch at that offset or later.
 fn undetected_fork(log: &StoredLog, other: &StoredLog) -> Option<i64> {
     let fork = Relation::of(log, other).fork?;
-    let share_an_epoch = log.known_epochs().any(|(local, epoch)| {
+    let share_an_epoch = log.known_epochs().any(|(own, epoch)| {
         other.known_epochs().any(|(peer, peer_epoch)| {
-            epoch == peer_epoch && local.start.max(peer.start).max(fork) < local.end.min(peer.end)
+            epoch == peer_epoch && own.start.max(peer.start).max(fork) < own.end.min(peer.end)
         })
     });
     // Logs that differ in their first batch belong to different clusters. Another finding reports that case.
     let epochs = log.epoch_at(fork).zip(other.epoch_at(fork));
-    let is_older = epochs.is_none_or(|(local, peer)| local < peer || local == peer && fork > 0);
+    let is_older = epochs.is_none_or(|(own, peer)| own < peer || own == peer && fork > 0);
     (share_an_epoch && is_older).then_some(fork)
 }
 
@@ -124,7 +124,7 @@ pub(super) fn restore_log(
     to: &[NodeId],
 ) -> [RecoveryProcedure; 2] {
     let (source, mut procedure) = (&quorum.facts[&from], copy_log(from, to));
-    let (mut before, mut after, mut empty) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut id_edits, mut formats, mut empty_dirs) = (Vec::new(), Vec::new(), Vec::new());
     // If the majority has the same log under another cluster id, then the id of the source is the mistake.
     let has_same_log = |other: &super::NodeFacts| {
         other.cluster_id.as_deref() == quorum.cluster_id()
@@ -132,46 +132,46 @@ pub(super) fn restore_log(
             && source.batches.common_end(&other.batches)
                 == Some(other.log_end().min(source.log_end()))
     };
-    let local = source
+    let source_cluster = source
         .cluster_id
         .as_deref()
         .filter(|_| !quorum.facts.values().any(has_same_log));
-    let cluster_id = local.or(quorum.cluster_id());
-    let damaged = (source.cluster_id.is_none() || source.cluster_id.as_deref() != cluster_id)
+    let cluster_id = source_cluster.or(quorum.cluster_id());
+    let source_to_fix = (source.cluster_id.is_none() || source.cluster_id.as_deref() != cluster_id)
         .then_some(&from);
     for machine in to
         .iter()
-        .chain(damaged)
+        .chain(source_to_fix)
         .filter_map(|id| quorum.world.machine(*id))
     {
         let id = machine.id();
         for dir in machine.config().server().all_directories() {
             let cluster = meta_property_in(machine, &dir, "cluster.id");
-            let local = directory_id(machine, &dir);
+            let stored_id = directory_id(machine, &dir);
             let is_metadata = dir == machine.metadata_dir();
             let directory = voter_directory([source], id)
                 .filter(|_| is_metadata)
-                .or(local);
+                .or(stored_id);
             if machine.disk().files_in(&dir).next().is_none() {
-                empty.push(format!("{dir} of node {id}"));
+                empty_dirs.push(format!("{dir} of node {id}"));
             }
             if cluster.is_none() && !is_metadata {
                 let mut format = format_action(quorum, machine);
                 format.cluster_id = cluster_id.map(str::to_owned);
-                after.push(Edit::Format(format));
-            } else if (cluster.as_deref(), local) != (cluster_id, directory)
+                formats.push(Edit::Format(format));
+            } else if (cluster.as_deref(), stored_id) != (cluster_id, directory)
                 && mismatched_node_id(machine).is_none()
             {
-                before.extend(meta_properties(id, &dir, cluster_id, directory).edits);
+                id_edits.extend(write_meta_properties(id, &dir, cluster_id, directory).edits);
             }
         }
     }
-    if !before.is_empty() {
+    if !id_edits.is_empty() {
         procedure.words += ", and give them the ids that this log knows";
     }
-    after.dedup();
-    procedure.edits = [before, procedure.edits, after].concat();
-    procedure.only_if = (!empty.is_empty()).then(|| empty_dirs_precondition(&empty));
+    formats.dedup();
+    procedure.edits = [id_edits, procedure.edits, formats].concat();
+    procedure.only_if = (!empty_dirs.is_empty()).then(|| empty_dirs_precondition(&empty_dirs));
     let title = format!("move {} of all nodes aside", quorum_state::FILE_NAME);
     let vote_removal = RecoveryProcedure::new(title, remove_quorum_state_files(quorum).collect());
     let without_votes = procedure.and(&vote_removal);
@@ -185,8 +185,8 @@ pub(super) fn remove_quorum_state_files(quorum: &Quorum<'_>) -> impl Iterator<It
     })
 }
 
-/// The brokers that have partitions but no metadata log, although the cluster has a snapshot. They may check their folders against that
-/// outdated snapshot.
+/// Reports brokers that have partitions but no metadata log, although the cluster has a snapshot. They may fetch that outdated
+/// snapshot, and rename the folders of newer partitions to `-stray`.
 pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<Finding> {
     let mut runner = PlanRunner::new(plan);
     runner.prepare();

@@ -19,11 +19,11 @@ pub(super) fn recreate_voters(
     missing: &[NodeId],
 ) -> Option<RecoveryProcedure> {
     let source = quorum.newest_log()?;
-    let absent = missing.iter();
-    let absent = absent.filter(|id| quorum.world.machine(**id).is_none());
-    let absent: Vec<NodeId> = absent.copied().collect();
+    let lost = missing.iter();
+    let lost = lost.filter(|id| quorum.world.machine(**id).is_none());
+    let lost: Vec<NodeId> = lost.copied().collect();
     let voters = node.voters();
-    let created = absent.iter().map(|id| {
+    let created = lost.iter().map(|id| {
         let voter = voters.iter().find(|voter| voter.voter_key.id == *id)?;
         let address = voter
             .listeners
@@ -47,7 +47,7 @@ pub(super) fn recreate_voters(
     let title = format!(
         "recreate {} with the old ids, each with a meta.properties of version=1 and cluster.id={} ({}), and with a copy of \
          {METADATA_LOG_DIR_NAME} of node {}; before any of them starts, move {} of all nodes aside",
-        nodes(&absent),
+        nodes(&lost),
         first.cluster_id,
         ids.collect::<Vec<_>>().join("; "),
         source.node,
@@ -59,16 +59,14 @@ pub(super) fn recreate_voters(
     };
     // A former leader that has lost its election state exits when another node reports it as leader.
     let vote_removals = remove_quorum_state_files(quorum);
-    let mut procedure = RecoveryProcedure::new(
-        title,
-        absent.iter().map(copy).chain(vote_removals).collect(),
-    );
+    let mut procedure =
+        RecoveryProcedure::new(title, lost.iter().map(copy).chain(vote_removals).collect());
     if node.config().server().all_directories().len() > 1 {
         procedure.edits.push(Edit::Format(Format {
-            nodes: Nodes::from_ids(absent.iter().copied()),
+            nodes: Nodes::from_ids(lost.iter().copied()),
             ..format_action(quorum, quorum.world.machine(node.id())?)
         }));
     }
     procedure.created = created;
-    Some(procedure.only_if(format!("the disks of {} are gone for good", nodes(&absent))))
+    Some(procedure.only_if(format!("the disks of {} are gone for good", nodes(&lost))))
 }

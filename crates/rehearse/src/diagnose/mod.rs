@@ -3,7 +3,7 @@
 //! Reading order: [`NodeFacts`] (the facts in a node's files), [`Cause`], [`Finding`] and [`RecoveryProcedure`] (problems and repairs),
 //! [`CreatedNode`] and `lost_voters` (recreating a lost voter), `quorum` (the facts of all nodes), `exits` (processes that exited),
 //! `leaderless` (running nodes without a leader), `stuck` (a leader without metadata.version), `logs` (records that a majority lacks),
-//! [`before_start()`] (damage that a start hides), `cross_check` and `addresses` (contradictory facts, and the [`Assumption`]s of a run),
+//! [`before_start()`] (damage that recovery hides), `cross_check` and `addresses` (contradictions, and the [`Assumption`]s of a run),
 //! `shared_procedures` and `directories` (recovery procedures that several findings share), [`ProcedureKind`] (their order), [`Trial`]
 //! (the result of a procedure).
 
@@ -55,9 +55,9 @@ pub use crate::compat::{apart, gathered};
 use crate::facts::has_running_leader;
 pub use crate::trial::Trial;
 
-/// The current problems of the nodes in a world. Empty if every node is running and has a working leader.
+/// The current problems of the simulated nodes. Empty if every node is running and has a working leader.
 pub fn findings(world: &World) -> Vec<Finding> {
-    let (mut findings, explained) = configuration::findings(world);
+    let (mut findings, misconfigured) = configuration::findings(world);
     let has_leader = |machine: &Machine| {
         machine
             .process()
@@ -69,7 +69,7 @@ pub fn findings(world: &World) -> Vec<Finding> {
         let quorum = Quorum::of(world);
         let machines = world
             .machines()
-            .filter(|machine| !explained.contains(&machine.id()));
+            .filter(|machine| !misconfigured.contains(&machine.id()));
         findings.extend(machines.filter_map(|machine| exits::finding(&quorum, machine)));
         findings.extend(leaderless::findings(&quorum));
     }

@@ -16,12 +16,12 @@ use crate::text::truncated_list;
 const SNAPSHOT_ADVICE: &str =
     "let the node write a snapshot before it stops, which takes up to an hour";
 
-/// The known bugs that replaying the input logs triggers, on any release that the plans start.
+/// The findings about known Kafka bugs that a replay of the input logs triggers, on any release that the plans start.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NextRestart {
     pub(crate) faults: Vec<Finding>,
     pub(crate) warnings: Vec<Finding>,
-    /// The bugs that these findings already cover, so that the runs need not report them as violations.
+    /// The bugs that these findings already cover, so that the runs need not report them as invariant violations.
     pub(crate) reported_bugs: BTreeSet<&'static str>,
     /// The nodes whose logs cannot be replayed even without these bugs.
     pub(crate) unchecked: BTreeSet<NodeId>,
@@ -57,8 +57,7 @@ fn hazards(plans: &[Plan], replay: &Replay<'_>, release: Release) -> Option<Repl
     Some(hazards)
 }
 
-/// Warns about the nodes that are not in the input. Each node writes its own snapshots, so the input snapshots do not show that they are
-/// safe.
+/// Warns about the nodes that are not in the input. Each node writes its own snapshots, so those of other nodes prove nothing about it.
 fn absent_nodes_warning(
     plans: &[Plan],
     inventory: &Inventory,
@@ -91,9 +90,9 @@ fn absent_nodes_warning(
     )
 }
 
-/// Explains a snapshot that an earlier restart has left wrong. The runs show only that it differs from the log.
+/// Reports a snapshot with wrong metadata from an earlier restart. A simulated run shows only that it differs from the log.
 fn earlier_damage(log: &StoredLog) -> Option<Finding> {
-    // The release of the earlier restart is unknown, so assume 4.4.0, which has both bugs.
+    // The release of the earlier restart is unknown, so assume 4.4.0, which has `RETURNING_CONFIG` and `LOST_USERS`.
     let hazards = Replay::of_whole_log(log)?.hazards(&Release::V4_4_0.rules())?;
     let damage = hazards.in_snapshot_of(log);
     let fact = if !damage.inherited.is_empty() {

@@ -15,8 +15,9 @@ use crate::messages::{Candidacy, Placement, UnknownReason};
 use crate::plan::{Edit, Plan};
 use crate::text::truncated_list;
 
-/// Reports electable replicas that lack records. A run can miss them, because the winner depends on the order in which sessions expire.
+/// Reports electable replicas that lack records. A simulation can miss them, because the winner depends on which broker is fenced first.
 pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+    // An empty procedure stands for electing other replicas first (`ProcedureKind::ElectLeaders`).
     let behind = inventory.partitions.wrongly_electable(&Placement::of(plan));
     let findings = behind.into_iter().map(|((id, candidacy), names)| {
         let (role, condition) = match candidacy {

@@ -13,7 +13,7 @@ use super::finding::RecoveryProcedure;
 use crate::plan::{Edit, Plan, StartEvent, StartOrder, Step};
 
 /// Limits the enumeration of majorities: nine nodes already have 126.
-const MAX_PERMUTED_NODES: usize = 9;
+const MAX_ENUMERATED_NODES: usize = 9;
 
 /// The kinds of recovery procedures, from the least destructive to the most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,7 +21,7 @@ const MAX_PERMUTED_NODES: usize = 9;
 pub enum ProcedureKind {
     ChangeConfig,
     StartLater,
-    /// Brokers whose replicas lack records start after other replicas were elected.
+    /// Brokers whose replicas lack records start only after other replicas have become the partition leaders.
     ElectLeaders,
     ChangeRelease,
     MoveDirectory,
@@ -122,7 +122,7 @@ impl RecoveryProcedure {
             .unwrap_or(Kind::ChangeConfig)
     }
 
-    /// The nodes that the procedure changes, by the ids that they have afterwards.
+    /// The nodes that the procedure changes, by their ids after any edit of `node.id`.
     pub fn affected_nodes(&self, plan: &Plan) -> BTreeSet<NodeId> {
         let plan = self.applied_to(plan);
         let all = plan.node_ids();
@@ -154,7 +154,7 @@ impl RecoveryProcedure {
             .filter(|server| server.has_role(ProcessRole::Controller))
             .map(|server| server.node_id)
             .collect();
-        let minorities = (0..1_u32 << ids.len().min(MAX_PERMUTED_NODES))
+        let minorities = (0..1_u32 << ids.len().min(MAX_ENUMERATED_NODES))
             .filter(|late_mask| late_mask.count_ones() as usize == ids.len().saturating_sub(1) / 2);
         let orders = minorities.map(|late_mask| {
             let first = (0..)

@@ -16,9 +16,8 @@ use crate::facts::{has_running_leader, replica_key};
 /// The on-disk state and the running processes of all nodes.
 pub(super) struct Quorum<'a> {
     pub(super) world: &'a World,
-    /// The running processes.
-    pub(super) live: Vec<NodeView<'a>>,
-    /// The facts in each node's files, whether it is running or not.
+    pub(super) running: Vec<NodeView<'a>>,
+    /// The contents of each node's files, whether it is running or not.
     pub(super) facts: BTreeMap<NodeId, NodeFacts>,
 }
 
@@ -26,7 +25,7 @@ impl<'a> Quorum<'a> {
     pub(super) fn of(world: &'a World) -> Self {
         Quorum {
             world,
-            live: world.machines().filter_map(Machine::process).collect(),
+            running: world.machines().filter_map(Machine::process).collect(),
             facts: world
                 .machines()
                 .map(|machine| (machine.id(), NodeFacts::of(machine)))
@@ -54,7 +53,7 @@ impl<'a> Quorum<'a> {
     }
 
     pub(super) fn has_leader(&self) -> bool {
-        self.live
+        self.running
             .iter()
             .any(|node| has_running_leader(self.world, *node))
     }
@@ -90,7 +89,7 @@ impl<'a> Quorum<'a> {
 
     /// Whether a running node has the id and the directory id of this voter.
     pub(super) fn is_running(&self, voter: &VoterNode) -> bool {
-        self.live
+        self.running
             .iter()
             .any(|node| voter.is_voter(replica_key(*node)))
     }
@@ -115,7 +114,7 @@ pub(super) fn meta_property(machine: &Machine, key: &str) -> Option<String> {
 }
 
 /// The metadata.version in the `bootstrap.checkpoint` of any data directory.
-pub(super) fn formatted_level(machine: &Machine) -> Option<i16> {
+pub(super) fn bootstrap_level(machine: &Machine) -> Option<i16> {
     machine.config().server().log_dirs.iter().find_map(|dir| {
         let file = path::join(dir, legacy::FILE_NAME);
         let content = LegacyFile::parse(&file, &machine.disk().peek(&file)?).ok()?;

@@ -9,7 +9,7 @@ use records::{NodeId, Uuid};
 use releases::Release;
 use scenario::action::UpgradeType;
 
-use super::facts::{NodeFacts, is_legacy};
+use super::facts::{NodeFacts, is_in_bootstrap_file};
 use super::finding::{RecoveryProcedure, restart_with};
 use super::quorum::Quorum;
 use crate::facts::{level_name, supported_range};
@@ -23,7 +23,7 @@ pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> RecoveryProcedur
 }
 
 /// A procedure that rewrites the `meta.properties` of a directory. Kafka generates a directory id if there is none.
-pub(super) fn meta_properties(
+pub(super) fn write_meta_properties(
     node: NodeId,
     dir: &str,
     cluster: Option<&str>,
@@ -58,7 +58,7 @@ pub const UNKNOWN_CLUSTER_ID: &str = "CLUSTER_ID";
 
 /// A procedure that starts the oldest release after `current` that supports a level of metadata.version.
 pub(super) fn newer_release(current: Release, level: i16) -> Option<RecoveryProcedure> {
-    let mut newer = published()
+    let mut newer = published_releases()
         .skip_while(|release| *release != current)
         .skip(1);
     let release = newer.find(|release| supports(*release, level))?;
@@ -75,7 +75,7 @@ pub(super) fn raise_level_on_older_release(
     current: Release,
     level: i16,
 ) -> Option<RecoveryProcedure> {
-    let older = published().take_while(|release| *release != current);
+    let older = published_releases().take_while(|release| *release != current);
     let last = older.filter(|release| supports(*release, level)).last()?;
     raise_level_on_release(quorum, last)
 }
@@ -83,7 +83,7 @@ pub(super) fn raise_level_on_older_release(
 /// A procedure that starts on `older`, raises metadata.version, and returns to the requested release. The old level is replayed at every
 /// start until a snapshot covers it, so `older` must write one.
 fn raise_level_on_release(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
-    let to = supported_range(METADATA_VERSION, &older.rules())?.max;
+    let max_level = supported_range(METADATA_VERSION, &older.rules())?.max;
     let releases: BTreeMap<NodeId, Release> = quorum.releases();
     let mut edits: Vec<Edit> = quorum
         .facts
@@ -100,12 +100,12 @@ fn raise_level_on_release(quorum: &Quorum<'_>, older: Release) -> Option<Recover
     let title = format!(
         "{move_step}start all nodes on {older} with {SNAPSHOT_BYTES}=1, raise metadata.version with `kafka-features upgrade --metadata \
          {}`, wait for a new snapshot in __cluster_metadata-0, then start them on {} without that setting",
-        level_name(METADATA_VERSION, to),
+        level_name(METADATA_VERSION, max_level),
         releases.values().next()?
     );
     let raise = Step::UpdateFeature {
         feature: METADATA_VERSION.to_owned(),
-        level: to,
+        level: max_level,
         change: UpgradeType::Upgrade,
     };
     let procedure = RecoveryProcedure::new(title, edits)
@@ -124,7 +124,7 @@ fn remove_bootstrap_checkpoint(facts: &NodeFacts) -> Option<Edit> {
     let (location, _) = facts
         .metadata_versions
         .iter()
-        .find(|(location, _)| is_legacy(location))?;
+        .find(|(location, _)| is_in_bootstrap_file(location))?;
     (facts.log_end() > 0).then(|| Edit::Remove {
         node: facts.node,
         file: location.file.clone(),
@@ -143,7 +143,9 @@ pub(super) fn missing_version_procedures(
 }
 
 pub(super) fn newest_release(current: Release) -> Option<RecoveryProcedure> {
-    let newest = published().last().filter(|newest| *newest != current)?;
+    let newest = published_releases()
+        .last()
+        .filter(|newest| *newest != current)?;
     let title = format!("start all nodes on {newest}");
     Some(RecoveryProcedure::new(title, Vec::new()).starting_on(newest))
 }
@@ -153,8 +155,8 @@ pub(super) fn supports(release: Release, level: i16) -> bool {
     range.is_some_and(|range| range.contains(level))
 }
 
-/// All releases that can be downloaded, the oldest first.
-pub(super) fn published() -> impl Iterator<Item = Release> {
+/// All releases that can be downloaded, the oldest first. `Kip1170` is not one of them.
+pub(super) fn published_releases() -> impl Iterator<Item = Release> {
     let all = Release::ALL.into_iter();
     all.filter(|release| *release != Release::Kip1170)
 }

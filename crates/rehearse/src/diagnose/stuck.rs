@@ -35,10 +35,10 @@ pub(super) fn finding(world: &World) -> Option<Finding> {
     )
 }
 
-/// Reports a controller that resigned because the last batch of a split write was empty (KAFKA-21129). This matters only if the cluster
-/// has not recovered.
+/// Reports a controller that resigned because it split a large write into batches, and the last one was empty (KAFKA-21129).
+/// This matters only if the cluster has not recovered.
 pub(crate) fn resignation_finding(world: &World) -> Option<Finding> {
-    // The model stores only the error text of a fault. A real node reports its faults as warnings instead.
+    // A simulated controller (`model`) stores only the text of a fault. A node that runs real Kafka reports faults as warnings instead.
     let empty_append = AppendError::NoRecords.to_string();
     let controllers = world
         .machines()

@@ -19,7 +19,7 @@ use crate::loss::{LogsByNode, Loss, LossCause};
 use crate::messages::{Messages, UnknownReason, UnknownReplica};
 use crate::plan::{Plan, Step};
 
-/// The data loss and unavailability that a phase causes.
+/// The data loss and unavailability that a phase (the first start, or one step of a plan) causes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Audit {
@@ -32,7 +32,7 @@ pub struct Audit {
     /// Brokers whose registrations would make the controller refuse the step. The rehearsal rolls them first.
     pub old_brokers: BTreeSet<OldBroker>,
     pub brokers: BrokerOutcome,
-    /// The messages that partition leaders lack, except those lost in an earlier phase.
+    /// The topic messages that partition leaders lack, except those lost in an earlier phase.
     pub messages: Messages,
     /// The nodes that are down because the plan has stopped them or not yet started them.
     pub stopped: BTreeSet<NodeId>,
@@ -40,7 +40,7 @@ pub struct Audit {
     /// The status of each input log, in the first phase that ends with a leader.
     pub(crate) logs: Vec<LogStatus>,
     pub(crate) leftovers: Vec<LeftoverRegistration>,
-    /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled ELR.
+    /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled eligible leader replicas (ELR).
     pub(crate) removed_configs: BTreeSet<Entity>,
 }
 
@@ -141,8 +141,8 @@ impl<'a> Auditor<'a> {
         }
     }
 
-    /// Marks the folders of topics that vanished in a gap between logs as unknown. They are unassigned, so the replica comparison
-    /// misses them.
+    /// Marks as unknown the folders of topics that vanished at offsets that no input log covers. The metadata does not assign these
+    /// folders, so the replica comparison misses them.
     pub(crate) fn add_unverified_folders(&self, messages: &mut Messages) {
         for folder in &self.inventory.unverified_folders {
             if let Entity::PartitionFolder { name, node } = folder {
@@ -242,8 +242,8 @@ pub(crate) fn losses(
             continue;
         };
         let epoch = first.leader_epoch();
-        let existing = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
-        match losses.iter_mut().find(existing) {
+        let is_same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
+        match losses.iter_mut().find(is_same) {
             Some(known) => known.held_by.push(*node),
             None => losses.push(Loss {
                 held_by: vec![*node],

@@ -9,7 +9,7 @@ use super::entity::Entity;
 use super::history::History;
 use super::stored_log::{Snapshot, StoredLog};
 
-/// The entities that must exist because of the bootstrap files, and that the logs' `contents` do not have.
+/// The entities that must exist because of the bootstrap files, except those that the replayed logs (`contents`) already have.
 pub(super) fn expected_entities(
     logs: &[StoredLog],
     histories: &[History],
@@ -21,7 +21,7 @@ pub(super) fn expected_entities(
             .any(|replayed| replayed.entities.contains_key(entity))
     };
     let is_bootstrapped = in_a_log(&Entity::Feature(METADATA_VERSION.to_owned()));
-    let mut formatted: BTreeMap<Entity, Vec<i64>> = BTreeMap::new();
+    let mut initial: BTreeMap<Entity, Vec<i64>> = BTreeMap::new();
     let mut has_intact_file = false;
     let files = || logs.iter().flat_map(|log| &log.bootstrap);
     for file in files() {
@@ -30,18 +30,18 @@ pub(super) fn expected_entities(
         has_intact_file |= file.is_intact && !replayed.entities.is_empty();
         for (entity, (_, expectation)) in replayed.entities {
             if let Expectation::Exactly(value) = expectation {
-                formatted.entry(entity).or_default().push(value);
+                initial.entry(entity).or_default().push(value);
             }
         }
     }
-    formatted.retain(|entity, _| !in_a_log(entity));
+    initial.retain(|entity, _| !in_a_log(entity));
     if is_bootstrapped {
         // A snapshot hides whether a user was deleted, and a node that joined later was formatted with later feature levels.
         let shows_deletions = histories.iter().all(|history| history.base == 0);
-        formatted.retain(|entity, _| shows_deletions && matches!(entity, Entity::ScramUser { .. }));
+        initial.retain(|entity, _| shows_deletions && matches!(entity, Entity::ScramUser { .. }));
     }
     let records =
-        formatted
+        initial
             .into_iter()
             .map(|(entity, values)| match (&entity, values.iter().max()) {
                 (Entity::Feature(_), Some(highest)) => (entity, Expectation::Exactly(*highest)),

@@ -16,7 +16,7 @@ struct CacheEntry {
 
 impl CacheEntry {
     fn of(plan: &Plan) -> Self {
-        // A disk that references the shared files would keep its own cache entry alive.
+        // The entry is stored in the disks' shared file cache, so a disk that still referenced that cache would form an `Arc` cycle.
         let detached = |node: &PlannedNode| PlannedNode {
             disk: node.disk.without_sharing(),
             ..node.clone()

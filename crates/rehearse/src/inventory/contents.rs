@@ -33,7 +33,7 @@ pub(super) enum Expectation {
     Until(i64),
 }
 
-/// The entities after some records, each with the offset of its last change. Unlike an image, it accepts any sequence of records.
+/// The entities after some records, each with the offset of its last change. Unlike `MetadataImage`, it accepts any records.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Contents {
     pub(super) entities: BTreeMap<Entity, (i64, Expectation)>,
@@ -47,8 +47,8 @@ pub(super) struct Contents {
     /// The partitions by topic id and index. `None` if they are not tracked, which saves time on a large cluster.
     pub(super) partitions: Option<BTreeMap<(Uuid, i32), PartitionRecord>>,
     registrations: BTreeMap<NodeId, RegisterBrokerRecord>,
-    compacted: BTreeSet<String>,
-    tiered: BTreeSet<String>,
+    compacted_topics: BTreeSet<String>,
+    tiered_topics: BTreeSet<String>,
     /// The records of an open transaction. The next active controller aborts it.
     transaction: Option<Vec<MetadataRecord>>,
 }
@@ -90,7 +90,7 @@ impl Contents {
         live.map(|(_, (_, last))| *last as usize + 1).sum()
     }
 
-    /// Adds the partitions and brokers that `metadata` does not have yet, except those of `deleted` topics.
+    /// Moves into `metadata` the partitions and brokers that it does not have yet, except those of `deleted` topics.
     pub(super) fn add_to(&mut self, metadata: &mut Metadata, deleted: &BTreeSet<Uuid>) {
         for ((id, number), record) in self.partitions.take().into_iter().flatten() {
             if let Some(name) = self.topic_names.get(&id).filter(|_| !deleted.contains(&id)) {
@@ -118,8 +118,8 @@ impl Contents {
                 .entry(broker)
                 .or_insert(record.broker_epoch);
         }
-        metadata.compacted.append(&mut self.compacted);
-        metadata.tiered.append(&mut self.tiered);
+        metadata.compacted.append(&mut self.compacted_topics);
+        metadata.tiered.append(&mut self.tiered_topics);
     }
 
     /// The entities that changed at `offset` or later, and that have not expired.
@@ -194,12 +194,12 @@ impl Contents {
             match r.name.as_str() {
                 // The gaps that compaction leaves remain after the policy changes.
                 "cleanup.policy" if value.contains("compact") => {
-                    self.compacted.insert(topic.clone());
+                    self.compacted_topics.insert(topic.clone());
                 }
                 "remote.storage.enable" if value.trim().eq_ignore_ascii_case("true") => {
-                    self.tiered.insert(topic.clone());
+                    self.tiered_topics.insert(topic.clone());
                 }
-                "remote.storage.enable" => _ = self.tiered.remove(topic),
+                "remote.storage.enable" => _ = self.tiered_topics.remove(topic),
                 _ => {}
             }
         }
@@ -278,8 +278,8 @@ impl Contents {
     fn remove_topic(&mut self, id: Uuid) -> Option<Entity> {
         self.deleted_topics.insert(id);
         let name = self.topic_names.remove(&id)?;
-        self.compacted.remove(&name);
-        self.tiered.remove(&name);
+        self.compacted_topics.remove(&name);
+        self.tiered_topics.remove(&name);
         let [from, to] =
             [name.clone(), format!("{name}\0")].map(|name| config(TOPIC, name, String::new()));
         self.entities

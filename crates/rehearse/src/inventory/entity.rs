@@ -47,7 +47,7 @@ pub enum Entity {
     Broker(NodeId),
     /// The producer id allocation. If it is lost, ids are assigned twice.
     ProducerIds,
-    /// Something that was deleted, and exists again.
+    /// The deletion of an entity. If it is lost, the entity exists again.
     Deletion(Box<Entity>),
     /// A damaged bootstrap file of which no node has an intact copy.
     UnreadableFile(String),
@@ -171,10 +171,11 @@ pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
     kinds.collect::<Vec<_>>().join("; ")
 }
 
+/// An entity's value, reduced to what a comparison of two logs needs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Value {
     pub(super) digest: i64,
-    /// A number that never decreases along a log.
+    /// A number that never decreases along a log, such as a broker epoch or the next producer id.
     pub(super) counter: i64,
 }
 

@@ -77,7 +77,7 @@ pub(super) fn node_with_strays(node: &PlannedNode, dirs: &[String]) -> Option<No
         .then(|| node.id())
 }
 
-/// Folders of the metadata topic whose segments were not read or not in the input, on a node without any other metadata.
+/// Reports renamed metadata logs, recognized by their topic id, whose segments were not loaded. Only for a node without other metadata.
 pub(super) fn renamed_logs(node: &PlannedNode, logs: &[StoredLog]) -> Vec<FileDamage> {
     let id = node.id();
     let node_logs = || logs.iter().filter(|log| log.node == id);
@@ -112,7 +112,7 @@ impl Folder {
             .is_some_and(|id| contents.deleted_topics.contains(&id))
     }
 
-    /// Whether the folder's messages stay available under `image`. `machine` holds the folder, and is `None` if its disk was replaced.
+    /// Whether the folder's messages stay available with the metadata in `image`. `machine` is `None` if the folder's disk was replaced.
     ///
     /// Source: `isStrayReplica` in `4.4:storage/…/internals/log/LogManager.java`.
     pub(super) fn is_kept(
@@ -131,8 +131,8 @@ impl Folder {
         let Some(server) = machine.map(|machine| machine.config().server()) else {
             return partition.isr.iter().any(|id| *id != self.node.0);
         };
-        let is_read = |dir: &String| *dir == self.dir || path::clean(dir) == self.dir;
-        if server.has_role(ProcessRole::Broker) && server.log_dirs.iter().any(is_read) {
+        let is_own_dir = |dir: &String| *dir == self.dir || path::clean(dir) == self.dir;
+        if server.has_role(ProcessRole::Broker) && server.log_dirs.iter().any(is_own_dir) {
             // A broker exits without touching a directory that has another node's id.
             let owner = machine.and_then(|machine| owner_of(machine.disk(), &self.dir));
             let is_replica = |id: NodeId| partition.replicas.contains(&id.0);

@@ -16,13 +16,13 @@ use super::stored_log::{Snapshot, StoredLog};
 pub(super) struct History {
     /// Indexes into the inventory's list of input logs.
     pub(super) members: Vec<usize>,
-    /// The offset at which this history diverges from a more up-to-date one, or 0. That one accounts for the records below it.
+    /// The offset at which this history diverges from a more up-to-date one, or 0. Earlier records belong to that other history.
     pub(super) forked_at: i64,
     /// The end offset of the newest undamaged snapshot, or 0.
     pub(super) base: i64,
     /// The batches other than no-ops, by base offset.
     pub(super) batches: BTreeMap<i64, Batch>,
-    /// Offsets from `base` on that no member can read.
+    /// The offset ranges from `base` on that are readable in no member log.
     pub(super) holes: Vec<Range<i64>>,
 }
 

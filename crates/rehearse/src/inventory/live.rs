@@ -96,13 +96,13 @@ pub fn catch_up(plan: &mut Plan, inventory: &Inventory) {
 }
 
 fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
-    let local = files_by_offset(disk, &log.folder(), ".log").pop();
-    if let Some((_, file, bytes)) = local.as_ref().filter(|_| !log.damage.is_empty()) {
+    let last_segment = files_by_offset(disk, &log.folder(), ".log").pop();
+    if let Some((_, file, bytes)) = last_segment.as_ref().filter(|_| !log.damage.is_empty()) {
         disk.put(file, bytes.slice(..size_below(bytes, log.end)));
     }
     for (base, _, bytes) in files_by_offset(from, &ahead.folder(), ".log") {
         // Nodes roll their segments independently. If the base offsets match, the longer segment replaces the shorter.
-        let is_same = local.as_ref().is_some_and(|(local, ..)| *local == base);
+        let is_same = last_segment.as_ref().is_some_and(|(own, ..)| *own == base);
         let first = if is_same { base } else { base.max(log.end) };
         let rest = bytes.slice(size_below(&bytes, first)..size_below(&bytes, ahead.end));
         if size_below(&rest, log.end) < rest.len() {
@@ -112,7 +112,7 @@ fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &Store
             );
         }
     }
-    // The logs can begin at different offsets, so each keeps its own entries. A damaged file stays as it is.
+    // The logs can begin at different offsets, so each keeps its own leader epoch entries. A damaged file stays as it is.
     let file = path::join(&log.folder(), leader_epochs::FILE_NAME);
     let entries = disk
         .peek(&file)
@@ -137,8 +137,8 @@ fn copy_newer_quorum_state(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, 
     let file = |log: &StoredLog| path::join(&log.folder(), quorum_state::FILE_NAME);
     let read = |disk: &SimDisk, file: &str| QuorumStateFile::parse(file, &disk.peek(file)?).ok();
     let progress = |state: &QuorumStateFile| (state.leader_epoch, state.leader_id.is_some());
-    if let Some((local, newer)) = read(disk, &file(log)).zip(read(from, &file(ahead)))
-        && progress(&local) < progress(&newer)
+    if let Some((own, newer)) = read(disk, &file(log)).zip(read(from, &file(ahead)))
+        && progress(&own) < progress(&newer)
     {
         disk.put(&file(log), newer.to_bytes());
     }

@@ -25,7 +25,7 @@ pub(super) fn evidence_of_later_records(
     let (last_epoch, end) = logs.iter().map(StoredLog::position).max()?;
     let intact = voter_logs.filter(|log| log.end > 0 && !log.lacks_last_segment);
     let has_intact_majority = intact.count() > voters.len() / 2;
-    // A leader flushes the first record of its epoch before any other node hears of it.
+    // A leader flushes the first record of its epoch before any other node can follow it in that epoch.
     let log = logs.iter().find(|log| {
         log.followed_epoch > Some(last_epoch)
             || log.end == end && log.lacks_last_segment && !has_intact_majority

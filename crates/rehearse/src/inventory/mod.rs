@@ -1,9 +1,9 @@
 //! Lists all data in the input directories, whether or not Kafka's recovery would keep it.
 //!
 //! Reading order: `salvage` (the valid batches of a file, including those after damage), `stored_log` (one metadata log), `history`
-//! (logs that continue each other), `contents` (records folded into entities), `bootstrap` (formatted records), `folders` (topic data),
-//! `state` (a log at one offset), `obligation` (what must be verified), `comparison` (kept or lost), `audit` (each phase of a run),
-//! `log_end` (records that all logs lack), `live` (copies of running nodes).
+//! (logs that continue each other), `contents` (records replayed into entities), `bootstrap` (records from formatting),
+//! `folders` (topic data), `state` (a log at one offset), `obligation` (what must be verified), `comparison` (kept or lost),
+//! `audit` (each phase of a run), `log_end` (records that all logs lack), `live` (copies of running nodes).
 //!
 //! Apart from `replay_hazards`, the inventory does not use the code with which a node opens its log or builds its image, because it
 //! checks that code's result.
@@ -53,6 +53,7 @@ use super::plan::{Plan, PlannedNode};
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Inventory {
+    /// Every metadata log in the input, including those in directories that are not configured.
     sources: Vec<StoredLog>,
     histories: Vec<History>,
     expected: Vec<(Entity, Expectation)>,
@@ -65,7 +66,7 @@ pub struct Inventory {
     /// The offset from which the runs check metadata images. Known bugs can corrupt earlier images, which later input records correct.
     pub(crate) first_checked_image: i64,
     folders: Vec<Folder>,
-    /// The folders of topics that disappear within a gap between two logs.
+    /// The folders of topics that disappear at offsets that no input log covers.
     pub(crate) unverified_folders: BTreeSet<Entity>,
     strays: BTreeSet<NodeId>,
     damage: Vec<FileDamage>,
@@ -74,7 +75,7 @@ pub struct Inventory {
     pub(crate) registered_directories: BTreeMap<NodeId, Vec<Uuid>>,
 }
 
-/// The directory and folder name of each metadata log on a node, including those in directories that are not configured.
+/// The parent directory and the folder name of each possible metadata log on a node.
 fn logs_of(node: &PlannedNode) -> BTreeSet<(String, String)> {
     use disk::path::{clean, file_name, parent};
     let default_log = |dir: &str| (clean(dir), METADATA_LOG_DIR_NAME.to_owned());
@@ -320,7 +321,7 @@ impl Inventory {
     }
 }
 
-/// Removes the folders of deleted topics, and sorts the others. Returns those whose deletion no file proves.
+/// Removes the folders of deleted topics, and sorts the others. Returns the removed ones whose deletion no file proves.
 fn drop_deleted(
     folders: &mut Vec<Folder>,
     sources: &[StoredLog],

@@ -33,7 +33,7 @@ impl StoredLog {
     }
 
     /// The offsets at which the files give the complete metadata: from offset 0 and from each snapshot, as far as batches follow.
-    pub(super) fn known_states(&self) -> impl Iterator<Item = RangeInclusive<i64>> {
+    pub(super) fn replayable_ranges(&self) -> impl Iterator<Item = RangeInclusive<i64>> {
         let bases = self.intact_snapshots().map(|(id, _)| id.offset);
         std::iter::once(0)
             .chain(bases)
@@ -41,7 +41,7 @@ impl StoredLog {
             .filter(|offsets| *offsets.end() > 0)
     }
 
-    /// The metadata below `offset`, which must be in [`Self::known_states`]. Replay starts at the newest snapshot, as on a node.
+    /// The metadata below `offset`, which must be in [`Self::replayable_ranges`]. Replay starts at the newest snapshot, as on a node.
     pub(super) fn contents_at(&self, offset: i64) -> Contents {
         let mut contents = Contents::default();
         contents.partitions = Some(BTreeMap::new());

@@ -24,9 +24,9 @@ use super::relation::{Evidence, Prefix, Relation};
 use super::stored_log::StoredLog;
 use crate::loss::{Loss, changes_state};
 
-/// The comparison results of all phases of one run.
+/// The comparison results of all phases (the first start, and each step) of one run.
 pub(crate) struct RunAudit<'a> {
-    /// The status of each log under the first leader. Empty if there was none.
+    /// The status of each input log, compared with the log of the run's first leader. Empty if there was no leader.
     pub(crate) logs: &'a [LogStatus],
     pub(crate) losses: Vec<&'a Loss>,
     pub(crate) loses_metadata: bool,
@@ -68,7 +68,7 @@ pub(super) fn compare_with_leader(
             results[index].status = LogStatus::Kept(Proof(()));
             continue;
         };
-        // A longer log that is already compared can bridge the gap to the origin.
+        // A longer log that is already compared can cover the offsets between this log and the origin.
         for (anchor, shared_end) in anchors.clone() {
             let relation = Relation::of(log, anchor);
             let end = shared_end.min(relation.fork.unwrap_or(log.end));
@@ -116,8 +116,8 @@ fn identical_end(log: &StoredLog, batches: &LogBatches) -> i64 {
             .get(batches.index_at(offset))
             .filter(|batch| batch.base_offset() == offset)
     };
-    let content = log.batches.iter().rev().find_map(|(offset, local)| {
-        batch_at(*offset).filter(|batch| batch_hash(batch) == batch_hash(local))
+    let content = log.batches.iter().rev().find_map(|(offset, own)| {
+        batch_at(*offset).filter(|batch| batch_hash(batch) == batch_hash(own))
     });
     let no_op = log.no_ops.iter().rev().find_map(|(offset, checksum)| {
         batch_at(*offset).filter(|batch| {
@@ -147,7 +147,7 @@ fn compare_log(
         Prefix::Shared(Evidence::EqualAcrossGap) if relation.fork.is_none() => false,
         _ if relation.fork.is_some() => end < log.snapshot_end(),
         _ => {
-            let starts = log.known_states().map(|known| *known.start());
+            let starts = log.replayable_ranges().map(|known| *known.start());
             end < starts.min().unwrap_or(0)
         }
     };

@@ -84,8 +84,8 @@ fn first_contradiction(log: &StoredLog, other: &StoredLog) -> Option<i64> {
     epochs.chain(batch.map(|(offset, _)| *offset)).min()
 }
 
-/// The offset of the first no-op batch that differs. The checksum covers the append time, so no-op batches tell two idle histories with
-/// the same epochs apart.
+/// The offset of the first no-op batch that differs. The checksum covers the append time, so no-op batches distinguish two idle
+/// logs that have the same epochs.
 fn first_different_no_op(log: &StoredLog, other: &StoredLog) -> Option<i64> {
     let mut peer = other.no_ops.iter().peekable();
     log.no_ops.iter().find_map(|(offset, checksum)| {
@@ -96,8 +96,7 @@ fn first_different_no_op(log: &StoredLog, other: &StoredLog) -> Option<i64> {
 }
 
 fn overlap(log: &StoredLog, other: &StoredLog) -> bool {
-    let starts_in =
-        |a: &StoredLog, b: &StoredLog| a.epochs.iter().any(|(local, _)| b.has(local.start));
+    let starts_in = |a: &StoredLog, b: &StoredLog| a.epochs.iter().any(|(own, _)| b.has(own.start));
     starts_in(log, other) || starts_in(other, log)
 }
 
@@ -107,7 +106,7 @@ fn compare_prefix(log: &StoredLog, other: &StoredLog, end: i64) -> Prefix {
         return Prefix::Shared(Evidence::Identical);
     }
     match compare_by_state(log, other, end) {
-        // The states lack the records of unknown types, so their equality proves nothing.
+        // The replayed metadata omits the records of unknown types, so its equality proves nothing.
         Prefix::Shared(
             Evidence::Identical | Evidence::EqualAcrossGap | Evidence::ExtendedAcrossGap,
         ) if has_unknown_type(log) || has_unknown_type(other) => Prefix::Unknown(BTreeSet::new()),
@@ -130,29 +129,32 @@ fn has_unknown_type(log: &StoredLog) -> bool {
 
 /// Compares the records below `end` by comparing the metadata that results from replaying them.
 fn compare_by_state(log: &StoredLog, other: &StoredLog, end: i64) -> Prefix {
-    let common = log.known_states().flat_map(|local| {
-        other.known_states().filter_map(move |peer| {
-            let last = end.min(*local.end()).min(*peer.end());
-            (local.contains(&last) && peer.contains(&last)).then_some(last)
+    let common = log.replayable_ranges().flat_map(|own| {
+        other.replayable_ranges().filter_map(move |peer| {
+            let last = end.min(*own.end()).min(*peer.end());
+            (own.contains(&last) && peer.contains(&last)).then_some(last)
         })
     });
     if let Some(offset) = common.max() {
         return compare_states(&state_at(log, offset), &state_at(other, offset));
     }
-    let is_blank = |log: &StoredLog| log.batches.is_empty() && log.known_states().next().is_none();
+    let is_blank =
+        |log: &StoredLog| log.batches.is_empty() && log.replayable_ranges().next().is_none();
     if is_blank(log)
         || is_blank(other)
         || (log.is_corrupt() || other.is_corrupt()) && overlap(log, other)
     {
         return Prefix::Shared(Evidence::ReadablePart);
     }
-    let last_state = |log: &StoredLog, end: i64| {
-        let below = log.known_states().filter(|known| *known.start() <= end);
+    let last_replayable_offset = |log: &StoredLog, end: i64| {
+        let below = log
+            .replayable_ranges()
+            .filter(|known| *known.start() <= end);
         below.map(|known| end.min(*known.end())).max()
     };
     for (earlier, later) in [(log, other), (other, log)] {
-        let to = later.known_states().map(|known| *known.start()).min();
-        if let Some((from, to)) = last_state(earlier, end)
+        let to = later.replayable_ranges().map(|known| *known.start()).min();
+        if let Some((from, to)) = last_replayable_offset(earlier, end)
             .zip(to)
             .filter(|(from, to)| from < to)
         {
@@ -167,10 +169,10 @@ fn compare_by_state(log: &StoredLog, other: &StoredLog, end: i64) -> Prefix {
             };
         }
     }
-    match [log, other].map(|log| Some(state_at(log, last_state(log, log.end)?))) {
+    match [log, other].map(|log| Some(state_at(log, last_replayable_offset(log, log.end)?))) {
         // Both have snapshots of records after the fork.
-        [Some(local), Some(peer)] if end < log.snapshot_end().min(other.snapshot_end()) => {
-            Prefix::Forked(differing_entities(&local, &peer))
+        [Some(own), Some(peer)] if end < log.snapshot_end().min(other.snapshot_end()) => {
+            Prefix::Forked(differing_entities(&own, &peer))
         }
         _ => Prefix::Unknown(BTreeSet::new()),
     }
@@ -184,15 +186,15 @@ fn have_same_base(log: &StoredLog, other: &StoredLog, end: i64) -> bool {
             .iter()
             .map(|batch| &batch.bytes()[BATCH_OVERHEAD..])
     }
-    let shared_snapshots = log.intact_snapshots().filter_map(|(id, local)| {
+    let shared_snapshots = log.intact_snapshots().filter_map(|(id, own)| {
         let (_, peer) = other
             .intact_snapshots()
             .find(|(peer_id, _)| peer_id == id)?;
-        (id.offset <= end).then_some((id.offset, local, peer))
+        (id.offset <= end).then_some((id.offset, own, peer))
     });
     let newest = shared_snapshots.max_by_key(|(offset, ..)| *offset);
     let base = newest.map_or(0, |(offset, ..)| offset);
-    newest.is_none_or(|(_, local, peer)| records(local).eq(records(peer)))
+    newest.is_none_or(|(_, own, peer)| records(own).eq(records(peer)))
         && log
             .contiguous_end_offset(base)
             .min(other.contiguous_end_offset(base))
@@ -207,12 +209,12 @@ fn state_at(log: &StoredLog, offset: i64) -> Arc<State> {
     cache.get_or_insert_with(replay).1.clone()
 }
 
-fn compare_states(local: &State, peer: &State) -> Prefix {
-    let differences = differing_entities(local, peer);
+fn compare_states(own: &State, peer: &State) -> Prefix {
+    let differences = differing_entities(own, peer);
     // A release may leave the configs that it does not support out of its snapshots, so their absence proves no fork.
     let proves_fork = |entity: &Entity| {
         !matches!(entity, Entity::Config { .. } | Entity::Voters)
-            || local.contains_key(entity) && peer.contains_key(entity)
+            || own.contains_key(entity) && peer.contains_key(entity)
     };
     if differences.is_empty() {
         Prefix::Shared(Evidence::Identical)
@@ -239,10 +241,10 @@ fn compare_across_gap(earlier: &StoredLog, from: i64, later: &StoredLog, to: i64
     }
     let history = earlier.entity_history();
     // Snapshots do not record deletions, so only a complete log can tell a new entity from a deleted one that reappeared.
-    let is_intact = earlier.contiguous_end_offset(0) >= from;
+    let is_complete = earlier.contiguous_end_offset(0) >= from;
     differences.retain(|entity| match (before.get(entity), after.get(entity)) {
         (Some(old), Some(new)) => old.digest != new.digest || old.counter > new.counter,
-        (None, _) => !is_intact || history.entities.contains_key(entity),
+        (None, _) => !is_complete || history.entities.contains_key(entity),
         (Some(_), None) => true,
     });
     // The ids of topics and ACLs are never reused.

@@ -5,7 +5,7 @@ use std::fmt;
 
 use crate::inventory::entity::Entity;
 
-/// A token that only the `comparison` module can construct. It has no data, so that runs with different leaders compare equal.
+/// Shows that a status results from a comparison: only the `comparison` module can construct it. It has no data, so all are equal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Proof(pub(super) ());
 
@@ -17,7 +17,7 @@ pub(crate) enum LogStatus {
     Lost(Proof, BTreeSet<Entity>),
 }
 
-/// Why a [`LogStatus`] is unknown, from the mildest reason to the most serious.
+/// Why a [`LogStatus`] is unknown, from the mildest reason to the most serious. `Display` explains each; "given" means in the input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Uncertainty {

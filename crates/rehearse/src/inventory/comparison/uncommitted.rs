@@ -18,7 +18,7 @@ const MAX_TAIL_NO_OPS: usize = 20;
 /// Batches that can be truncated safely: a majority of the voters lacks them, and the next controller recomputes their changes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct UncommittedBatches {
-    batches: BTreeSet<u64>,
+    hashes: BTreeSet<u64>,
     /// The voters that have such batches.
     pub(crate) held_by: Vec<NodeId>,
 }
@@ -40,7 +40,7 @@ impl UncommittedBatches {
             else {
                 continue;
             };
-            // The majority may be restored from a backup, so any other change, or a later election, makes truncating the tail a loss.
+            // The majority may be restored from a backup, so only a short tail of fencing, leader and ISR changes is safe to drop.
             let tail: Vec<&Batch> = log.batches.range(end..).map(|(_, batch)| batch).collect();
             let no_ops = log
                 .no_ops
@@ -54,7 +54,7 @@ impl UncommittedBatches {
                 && no_ops.count() <= MAX_TAIL_NO_OPS
                 && tail.iter().copied().all(changes_only_liveness)
             {
-                result.batches.extend(tail.into_iter().map(batch_hash));
+                result.hashes.extend(tail.into_iter().map(batch_hash));
                 result.held_by.push(log.node);
             }
         }
@@ -62,7 +62,7 @@ impl UncommittedBatches {
     }
 
     pub(crate) fn has(&self, batch: &Batch) -> bool {
-        self.batches.contains(&batch_hash(batch))
+        self.hashes.contains(&batch_hash(batch))
     }
 }
 
