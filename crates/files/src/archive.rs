@@ -1,7 +1,7 @@
 //! Reads archives like directories: `.tar`, `.tar.gz` and `.tar.xz`. The format is detected from the content.
 //!
 //! Nothing is written. Only regular files, sparse files, hard links and directories are used. All other members are reported
-//! as not read, as are members whose paths escape the archive, and duplicate names. An archive without an end-of-archive
+//! as skipped, as are members whose paths escape the archive, and duplicate names. An archive without an end-of-archive
 //! marker counts as truncated.
 //!
 //! Reading order: `gzip` and `unpacked` (the bytes), `header` and `sparse` (one member), `members` (one pass).
@@ -32,7 +32,7 @@ use crate::limits::{
 #[doc(hidden)]
 pub use crate::compat::{Packing, inside, packing};
 
-const TAR_MAGIC_AT: usize = 257;
+const TAR_MAGIC_OFFSET: usize = 257;
 /// Number of leading bytes needed to detect the format.
 const HEAD_BYTES: u64 = 512;
 /// Maximum file content that the first pass keeps in memory. A second pass reads the rest, if the total fits the budget.
@@ -67,7 +67,7 @@ pub fn detect_compression(head: &[u8]) -> Option<Compression> {
         Some(Compression::Gzip)
     } else if head.starts_with(b"\xfd7zXZ\0") {
         Some(Compression::Xz)
-    } else if head.get(TAR_MAGIC_AT..TAR_MAGIC_AT + 5) == Some(b"ustar")
+    } else if head.get(TAR_MAGIC_OFFSET..TAR_MAGIC_OFFSET + 5) == Some(b"ustar")
         || header::parse_verified(head).is_some()
     {
         Some(Compression::Plain)
@@ -116,7 +116,7 @@ pub fn strip_subdir<'a>(path: &'a str, subdir: &str) -> Option<&'a str> {
     }
 }
 
-/// Reads the requested members of an archive file. `None` if the file is not an archive.
+/// Reads the members of an archive file that `select` accepts. `None` if the file is not an archive.
 pub fn open(
     path: &Path,
     budget: &mut Budget,
@@ -136,11 +136,9 @@ pub fn open(
         };
     };
     let size = metadata.len();
-    let (input, limit) = (
-        || input_from_start(compression, &file, size),
-        unpacked_limit(size),
-    );
-    let mut first = run_pass(input()?, limit, FIRST_PASS_BYTES, budget, select);
+    let open_input = || input_from_start(compression, &file, size);
+    let limit = unpacked_limit(size);
+    let mut first = run_pass(open_input()?, limit, FIRST_PASS_BYTES, budget, select);
     let mut reason = "reading stopped before this member".to_owned();
     if !first.deferred.is_empty() && !first.is_over_budget {
         let mut select = |entry: &Candidate| {
@@ -151,7 +149,7 @@ pub fn open(
             }
         };
         let second = run_pass(
-            input()?,
+            open_input()?,
             limit,
             u64::MAX,
             &mut Budget::default(),
@@ -176,14 +174,14 @@ pub fn open(
     )))
 }
 
-/// Whether the name of the first member begins with `name`. `None` if the file is not an archive.
-pub(crate) fn begins_with(path: &Path, name: &str) -> Option<bool> {
+/// Whether the name of the first member begins with `prefix`. `None` if the file is not an archive.
+pub(crate) fn first_member_starts_with(path: &Path, prefix: &str) -> Option<bool> {
     let file = regular::open(path).ok()?.file;
     let head = read_head(&file).ok()?;
-    let input = stream(detect_compression(&head)?, head.as_slice().chain(file));
-    let (byte_limit, mut first) = (unpacked::ByteLimit::new(u64::MAX), vec![0; name.len()]);
+    let input = decompress(detect_compression(&head)?, head.as_slice().chain(file));
+    let (byte_limit, mut first) = (unpacked::ByteLimit::new(u64::MAX), vec![0; prefix.len()]);
     let read = unpacked::LimitedReader::new(input, &byte_limit).read_exact(&mut first);
-    Some(read.is_ok() && first == name.as_bytes())
+    Some(read.is_ok() && first == prefix.as_bytes())
 }
 
 /// Calls `read(name, size, content)` for each wanted member of a previously read archive. Stops and returns `None` at the first error.
@@ -211,7 +209,7 @@ pub(crate) fn stream_members(
     Some(())
 }
 
-/// Reads the requested members of an archive with `size` compressed bytes.
+/// Like [`open`], but reads a stream of `size` compressed bytes in a single pass.
 pub fn read(
     compression: Compression,
     compressed: impl Read,
@@ -219,7 +217,7 @@ pub fn read(
     budget: &mut Budget,
     select: &mut dyn FnMut(&Candidate) -> ReadPolicy,
 ) -> TreeContents {
-    let input = stream(compression, compressed);
+    let input = decompress(compression, compressed);
     let single_pass = run_pass(input, unpacked_limit(size), u64::MAX, budget, select);
     report_deferred_as_skipped(single_pass, "a hard link to a member that was not read")
 }
@@ -234,11 +232,11 @@ fn input_from_start(compression: Compression, mut file: &File, size: u64) -> io:
     file.rewind()?;
     Ok(match compression {
         Compression::Plain => Input::File(file, size),
-        Compression::Gzip | Compression::Xz => stream(compression, file),
+        Compression::Gzip | Compression::Xz => decompress(compression, file),
     })
 }
 
-fn stream<'a>(compression: Compression, compressed: impl Read + 'a) -> Input<'a> {
+fn decompress<'a>(compression: Compression, compressed: impl Read + 'a) -> Input<'a> {
     Input::Stream(match compression {
         Compression::Plain => Box::new(compressed),
         Compression::Gzip => Box::new(Gzip::new(BufReader::new(compressed))),

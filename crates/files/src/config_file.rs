@@ -1,4 +1,4 @@
-//! Reads a `server.properties` from the real disk.
+//! Reads a `server.properties` from the local file system.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -52,8 +52,8 @@ pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String>
     ))
 }
 
-/// Reads the configuration in a properties file. The outer error means that the file is unreadable or malformed, the
-/// inner error that the release rejects the configuration.
+/// Reads the configuration in a properties file. The outer error means that the file is unreadable, malformed or over
+/// kraftsim's size limits. The inner error means that the Kafka release described by `rules` rejects the configuration.
 pub fn read_config(
     rules: &Rules,
     path: &Path,
@@ -85,7 +85,7 @@ pub fn config_for_any_release(
     parse_for_any(releases, &resolve(properties.iter(), &mut RealSources)?)
 }
 
-/// Like [`config_for_any_release`], after config providers have been applied.
+/// Like [`config_for_any_release`], for `values` whose config provider references are already resolved.
 pub(crate) fn parse_for_any(
     releases: &[Rules],
     values: &BTreeMap<String, String>,
@@ -106,7 +106,7 @@ pub fn read_referenced_file(path: &str) -> Option<Vec<u8>> {
     Some(content.into())
 }
 
-/// The sources of config providers: files of the real disk, and the environment.
+/// The sources of config providers: local files, and the environment of this process.
 pub struct RealSources;
 
 impl Sources for RealSources {

@@ -1,5 +1,4 @@
-//! The version of the stored formats other than scenarios: path, profile, coverage and resume files, failure folders, and
-//! recordings. A file without a version has version 1.
+//! The format version of the files that kraftsim stores, except scenarios (see `docs/formats.md`). A file without one has version 1.
 
 use std::path::Path;
 
@@ -45,17 +44,17 @@ pub fn check_json(document: &Value) -> Result<(), UnsupportedVersion> {
 pub fn content_lines(
     text: &str,
 ) -> Result<impl Iterator<Item = (usize, &str)>, UnsupportedVersion> {
-    for version in text.lines().filter_map(version_in) {
+    for version in text.lines().filter_map(parse_version_line) {
         let not_a_number = |_| UnsupportedVersion(format!("{version:?}"));
         check(version.parse().map_err(not_a_number)?)?;
     }
     Ok(text
         .lines()
         .enumerate()
-        .filter(|(_, line)| version_in(line).is_none()))
+        .filter(|(_, line)| parse_version_line(line).is_none()))
 }
 
-fn version_in(line: &str) -> Option<&str> {
+fn parse_version_line(line: &str) -> Option<&str> {
     let (first, rest) = line.trim().split_once(char::is_whitespace)?;
     (first == "version").then(|| rest.trim())
 }

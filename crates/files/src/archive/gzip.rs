@@ -1,10 +1,11 @@
-//! Decompresses gzip files with any number of members.
+//! Decompresses gzip files with any number of gzip members (concatenated compressed streams, RFC 1952).
 
 use std::io::{self, BufRead, Read};
 
 use flate2::bufread::GzDecoder;
 
 /// A decoder that, unlike flate2's `MultiGzDecoder`, accepts the zero padding that bsdtar writes after the last member.
+/// The inner decoder reads the current member, and is `None` at the end of the input.
 pub(super) struct Gzip<R>(Option<GzDecoder<R>>);
 
 impl<R: BufRead> Gzip<R> {

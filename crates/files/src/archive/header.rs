@@ -1,4 +1,4 @@
-//! Determines the name and kind of a member from its headers.
+//! Determines the name and kind of a tar member from its headers.
 
 use std::io::{self, BufRead, BufReader, Read};
 
@@ -13,7 +13,7 @@ pub(super) enum Kind {
         sparse: Option<SparseLayout>,
     },
     Directory,
-    /// Another name for an earlier member.
+    /// A hard link to the earlier member with this path.
     HardLink(String),
     /// A metadata-only member, such as a volume label or a global pax header.
     Header,
@@ -61,6 +61,7 @@ pub(super) fn describe<R: Read>(entry: &mut Entry<R>) -> io::Result<(String, Kin
             let listing = records.find(|record| record.key_bytes() == b"GNU.dumpdir");
             directory_kind(listing.map_or(&[][..], |record| record.value_bytes()))?
         }
+        // GNU extensions: `D` is a directory with a listing, `V` a volume label.
         kind if kind.as_byte() == b'D' => directory_kind(BufReader::new(entry))?,
         kind if kind.as_byte() == b'V' => Kind::Header,
         EntryType::Link => Kind::HardLink(path::clean(&target)),
@@ -89,18 +90,18 @@ fn directory_kind(listing: impl BufRead) -> io::Result<Kind> {
     Ok(Kind::Directory)
 }
 
-/// Applies the extended header of a member that looks like a regular file.
+/// Classifies a regular-file member by its pax records. For a sparse file, replaces the placeholder in `name` with the real name.
 fn file_kind<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kind> {
     const BAD_SPARSE: &str = "a sparse file whose header cannot be read";
     let unsupported = |reason: &str| Ok(Kind::Other(reason.to_owned()));
-    let (mut sparse, mut path_record_count, mut in_attributes) = (None::<SparseLayout>, 0, false);
+    let (mut sparse, mut path_record_count, mut maybe_xattr) = (None::<SparseLayout>, 0, false);
     for record in entry.pax_extensions()?.into_iter().flatten() {
         let Some((key, value)) = record
             .ok()
             .and_then(|record| Some((record.key().ok()?, record.value().ok())))
         else {
-            // The tar crate cannot read values with line breaks. ACLs and extended attributes have them.
-            if in_attributes {
+            // The tar crate cannot read values with line breaks. ACLs and extended attributes, which follow the times, have them.
+            if maybe_xattr {
                 continue;
             }
             return unsupported("an extended header that cannot be read");
@@ -112,7 +113,7 @@ fn file_kind<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kin
         {
             return unsupported(BAD_SPARSE);
         }
-        in_attributes |= key.ends_with("time") || key.starts_with("LIBARCHIVE.");
+        maybe_xattr |= key.ends_with("time") || key.starts_with("LIBARCHIVE.");
         path_record_count += u32::from(key == "path");
     }
     if let Some(real_name) = sparse.as_mut().and_then(|sparse| sparse.name.take()) {

@@ -16,6 +16,7 @@ use crate::topic_data::{is_partition_name, is_topic_file};
 /// The size of the headers and padding of a member with a long name.
 const OVERHEAD_BYTES: u64 = 4 * 512;
 
+/// The result of one pass over an archive.
 #[derive(Default)]
 pub(super) struct Pass {
     pub(super) tree: TreeContents,
@@ -41,12 +42,12 @@ pub(super) fn run_pass(
         eager_bytes,
         seen_entries: BTreeMap::new(),
         contents: BTreeMap::new(),
-        last_topic_folder: String::new(),
+        last_partition: String::new(),
         pass: Pass::default(),
     };
     if let Err(error) = members.read_all(tar::Archive::new(LimitedReader::new(input, byte_limit))) {
         let member_count = members.seen_entries.len();
-        // The messages of the libraries describe their internal state, so they are replaced.
+        // Replace the error messages of the tar and decompression crates, which describe only their internal state.
         let is_truncated = error.kind() == io::ErrorKind::UnexpectedEof
             || error.to_string().contains("failed to read entire block");
         let reason = if byte_limit.is_exceeded.get() || error.kind() == io::ErrorKind::OutOfMemory {
@@ -72,7 +73,7 @@ struct MemberReader<'a> {
     seen_entries: BTreeMap<String, EntryKind>,
     /// The files that were read, for hard links to them.
     contents: BTreeMap<String, bytes::Bytes>,
-    last_topic_folder: String,
+    last_partition: String,
     pass: Pass,
 }
 
@@ -113,7 +114,7 @@ impl MemberReader<'_> {
         Ok(())
     }
 
-    /// Handles one member. Returns whether it counts against the entry limit; all skipped files of a partition count as one.
+    /// Handles one member. Returns whether it counts against the entry limit; the ignored files of a topic partition count as one.
     fn read_member<R: Read>(&mut self, mut entry: Entry<R>) -> io::Result<bool> {
         let (raw_name, kind) = describe(&mut entry)?;
         let path = match (path::sanitize_relative(&raw_name), &kind) {
@@ -125,7 +126,7 @@ impl MemberReader<'_> {
                 self.pass.tree.add_skipped("", reason);
                 return Ok(true);
             }
-            // This member is the packed directory itself.
+            // The root directory of the archive.
             (_, Kind::Directory) if path::clean(&raw_name).is_empty() => return Ok(true),
             (Ok(path), _) => path,
             (Err(error), _) => {
@@ -157,11 +158,11 @@ impl MemberReader<'_> {
             Kind::Other(reason) => Err(reason.clone()),
             Kind::Directory | Kind::Header | Kind::IncrementalDirectory => Ok(EntryKind::Directory),
         };
-        let is_topic = is_topic_file(&path);
+        let is_topic_data = is_topic_file(&path);
         let candidate_kind = entry_kind
             .clone()
             .ok()
-            .or(is_topic.then_some(EntryKind::File { size: 0 }));
+            .or(is_topic_data.then_some(EntryKind::File { size: 0 }));
         let policy = candidate_kind.map_or(ReadPolicy::Nothing, |kind| {
             (self.select)(&Candidate {
                 path: &path,
@@ -169,8 +170,8 @@ impl MemberReader<'_> {
                 via: Via::Name,
             })
         });
-        if is_topic && policy == ReadPolicy::Nothing {
-            return Ok(std::mem::replace(&mut self.last_topic_folder, folder.to_owned()) != folder);
+        if is_topic_data && policy == ReadPolicy::Nothing {
+            return Ok(std::mem::replace(&mut self.last_partition, folder.to_owned()) != folder);
         }
         match (entry_kind, self.seen_entries.get(&path)) {
             (Err(reason), _) => self.pass.tree.add_skipped(raw_name, reason),
@@ -265,7 +266,6 @@ impl MemberReader<'_> {
         Ok(content)
     }
 
-    /// Reports members that are a file in one place and a directory in another.
     fn report_file_directory_conflicts(&mut self) {
         for (path, _) in self
             .seen_entries

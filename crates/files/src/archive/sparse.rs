@@ -19,7 +19,7 @@ pub(super) struct SparseLayout {
 }
 
 impl SparseLayout {
-    /// Adds a record, given its key without the prefix. Returns `None` if the record is unknown or malformed.
+    /// Adds a record, whose `key` lacks the `GNU.sparse.` prefix. Returns `None` if the record is unknown or malformed.
     pub(super) fn add(&mut self, key: &str, value: &str) -> Option<()> {
         match (key, value) {
             ("name", _) => self.name = Some(value.to_owned()),
@@ -44,7 +44,7 @@ impl SparseLayout {
         content: &mut Vec<u8>,
     ) -> io::Result<()> {
         let map = if self.map_precedes_data {
-            leading_map(reader)?
+            read_leading_map(reader)?
         } else {
             self.map
         };
@@ -69,7 +69,7 @@ impl SparseLayout {
 }
 
 /// Reads the number of regions and the map: one decimal number per line, padded to whole blocks.
-fn leading_map(reader: &mut impl Read) -> io::Result<Vec<u64>> {
+fn read_leading_map(reader: &mut impl Read) -> io::Result<Vec<u64>> {
     let (mut numbers, mut number) = (Vec::new(), 0_u64);
     loop {
         let mut block = [0; BLOCK_BYTES];
@@ -86,7 +86,7 @@ fn leading_map(reader: &mut impl Read) -> io::Result<Vec<u64>> {
             }
             if numbers
                 .first()
-                .is_some_and(|regions| numbers.len() as u64 > regions.saturating_mul(2))
+                .is_some_and(|count| numbers.len() as u64 > count.saturating_mul(2))
             {
                 return Ok(numbers.split_off(1));
             }

@@ -185,12 +185,12 @@ fn a_name_in_an_extended_header_is_validated_too() {
 
 #[test]
 fn a_decompression_bomb_is_rejected() {
-    let mut inner = tar::Header::new_gnu();
-    inner.set_path("0.log").unwrap();
-    inner.set_size(1 << 33);
-    inner.set_cksum();
+    let mut header = tar::Header::new_gnu();
+    header.set_path("0.log").unwrap();
+    header.set_size(1 << 33);
+    header.set_cksum();
     let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-    encoder.write_all(inner.as_bytes()).unwrap();
+    encoder.write_all(header.as_bytes()).unwrap();
     let zeros = vec![0; 1 << 20];
     for _ in 0..300 {
         encoder.write_all(&zeros).unwrap();
@@ -247,9 +247,9 @@ fn a_sparse_map_must_fit_its_data() {
 
 #[test]
 fn partitions_do_not_count_against_the_unpacked_size() {
-    let fits = |name: &str| {
+    let is_within_limit = |name: &str| {
         let archive = tar_of(&[(name, &vec![0; 100_000])]);
-        let input = stream(Compression::Plain, archive.as_slice());
+        let input = decompress(Compression::Plain, archive.as_slice());
         run_pass(input, 10_000, 0, &mut Budget::default(), &mut |_| {
             ReadPolicy::Nothing
         })
@@ -258,11 +258,11 @@ fn partitions_do_not_count_against_the_unpacked_size() {
         .is_ok()
     };
     assert!(
-        fits("d/orders-0/0.log")
-            && fits("d/a.b-1.0f-delete/0.index")
-            && fits("__cluster_metadata-0/0.log")
+        is_within_limit("d/orders-0/0.log")
+            && is_within_limit("d/a.b-1.0f-delete/0.index")
+            && is_within_limit("__cluster_metadata-0/0.log")
     );
-    assert!(!fits("d/other/0.log"));
+    assert!(!is_within_limit("d/other/0.log"));
 }
 
 #[test]

@@ -28,7 +28,7 @@ impl ByteLimit {
             .set(self.remaining.get().saturating_add(bytes));
     }
 
-    fn spend(&self, bytes: u64) -> io::Result<()> {
+    fn charge(&self, bytes: u64) -> io::Result<()> {
         let Some(remaining) = self.remaining.get().checked_sub(bytes) else {
             self.is_exceeded.set(true);
             let limit = self.limit;
@@ -65,7 +65,7 @@ impl<'a> LimitedReader<'a> {
     }
 }
 
-/// Names the limit in an out-of-memory error. Only the xz decoder has a memory limit.
+/// Adds the limit to the message of an out-of-memory error. Only the xz decoder has a memory limit.
 fn explain_memory_limit(error: io::Error) -> io::Error {
     if error.kind() != io::ErrorKind::OutOfMemory {
         return error;
@@ -84,6 +84,7 @@ impl Read for LimitedReader<'_> {
             Input::Stream(stream) => stream,
         };
         let read = match buf.get_mut(..512) {
+            // The first tar block may be a volume label, which must be repaired before the tar crate parses it.
             Some(mut block) if self.position == 0 => {
                 let read = io::copy(&mut input.take(512), &mut block)
                     .map_err(explain_memory_limit)? as usize;
@@ -94,7 +95,7 @@ impl Read for LimitedReader<'_> {
         };
         self.reached_eof |= read == 0 && !buf.is_empty();
         self.position += read as u64;
-        self.byte_limit.spend(read as u64)?;
+        self.byte_limit.charge(read as u64)?;
         Ok(read)
     }
 }

@@ -33,6 +33,7 @@ struct Content {
     folders: Vec<Folder>,
 }
 
+/// The tar members that have not been consumed yet, by name.
 struct Members(BTreeMap<String, Bytes>);
 
 impl Members {
@@ -46,26 +47,26 @@ impl Members {
         serde_json::from_slice(&self.take(name)?).map_err(|error| format!("{name}: {error}"))
     }
 
-    fn content(&mut self, index: usize, directory: &Directory) -> Result<Content, String> {
+    fn take_content(&mut self, index: usize, directory: &Directory) -> Result<Content, String> {
         let mut content = Content::default();
         for path in &directory.copied {
             content
                 .files
                 .push((path.clone(), self.take(&format::file_member(index, path))?));
         }
-        for page in 0..directory.pages {
+        for chunk in 0..directory.chunk_count {
             content
                 .folders
-                .extend(self.parse::<Vec<Folder>>(&format::page_member(index, page))?);
+                .extend(self.parse::<Vec<Folder>>(&format::chunk_member(index, chunk))?);
         }
-        let folders = content.folders.iter().flat_map(|folder| {
+        let folder_paths = content.folders.iter().flat_map(|folder| {
             let misnamed = match &folder.log {
                 Some(Log::Known { misnamed, .. }) => misnamed.as_slice(),
                 _ => &[],
             };
             folder.files.keys().chain(misnamed).chain([&folder.name])
         });
-        let mut names = folders
+        let mut names = folder_paths
             .chain(directory.listed.keys())
             .chain(&directory.metadata_logs);
         if let Some(name) =
@@ -80,7 +81,7 @@ impl Members {
 
 impl CollectArchive {
     pub(super) fn is_collect_archive(file: &str) -> bool {
-        archive::begins_with(Path::new(file), format::VERSION_MEMBER) == Some(true)
+        archive::first_member_starts_with(Path::new(file), format::VERSION_MEMBER) == Some(true)
     }
 
     pub(super) fn open(file: &str) -> Result<Self, Diagnosis> {
@@ -89,9 +90,9 @@ impl CollectArchive {
                 .at(file)
                 .advice("copy it again, or repeat kraftsim collect; a terminal, as with `exec -t`, corrupts its output")
         };
-        let is_collected = Self::is_collect_archive(file);
+        let is_collect_archive = Self::is_collect_archive(file);
         let mut select = |_: &Candidate| {
-            if is_collected {
+            if is_collect_archive {
                 ReadPolicy::Whole
             } else {
                 ReadPolicy::Nothing
@@ -106,11 +107,11 @@ impl CollectArchive {
         let (files, not_read) = tree.into_parts();
         if let Some(damage) = not_read
             .iter()
-            .find(|member| is_collected || member.path.is_empty())
+            .find(|member| is_collect_archive || member.path.is_empty())
         {
             return Err(corrupt(damage.to_string()));
         }
-        if !is_collected {
+        if !is_collect_archive {
             return Err(Diagnosis::new(
                 "this archive was not written by kraftsim collect, so it has no configuration",
             )
@@ -133,7 +134,7 @@ impl CollectArchive {
             return Err(corrupt("its time is out of range".to_owned()));
         }
         let directories = manifest.directories.iter().enumerate();
-        let contents = directories.map(|(index, directory)| members.content(index, directory));
+        let contents = directories.map(|(index, directory)| members.take_content(index, directory));
         let contents = contents.collect::<Result<_, _>>().map_err(corrupt)?;
         Ok(CollectArchive { manifest, contents })
     }
@@ -184,8 +185,7 @@ impl CollectArchive {
         configured
     }
 
-    /// The paths and sizes of the copied files.
-    pub(super) fn sizes(&self) -> Vec<(String, u64)> {
+    pub(super) fn file_sizes(&self) -> Vec<(String, u64)> {
         let files = self.contents.iter().flat_map(|content| &content.files);
         files
             .map(|(path, content)| (path.clone(), content.len() as u64))
@@ -208,7 +208,7 @@ impl CollectArchive {
     }
 
     /// The path of a log directory that both archives contain; `None` if they share none.
-    pub(super) fn shared_with(&self, other: &CollectArchive) -> Option<&String> {
+    pub(super) fn shared_directory(&self, other: &CollectArchive) -> Option<&String> {
         let others = &other.manifest.directories;
         let is_shared = |identity| others.iter().any(|dir| dir.identity == Some(identity));
         self.manifest
@@ -218,7 +218,7 @@ impl CollectArchive {
             .map(|directory| &directory.path)
     }
 
-    /// Reads the entries of `dir` that `select` selects. Files that were listed but not copied appear empty.
+    /// Reads the entries of `dir` that `select` selects. Files for which the archive stores only a size appear empty.
     pub(super) fn read(&self, dir: &str, select: &mut EntryFilter) -> ScannedDirectory {
         let entry = self
             .existing_dirs()

@@ -21,12 +21,12 @@ pub(super) fn file_member(directory: usize, path: &str) -> String {
     format!("directories/{directory}/{path}")
 }
 
-/// The tar member name of a page: one chunk of the [`Folder`] list, which is split to limit memory use.
-pub(super) fn page_member(directory: usize, page: usize) -> String {
-    format!("folders/{directory}/{page}.json")
+/// The tar member name of one chunk of the [`Folder`] list, which is split to limit memory use.
+pub(super) fn chunk_member(directory: usize, chunk: usize) -> String {
+    format!("folders/{directory}/{chunk}.json")
 }
 
-/// When and how a node was collected.
+/// When `kraftsim collect` ran, and whether the node was running then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Collection {
@@ -59,7 +59,7 @@ impl Manifest {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Configuration {
-    /// The path of `server.properties` on the host, for the commands in recovery procedures.
+    /// The path of `server.properties` on the host, for use in the commands that kraftsim suggests.
     pub(super) file: String,
     /// Whether a line of the file ends with a backslash.
     pub(super) has_continuations: bool,
@@ -84,7 +84,8 @@ pub(super) struct Directory {
     pub(super) has_links: bool,
     /// Whether a partition folder has a segment, an index or a producer snapshot.
     pub(super) has_segments: bool,
-    pub(super) pages: usize,
+    #[serde(rename = "pages")]
+    pub(super) chunk_count: usize,
     pub(super) metadata_logs: Vec<String>,
     /// The files whose content is in the archive.
     pub(super) copied: Vec<String>,

@@ -23,7 +23,7 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
         unverified.extend(foreign_bind_addresses(a));
         for b in nodes.iter().filter(|b| b.1.node_id != a.1.node_id) {
             if let Some(error) =
-                shared_directory(a, b).or_else(|| unreachable_controller(a, b, nodes))
+                shared_directory_error(a, b).or_else(|| unreachable_controller(a, b, nodes))
             {
                 return Err(error);
             }
@@ -39,11 +39,11 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
     Ok(())
 }
 
-/// Whether a node and its whole quorum are ordinary services of one project. Otherwise a host name may refer to another machine.
+/// Whether a node and its whole quorum are fully analyzed services of one Compose project. If not, a host name may be another machine.
 fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
     let (source, config, _) = node;
     let is_in_input = |id| nodes.iter().any(|other| other.1.node_id == id);
-    isolated_service(node).is_some()
+    default_dns_service(node).is_some()
         && source.file == nodes[0].0.file
         && config.quorum_voters.iter().all(|(id, _)| is_in_input(*id))
         && !source.not_checked.iter().any(|item| {
@@ -54,7 +54,7 @@ fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
         })
 }
 
-/// Flags plain host names that no service of the project has. IP addresses, qualified names and other services stay merely
+/// Flags unqualified host names that no service of the project has. IP addresses, qualified names and other services stay
 /// unverified, since a published port or a proxy may make them work.
 fn mark_unknown_hosts(source: &mut NodeSource) {
     let project_hosts = source
@@ -72,8 +72,7 @@ fn mark_unknown_hosts(source: &mut NodeSource) {
     }
 }
 
-/// Returns an error if two nodes share a log directory.
-fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
+fn shared_directory_error(a: &Node, b: &Node) -> Option<Diagnosis> {
     let [paths_a, paths_b] = [a, b].map(|(source, config, directories)| {
         let dirs = config.all_directories();
         let real = directories
@@ -100,9 +99,9 @@ fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
     let mut advice = "give each node its own directory or volume; for nodes on other hosts, name each one's copy with --data";
     let shared = match (&a.2, &b.2) {
         (Directories::Archive(archive, _), Directories::Archive(other, _)) => {
-            // An archive also has the nearby directories that carry its node's id, even if its configuration lacks them.
+            // An archive also has the nearby directories with its node's id, even if `log.dirs` does not list them.
             advice = "check log.dirs of both nodes and node.id in the directory's meta.properties, then collect again";
-            archive.shared_with(other)?
+            archive.shared_directory(other)?
         }
         _ => paths_a.iter().find(|path| paths_b.contains(path))?,
     };
@@ -116,7 +115,7 @@ fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
 }
 
 /// The node's Compose service, unless keys such as `network_mode` or `extra_hosts` change how host names resolve.
-fn isolated_service((source, ..): &Node) -> Option<&Service> {
+fn default_dns_service((source, ..): &Node) -> Option<&Service> {
     source
         .compose_service()
         .filter(|service| !service.has_custom_network)
@@ -149,8 +148,8 @@ fn controller_host<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
 /// Returns an error if the container `from` certainly cannot connect to the controller in the container `to`.
 fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
     let (client, server, host) = (
-        isolated_service(from)?,
-        isolated_service(to)?,
+        default_dns_service(from)?,
+        default_dns_service(to)?,
         controller_host(from, to)?,
     );
     let (id, name) = (to.1.node_id, server.name.as_ref()?);
@@ -183,7 +182,7 @@ fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diag
     };
     let mut neighbours = nodes
         .iter()
-        .filter_map(isolated_service)
+        .filter_map(default_dns_service)
         .filter(|service| service.file == client.file);
     let actual_target = neighbours.find(|service| service.is_reachable_from(client, host));
     if let Some(actual_target) = is_loopback(host).then_some(client).or(actual_target) {
@@ -197,7 +196,7 @@ fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diag
                 .advice(format!("node {id} is service {name}: use its host name")),
         );
     }
-    (server.file == client.file && server.is_named(host)).then(|| {
+    (server.file == client.file && server.has_host_name(host)).then(|| {
         error(&format!(
             "service {name} has the name {host} on none of the networks that both are on"
         ))
@@ -208,10 +207,10 @@ fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diag
 
 /// Reports a connection whose host name the Compose files alone do not resolve to `to`.
 fn unverified_route(from: &Node, to: &Node) -> Option<UncheckedInput> {
-    let (client, server) = (isolated_service(from)?, isolated_service(to)?);
+    let (client, server) = (default_dns_service(from)?, default_dns_service(to)?);
     let service = server.name.clone()?;
-    let is_unverified = |host: &&str| !server.is_reachable_from(client, host);
-    if let Some(host) = controller_host(from, to).filter(is_unverified) {
+    let is_unresolved = |host: &&str| !server.is_reachable_from(client, host);
+    if let Some(host) = controller_host(from, to).filter(is_unresolved) {
         let host = host.to_owned();
         return Some(UncheckedInput::HostName { host, service });
     }
@@ -223,19 +222,19 @@ fn unverified_route(from: &Node, to: &Node) -> Option<UncheckedInput> {
         .as_deref()
         .filter(|host| !is_loopback(host))
         .unwrap_or(&service);
-    let host = Some(host).filter(is_unverified)?.to_owned();
+    let host = Some(host).filter(is_unresolved)?.to_owned();
     Some(UncheckedInput::BrokerHostName { host, service })
 }
 
 /// Reports the listener hosts that are not known addresses of the node's container, which may therefore fail to bind them.
 fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = UncheckedInput> {
     node.1.listeners.iter().filter_map(|listener| {
-        let (container, host) = (isolated_service(node)?, listener.host.clone()?);
+        let (container, host) = (default_dns_service(node)?, listener.host.clone()?);
         let is_wildcard = host
             .parse()
             .is_ok_and(|address: IpAddr| address.is_unspecified());
         let service = container.name.clone()?;
-        (!is_wildcard && !is_loopback(&host) && !container.is_named(&host))
+        (!is_wildcard && !is_loopback(&host) && !container.has_host_name(&host))
             .then_some(UncheckedInput::BindAddress { host, service })
     })
 }
@@ -243,13 +242,13 @@ fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = UncheckedInput> {
 /// Reports a broker without static voters if none of its bootstrap servers resolves to a controller service.
 fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<UncheckedInput> {
     let is_controller = |node: &&Node| node.1.has_role(ProcessRole::Controller);
-    let client = isolated_service(from)
+    let client = default_dns_service(from)
         .filter(|_| from.1.quorum_voters.is_empty() && !is_controller(&from))?;
     let servers = &from.1.quorum_bootstrap_servers;
     let mut controllers = nodes
         .iter()
         .filter(is_controller)
-        .filter_map(isolated_service);
+        .filter_map(default_dns_service);
     let (host, service) = (
         servers.first()?.host.clone(),
         controllers.clone().next()?.name.clone()?,

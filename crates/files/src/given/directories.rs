@@ -17,10 +17,10 @@ use super::node_source::NodeSource;
 
 /// The directories of a configuration, followed by other directories of the node that hold a metadata log.
 pub(super) enum Directories {
-    /// Each directory path as the node sees it, with the mount that stores the directory.
+    /// Each directory path in the node's file system, with the mount that stores the directory.
     Local(Vec<(String, Mount)>),
     Copied(HostCopy, Vec<LocatedDir>),
-    /// A `kraftsim collect` archive, with the directory paths as the node sees them.
+    /// A `kraftsim collect` archive, with the directory paths in the node's file system.
     Archive(Arc<CollectArchive>, Vec<String>),
 }
 
@@ -31,7 +31,7 @@ impl Directories {
         Self::Local(dirs.map(|dir| (dir, Mount::Container)).collect())
     }
 
-    /// Locates the directories in the `copy` of the host, if there is one, or else at the mounted or configured paths.
+    /// Locates the directories in `copy` (the node's `--data` path) if it is set, or else at the mounted or configured paths.
     pub(super) fn find(
         source: &NodeSource,
         config: &ServerConfig,
@@ -66,10 +66,10 @@ impl Directories {
         };
         if let Some(copy) = copy.filter(|copy| !is_mounted(copy)) {
             let copy = HostCopy::open(copy)?;
-            let host_path: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
+            let host_paths: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
             let mut dirs_in_copy = copy
                 .locate(&dirs)
-                .or_else(|error| copy.locate(&host_path).map_err(|_| error))?;
+                .or_else(|error| copy.locate(&host_paths).map_err(|_| error))?;
             dirs_in_copy.extend(copy.other_log_dirs(&dirs_in_copy, config.node_id));
             for (directory, dir) in dirs_in_copy.iter_mut().zip(dirs) {
                 directory.dir = dir;
@@ -110,7 +110,7 @@ impl Directories {
         }
     }
 
-    /// The directory paths as the node sees them.
+    /// The directory paths in the node's file system.
     pub(super) fn paths(&self) -> Vec<String> {
         match self {
             Self::Local(dir_mounts) => dir_mounts.iter().map(|(dir, _)| dir.clone()).collect(),
@@ -135,7 +135,7 @@ impl Directories {
     /// Charges the sizes of the metadata logs to `budget`, and returns the files that exceed the limits.
     pub(super) fn oversized_files(&self, budget: &mut Budget) -> Vec<SkippedEntry> {
         let files: Vec<(String, u64)> = match self {
-            Self::Archive(archive, _) => archive.sizes(),
+            Self::Archive(archive, _) => archive.file_sizes(),
             Self::Copied(copy, dirs) => dirs.iter().flat_map(|dir| copy.log_files(dir)).collect(),
             Self::Local(dir_mounts) => {
                 let log_files = |(_, mount): &(String, Mount)| match mount {
@@ -145,13 +145,13 @@ impl Directories {
                 dir_mounts.iter().flat_map(log_files).collect()
             }
         };
-        let excess = |(path, size)| {
+        let skip_if_over_budget = |(path, size)| {
             Some(SkippedEntry {
                 path,
                 why: budget.charge_file(size).err()?.to_string(),
             })
         };
-        files.into_iter().filter_map(excess).collect()
+        files.into_iter().filter_map(skip_if_over_budget).collect()
     }
 
     pub(super) fn read(

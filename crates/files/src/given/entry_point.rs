@@ -1,4 +1,4 @@
-//! Simulates the steps that an image's entry point or a start script runs before Kafka: validation and storage formatting.
+//! Simulates the steps that a container's entry point or a start script runs before Kafka: validation and storage formatting.
 //!
 //! Apache: `4.4:docker/resources/common-scripts/configure`, `4.4:docker/jvm/launch`. Confluent: `configure` and
 //! `ensure` in `confluentinc/kafka-images`. Bitnami: `libkafka.sh` in `bitnami/containers`.
@@ -19,7 +19,7 @@ use super::storage;
 
 const ADVERTISED: &str = "KAFKA_ADVERTISED_LISTENERS";
 
-/// Runs the entry point or the start script of the node, if it has one, on the simulated disk. Returns `Some` if it fails.
+/// Runs the entry point or the start script of the node, if it has one, on the simulated disk. Returns its failure, if any.
 pub(super) fn run(
     source: &mut NodeSource,
     config: &ServerConfig,
@@ -74,11 +74,11 @@ fn check_writable_paths(
     let read_only_dirs = config
         .log_dirs
         .iter()
-        .filter(|dir| service.read_only_at(dir).is_some());
+        .filter(|dir| service.read_only_mount(dir).is_some());
     unchecked.extend(read_only_dirs.map(|dir| format!("the read-only log directory {dir}")));
-    unchecked.extend(service.is_read_only.then(|| "`read_only`".to_owned()));
+    unchecked.extend(service.has_read_only_root.then(|| "`read_only`".to_owned()));
     written_paths.into_iter().find_map(|path| {
-        let target = service.read_only_at(path)?.to_owned();
+        let target = service.read_only_mount(path)?.to_owned();
         let path = path.to_owned();
         Some(Cause::ReadOnly { path, target })
     })
@@ -106,15 +106,15 @@ fn check_variables(
     ];
     let deprecated = deprecated.into_iter().find(|name| get(name).is_some());
     if let Some(name) = deprecated.filter(|_| *image != Image::Apache) {
-        return Some(Cause::Deprecated(service.setting(name)));
+        return Some(Cause::DeprecatedVariable(service.setting(name)));
     }
-    let files = required_files(service);
+    let file_variables = required_file_variables(service);
     let mut required = Vec::new();
     if *image == Image::Confluent {
         required.extend(cluster_id.is_none().then_some("CLUSTER_ID"));
         required.extend((!is_controller).then_some(ADVERTISED));
     }
-    required.extend(files);
+    required.extend(file_variables);
     let has_sasl = advertised
         .split_once("SASL_")
         .is_some_and(|(_, rest)| rest.contains("://"));
@@ -124,9 +124,9 @@ fn check_variables(
         let is_missing =
             |name: &&str| get(name).is_none() && !service.environment.unset.contains(*name);
         if let Some(name) = required.into_iter().find(is_missing) {
-            return Some(Cause::Missing(service.setting(name)));
+            return Some(Cause::MissingVariable(service.setting(name)));
         }
-        if let Some(name) = files
+        if let Some(name) = file_variables
             .iter()
             .find(|name| lacks_file(service, name, unchecked))
         {
@@ -135,11 +135,11 @@ fn check_variables(
     }
     // Without static voters, `kafka-storage format` needs a flag such as `--standalone` (4.4:core/…/tools/StorageTool.scala).
     let needs_flag = config.quorum_voters.is_empty() && config.has_role(ProcessRole::Controller);
-    needs_flag.then(|| Cause::DynamicQuorum(service.setting("KAFKA_CONTROLLER_QUORUM_VOTERS")))
+    needs_flag.then(|| Cause::NoStaticVoters(service.setting("KAFKA_CONTROLLER_QUORUM_VOTERS")))
 }
 
 /// The variables that must be set to file names. The scripts check the names of the listeners, not their protocols.
-fn required_files(service: &Service) -> &'static [&'static str] {
+fn required_file_variables(service: &Service) -> &'static [&'static str] {
     const FILES: &[&str] = &[
         "KAFKA_SSL_KEYSTORE_FILENAME",
         "KAFKA_SSL_KEY_CREDENTIALS",

@@ -15,9 +15,10 @@ pub struct EntryPointExit {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Cause {
+    /// `KAFKA_ADVERTISED_LISTENERS` is set on a controller-only node.
     ControllerAdvertises(Setting),
-    Deprecated(Setting),
-    Missing(Setting),
+    DeprecatedVariable(Setting),
+    MissingVariable(Setting),
     /// The file that this variable refers to is missing from `/etc/kafka/secrets`.
     MissingFile(Setting),
     ClusterIdMismatch {
@@ -26,7 +27,7 @@ pub(super) enum Cause {
         configured: String,
         stored: String,
     },
-    DynamicQuorum(Setting),
+    NoStaticVoters(Setting),
     FormatFails(String),
     ReadOnly {
         path: String,
@@ -36,25 +37,25 @@ pub(super) enum Cause {
 }
 
 impl EntryPointExit {
-    /// A stable name for JSON.
+    /// A stable identifier of the cause, for JSON output.
     pub fn name(&self) -> &'static str {
         match *self.cause {
             Cause::ControllerAdvertises(_) => "image-refuses-advertised-listeners",
-            Cause::Deprecated(_) => "image-refuses-variable",
-            Cause::Missing(_) => "image-requires-variable",
+            Cause::DeprecatedVariable(_) => "image-refuses-variable",
+            Cause::MissingVariable(_) => "image-requires-variable",
             Cause::MissingFile(_) => "image-requires-file",
             Cause::ClusterIdMismatch { .. } if self.image.is_none() => {
                 "script-has-other-cluster-id"
             }
             Cause::ClusterIdMismatch { .. } => "image-has-other-cluster-id",
-            Cause::DynamicQuorum(_) => "image-requires-static-voters",
+            Cause::NoStaticVoters(_) => "image-requires-static-voters",
             Cause::FormatFails(_) if self.image.is_none() => "script-cannot-format",
             Cause::FormatFails(_) => "image-cannot-format",
             Cause::ReadOnly { .. } => "read-only-volume",
         }
     }
 
-    /// Whether a container exits. Otherwise it is the start script that `--cluster-id` or `--new-cluster` simulates.
+    /// Whether a container's entry point failed, rather than the start script that `--cluster-id` or `--new-cluster` simulates.
     pub fn is_container(&self) -> bool {
         self.image.is_some()
     }
@@ -62,14 +63,14 @@ impl EntryPointExit {
     /// The change that lets the node start.
     pub fn advice(&self) -> String {
         match &*self.cause {
-            Cause::ControllerAdvertises(setting) | Cause::Deprecated(setting) => {
+            Cause::ControllerAdvertises(setting) | Cause::DeprecatedVariable(setting) => {
                 format!("remove {setting}")
             }
             Cause::ReadOnly { path, target } if target == "/" => {
                 format!("remove `read_only` from the service, or mount a volume for {path}")
             }
             Cause::ReadOnly { target, .. } => format!("mount {target} without `ro` or `read_only`"),
-            Cause::Missing(setting) => format!("set {setting}"),
+            Cause::MissingVariable(setting) => format!("set {setting}"),
             Cause::MissingFile(_) => {
                 "mount the key stores and credentials at /etc/kafka/secrets".to_owned()
             }
@@ -81,7 +82,7 @@ impl EntryPointExit {
             Cause::ClusterIdMismatch { stored, .. } => {
                 format!("if this is the right volume, let the script format with {stored}")
             }
-            Cause::DynamicQuorum(setting) => {
+            Cause::NoStaticVoters(setting) => {
                 format!(
                     "set {setting}, or start Kafka with a command of your own and rehearse with --image other"
                 )
@@ -104,8 +105,8 @@ impl fmt::Display for EntryPointExit {
             Cause::ControllerAdvertises(setting) => {
                 write!(f, "it refuses {} on a controller", setting.name)
             }
-            Cause::Deprecated(setting) => write!(f, "it refuses {}", setting.name),
-            Cause::Missing(setting) => {
+            Cause::DeprecatedVariable(setting) => write!(f, "it refuses {}", setting.name),
+            Cause::MissingVariable(setting) => {
                 write!(f, "it requires {} for this configuration", setting.name)
             }
             Cause::MissingFile(setting) => {
@@ -124,7 +125,7 @@ impl fmt::Display for EntryPointExit {
                     "{name} is {configured}, but meta.properties has the cluster id {stored}"
                 )
             }
-            Cause::DynamicQuorum(_) => {
+            Cause::NoStaticVoters(_) => {
                 f.write_str("its `kafka-storage format` requires controller.quorum.voters")
             }
             Cause::ReadOnly { path, target } => {

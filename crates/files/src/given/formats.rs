@@ -61,7 +61,7 @@ fn env_var(name: &str) -> Option<String> {
 
 /// Reads all nodes of a `FILE` argument, or the one node of `FILE#SERVICE`.
 pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSource>, Diagnosis> {
-    if archive::begins_with(Path::new(argument), "").is_some() {
+    if archive::first_member_starts_with(Path::new(argument), "").is_some() {
         return Ok(vec![NodeSource::from_archive(argument)?]);
     }
     let (file, selected) = match argument.rsplit_once('#') {
@@ -77,7 +77,7 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
     // Shells and Kafka accept comments in any encoding.
     let text = text_file::decode_lossy(&bytes);
     match format_of(&text) {
-        Format::Compose => services(file, &text, selected, image),
+        Format::Compose => compose_nodes(file, &text, selected, image),
         _ if selected.is_some() => {
             Err(Diagnosis::new("only a Compose file has services to select with #").at(argument))
         }
@@ -125,7 +125,7 @@ fn read_project(file: &str, text: &str) -> Result<Vec<compose::ParsedService>, D
 }
 
 /// Returns the KRaft nodes of a Compose file, running nodes first. Skipped services are noted on the first node.
-fn services(
+fn compose_nodes(
     file: &str,
     text: &str,
     selected: Option<&str>,
@@ -179,9 +179,9 @@ fn services(
         nodes.push(node);
     }
     nodes.sort_by_key(|node| node.participation != Participation::Always);
-    let running = nodes.partition_point(|node| node.participation == Participation::Always);
-    check_one_cluster(file, &nodes[..running])?;
-    if running == 0 {
+    let running_count = nodes.partition_point(|node| node.participation == Participation::Always);
+    check_one_cluster(file, &nodes[..running_count])?;
+    if running_count == 0 {
         return Err(match (zookeeper_services.first(), unreadable.pop()) {
             (Some(name), _) => zookeeper_mode_error(&format!("service {name}")).at(file),
             (None, Some((_, error))) => error,
@@ -205,7 +205,7 @@ fn services(
     Ok(nodes)
 }
 
-/// Keeps the nodes that run, and the brokers for which `is_requested` holds. The others are reported as not checked.
+/// Keeps the nodes that always run, and the optional brokers for which `is_requested` holds. The others go into `not_checked`.
 pub(super) fn select(
     all: Vec<NodeSource>,
     is_requested: impl Fn(&NodeSource) -> bool,
@@ -241,8 +241,7 @@ fn service_name(node: &NodeSource) -> &str {
         .unwrap_or_default()
 }
 
-/// Rejects a file with several clusters. A difference in only the cluster id, or only the voters, is accepted, because it
-/// may be the mistake that the user is looking for.
+/// Rejects a file with several clusters. If only the cluster id or only the voters differ, it is one misconfigured cluster, and accepted.
 fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> {
     let cluster_id = NodeSource::container_cluster_id;
     let pairs = nodes

@@ -16,12 +16,12 @@ use super::metadata_logs::{self, MetadataLogs};
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::{archive, server_log};
 
-const SYMLINK_REFUSAL: &str = "a symbolic link, whose target on this machine may differ from that on the host: copy its target, as cp -L and tar -h do";
+const SYMLINK_SKIP_REASON: &str = "a symbolic link, whose target on this machine may differ from that on the host: copy its target, as cp -L and tar -h do";
 
 /// Every formatted directory contains at least one of these.
 const MARKER_FILES: [&str; 2] = [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME];
 
-/// The location of a host's copied directories.
+/// A copy of a host's files, with the log directories found in it.
 #[derive(Debug)]
 pub(super) struct HostCopy {
     /// The path from `--data`.
@@ -49,13 +49,14 @@ enum CopyKind {
 enum DirKind {
     Missing,
     Directory,
-    /// A directory with files of `kafka-storage format`.
+    /// A directory that contains one of the `MARKER_FILES`.
     LogDirectory,
 }
 
 /// A directory of a configuration, with its location in the copy.
 #[derive(Clone, Debug)]
 pub(super) struct LocatedDir {
+    /// The path on the original host.
     pub(super) dir: String,
     /// Path in the copy; empty if the copy itself is this directory.
     subpath: String,
@@ -286,7 +287,7 @@ impl HostCopy {
                 entry.via,
             ) {
                 (ReadPolicy::Nothing, _) => ReadPolicy::Nothing,
-                (_, Via::Link) => ReadPolicy::Refused(SYMLINK_REFUSAL),
+                (_, Via::Link) => ReadPolicy::Refused(SYMLINK_SKIP_REASON),
                 (policy, Via::Name) => policy,
             })
         };
@@ -369,7 +370,7 @@ fn containing_directory<'a>(
     candidates.min_by_key(|(_, rest)| rest.len())
 }
 
-/// Adds the directories that the path of a member implies.
+/// Records each ancestor directory of an archive member, and the member itself if it is a directory.
 fn record_directories(directories: &mut BTreeMap<String, DirKind>, member: &str, kind: EntryKind) {
     let mut record = |path: &str, dir_kind: DirKind| {
         let known = directories.entry(path.to_owned()).or_insert(dir_kind);
@@ -392,7 +393,7 @@ fn record_directories(directories: &mut BTreeMap<String, DirKind>, member: &str,
     }
 }
 
-/// The kind of a directory on this machine. Links on the path are not followed.
+/// The kind of a directory on this machine. A symbolic link on the path is added to `links`, and counts as missing.
 fn dir_kind_on_disk(root: &str, subpath: &str, links: &mut Vec<SkippedEntry>) -> DirKind {
     let mut path = PathBuf::from(root);
     for name in subpath.split('/').filter(|name| !name.is_empty()) {
@@ -403,7 +404,7 @@ fn dir_kind_on_disk(root: &str, subpath: &str, links: &mut Vec<SkippedEntry>) ->
         if entry.is_symlink() {
             links.push(SkippedEntry {
                 path: path.display().to_string(),
-                why: SYMLINK_REFUSAL.to_owned(),
+                why: SYMLINK_SKIP_REASON.to_owned(),
             });
         }
         if !entry.is_dir() {

@@ -18,7 +18,7 @@ use crate::limits::MAX_CONFIG_BYTES;
 /// Maps the relative path of each log directory to the node id in its `meta.properties`, if there is one.
 pub(super) type MetadataLogs = BTreeMap<String, Option<NodeId>>;
 
-/// Searches a directory tree. Links are not followed.
+/// Finds the log directories below `root`. Links are not followed.
 pub(super) fn find_all(root: &Path) -> MetadataLogs {
     let mut logs = MetadataLogs::new();
     let mut pending = vec![(String::new(), 0)];
@@ -32,11 +32,11 @@ pub(super) fn find_all(root: &Path) -> MetadataLogs {
             .flatten()
         {
             let name = entry.file_name().to_string_lossy().into_owned();
-            let is_marker = name == meta_properties::FILE_NAME;
-            if !is_marker && !entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            let is_meta_properties = name == meta_properties::FILE_NAME;
+            if !is_meta_properties && !entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 continue;
             }
-            if is_marker || name.starts_with(METADATA_LOG_DIR_NAME) {
+            if is_meta_properties || name.starts_with(METADATA_LOG_DIR_NAME) {
                 let file = root.join(&dir).join(meta_properties::FILE_NAME);
                 let content = regular::read(&file, MAX_CONFIG_BYTES).ok();
                 logs.insert(dir.clone(), content.as_ref().and_then(owner));
@@ -69,7 +69,7 @@ pub(super) fn size_if_loaded(file: String, kind: EntryKind) -> Option<(String, u
     }
 }
 
-/// The directory that holds the metadata log to which a path belongs.
+/// The log directory above a metadata log folder, or above a file in that folder. `None` for any other path.
 pub(super) fn directory_of(member: &str) -> Option<&str> {
     let mut folders = [member, path::parent(member)].into_iter();
     let log = folders.find(|folder| path::file_name(folder).starts_with(METADATA_LOG_DIR_NAME))?;

@@ -2,7 +2,7 @@
 //!
 //! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `node_properties` and
 //! `setting` (the properties in them), `validation`, `directories`, `collect_archive`, `host_copy` and `metadata_logs` (where the data
-//! is), `entry_point` and `storage` (what an image or a start script does to it), `InputNode` (a node with its data), [`node_files`] (the
+//! is), `entry_point` and `storage` (what a container or start script does to it), `InputNode` (a node with its data), [`node_files`] (the
 //! content of the directories). `collect` writes what `collect_archive` reads, with `collect_format` and `redaction`.
 
 pub(crate) mod collect;
@@ -71,7 +71,7 @@ pub struct NodesArgs {
     #[arg(long, conflicts_with_all = ["data", "unformatted"])]
     pub new_cluster: bool,
     /// The id with which a start script or an image runs `kafka-storage format` before each start
-    #[arg(long, value_name = "ID", allow_hyphen_values = true, value_parser = cluster_id)]
+    #[arg(long, value_name = "ID", allow_hyphen_values = true, value_parser = parse_cluster_id)]
     pub cluster_id: Option<String>,
     /// The initial time of the nodes' clocks, such as 2026-12-17 or 2026-12-17T08:00:00Z. Archives of collect bring their own [default: today]
     #[arg(long, value_name = "TIME")]
@@ -85,7 +85,7 @@ fn parse_node_id(text: &str) -> Result<i32, &'static str> {
 }
 
 /// Parses `--cluster-id`. Kafka accepts any text, but a value that does not look like base64 is probably a path or an option.
-fn cluster_id(text: &str) -> Result<String, &'static str> {
+fn parse_cluster_id(text: &str) -> Result<String, &'static str> {
     let is_id_char = |ch: char| ch.is_ascii_alphanumeric() || "-_=+".contains(ch);
     let is_option = text.starts_with("--") && text.len() != BASE64_UUID_LEN;
     if text.is_empty() || is_option || !text.chars().all(is_id_char) {
@@ -143,10 +143,10 @@ impl NodesArgs {
             let now_ms = SystemEntropy.now_ms();
             now_ms - now_ms.rem_euclid(DAY_MS)
         };
-        self.now.map_or_else(today, |moment| moment.0)
+        self.now.map_or_else(today, |timestamp| timestamp.0)
     }
 
-    /// Reads the configurations and the controller files in the directories of the nodes. At least one of `releases`
+    /// Reads the configurations of the nodes, and the files in their directories that a controller needs. At least one of `releases`
     /// must accept each configuration. Missing directories, and files that were not read completely, are errors.
     pub fn read(
         &self,
@@ -234,8 +234,8 @@ impl NodesArgs {
             .iter()
             .filter(|source| source.participation == Participation::NoContainer);
         let stopped = stopped.filter_map(id).collect();
-        // A broker that another file describes is not read twice.
-        let running: Vec<_> = all
+        // Skip a Compose broker if a non-Compose file already describes the same node.
+        let non_compose_ids: Vec<_> = all
             .iter()
             .filter(|source| {
                 source.participation == Participation::Always && source.compose_service().is_none()
@@ -246,7 +246,7 @@ impl NodesArgs {
             self.unformatted.contains(&id.0) || self.data.iter().any(|data| data.node == id)
         };
         let mut sources = formats::select(all, |broker| {
-            !running.contains(&id(broker))
+            !non_compose_ids.contains(&id(broker))
                 && (self.new_cluster || id(broker).is_some_and(has_option))
         });
         check_node_count(sources.len())?;

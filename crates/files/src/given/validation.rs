@@ -212,7 +212,7 @@ fn unknown_voter_host(source: &NodeSource, config: &ServerConfig) -> Option<Unch
         .service()
         .filter(|_| !is_single_voter || config.has_role(ProcessRole::Broker))?;
     let host = config.quorum_voter(config.node_id)?.host.clone();
-    let is_known = service.is_named(&host) || is_single_voter && is_loopback(&host);
+    let is_known = service.has_host_name(&host) || is_single_voter && is_loopback(&host);
     let service = service.name.clone()?;
     (!is_known).then_some(UncheckedInput::HostName { host, service })
 }

@@ -1,4 +1,4 @@
-//! Detects whether a running server uses a node's log directories, without taking or testing a lock.
+//! Detects whether a running server uses a node's log directories, without ever acquiring the server's file lock.
 
 use std::fs;
 use std::path::Path;
@@ -36,6 +36,7 @@ impl Activity {
     }
 
     /// Whether a server has run since this sample. Log writes count too, because locks held in another container are not visible.
+    /// If there is a `.lock` file but no other evidence, blocks for up to `MAX_IDLE` to give the server time to write.
     pub(super) fn has_run_since(&self, dirs: &[String]) -> bool {
         let has_run = || {
             let now = Activity::sample(dirs);

@@ -1,7 +1,7 @@
-//! Writes the `kraftsim collect` archive of a node. Partition folders are summarized in chunks, called pages.
+//! Writes the `kraftsim collect` archive of a node. Partition folders are summarized in chunks of one tar member each.
 //!
-//! A running server changes its files, so their order matters. The checkpoints are read before the partitions, so that no
-//! high watermark is ahead of its log. The metadata log is read last, so that it knows every topic and leader epoch.
+//! A running server changes its files, so their order matters. The offset checkpoints are read before the partitions, so that no
+//! high watermark is ahead of its log. The metadata log is read last, so that it contains every topic and leader epoch.
 
 use std::collections::BTreeSet;
 use std::hash::Hash as _;
@@ -32,9 +32,9 @@ use crate::given::{formats, redaction, validation};
 use crate::system_draws::SystemEntropy;
 
 const NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";
-const FOLDERS_PER_PAGE: usize = 512;
+const FOLDERS_PER_CHUNK: usize = 512;
 /// The number of threads that scan partition folders. It is kept small so that the scan does not slow down a running broker.
-const THREADS: usize = 4;
+const SCAN_THREADS: usize = 4;
 
 /// Collects the configuration and the log directories of a local node into an archive.
 #[derive(Debug)]
@@ -137,9 +137,9 @@ impl Collector {
             }
             let total = scanned_count + pending.iter().map(Vec::len).sum::<usize>();
             for (index, names) in pending.iter().enumerate() {
-                for page in names.chunks(FOLDERS_PER_PAGE) {
-                    writer.write_page(index, scan_all(&self.dirs[index], page, &activity))?;
-                    scanned_count += page.len();
+                for chunk in names.chunks(FOLDERS_PER_CHUNK) {
+                    writer.write_chunk(index, scan_all(&self.dirs[index], chunk, &activity))?;
+                    scanned_count += chunk.len();
                     progress(scanned_count, total);
                 }
             }
@@ -160,7 +160,7 @@ impl Collector {
 fn scan_all(dir: &str, names: &[String], activity: &Activity) -> Vec<Scan> {
     let scan = |name: &String| folder::scan(dir, name, activity.has_lock_file);
     thread::scope(|scope| {
-        let chunks = names.chunks(names.len().div_ceil(THREADS));
+        let chunks = names.chunks(names.len().div_ceil(SCAN_THREADS));
         let workers: Vec<_> = chunks
             .map(|chunk| scope.spawn(move || chunk.iter().map(scan).collect::<Vec<_>>()))
             .collect();
@@ -179,8 +179,8 @@ fn scan_all(dir: &str, names: &[String], activity: &Activity) -> Vec<Scan> {
 struct Writer<'a> {
     tar: tar::Builder<GzEncoder<&'a mut dyn Write>>,
     directories: Vec<Directory>,
-    replicas: usize,
-    unknown: Vec<SkippedEntry>,
+    replica_count: usize,
+    unreadable_folders: Vec<SkippedEntry>,
 }
 
 /// A hash that identifies a directory. It includes the boot id, as hosts can be cloned, and the creation time, as inodes are reused.
@@ -202,8 +202,8 @@ impl<'a> Writer<'a> {
         let mut writer = Writer {
             tar: tar::Builder::new(GzEncoder::new(out, Compression::fast())),
             directories: dirs.iter().map(directory).collect(),
-            replicas: 0,
-            unknown: Vec::new(),
+            replica_count: 0,
+            unreadable_folders: Vec::new(),
         };
         writer.append(
             format::VERSION_MEMBER,
@@ -245,23 +245,23 @@ impl<'a> Writer<'a> {
         others
     }
 
-    fn write_page(&mut self, index: usize, scans: Vec<Scan>) -> io::Result<()> {
+    fn write_chunk(&mut self, index: usize, scans: Vec<Scan>) -> io::Result<()> {
         let (directory, mut folders) = (&mut self.directories[index], Vec::new());
         for scan in scans {
             directory.has_links |= scan.has_links;
             directory.has_segments |= scan.has_segments;
             let folder = scan.folder;
-            self.replicas += usize::from(folder.log.is_some());
+            self.replica_count += usize::from(folder.log.is_some());
             if let Some(Log::Unknown(reason)) = folder.log {
-                self.unknown.push(SkippedEntry {
+                self.unreadable_folders.push(SkippedEntry {
                     path: path::join(&directory.path, &folder.name),
                     why: reason.to_string(),
                 });
             }
             folders.push(folder);
         }
-        let member = format::page_member(index, directory.pages);
-        directory.pages += 1;
+        let member = format::chunk_member(index, directory.chunk_count);
+        directory.chunk_count += 1;
         self.append(&member, &serde_json::to_vec(&folders)?)
     }
 
@@ -273,7 +273,7 @@ impl<'a> Writer<'a> {
                 input: open.file,
                 failure: None,
             };
-            self.stream(&format::file_member(index, &path), size, &mut content)?;
+            self.append_reader(&format::file_member(index, &path), size, &mut content)?;
             match content.failure {
                 None => self.directories[index].copied.push(path),
                 Some(why) => drop(files.unreadable.insert(path, why)),
@@ -287,10 +287,10 @@ impl<'a> Writer<'a> {
     }
 
     fn append(&mut self, name: &str, mut content: &[u8]) -> io::Result<()> {
-        self.stream(name, content.len() as u64, &mut content)
+        self.append_reader(name, content.len() as u64, &mut content)
     }
 
-    fn stream(&mut self, name: &str, size: u64, content: &mut dyn Read) -> io::Result<()> {
+    fn append_reader(&mut self, name: &str, size: u64, content: &mut dyn Read) -> io::Result<()> {
         let mut header = tar::Header::new_gnu();
         header.set_size(size);
         header.set_mode(0o600);
@@ -319,9 +319,9 @@ impl<'a> Writer<'a> {
         Ok(Report {
             node: collector.node,
             collection,
-            replicas: self.replicas,
+            replicas: self.replica_count,
             missing: missing.map(|directory| directory.path.clone()).collect(),
-            unknown: [manifest.unreadable(), self.unknown].concat(),
+            unknown: [manifest.unreadable(), self.unreadable_folders].concat(),
         })
     }
 }

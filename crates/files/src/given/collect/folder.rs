@@ -11,11 +11,9 @@ use crate::given::segments::PartitionFiles;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::segment_end::UnreadableReason;
 
-/// Maximum number of attempts to read a changing folder before it is reported as unreadable.
 pub(super) const MAX_READ_ATTEMPTS: usize = 5;
 const SMALL_FILES: [&str; 2] = ["leader-epoch-checkpoint", "partition.metadata"];
 
-/// The summary of a folder, and whether the folder contains symbolic links or segment files.
 #[derive(Default, PartialEq, Eq)]
 pub(super) struct Scan {
     pub(super) folder: Folder,
@@ -107,7 +105,7 @@ impl Listing {
     }
 }
 
-/// Decodes a file up to the end of its first run of zero bytes. The rest of a damaged file could contain user messages.
+/// Decodes a file up to the end of its first run of zero bytes. The rest of a damaged file could contain topic records.
 fn text_up_to_zeros(content: &[u8]) -> String {
     let mut runs = content.chunk_by(|byte, next| *byte != 0 || *next == 0);
     String::from_utf8_lossy(runs.next().unwrap_or_default()).into_owned()
@@ -133,16 +131,16 @@ mod tests {
         fs::write(path.join(format!("{base:020}.log")), bytes).unwrap();
     }
 
-    /// Scans a two-record log, calling `change` after each listing. Returns (start offset, end offset, end offset of a torn batch).
+    /// Scans a two-record log, calling `change(path, n)` after the nth listing. Returns the start, end and torn-batch end offsets.
     fn scan_while_changing(
         change: impl Fn(&Path, usize),
     ) -> Result<(i64, i64, Option<i64>), UnreadableReason> {
-        let (temp, mut listings) = (tempfile::tempdir().unwrap(), 0);
+        let (temp, mut call_count) = (tempfile::tempdir().unwrap(), 0);
         write_segment(temp.path(), 0, 200);
         let scan = scan_with(temp.path(), "orders-0", true, || {
             let listing = Listing::read(temp.path())?;
-            listings += 1;
-            change(temp.path(), listings);
+            call_count += 1;
+            change(temp.path(), call_count);
             Ok(listing)
         });
         assert_eq!(scan.folder.name, "orders-0");
@@ -156,8 +154,8 @@ mod tests {
 
     #[test]
     fn an_append_in_progress_is_not_a_torn_batch() {
-        let completed = scan_while_changing(|path, listing| {
-            write_segment(path, 0, if listing == 1 { 250 } else { 300 });
+        let completed = scan_while_changing(|path, call| {
+            write_segment(path, 0, if call == 1 { 250 } else { 300 });
         });
         assert_eq!(completed, Ok((0, 3, None)));
         assert_eq!(
@@ -165,7 +163,7 @@ mod tests {
             Ok((0, 2, Some(3)))
         );
         assert_eq!(
-            scan_while_changing(|path, listing| write_segment(path, 0, 250 + 100 * listing)),
+            scan_while_changing(|path, call| write_segment(path, 0, 250 + 100 * call)),
             Err(UnreadableReason::Unreadable)
         );
     }
@@ -176,8 +174,8 @@ mod tests {
             scan_while_changing(|path, _| write_segment(path, 2, 100)),
             Ok((0, 3, None))
         );
-        let after_retention = scan_while_changing(|path, listing| {
-            if listing == 1 {
+        let after_retention = scan_while_changing(|path, call| {
+            if call == 1 {
                 write_segment(path, 2, 100);
                 fs::remove_file(path.join(format!("{:020}.log", 0))).unwrap();
             }
@@ -189,9 +187,9 @@ mod tests {
     fn a_folder_that_vanishes_or_keeps_changing_is_unknown() {
         let changes: [fn(&Path, usize); 3] = [
             |path, _| fs::remove_dir_all(path).unwrap(),
-            |path, listing| write_segment(path, 1 + listing as i64, 100),
-            |path, listing| {
-                fs::write(path.join(SMALL_FILES[0]), listing.to_string()).unwrap();
+            |path, call| write_segment(path, 1 + call as i64, 100),
+            |path, call| {
+                fs::write(path.join(SMALL_FILES[0]), call.to_string()).unwrap();
             },
         ];
         assert_eq!(

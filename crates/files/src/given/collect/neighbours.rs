@@ -16,7 +16,7 @@ pub(super) fn find(dirs: &[String], node: NodeId) -> Vec<String> {
         .iter()
         .filter_map(|dir| read_meta_properties(dir))
         .collect();
-    let has_same_value = |other: &Properties, key| {
+    let matches_configured = |other: &Properties, key| {
         configured_meta
             .iter()
             .any(|meta| meta.get(key) == other.get(key))
@@ -31,15 +31,15 @@ pub(super) fn find(dirs: &[String], node: NodeId) -> Vec<String> {
     for dir in dirs.iter().map(|dir| path::clean(dir)) {
         let (parent, name) = (path::parent(&dir), path::file_name(&dir));
         let siblings = children(parent).into_iter().map(|sibling| (sibling, true));
-        let disks = children(path::parent(parent))
+        let parallel_dirs = children(path::parent(parent))
             .into_iter()
             .map(|disk| (path::join(&disk, name), false));
-        for (candidate, is_sibling) in siblings.chain(disks) {
+        for (candidate, is_sibling) in siblings.chain(parallel_dirs) {
             let belongs_to_node = read_meta_properties(&candidate).is_some_and(|other| {
-                // A backup has the directory id of its original.
+                // Exclude backups, which have the `directory.id` of a configured directory.
                 has_node_id(&other)
-                    && !has_same_value(&other, "directory.id")
-                    && (has_same_value(&other, "cluster.id")
+                    && !matches_configured(&other, "directory.id")
+                    && (matches_configured(&other, "cluster.id")
                         || is_sibling && configured_meta.is_empty())
             });
             if belongs_to_node

@@ -39,7 +39,7 @@ impl OpenFiles {
                     || name == METADATA_LOG_DIR_NAME
                         && !matches!(entry.kind, EntryKind::File { .. })
                     || FileKind::from_name(name) == FileKind::Text;
-                // A server renames its temporary files at any moment.
+                // Temporary files are only listed, because a server may rename them at any moment.
                 files.add(
                     dir,
                     name.to_owned(),
@@ -74,7 +74,7 @@ impl OpenFiles {
                 }
             };
             let mut files = OpenFiles::default();
-            // `quorum-state` is sorted after the segments, so its epoch is never older than theirs.
+            // `quorum-state` sorts, and is thus opened, after the segments, so its epoch is never older than theirs.
             for entry in entries.iter().filter(|entry| {
                 entry.kind != EntryKind::Directory
                     || FileKind::from_name(&entry.name) != FileKind::Unknown
@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn opening_a_changing_metadata_log_retries_and_then_gives_up() {
-        for (changes, copied, unreadable) in [(1, vec!["log/1.log"], 0), (99, vec![], 1)] {
+        for (change_count, copied, unreadable) in [(1, vec!["log/1.log"], 0), (99, vec![], 1)] {
             let temp = tempfile::tempdir().unwrap();
             let (dir, mut base) = (temp.path().to_str().unwrap(), 0);
             let segment = |base: i32| format!("{dir}/log/{base}.log");
@@ -164,7 +164,7 @@ mod tests {
             fs::write(segment(0), "").unwrap();
             let files = OpenFiles::from_listings(dir, "log", || {
                 let entries = StdDisk::new().list(&format!("{dir}/log"));
-                if base < changes {
+                if base < change_count {
                     fs::rename(segment(base), segment(base + 1)).unwrap();
                     base += 1;
                 }

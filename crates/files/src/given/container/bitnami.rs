@@ -6,7 +6,7 @@ use crate::given::node_properties::NodeProperties;
 pub(crate) const PREFIX: &str = "KAFKA_CFG_";
 pub(crate) const DATA_DIR: &str = "/bitnami/kafka/data";
 
-/// Properties that can also be set without `CFG_`. That spelling takes precedence.
+/// Properties that can also be set as `KAFKA_<NAME>`, which takes precedence over `KAFKA_CFG_<NAME>`.
 const ALIASED_PROPERTIES: &str = "advertised.listeners auto.create.topics.enable broker.id controller.quorum.voters \
     default.replication.factor delete.topic.enable inter.broker.listener.name listener.security.protocol.map listeners \
     log.dirs log.flush.interval.messages log.flush.interval.ms log.message.format.version log.retention.bytes \

@@ -1,6 +1,5 @@
 //! Files of environment variables: for a shell, for `docker run --env-file`, or printed by `env`.
-//!
-//! The dotenv crates reject unquoted values with spaces, which Docker and `env` write, and report no line numbers.
+//! The dotenv crates on crates.io are not used: they reject unquoted values with spaces (as `env` prints them), and report no line numbers.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +10,6 @@ use super::variables::{Environment, Lookup};
 
 const BLANKS: [char; 2] = [' ', '\t'];
 
-/// Whether a line assigns one of Kafka's variables.
 pub(crate) fn sets_kafka_variable(line: &str) -> bool {
     let line = line.trim_start();
     strip_export(line).unwrap_or(line).starts_with("KAFKA_")
@@ -23,7 +21,7 @@ fn strip_export(line: &str) -> Option<&str> {
     Some(rest.trim_start_matches(BLANKS))
 }
 
-/// Adds the variables of a file. A line that is not understood is an error.
+/// Adds the variables of a file to `env`. Unsupported syntax is an error.
 pub(crate) fn read(
     file: &str,
     text: &str,
@@ -36,20 +34,20 @@ pub(crate) fn read(
         outer_env,
         env,
         line: 1,
-        is_script: false,
+        has_export: false,
         pending: Vec::new(),
         first_docker_mismatch: None,
     };
     let mut rest = text.as_str();
     while !rest.is_empty() {
-        let after = parser.statement(rest.trim_start_matches(BLANKS))?;
+        let after = parser.parse_statement(rest.trim_start_matches(BLANKS))?;
         for (name, value) in std::mem::take(&mut parser.pending) {
             parser.env.assign(&name, value, file, parser.line)?;
         }
         parser.line += rest[..rest.len() - after.len()].matches('\n').count();
         rest = after;
     }
-    if let (false, Some(line)) = (parser.is_script, parser.first_docker_mismatch) {
+    if let (false, Some(line)) = (parser.has_export, parser.first_docker_mismatch) {
         parser.env.notes.push(format!(
             "{file}:{line} is read as a shell reads it; `docker run --env-file` would keep quotes, comments and $ in the value"
         ));
@@ -62,7 +60,7 @@ struct Parser<'a> {
     outer_env: &'a Lookup<'a>,
     env: &'a mut Environment,
     line: usize,
-    is_script: bool,
+    has_export: bool,
     /// The assignments of the current statement. A shell expands all words of an `export` before it assigns any of them.
     pending: Vec<(String, String)>,
     /// The first line that `docker run --env-file` would read differently.
@@ -76,6 +74,7 @@ enum Extent {
     Line,
 }
 
+/// Each `parse_*` method returns the text that it did not consume.
 impl Parser<'_> {
     /// An error at the current line. The line's text is omitted, because it may contain a secret.
     fn error(&self, reason: &str) -> Diagnosis {
@@ -85,11 +84,11 @@ impl Parser<'_> {
             .advice("kraftsim runs no commands; for a script, give the output of `env` after it has run")
     }
 
-    fn statement<'t>(&mut self, text: &'t str) -> Result<&'t str, Diagnosis> {
+    fn parse_statement<'t>(&mut self, text: &'t str) -> Result<&'t str, Diagnosis> {
         let (line, next) = text.split_once('\n').unwrap_or((text, ""));
-        let is_option =
+        let is_shell_option =
             (line.starts_with("set -") || line.starts_with("set +")) && !line.contains([';', '&']);
-        if line.trim().is_empty() || line.starts_with('#') || is_option {
+        if line.trim().is_empty() || line.starts_with('#') || is_shell_option {
             return Ok(next);
         }
         if let Some(names) = line
@@ -106,10 +105,10 @@ impl Parser<'_> {
         }
         let mut rest = match strip_export(text) {
             Some(list) => {
-                self.is_script = true;
+                self.has_export = true;
                 list
             }
-            None => self.assignment(text, Extent::Line)?,
+            None => self.parse_assignment(text, Extent::Line)?,
         };
         loop {
             rest = rest.trim_start_matches(BLANKS);
@@ -117,12 +116,16 @@ impl Parser<'_> {
                 None | Some('\n' | '#') => return Ok(rest),
                 Some(';') => return Ok(&rest[1..]),
                 _ if rest.starts_with("\\\n") => &rest[2..],
-                _ => self.assignment(rest, Extent::Word)?,
+                _ => self.parse_assignment(rest, Extent::Word)?,
             };
         }
     }
 
-    fn assignment<'t>(&mut self, text: &'t str, extent: Extent) -> Result<&'t str, Diagnosis> {
+    fn parse_assignment<'t>(
+        &mut self,
+        text: &'t str,
+        extent: Extent,
+    ) -> Result<&'t str, Diagnosis> {
         let is_name_char = |ch: char| ch.is_ascii_alphanumeric() || "_.-".contains(ch);
         let (name, rest) = text.split_at(text.find(|ch| !is_name_char(ch)).unwrap_or(text.len()));
         if !name.starts_with(|ch: char| ch == '_' || ch.is_ascii_alphabetic()) {
@@ -139,7 +142,7 @@ impl Parser<'_> {
         };
         let mut unset = BTreeSet::new();
         let (value, rest) = self
-            .value(raw, extent, &mut unset)
+            .parse_value(raw, extent, &mut unset)
             .map_err(|reason| self.error(&reason))?;
         let raw_value = &raw[..raw.len() - rest.len()];
         self.env
@@ -161,7 +164,7 @@ impl Parser<'_> {
         Ok(rest)
     }
 
-    /// A name without a value inherits the caller's variable.
+    /// Handles a name without a value, which inherits the variable from `outer_env`.
     fn inherit(&mut self, name: &str) -> Result<(), Diagnosis> {
         if self.env.variables.contains_key(name) {
             return Ok(());
@@ -173,7 +176,7 @@ impl Parser<'_> {
         Ok(())
     }
 
-    fn value<'t>(
+    fn parse_value<'t>(
         &self,
         raw: &'t str,
         extent: Extent,
@@ -188,10 +191,10 @@ impl Parser<'_> {
         };
         let trimmed = raw.trim_start_matches(BLANKS);
         if trimmed.starts_with(['"', '\'']) {
-            return word(trimmed, &mut interpolation);
+            return parse_word(trimmed, &mut interpolation);
         }
         if extent == Extent::Word {
-            return word(raw, &mut interpolation);
+            return parse_word(raw, &mut interpolation);
         }
         let comment = |line: &str| {
             [" #", "\t#"]
@@ -217,7 +220,10 @@ fn ends_line(text: &str) -> bool {
 }
 
 /// Reads one shell word, and returns its value and the remaining text.
-fn word<'t>(text: &'t str, interpolation: &mut Interpolation) -> Result<(String, &'t str), String> {
+fn parse_word<'t>(
+    text: &'t str,
+    interpolation: &mut Interpolation,
+) -> Result<(String, &'t str), String> {
     let (mut value, mut rest, mut quote) = (String::new(), text, None);
     while let Some(ch) = rest.chars().next() {
         if quote.is_none() && matches!(ch, ' ' | '\t' | '\n' | ';') {
@@ -227,7 +233,7 @@ fn word<'t>(text: &'t str, interpolation: &mut Interpolation) -> Result<(String,
         match (quote, ch) {
             (Some(open), _) if open == ch => quote = None,
             (None, '"' | '\'') => quote = Some(ch),
-            (None | Some('"'), '$') => rest = interpolation.reference(rest, &mut value)?,
+            (None | Some('"'), '$') => rest = interpolation.expand_reference(rest, &mut value)?,
             (None | Some('"'), '`') => {
                 return Err("the value is the output of a command".to_owned());
             }

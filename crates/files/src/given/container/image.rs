@@ -6,7 +6,7 @@ use config::environment::variable_name;
 use super::bitnami;
 use super::variables::Environment;
 
-/// An image of Kafka. It decides how variables become properties, and what happens before Kafka starts.
+/// A container image of Kafka. It decides how variables become properties, and what happens before Kafka starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 #[non_exhaustive]
 pub enum Image {
@@ -46,7 +46,7 @@ impl Image {
     pub(crate) fn from_environment(environment: &Environment) -> Image {
         let names = || environment.variables.keys();
         let has_prefix = |prefix: &str| names().any(|name| name.starts_with(prefix));
-        // Every node needs `controller.listener.names`, and Bitnami has no alias for it.
+        // Every node needs `controller.listener.names`, which Bitnami reads only with the `KAFKA_CFG_` prefix.
         if has_prefix("BITNAMI_APP_NAME")
             || has_prefix(bitnami::PREFIX) && !has_prefix("KAFKA_CONTROLLER_LISTENER_NAMES")
         {
@@ -111,6 +111,7 @@ impl Image {
         }
     }
 
+    /// The properties file that the image's scripts write.
     pub(crate) fn generated_file(self) -> Option<&'static str> {
         match self {
             Image::Apache => Some("/opt/kafka/config/server.properties"),

@@ -29,13 +29,13 @@ impl Interpolation<'_> {
         let (mut expanded, mut rest) = (String::new(), text);
         while let Some((before, after)) = rest.split_once('$') {
             expanded.push_str(before);
-            rest = self.reference(after, &mut expanded)?;
+            rest = self.expand_reference(after, &mut expanded)?;
         }
         Ok(expanded + rest)
     }
 
     /// Appends the value of the reference that follows a `$`, and returns the remaining text.
-    pub(super) fn reference<'t>(
+    pub(super) fn expand_reference<'t>(
         &mut self,
         text: &'t str,
         output: &mut String,
@@ -121,13 +121,12 @@ pub(super) fn printable_names(
     }
     unset
         .into_iter()
-        .map(|name| name_in_secret(name, text, location))
+        .map(|name| redact_name(name, text, location))
         .collect()
 }
 
-/// The printable form of an unset name in `text`, which may be a secret. Unless the whole text is one `${NAME}`, the
-/// name can be a part of a password that contains `$`.
-fn name_in_secret(name: String, text: &str, location: &str) -> String {
+/// Replaces `name` with its `location`, unless all of `text` is one `${NAME}`. The name could be part of a password that contains `$`.
+fn redact_name(name: String, text: &str, location: &str) -> String {
     let inner = text.trim().trim_matches('"').strip_prefix("${");
     let is_entire_value = inner.is_some_and(|inner| {
         closing_bracket(inner, '{', '}') == Ok(inner.len().saturating_sub(1))

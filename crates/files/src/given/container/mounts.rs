@@ -26,7 +26,7 @@ pub(crate) enum Mount {
 pub(crate) struct Mounts(pub(crate) BTreeMap<String, Mount>);
 
 impl Mounts {
-    /// The target of the innermost mount that contains a path of the container.
+    /// The target (mount point) of the innermost mount that contains a path of the container.
     pub(crate) fn target(&self, container_path: &str) -> Option<&String> {
         let container_path = path::normalize(container_path);
         let contains = |target: &&String| {

@@ -1,6 +1,6 @@
-//! The `server.properties` that an image writes for a container.
+//! The `server.properties` that a Docker image writes for a container.
 //!
-//! Apache: `4.4:core/…/kafka/docker/KafkaDockerWrapper.scala`, `4.4:docker/resources/common-scripts/configure`.
+//! Apache (Kafka branch and path): `4.4:core/…/kafka/docker/KafkaDockerWrapper.scala`, `4.4:docker/resources/common-scripts/configure`.
 //! Confluent: `confluentinc/kafka-images`, `{kafka,local}/include/etc/confluent/docker`.
 
 use std::collections::BTreeSet;
@@ -19,19 +19,19 @@ use crate::given::node_properties::NodeProperties;
 use crate::given::setting::Setting;
 
 /// The single-node defaults common to Apache's image (`4.4:docker/server.properties`) and `confluent-local`.
-const SINGLE_NODE: [(&str, &str); 5] = [
+const SINGLE_NODE_DEFAULTS: [(&str, &str); 5] = [
     ("process.roles", "broker,controller"),
     ("node.id", "1"),
     ("controller.listener.names", "CONTROLLER"),
     ("inter.broker.listener.name", "PLAINTEXT"),
     ("log.dirs", "/tmp/kraft-combined-logs"),
 ];
-const APACHE: [(&str, &str); 3] = [
+const APACHE_DEFAULTS: [(&str, &str); 3] = [
     ("controller.quorum.voters", "1@localhost:9093"),
     ("listeners", "PLAINTEXT://:9092,CONTROLLER://:9093"),
     ("advertised.listeners", "PLAINTEXT://localhost:9092"),
 ];
-const CONFLUENT_LOCAL: [(&str, &str); 4] = [
+const CONFLUENT_LOCAL_DEFAULTS: [(&str, &str); 4] = [
     ("controller.quorum.voters", "1@localhost:29093"),
     (
         "listeners",
@@ -98,24 +98,24 @@ fn generated_by_image(service: &Service, image: Image) -> Result<NodeProperties,
         Image::Apache => {
             properties = mounted_properties.unwrap_or_default();
             add_variables(service, image, &mut properties);
-            add_listeners(service, &mut properties);
+            add_default_listeners(service, &mut properties);
             // Setting any property disables all defaults of the image.
             if properties.iter().next().is_none() && service.startup(image) != Startup::Custom {
                 match read_mounted(service, "/etc/kafka/docker/server.properties")? {
                     Some(defaults) => properties = defaults,
-                    None => add_single_node(&APACHE, &mut properties),
+                    None => add_single_node_defaults(&APACHE_DEFAULTS, &mut properties),
                 }
             }
         }
         Image::Confluent | Image::ConfluentLocal => {
             add_variables(service, image, &mut properties);
             if image == Image::Confluent {
-                add_listeners(service, &mut properties);
+                add_default_listeners(service, &mut properties);
                 properties.default_to("log.dirs", "/var/lib/kafka/data");
             } else if properties.iter().next().is_some()
                 || service.startup(image) != Startup::Custom
             {
-                add_single_node(&CONFLUENT_LOCAL, &mut properties);
+                add_single_node_defaults(&CONFLUENT_LOCAL_DEFAULTS, &mut properties);
             }
         }
         Image::Bitnami => {
@@ -135,7 +135,7 @@ fn read_mounted(
     service: &Service,
     container_path: &str,
 ) -> Result<Option<NodeProperties>, Diagnosis> {
-    let is_needed = |file: &String| {
+    let must_read = |file: &String| {
         let mounts = &service.mounts.0;
         let lacks_folder = mounts.contains_key(path::parent(container_path))
             && !Path::new(path::parent(file)).exists();
@@ -143,13 +143,13 @@ fn read_mounted(
     };
     service
         .host_path(container_path)
-        .filter(is_needed)
+        .filter(must_read)
         .map(|file| NodeProperties::read(&file))
         .transpose()
 }
 
-fn add_single_node(image_defaults: &[(&str, &str)], properties: &mut NodeProperties) {
-    for (key, value) in SINGLE_NODE.iter().chain(image_defaults) {
+fn add_single_node_defaults(image_defaults: &[(&str, &str)], properties: &mut NodeProperties) {
+    for (key, value) in SINGLE_NODE_DEFAULTS.iter().chain(image_defaults) {
         properties.default_to(key, value);
     }
 }
@@ -192,7 +192,7 @@ fn add_variable(key: &str, value: &str, setting: Setting, properties: &mut NodeP
 }
 
 /// Without `KAFKA_LISTENERS`, a broker listens on all interfaces at its advertised ports.
-fn add_listeners(service: &Service, properties: &mut NodeProperties) {
+fn add_default_listeners(service: &Service, properties: &mut NodeProperties) {
     let environment = &service.environment;
     if environment.get("KAFKA_LISTENERS").is_none()
         && environment.get("KAFKA_PROCESS_ROLES") != Some("controller")

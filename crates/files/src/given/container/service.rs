@@ -18,10 +18,8 @@ pub(crate) struct Service {
     pub(crate) image: Option<String>,
     pub(crate) environment: Environment,
     pub(crate) mounts: Mounts,
-    /// The targets of read-only mounts.
-    pub(crate) read_only: BTreeSet<String>,
-    /// Whether everything outside the mounts is read-only.
-    pub(crate) is_read_only: bool,
+    pub(crate) read_only_targets: BTreeSet<String>,
+    pub(crate) has_read_only_root: bool,
     pub(crate) working_dir: Option<String>,
     pub(crate) entrypoint: Option<Vec<String>>,
     pub(crate) command: Vec<String>,
@@ -50,6 +48,7 @@ pub(crate) enum Startup {
     Image,
     /// Custom commands, followed by the image's unchanged scripts.
     Wrapped,
+    /// Any other command, or scripts that a mount replaces.
     Custom,
 }
 
@@ -80,13 +79,13 @@ impl Service {
 
     pub(crate) fn startup(&self, image: Image) -> Startup {
         let (words, scripts) = (self.command_words(), image.scripts());
-        let is_script = |word: &str| {
+        let is_image_script = |word: &str| {
             scripts
                 .iter()
                 .any(|script| word.starts_with(path::parent(script).trim_end_matches("/kafka")))
                 && !word.contains(".properties")
         };
-        // The command of the image is the last script. Its entry point, if it has one, is the first.
+        // Overriding `entrypoint` replaces all scripts of the image; overriding only `command` replaces just the last one.
         let default_words = match self.entrypoint {
             Some(_) => scripts,
             None => &scripts[scripts.len().saturating_sub(1)..],
@@ -94,9 +93,9 @@ impl Service {
         let invoked_scripts: Vec<&str> = words
             .iter()
             .copied()
-            .filter(|word| is_script(word))
+            .filter(|word| is_image_script(word))
             .collect();
-        if self.mounts.0.keys().any(|target| is_script(target)) {
+        if self.mounts.0.keys().any(|target| is_image_script(target)) {
             Startup::Custom
         } else if words.is_empty() && default_words.len() < 2 || words == default_words {
             Startup::Image
@@ -132,15 +131,15 @@ impl Service {
     }
 
     /// The target of the read-only mount that contains a path, or `/` for a read-only container.
-    pub(crate) fn read_only_at(&self, container_path: &str) -> Option<&str> {
+    pub(crate) fn read_only_mount(&self, container_path: &str) -> Option<&str> {
         match self.mounts.target(&self.absolute(container_path)) {
-            Some(target) => self.read_only.get(target).map(String::as_str),
-            None => self.is_read_only.then_some("/"),
+            Some(target) => self.read_only_targets.get(target).map(String::as_str),
+            None => self.has_read_only_root.then_some("/"),
         }
     }
 
     /// Whether `host` is a name of the service on any network.
-    pub(crate) fn is_named(&self, host: &str) -> bool {
+    pub(crate) fn has_host_name(&self, host: &str) -> bool {
         self.names().any(|name| name.eq_ignore_ascii_case(host))
     }
 

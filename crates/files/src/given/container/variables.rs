@@ -10,7 +10,6 @@ use crate::misplaced_secret::masked_name;
 /// Looks a variable up outside the file that is being read.
 pub(crate) type Lookup<'a> = dyn Fn(&str) -> Option<String> + 'a;
 
-/// A value with the line that sets it.
 #[derive(Clone, Debug)]
 pub(crate) struct Variable {
     pub(crate) value: String,
@@ -18,7 +17,7 @@ pub(crate) struct Variable {
     pub(crate) line: usize,
 }
 
-/// Variables by name, and the notes collected while they were read.
+/// Variables by name, and the notes for the user that were collected while they were read.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Environment {
     pub(crate) variables: BTreeMap<String, Variable>,
@@ -29,7 +28,7 @@ pub(crate) struct Environment {
 }
 
 impl Environment {
-    /// The value, unless it is empty: entry points treat an empty variable as unset.
+    /// The value, unless it is empty: the images' start scripts treat an empty variable as unset.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         let value = self.variables.get(name)?.value.as_str();
         (!value.is_empty()).then_some(value)
@@ -80,7 +79,7 @@ impl Environment {
         self.set(name, value, file, line)
     }
 
-    /// Records a variable that would be inherited from the caller, but is not set here.
+    /// Records a variable that would be inherited from the process environment, but is not set there.
     pub(crate) fn record_unset(&mut self, name: &str, file: &str, line: usize) {
         // A name without `_` may be a line of a private key that `env` printed, so only its location is recorded.
         self.unset.insert(if name.contains('_') {

@@ -21,7 +21,7 @@ pub(super) fn split(text: &str) -> Option<Vec<String>> {
                 quote = Some(if ch == '(' { ')' } else { ch });
                 word.get_or_insert_default().push(ch);
             }
-            (Some(open @ ('`' | ')')), _) if open == ch => {
+            (Some(closing @ ('`' | ')')), _) if closing == ch => {
                 quote = None;
                 word.get_or_insert_default().push(ch);
             }
@@ -30,7 +30,7 @@ pub(super) fn split(text: &str) -> Option<Vec<String>> {
                 quote = Some(ch);
                 word.get_or_insert_default();
             }
-            (Some(open), _) if open == ch => quote = None,
+            (Some(closing), _) if closing == ch => quote = None,
             (None | Some('"'), '\\') => {
                 word.get_or_insert_default().push(match chars.next()? {
                     'n' => '\n',

@@ -1,6 +1,5 @@
-//! `.env` and `env_file`, which Compose reads without a shell (`compose-spec/compose-go`: `dotenv/parser.go`).
-//!
-//! The dotenv crates treat spaces, escapes and defaults differently, and report no line numbers.
+//! Parses `.env` and `env_file` files, which Compose reads without a shell (`compose-spec/compose-go`: `dotenv/parser.go`).
+//! The dotenv crates on crates.io are not used: they treat spaces, escapes and defaults differently, and report no line numbers.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +16,7 @@ pub(super) enum Format {
     Raw,
 }
 
-/// A name, the text of its value if it has one, and the rest of the file.
+/// A parsed assignment: the variable name (empty if the line sets nothing), its value if any, and the rest of the file.
 type Statement<'t> = (&'t str, Option<RawValue>, &'t str);
 
 enum RawValue {
@@ -46,8 +45,8 @@ pub(super) fn read(
         let (first, next) = rest.split_once('\n').unwrap_or((rest, ""));
         let (name, raw_value, after) = match format {
             _ if first.trim().is_empty() || first.trim_start().starts_with('#') => ("", None, next),
-            Format::Dotenv => statement(rest.trim_start()).map_err(error)?,
-            Format::Raw => raw_statement(first, next).map_err(error)?,
+            Format::Dotenv => parse_statement(rest.trim_start()).map_err(error)?,
+            Format::Raw => parse_raw_statement(first, next).map_err(error)?,
         };
         let value = match raw_value {
             Some(RawValue::Literal(value)) => Some(value),
@@ -78,7 +77,7 @@ pub(super) fn read(
     Ok(())
 }
 
-fn raw_statement<'t>(line: &'t str, next: &'t str) -> Result<Statement<'t>, &'static str> {
+fn parse_raw_statement<'t>(line: &'t str, next: &'t str) -> Result<Statement<'t>, &'static str> {
     let line = line.strip_suffix('\r').unwrap_or(line).trim_start();
     let (name, value) = line.split_once('=').unzip();
     match name.unwrap_or(line) {
@@ -87,7 +86,7 @@ fn raw_statement<'t>(line: &'t str, next: &'t str) -> Result<Statement<'t>, &'st
     }
 }
 
-fn statement(text: &str) -> Result<Statement<'_>, &'static str> {
+fn parse_statement(text: &str) -> Result<Statement<'_>, &'static str> {
     let is_blank = |ch: char| ch != '\n' && ch.is_whitespace();
     let exported = text.strip_prefix("export");
     let exported = exported.filter(|rest| rest.starts_with(char::is_whitespace));

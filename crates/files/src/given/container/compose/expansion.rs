@@ -1,4 +1,4 @@
-//! Replaces the variables in a definition, and normalizes the keys that have several syntaxes.
+//! Interpolates the variables in a Compose definition, and normalizes the keys that have several syntaxes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -11,14 +11,13 @@ use crate::given::container::interpolation::{Dialect, Interpolation, printable_n
 use crate::given::container::variables::Lookup;
 use crate::limits::MAX_CONFIG_BYTES;
 
-/// The size charged for a node in addition to its text. Otherwise aliases could repeat empty collections without limit.
+/// The size charged for a node in addition to its text. Otherwise YAML aliases could repeat empty collections without limit.
 const NODE_BYTES: usize = 8;
 
-/// The expansion of one service, or of the top-level keys. It continues after an error, so that the caller can still tell
-/// whether the service runs Kafka.
+/// Expands one service, or the top-level keys. Continues after an error, so that the caller can still tell whether a service runs Kafka.
 pub(super) struct Expansion<'a> {
     lookup: &'a Lookup<'a>,
-    bytes: u64,
+    charged_bytes: u64,
     /// The first error.
     pub(super) result: Result<(), Diagnosis>,
 }
@@ -27,7 +26,7 @@ impl<'a> Expansion<'a> {
     pub(super) fn new(lookup: &'a Lookup<'a>) -> Self {
         Expansion {
             lookup,
-            bytes: 0,
+            charged_bytes: 0,
             result: Ok(()),
         }
     }
@@ -38,7 +37,7 @@ impl<'a> Expansion<'a> {
         }
     }
 
-    pub(super) fn service(&mut self, node: &Node) -> Node {
+    pub(super) fn expand_service(&mut self, node: &Node) -> Node {
         if matches!(node.value, Value::Text(_) | Value::List(_)) {
             self.fail(node.error("a service must be a map"));
         }
@@ -47,30 +46,30 @@ impl<'a> Expansion<'a> {
             .filter(|(key, _)| !key.starts_with("x-"))
             .map(|(key, node)| {
                 let node = match (key, &node.value) {
-                    _ if node.tag == Tag::Reset => self.node(node, None),
+                    _ if node.tag == Tag::Reset => self.expand(node, None),
                     ("environment", Value::Map(map)) => {
                         let value = |(name, node): (&Rc<str>, _)| {
-                            (name.clone(), self.node(node, Some(name)))
+                            (name.clone(), self.expand(node, Some(name)))
                         };
                         node.with_value(Value::Map(Rc::new(map.iter().map(value).collect())))
                     }
                     ("environment" | "networks" | "depends_on", Value::List(_)) => {
-                        self.as_map(node)
+                        self.list_to_map(node)
                     }
                     ("env_file" | "tmpfs", Value::Text(_)) => {
-                        node.with_value(Value::List([self.node(node, None)].into()))
+                        node.with_value(Value::List([self.expand(node, None)].into()))
                     }
-                    _ => self.node(node, None),
+                    _ => self.expand(node, None),
                 };
                 (key.into(), node)
             });
         node.with_value(Value::Map(Rc::new(entries.collect())))
     }
 
-    /// Expands the references in a node. `variable` is the environment variable being set, which is used to detect secrets.
-    pub(super) fn node(&mut self, node: &Node, variable: Option<&str>) -> Node {
-        self.bytes += (NODE_BYTES + variable.map_or(0, str::len)) as u64;
-        if self.bytes > MAX_CONFIG_BYTES {
+    /// Expands the references in a node. `variable` is the environment variable being set, whose name may mark it as a secret.
+    pub(super) fn expand(&mut self, node: &Node, variable: Option<&str>) -> Node {
+        self.charged_bytes += (NODE_BYTES + variable.map_or(0, str::len)) as u64;
+        if self.charged_bytes > MAX_CONFIG_BYTES {
             let reason =
                 format!("it expands to more than {MAX_CONFIG_BYTES} bytes, which is the limit");
             self.fail(node.error(&reason));
@@ -80,20 +79,20 @@ impl<'a> Expansion<'a> {
             // Compose drops a list or map tagged `!reset` before it expands variables.
             Value::List(_) | Value::Map(_) if node.tag == Tag::Reset => Value::Null,
             Value::Null => Value::Null,
-            Value::Text(text) => return self.text(node, text, variable),
+            Value::Text(text) => return self.expand_text(node, text, variable),
             Value::List(items) => {
-                Value::List(items.iter().map(|child| self.node(child, None)).collect())
+                Value::List(items.iter().map(|child| self.expand(child, None)).collect())
             }
             Value::Map(map) => {
                 let entries = map
                     .iter()
-                    .map(|(key, child)| (key.clone(), self.node(child, None)));
+                    .map(|(key, child)| (key.clone(), self.expand(child, None)));
                 Value::Map(Rc::new(entries.collect()))
             }
         })
     }
 
-    fn text(&mut self, node: &Node, text: &str, variable: Option<&str>) -> Node {
+    fn expand_text(&mut self, node: &Node, text: &str, variable: Option<&str>) -> Node {
         let mut unset = BTreeSet::new();
         let mut interpolation = Interpolation {
             dialect: Dialect::Compose,
@@ -104,7 +103,7 @@ impl<'a> Expansion<'a> {
             self.fail(node.error(&reason));
             text.to_owned()
         });
-        self.bytes += expanded.len().max(text.len()) as u64;
+        self.charged_bytes += expanded.len().max(text.len()) as u64;
         let mut node = node.with_value(Value::Text(expanded.into()));
         let (variable, value) = match (variable, text.split_once('=')) {
             (None, Some((name, value))) if scenario::mask_urls(name) == name => (Some(name), value),
@@ -115,9 +114,9 @@ impl<'a> Expansion<'a> {
     }
 
     /// Converts a list of `NAME` and `NAME=value` items to a map.
-    fn as_map(&mut self, list: &Node) -> Node {
+    fn list_to_map(&mut self, list: &Node) -> Node {
         let mut map = BTreeMap::new();
-        for item in self.node(list, None).items() {
+        for item in self.expand(list, None).items() {
             let (name, value) = match item.text().map(|text| (text, text.split_once('='))) {
                 Some((_, Some((name, value)))) if name.trim_end() == name => {
                     (name, Value::Text(value.into()))

@@ -1,4 +1,4 @@
-//! How `extends` and an override file change a definition (`compose-spec/compose-go`: `override/merge.go`).
+//! How `extends` and an override file change a Compose definition (`compose-spec/compose-go`: `override/merge.go`).
 
 use std::rc::Rc;
 
@@ -47,7 +47,7 @@ fn merge_value(base: &Node, mut overlay: Node, key: &str) -> Node {
 }
 
 /// The value that Compose uses to detect duplicates. Text with an unset variable counts as empty.
-fn compared_value(node: &Node) -> Option<&str> {
+fn deduplication_key(node: &Node) -> Option<&str> {
     let text = node.text()?;
     Some(if node.unset.is_empty() { text } else { "" })
 }
@@ -55,7 +55,7 @@ fn compared_value(node: &Node) -> Option<&str> {
 /// Records in `node` the values that it overrides.
 pub(super) fn with_override_history(inherited: Option<&Node>, mut node: Node) -> Node {
     if let Some(inherited) = inherited {
-        let value = compared_value(inherited).map(Rc::from);
+        let value = deduplication_key(inherited).map(Rc::from);
         node.history = [&inherited.history[..], &[value], &node.history].concat();
         node.history.truncate(MAX_HISTORY);
     }
@@ -63,9 +63,9 @@ pub(super) fn with_override_history(inherited: Option<&Node>, mut node: Node) ->
 }
 
 /// Whether a variable is set back to a previously overridden value. The specification takes the last value, but Compose 5.5
-/// drops it as a duplicate.
+/// drops it as a duplicate. Also true if the history is full, since a repeat then cannot be ruled out.
 pub(super) fn repeats_overridden_value(node: &Node) -> bool {
-    let is_same = |value: &Option<Rc<str>>| value.as_deref() == compared_value(node);
+    let is_same = |value: &Option<Rc<str>>| value.as_deref() == deduplication_key(node);
     let mut since_first = node.history.iter().skip_while(|value| !is_same(value));
     node.history.len() == MAX_HISTORY || since_first.any(|value| !is_same(value))
 }
@@ -75,7 +75,7 @@ pub(super) fn apply_tags(node: &Node) -> Option<Node> {
     apply_tags_below(Tag::None, node)
 }
 
-/// Applies tags recursively. `parent` takes precedence, because Compose ignores all tags below an `!override`.
+/// Applies tags recursively. The `parent` tag takes precedence, because Compose ignores all tags below an `!override`.
 fn apply_tags_below(parent: Tag, node: &Node) -> Option<Node> {
     let tag = if parent == Tag::None {
         node.tag

@@ -2,7 +2,7 @@
 //!
 //! Reading order: `yaml`, `scalar` and `dotenv` (the files), `expansion` (variables), `merge` (`extends` and override
 //! files), `project` (which files belong together), `reader` and `volumes` (the keys of a service), `command_line` (splitting commands).
-//! The rules are those of `compose-spec/compose-go`. `tests/compose-sweep` compares them with the real program.
+//! The rules are those of `compose-spec/compose-go`. `tests/compose-sweep` compares this module with Docker Compose.
 
 mod command_line;
 mod dotenv;
@@ -23,7 +23,7 @@ use super::variables::Lookup;
 /// A possibly incomplete service and its first parse error. The error matters only if the service runs Kafka.
 pub(crate) type ParsedService = (Service, Result<(), Diagnosis>);
 
-/// Reads all services. As in Compose, the variables of `outer_env` win over those of the `.env` beside the file.
+/// Reads all services. As in Compose, `outer_env` (the process environment) takes precedence over the `.env` beside the file.
 pub(crate) fn read(
     file: &str,
     text: &str,

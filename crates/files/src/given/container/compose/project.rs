@@ -29,9 +29,9 @@ const OVERRIDE_FILES: [&str; 4] = [
     "docker-compose.override.yml",
     "docker-compose.override.yaml",
 ];
-/// The top-level keys that define what services refer to.
+/// The top-level keys that declare resources, which services refer to by name.
 const RESOURCES: [&str; 4] = ["volumes", "networks", "configs", "secrets"];
-const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
+const NAME_VARIABLE: &str = "COMPOSE_PROJECT_NAME";
 
 pub(super) struct Project<'a> {
     /// The main Compose file, as passed on the command line.
@@ -121,13 +121,13 @@ impl<'a> Project<'a> {
 
     /// Looks up a variable for interpolation: first in the process environment, then in `.env`.
     pub(super) fn variable(&self, name: &str) -> Option<String> {
-        if name == PROJECT_NAME && !self.name.is_empty() {
+        if name == NAME_VARIABLE && !self.name.is_empty() {
             return Some(self.name.clone());
         }
         (self.outer_env)(name).or_else(|| self.dot_env.raw_value(name))
     }
 
-    /// The files that Compose merges into this one. Other files that look like overrides are reported.
+    /// The files that Compose merges into this one. Other files that look like overrides are added to `unsupported`.
     fn override_files(&mut self) -> Vec<String> {
         let (file, dir) = (self.file, path::parent(self.file));
         let sibling = |name: &str| Path::new(dir).join(name).to_string_lossy().into_owned();
@@ -166,9 +166,9 @@ impl<'a> Project<'a> {
             .iter()
             .rev()
             .find_map(|root| root.get("name"));
-        let declared = declared.map(|node| expansion.node(node, None));
+        let declared = declared.map(|node| expansion.expand(node, None));
         expansion.result?;
-        if let Some(name) = self.variable(PROJECT_NAME).filter(|name| !name.is_empty()) {
+        if let Some(name) = self.variable(NAME_VARIABLE).filter(|name| !name.is_empty()) {
             return Ok(name);
         }
         if declared.as_ref().is_some_and(|node| !node.unset.is_empty()) {
@@ -195,7 +195,7 @@ impl<'a> Project<'a> {
         let mut expansion = Expansion::new(lookup);
         for (key, node) in self.documents.iter().flat_map(Node::entries) {
             if let Some(key) = RESOURCES.into_iter().find(|existing| *existing == key) {
-                let merged = merge(resources.get(key), expansion.node(node, None));
+                let merged = merge(resources.get(key), expansion.expand(node, None));
                 resources.insert(key, merged);
             } else if key == "services" {
                 for (name, _) in node.entries() {
@@ -210,7 +210,7 @@ impl<'a> Project<'a> {
                 }
             } else if key.starts_with("x-") {
                 // Compose rejects an invalid reference even where no service uses it.
-                expansion.node(node, None);
+                expansion.expand(node, None);
             } else if !matches!(key, "name" | "version") {
                 unsupported.push(node.describe_key(key));
             }
@@ -225,7 +225,7 @@ impl<'a> Project<'a> {
         Ok(())
     }
 
-    /// The top-level definition of a volume, a network, a config or a secret. It may be null.
+    /// The top-level definition of a volume, a network, a config or a secret. Its YAML value may be null.
     pub(super) fn resource(&self, kind: &str, name: &str) -> Option<&Node> {
         self.resources.get(kind)?.entry(name)
     }
@@ -250,11 +250,11 @@ impl<'a> Project<'a> {
         chain: &mut Vec<(String, String)>,
         expansion: &mut Expansion,
     ) -> Node {
-        let service = expansion.service(node);
+        let service = expansion.expand_service(node);
         let Some(extends) = service.get("extends") else {
             return service;
         };
-        match self.base(root, extends, chain) {
+        match self.find_base_service(root, extends, chain) {
             Ok((root, base)) => merge(
                 Some(&self.resolve_extends(&root, &base, chain, expansion)),
                 service,
@@ -267,7 +267,7 @@ impl<'a> Project<'a> {
     }
 
     /// Returns the base service that `extends` refers to, as `(its document, its definition)`.
-    fn base(
+    fn find_base_service(
         &self,
         root: &Node,
         extends: &Node,
@@ -277,12 +277,12 @@ impl<'a> Project<'a> {
         let name = name.ok_or_else(|| extends.error("`extends` names no service"))?;
         let root = match extends
             .get("file")
-            .and_then(|node| Some(self.path(node, node.text()?)))
+            .and_then(|node| Some(self.resolve_path(node, node.text()?)))
         {
             Some(file) => {
                 let mut files = self.extended_files.borrow_mut();
                 if !files.contains_key(&file) {
-                    files.insert(file.clone(), self.extended_file(&file)?);
+                    files.insert(file.clone(), self.load_extended_file(&file)?);
                 }
                 match files[&file].as_slice() {
                     [only] => only.clone(),
@@ -315,7 +315,7 @@ impl<'a> Project<'a> {
     }
 
     /// Parses a file that `extends` refers to. As in Compose, an invalid variable reference anywhere in the file is an error.
-    fn extended_file(&self, file: &str) -> Result<Vec<Node>, Diagnosis> {
+    fn load_extended_file(&self, file: &str) -> Result<Vec<Node>, Diagnosis> {
         let origin = Origin {
             file: file.to_owned(),
             dir: path::parent(file).to_owned(),
@@ -325,13 +325,13 @@ impl<'a> Project<'a> {
         let lookup = &|name: &str| self.variable(name);
         let mut expansion = Expansion::new(lookup);
         for root in &documents {
-            expansion.node(root, None);
+            expansion.expand(root, None);
         }
         expansion.result.map(|()| documents)
     }
 
     /// Resolves a host path that appears in `node`.
-    pub(super) fn path(&self, node: &Node, raw_path: &str) -> String {
+    pub(super) fn resolve_path(&self, node: &Node, raw_path: &str) -> String {
         let full_path = match (raw_path.strip_prefix('~'), (self.outer_env)("HOME")) {
             (Some(rest), Some(home)) => path::join(&home, rest),
             _ if raw_path.starts_with('/') => raw_path.to_owned(),

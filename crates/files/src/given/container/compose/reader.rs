@@ -37,7 +37,7 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
     let mut reader = Reader {
         project,
         expansion: Expansion::new(lookup),
-        targets: BTreeMap::new(),
+        mount_history: BTreeMap::new(),
         service: Service {
             file: project.file.to_owned(),
             name: Some(name.to_owned()),
@@ -48,7 +48,7 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
     };
     reader.service.environment.notes.clone_from(&project.notes);
     match project.definition(name, &mut reader.expansion) {
-        Some(node) => reader.definition(&node),
+        Some(node) => reader.read_definition(&node),
         None => reader.service.replicas = Some(0),
     }
     (reader.service, reader.expansion.result)
@@ -57,8 +57,8 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
 pub(super) struct Reader<'a> {
     pub(super) project: &'a Project<'a>,
     pub(super) service: Service,
-    /// The mounts declared for each target path, as (Compose key and raw target, mount, is read-only).
-    pub(super) targets: BTreeMap<String, Vec<(String, Mount, bool)>>,
+    /// The mounts declared for each target path, oldest first, as `("<Compose key> <target as written>", mount, is_read_only)`.
+    pub(super) mount_history: BTreeMap<String, Vec<(String, Mount, bool)>>,
     expansion: Expansion<'a>,
 }
 
@@ -102,7 +102,7 @@ impl Reader<'_> {
         }
     }
 
-    fn definition(&mut self, definition: &Node) {
+    fn read_definition(&mut self, definition: &Node) {
         for (key, node) in definition.entries() {
             match key {
                 _ if matches!(node.value, Value::Null) && is_known(key) => {}
@@ -114,18 +114,20 @@ impl Reader<'_> {
                     let name = self.text(node);
                     self.service.host_names.push(name);
                 }
-                "read_only" => self.service.is_read_only = self.flag(definition, key) == Some(true),
-                "scale" => self.replicas(node),
-                "deploy" => self.deploy(node),
-                "profiles" => self.profiles(node),
-                "ports" => node.items().iter().for_each(|port| self.port(port)),
-                "depends_on" => self.depends_on(node),
-                "volumes" => node.items().iter().for_each(|item| self.volume(item)),
-                "tmpfs" => node.items().iter().for_each(|item| self.tmpfs(item)),
+                "read_only" => {
+                    self.service.has_read_only_root = self.flag(definition, key) == Some(true);
+                }
+                "scale" => self.read_replicas(node),
+                "deploy" => self.read_deploy(node),
+                "profiles" => self.read_profiles(node),
+                "ports" => node.items().iter().for_each(|port| self.read_port(port)),
+                "depends_on" => self.read_depends_on(node),
+                "volumes" => node.items().iter().for_each(|item| self.read_volume(item)),
+                "tmpfs" => node.items().iter().for_each(|item| self.read_tmpfs(item)),
                 "configs" | "secrets" => node
                     .items()
                     .iter()
-                    .for_each(|item| self.mounted_file(key, item)),
+                    .for_each(|item| self.read_config_or_secret(key, item)),
                 "user" if matches!(node.text(), Some("root" | "0" | "0:0" | "root:root")) => {}
                 "network_mode" if node.text() == Some("none") => {}
                 "network_mode" | "extra_hosts" | "links" | "external_links" | "dns" => {
@@ -136,8 +138,8 @@ impl Reader<'_> {
                 _ => self.report_unsupported(key, node),
             }
         }
-        self.networks(definition);
-        if let Err(error) = self.environment(definition) {
+        self.read_networks(definition);
+        if let Err(error) = self.read_environment(definition) {
             self.expansion.fail(error);
         }
     }
@@ -155,9 +157,9 @@ impl Reader<'_> {
         })
     }
 
-    fn replicas(&mut self, node: &Node) {
+    fn read_replicas(&mut self, node: &Node) {
         match self.text(node).parse() {
-            Ok(count) if self.service.replicas.is_none_or(|known| known == count) => {
+            Ok(count) if self.service.replicas.is_none_or(|earlier| earlier == count) => {
                 self.service.replicas = Some(count);
             }
             Ok(_) => self.fail(node, "`scale` and `deploy.replicas` differ"),
@@ -166,10 +168,10 @@ impl Reader<'_> {
         }
     }
 
-    fn deploy(&mut self, deploy: &Node) {
+    fn read_deploy(&mut self, deploy: &Node) {
         for (key, node) in deploy.entries() {
             match key {
-                "replicas" => self.replicas(node),
+                "replicas" => self.read_replicas(node),
                 "mode" if node.text() == Some("replicated") => {}
                 _ if IGNORED_DEPLOY_KEYS.contains(&key) || key.starts_with("x-") => {}
                 _ => self.report_unsupported(&format!("deploy.{key}"), node),
@@ -178,7 +180,7 @@ impl Reader<'_> {
     }
 
     /// Disables a service outside the active profiles. If `COMPOSE_PROFILES` is unset, reports `profiles` as unsupported instead.
-    fn profiles(&mut self, node: &Node) {
+    fn read_profiles(&mut self, node: &Node) {
         let profiles: Vec<String> = node.items().iter().map(|item| self.text(item)).collect();
         let has_profile =
             |name: &str| name == "*" || profiles.iter().any(|profile| profile == name);
@@ -195,7 +197,7 @@ impl Reader<'_> {
         }
     }
 
-    fn port(&mut self, node: &Node) {
+    fn read_port(&mut self, node: &Node) {
         let text = |key| node.get(key).and_then(Node::text);
         let (address, published, target, protocol) = match node.text() {
             Some(short) => {
@@ -207,7 +209,7 @@ impl Reader<'_> {
             None => (text("host_ip"), text("published"), None, text("protocol")),
         };
         let published = published.unwrap_or_default();
-        // For a single port of the container, Docker chooses a free one from a range.
+        // If a host port range maps to a single container port, Docker picks a free host port, so there is no conflict.
         let range = published.split_once('-');
         let range = range.filter(|_| target.is_some_and(|target| target.contains('-')));
         let (first, last) = range.unwrap_or((published, published));
@@ -225,18 +227,18 @@ impl Reader<'_> {
     }
 
     /// Reports conditions such as `service_healthy`, which can make a node wait for a quorum that cannot form without it.
-    fn depends_on(&mut self, node: &Node) {
-        let is_plain = |(name, options): &(&str, &Node)| {
+    fn read_depends_on(&mut self, node: &Node) {
+        let only_orders_startup = |(name, options): &(&str, &Node)| {
             let condition = options.get("condition").and_then(Node::text);
             self.project.services.iter().any(|known| known == name)
                 && matches!(condition, None | Some("service_started"))
         };
-        if !node.entries().iter().all(is_plain) {
+        if !node.entries().iter().all(only_orders_startup) {
             self.report_unsupported("depends_on", node);
         }
     }
 
-    fn networks(&mut self, definition: &Node) {
+    fn read_networks(&mut self, definition: &Node) {
         let mut networks = definition
             .get("networks")
             .map(Node::entries)
@@ -283,7 +285,7 @@ impl Reader<'_> {
     }
 
     /// Reads `environment` and `env_file`. Values in `environment` take precedence, and env files can refer to them.
-    fn environment(&mut self, definition: &Node) -> Result<(), Diagnosis> {
+    fn read_environment(&mut self, definition: &Node) -> Result<(), Diagnosis> {
         let entries = match definition.get("environment") {
             Some(node) if node.text().is_some() => {
                 return Err(node
@@ -342,7 +344,7 @@ impl Reader<'_> {
         let (mut entries, mut positions) = (Vec::new(), BTreeMap::new());
         for entry in definition.items_of("env_file") {
             let name = self.text(entry.get("path").unwrap_or(entry));
-            let file = self.project.path(entry, &name);
+            let file = self.project.resolve_path(entry, &name);
             // When it looks for duplicates, Compose normalizes only the paths from a file loaded through `extends`.
             let key = if entry.origin.is_extended {
                 file.clone()
@@ -351,7 +353,7 @@ impl Reader<'_> {
             };
             let index = *positions.entry(key).or_insert(entries.len());
             match entries.get_mut(index) {
-                Some(known) => *known = (file, entry),
+                Some(earlier) => *earlier = (file, entry),
                 None => entries.push((file, entry)),
             }
         }

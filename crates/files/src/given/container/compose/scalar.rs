@@ -16,21 +16,21 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
     )
 });
 
-/// The text of an unquoted scalar; `None` for null.
+/// The normalized text of an unquoted scalar; `None` for null.
 pub(super) fn resolve(text: &str) -> Option<String> {
-    let typed = match text {
+    let normalized = match text {
         "" | "~" | "null" | "Null" | "NULL" => return None,
         "-0" => None,
         "True" | "TRUE" | "False" | "FALSE" => Some(text.to_lowercase()),
         _ if text.starts_with(|first: char| first.is_ascii_digit() || "+-.".contains(first)) => {
             let digits = text.replace('_', "");
-            time(text)
-                .or_else(|| integer(&digits))
-                .or_else(|| float(&digits))
+            normalize_time(text)
+                .or_else(|| normalize_integer(&digits))
+                .or_else(|| normalize_float(&digits))
         }
         _ => None,
     };
-    Some(typed.unwrap_or_else(|| text.to_owned()))
+    Some(normalized.unwrap_or_else(|| text.to_owned()))
 }
 
 /// Whether a scalar is infinity or NaN. Compose rejects both, because it converts the file to JSON for validation.
@@ -39,7 +39,7 @@ pub(super) fn is_not_finite(text: &str) -> bool {
     matches!(unsigned, ".inf" | ".Inf" | ".INF") || matches!(text, ".nan" | ".NaN" | ".NAN")
 }
 
-fn integer(text: &str) -> Option<String> {
+fn normalize_integer(text: &str) -> Option<String> {
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text).to_lowercase();
     let (radix, digits) = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8), ("", 10)]
         .into_iter()
@@ -52,7 +52,7 @@ fn integer(text: &str) -> Option<String> {
 }
 
 /// Formats a float as Go does, using an exponent for magnitudes outside 0.0001 to 999999. `None` if the text is not a float.
-fn float(text: &str) -> Option<String> {
+fn normalize_float(text: &str) -> Option<String> {
     let value = text.parse::<f64>().ok();
     let value = value.filter(|value| value.is_finite() && FLOAT.is_match(text))?;
     let scientific = format!("{value:e}");
@@ -63,7 +63,7 @@ fn float(text: &str) -> Option<String> {
     })
 }
 
-fn time(text: &str) -> Option<String> {
+fn normalize_time(text: &str) -> Option<String> {
     let parts = TIME.captures(text)?;
     let part = |at| parts.get(at).map(|part| part.as_str());
     let date = format!("{}-{:0>2}-{:0>2}", &parts[1], &parts[2], &parts[3]);

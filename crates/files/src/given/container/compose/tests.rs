@@ -20,24 +20,23 @@ struct Case {
     main: String,
     files: BTreeMap<String, String>,
     variables: BTreeMap<String, String>,
-    /// `None` if Compose refuses the project.
+    /// `None` if Compose rejects the project.
     services: Option<BTreeMap<String, BTreeMap<String, Value>>>,
     #[serde(default)]
     error: String,
 }
 
-/// How the reader agrees with Compose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Agreement {
     Equal,
-    /// The results differ only in a part that the reader reports as not checked.
+    /// The results differ only in a part that the reader reports as unsupported or unset.
     Reported,
     /// Compose requires a variable that is not set here. The reader reports it only if a service uses the value.
     RequiredVariable,
-    BothRefuse,
+    BothReject,
 }
 
-/// A service in the form that `tests/compose-sweep` records.
+/// A service in the JSON format that `tests/compose-sweep` records.
 fn to_json(service: &Service) -> Value {
     let variables = service.environment.variables.iter();
     let variables: BTreeMap<_, _> = variables
@@ -60,8 +59,8 @@ fn to_json(service: &Service) -> Value {
         "entrypoint": service.entrypoint,
         "command": service.command,
         "mounts": mounts.collect::<BTreeMap<_, _>>(),
-        "read_only_mounts": service.read_only,
-        "read_only": service.is_read_only,
+        "read_only_mounts": service.read_only_targets,
+        "read_only": service.has_read_only_root,
         "replicas": service.replicas.unwrap_or(1),
         "host_names": BTreeSet::from_iter(&service.host_names),
         "networks": networks.collect::<BTreeMap<_, _>>(),
@@ -69,7 +68,7 @@ fn to_json(service: &Service) -> Value {
     })
 }
 
-/// Whether two values are equal, except for strings that contain a reported, unresolved reference.
+/// Whether two values are equal, except for strings that contain the unexpanded reference `${UNSET}`.
 fn is_equal_except_unset(actual: &Value, expected: &Value) -> bool {
     match (actual, expected) {
         (Value::String(text), _) if text.contains("${UNSET}") => true,
@@ -99,15 +98,15 @@ fn compare(case: &Case) -> Result<Agreement, String> {
     });
     let reports =
         |service: &Service, text| service.unsupported.iter().any(|part| part.contains(text));
-    let has_two_mounts = |service: &Service| reports(service, "several mounts");
+    let has_ambiguous_mounts = |service: &Service| reports(service, "several mounts");
     let (mut actual, expected) = match (actual, &case.services) {
-        (Err(_), None) => return Ok(Agreement::BothRefuse),
+        (Err(_), None) => return Ok(Agreement::BothReject),
         (Err(error), Some(_)) => return Err(format!("only we refuse: {error}")),
         (Ok(_), None) if case.error.contains("required variable") => {
             return Ok(Agreement::RequiredVariable);
         }
         (Ok(actual), None)
-            if case.error.contains("mounted") && actual.iter().any(has_two_mounts) =>
+            if case.error.contains("mounted") && actual.iter().any(has_ambiguous_mounts) =>
         {
             return Ok(Agreement::Reported);
         }
@@ -130,7 +129,7 @@ fn compare(case: &Case) -> Result<Agreement, String> {
             }
             let has_unset = !service.environment.unset.is_empty();
             let is_reported = has_unset && is_equal_except_unset(&actual, expected)
-                || key.ends_with("mounts") && has_two_mounts(service)
+                || key.ends_with("mounts") && has_ambiguous_mounts(service)
                 || key == "environment" && reports(service, "restores");
             if !is_reported {
                 return Err(format!("{key} of {name} is\n  {actual}, not\n  {expected}"));

@@ -1,4 +1,4 @@
-//! The mounts of a service: `volumes`, `tmpfs`, `configs` and `secrets`.
+//! Reads the mounts of a Compose service: `volumes`, `tmpfs`, `configs` and `secrets`.
 
 use disk::path;
 
@@ -15,16 +15,15 @@ struct MountSpec {
     is_read_only: bool,
 }
 
-/// Whether a path begins like `C:`.
-fn has_drive(text: &str) -> bool {
+fn has_drive_letter(text: &str) -> bool {
     matches!(text.as_bytes(), [letter, b':', ..] if letter.is_ascii_alphabetic())
 }
 
 /// Parses `[SOURCE:]TARGET[:OPTIONS]` (`compose-spec/compose-go`: `format/volume.go`).
-fn short_syntax(text: &str) -> Option<MountSpec> {
+fn parse_short_syntax(text: &str) -> Option<MountSpec> {
     let (mut parts, mut rest) = (Vec::new(), Some(text));
     while let Some(text) = rest {
-        let from = if has_drive(text) { 2 } else { 0 };
+        let from = if has_drive_letter(text) { 2 } else { 0 };
         let end = text[from..].find(':').map(|at| from + at);
         parts.push(&text[..end.unwrap_or(text.len())]);
         rest = end.map(|end| &text[end + 1..]);
@@ -38,7 +37,7 @@ fn short_syntax(text: &str) -> Option<MountSpec> {
     };
     // Assume that a source starting with an unresolved variable is a path, not a volume name.
     let is_path =
-        |source: &str| source.starts_with(['.', '/', '~', '$', '\\']) || has_drive(source);
+        |source: &str| source.starts_with(['.', '/', '~', '$', '\\']) || has_drive_letter(source);
     let is_bind = source.is_some_and(is_path);
     let mode = options
         .split(',')
@@ -52,13 +51,13 @@ fn short_syntax(text: &str) -> Option<MountSpec> {
 }
 
 impl Reader<'_> {
-    fn mount(&mut self, key: &str, raw_target: &str, mount: Mount, is_read_only: bool) {
+    fn add_mount(&mut self, key: &str, raw_target: &str, mount: Mount, is_read_only: bool) {
         let target = path::normalize(raw_target);
         // Compose reliably overrides a mount only if both declarations use the same key and a normalized target, and the new mount does
         // not repeat an overridden one. Report all other cases as unsupported.
         let normalized_key = format!("{key} {target}");
         let entry = (format!("{key} {raw_target}"), mount.clone(), is_read_only);
-        let history = self.targets.entry(target.clone()).or_default();
+        let history = self.mount_history.entry(target.clone()).or_default();
         let repeats_overridden_value = history.len() == MAX_HISTORY
             || history.last() != Some(&entry) && history.contains(&entry);
         history.truncate(MAX_HISTORY - 1);
@@ -72,14 +71,14 @@ impl Reader<'_> {
             let part = format!("which of several mounts is at {target}");
             self.service.unsupported.push(part);
         }
-        self.service.read_only.remove(&target);
+        self.service.read_only_targets.remove(&target);
         self.service
-            .read_only
+            .read_only_targets
             .extend(is_read_only.then(|| target.clone()));
         self.service.mounts.0.insert(target, mount);
     }
 
-    pub(super) fn volume(&mut self, node: &Node) {
+    pub(super) fn read_volume(&mut self, node: &Node) {
         let spec = match self.field(node, "target") {
             Some(target) => Some(MountSpec {
                 kind: self.field(node, "type").unwrap_or_default(),
@@ -89,15 +88,15 @@ impl Reader<'_> {
                 target,
                 is_read_only: self.flag(node, "read_only") == Some(true),
             }),
-            None => short_syntax(&self.text(node)),
+            None => parse_short_syntax(&self.text(node)),
         };
         let Some(spec) = spec else {
             return self.fail(node, "a volume must be [SOURCE:]TARGET[:OPTIONS]");
         };
         let mount = match (spec.kind.as_str(), spec.source) {
             ("tmpfs", _) => Mount::Tmpfs,
-            ("bind", Some(source)) if has_drive(&source) => Mount::Bind(source),
-            ("bind", Some(source)) => Mount::Bind(self.project.path(node, &source)),
+            ("bind", Some(source)) if has_drive_letter(&source) => Mount::Bind(source),
+            ("bind", Some(source)) => Mount::Bind(self.project.resolve_path(node, &source)),
             ("volume", Some(name)) => self.named_volume(&name, node),
             ("volume", None) => Mount::Anonymous,
             _ => {
@@ -109,7 +108,7 @@ impl Reader<'_> {
         if !spec.target.starts_with('/') {
             self.report_unsupported("volumes", node);
         }
-        self.mount("volumes", &spec.target, mount, spec.is_read_only);
+        self.add_mount("volumes", &spec.target, mount, spec.is_read_only);
     }
 
     fn named_volume(&mut self, key: &str, node: &Node) -> Mount {
@@ -140,7 +139,7 @@ impl Reader<'_> {
             }
             match self.field(options, "device") {
                 Some(device) if is_bind => {
-                    return Mount::Bind(with_subpath(&self.project.path(options, &device)));
+                    return Mount::Bind(with_subpath(&self.project.resolve_path(options, &device)));
                 }
                 _ if self.field(options, "type").as_deref() == Some("tmpfs") => {
                     return Mount::Tmpfs;
@@ -154,15 +153,14 @@ impl Reader<'_> {
         }
     }
 
-    pub(super) fn tmpfs(&mut self, node: &Node) {
+    pub(super) fn read_tmpfs(&mut self, node: &Node) {
         let text = self.text(node);
         let (target, options) = text.split_once(':').unwrap_or((&text, ""));
         let is_read_only = options.split(',').any(|option| option == "ro");
-        self.mount("tmpfs", target, Mount::Tmpfs, is_read_only);
+        self.add_mount("tmpfs", target, Mount::Tmpfs, is_read_only);
     }
 
-    /// Adds the mount for an entry of `configs` or `secrets`.
-    pub(super) fn mounted_file(&mut self, kind: &str, node: &Node) {
+    pub(super) fn read_config_or_secret(&mut self, kind: &str, node: &Node) {
         let name = self.text(node.get("source").unwrap_or(node));
         let target = self.field(node, "target").unwrap_or_else(|| name.clone());
         let target = match kind {
@@ -172,14 +170,14 @@ impl Reader<'_> {
         let declaration = self.project.resource(kind, &name);
         if let Some(file) = declaration.and_then(|node| node.get("file")) {
             let raw_path = self.text(file);
-            let mount = Mount::Bind(self.project.path(file, &raw_path));
-            return self.mount(kind, &target, mount, true);
+            let mount = Mount::Bind(self.project.resolve_path(file, &raw_path));
+            return self.add_mount(kind, &target, mount, true);
         }
-        // A secret in its usual folder can reach Kafka only through a config provider or as a key store.
+        // A secret in `/run/secrets` is not reported: it can reach Kafka only through a config provider or as a key store.
         if declaration.is_none() || !target.starts_with("/run/secrets/") {
             self.report_unsupported(kind, node);
         }
         let path = "/".to_owned();
-        self.mount(kind, &target, Mount::Volume { name, path }, true);
+        self.add_mount(kind, &target, Mount::Volume { name, path }, true);
     }
 }

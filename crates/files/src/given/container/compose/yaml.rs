@@ -1,6 +1,6 @@
 //! A YAML document with line numbers, and with aliases and merge keys resolved.
 //!
-//! The tree is built from the parser's events, so that scalars get the text that Compose gives them, and aliases share their nodes.
+//! The tree is built from the parser's events, so that scalars are normalized as in Compose, and aliases share their nodes.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -16,7 +16,6 @@ use crate::misplaced_secret::masked_name;
 /// The expansion of the tag prefix `!!`.
 const CORE_TAG: &str = "tag:yaml.org,2002:";
 
-/// The source file of a YAML node.
 #[derive(Debug, Default)]
 pub(super) struct Origin {
     pub(super) file: String,
@@ -33,7 +32,7 @@ pub(super) struct Node {
     pub(super) line: usize,
     pub(super) value: Value,
     pub(super) tag: Tag,
-    /// The unset variables that the expansion of the text found.
+    /// The variables that the text refers to, but that are not set.
     pub(super) unset: Vec<String>,
     /// Whether Compose stores this map of variables as a list. `!reset` has no effect on the entries of such a list.
     pub(super) is_list: bool,
@@ -60,7 +59,6 @@ pub(super) enum Value {
 }
 
 impl Node {
-    /// A node with another value and the same source location.
     pub(super) fn with_value(&self, value: Value) -> Node {
         Node {
             value,
@@ -76,7 +74,7 @@ impl Node {
         Diagnosis::new(format!("the Compose file cannot be used: {reason}")).at(self.location())
     }
 
-    /// Describes the key of this node for a report. A key that is not spelt like those of Compose may be a misplaced secret.
+    /// Describes the key of this node for a report. A key that does not look like a Compose key is omitted, as it may be a secret.
     pub(super) fn describe_key(&self, key: &str) -> String {
         if key
             .bytes()
@@ -144,7 +142,7 @@ pub(super) fn parse(origin: &Rc<Origin>, text: &str) -> Result<Vec<Node>, Diagno
         merged_entries: 0,
     };
     let mut documents = Vec::new();
-    while let Some(root) = loader.node(0)? {
+    while let Some(root) = loader.next_node(0)? {
         match root.value {
             Value::Null => {}
             Value::Map(_) if documents.len() < MAX_CONFIG_DEPTH => documents.push(root),
@@ -184,7 +182,7 @@ impl Loader<'_> {
         Ok(())
     }
 
-    fn event(&mut self) -> Result<Option<Event>, Diagnosis> {
+    fn next_event(&mut self) -> Result<Option<Event>, Diagnosis> {
         // The parser panics if a comma follows a tag, as in `[!a, b]`.
         let next = catch_unwind(AssertUnwindSafe(|| self.events.next()));
         let next = next
@@ -198,7 +196,7 @@ impl Loader<'_> {
         })
     }
 
-    fn tag(&self, event: &EventData) -> Result<Tag, Diagnosis> {
+    fn parse_tag(&self, event: &EventData) -> Result<Tag, Diagnosis> {
         let (EventData::Scalar { tag: Some(tag), .. }
         | EventData::SequenceStart { tag: Some(tag), .. }
         | EventData::MappingStart { tag: Some(tag), .. }) = event
@@ -217,12 +215,12 @@ impl Loader<'_> {
     }
 
     /// The next node; `None` at the end of a collection or of the file.
-    fn node(&mut self, depth: usize) -> Result<Option<Node>, Diagnosis> {
-        while let Some(event) = self.event()? {
+    fn next_node(&mut self, depth: usize) -> Result<Option<Node>, Diagnosis> {
+        while let Some(event) = self.next_event()? {
             let line = event.start_mark.line as usize + 1;
             self.line = line;
             self.check_depth(line, depth)?;
-            let tag = self.tag(&event.data)?;
+            let tag = self.parse_tag(&event.data)?;
             let (value, anchor) = match event.data {
                 EventData::Scalar {
                     value,
@@ -231,6 +229,7 @@ impl Loader<'_> {
                     tag,
                     ..
                 } => {
+                    // Whether the scalar may be a number, a boolean, a time or null, rather than always a string.
                     let is_typed = match tag.as_deref().and_then(|tag| tag.strip_prefix(CORE_TAG)) {
                         Some(kind) => kind != "str",
                         None => style == ScalarStyle::Plain && tag.is_none(),
@@ -249,10 +248,10 @@ impl Loader<'_> {
                     )
                 }
                 EventData::SequenceStart { anchor, .. } => {
-                    let items = std::iter::from_fn(|| self.node(depth + 1).transpose());
+                    let items = std::iter::from_fn(|| self.next_node(depth + 1).transpose());
                     (Value::List(items.collect::<Result<_, _>>()?), anchor)
                 }
-                EventData::MappingStart { anchor, .. } => (self.map(depth + 1, tag)?, anchor),
+                EventData::MappingStart { anchor, .. } => (self.parse_map(depth + 1, tag)?, anchor),
                 EventData::Alias { anchor } => {
                     let reason = "an alias refers to itself, or to no earlier anchor";
                     let node = self.anchors.get(&anchor).cloned();
@@ -284,13 +283,13 @@ impl Loader<'_> {
         Ok(None)
     }
 
-    fn map(&mut self, depth: usize, parent: Tag) -> Result<Value, Diagnosis> {
+    fn parse_map(&mut self, depth: usize, map_tag: Tag) -> Result<Value, Diagnosis> {
         let (mut map, mut merges) = (BTreeMap::new(), Vec::new());
         while let Some(Node {
             line, value: key, ..
-        }) = self.node(depth)?
+        }) = self.next_node(depth)?
         {
-            let (Value::Text(key), Some(node)) = (key, self.node(depth)?) else {
+            let (Value::Text(key), Some(node)) = (key, self.next_node(depth)?) else {
                 return Err(self.error(line, "a key is not text; is this an unfilled template?"));
             };
             if &*key == "<<" {
@@ -318,7 +317,7 @@ impl Loader<'_> {
             for (key, node) in entries.iter() {
                 let entry = map.entry(key.clone()).or_insert_with(|| node.clone());
                 // Compose removes a key with `!reset` before it merges.
-                if entry.tag == Tag::Reset && node.tag != Tag::Reset && parent == Tag::None {
+                if entry.tag == Tag::Reset && node.tag != Tag::Reset && map_tag == Tag::None {
                     entry.clone_from(node);
                     entry.tag = Tag::Override;
                 }
