@@ -30,7 +30,7 @@ pub use topics::{
 #[doc(hidden)]
 pub use crate::compat::{AlterPartitionForm, BrokerWish, FactorChange, InSync, PartitionStanding};
 
-/// A request id, assigned in order of arrival.
+/// Identifies a request within one controller, which numbers requests in order of arrival.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestId(pub u64);
 
@@ -62,16 +62,16 @@ pub enum ControllerRequest {
         /// The epoch of the broker's registration.
         broker_epoch: i64,
     },
-    /// An administrator removes a controller (4.4).
+    /// An administrator removes the registration of a controller (since Kafka 4.4).
     UnregisterController(NodeId),
-    /// Appends the given records verbatim. Only the simulator makes this request.
+    /// Appends these records verbatim to the metadata log. Only the simulator makes this request.
     WriteRecords(Vec<VersionedRecord>),
     /// Injects an unexpected exception, such as a `NullPointerException`, into the controller's event handler.
     MeetBug,
-    /// The general variant of [`Self::CreateTopics`], with configs and manual assignments.
+    /// Like [`Self::CreateTopics`], but also supports topic configs and manual replica assignments.
     CreateConfiguredTopics(CreateTopics),
     CreatePartitions(CreatePartitions),
-    /// The general variant of [`Self::SetConfigs`], with all operations and several resources.
+    /// Like [`Self::SetConfigs`], but also deletes, appends and subtracts values, and covers several resources.
     AlterConfigs(AlterConfigs),
     CreateAcls(Vec<AclBinding>),
     /// An administrator removes the ACLs that match any of the filters.
@@ -81,10 +81,10 @@ pub enum ControllerRequest {
 }
 
 impl ControllerRequest {
-    /// The preferred alias for [`Self::MeetBug`].
+    /// A descriptive alias for [`Self::MeetBug`], the fault-injection request.
     pub const INJECT_EXCEPTION: Self = Self::MeetBug;
 
-    /// Converts `CreateTopics` and `SetConfigs` to their general variants; `None` for all other requests.
+    /// Converts `CreateTopics` to the equivalent `CreateConfiguredTopics`, and `SetConfigs` to `AlterConfigs`; `None` for other requests.
     pub fn to_general_variant(&self) -> Option<ControllerRequest> {
         match self {
             Self::CreateTopics(topics) => Some(Self::CreateConfiguredTopics(topics[..].into())),
@@ -127,7 +127,7 @@ pub struct ControllerRegistration {
     pub controller_id: NodeId,
     /// A random id that is regenerated at each process start.
     pub incarnation_id: Uuid,
-    /// Whether the controller is ready for a migration from `ZooKeeper` (3.9).
+    /// Whether the controller is ready for a migration from `ZooKeeper` (Kafka 3.9).
     pub zk_migration_ready: bool,
     /// Listeners of the controller. The metadata records preserve this order.
     pub endpoints: Vec<Endpoint>,
@@ -154,12 +154,12 @@ pub enum UpgradeType {
     SafeDowngrade,
     /// The level can decrease even if metadata is lost.
     UnsafeDowngrade,
-    /// An unknown code, which is refused.
+    /// An unknown wire code. The controller rejects such an update.
     Unknown,
 }
 
 impl UpgradeType {
-    /// The type with this code in a request.
+    /// Decodes the `upgradeType` field of a request.
     pub fn from_code(code: i8) -> Self {
         match code {
             1 => UpgradeType::Upgrade,
@@ -193,7 +193,7 @@ pub struct UpdateFeatures {
     pub execution: Execution,
 }
 
-/// The response to a request.
+/// The controller's response to the request with this `id`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reply {
     pub id: RequestId,
@@ -208,7 +208,7 @@ pub enum ControllerResponse {
     Done,
     /// All features of the update changed.
     FeaturesUpdated,
-    /// The result for each feature of an update (3.9, where a failed feature does not prevent the other changes).
+    /// The result for each feature of an update. In Kafka 3.9, a failed feature does not prevent the other changes.
     Features(BTreeMap<String, Result<(), RequestError>>),
     BrokerRegistered {
         /// The new epoch of the registration.
@@ -250,7 +250,6 @@ pub enum ControllerResponse {
     AclsDeleted(Vec<Result<Vec<AclBinding>, ApiError>>),
     /// The result for each user.
     ScramCredentialsAltered(Outcomes<String>),
-    /// The result for each quota entity.
     ClientQuotasAltered(Outcomes<QuotaEntity>),
 }
 
@@ -303,6 +302,7 @@ pub enum RequestError {
         /// The active controller, if Raft knows it.
         active: Option<NodeId>,
     },
+    /// `REQUEST_TIMED_OUT`. A simulated controller returns it when it shuts down.
     #[error("the controller is shutting down")]
     TimedOut,
     /// The current metadata.version does not support the operation.

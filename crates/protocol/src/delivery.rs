@@ -8,19 +8,19 @@ pub enum Wire {
     /// Messages arrive as the original values. This is faster.
     #[default]
     Off,
-    /// Messages are encoded and decoded in the version that both sides agree on. Fields that this version does not
+    /// Messages are encoded and decoded in the negotiated API version. Fields that this version does not
     /// have are lost.
     On,
 }
 
-/// A fault that a scenario injects into individual messages.
+/// A fault that a scenario injects into individual messages. Each variant's description starts with its scenario command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageFault {
     /// `drop …`: the message is lost.
     Dropped,
     /// `delay …`: delays the message by this duration, and with it all later messages of its connection.
     Delayed(Time),
-    /// `strand …`: the message's connection breaks, and the sender of the request is notified. A request still arrives after this
-    /// delay, possibly after newer ones; a response is lost.
+    /// `strand …`: the connection breaks while the message is in flight, and the requester is notified of the disconnect. A request
+    /// still arrives after this delay, possibly after newer ones; a response is lost.
     Stranded(Time),
 }

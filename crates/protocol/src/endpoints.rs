@@ -73,7 +73,7 @@ impl PartialEq for Endpoints {
 impl Eq for Endpoints {}
 
 impl Endpoints {
-    /// Creates endpoints from the addresses of a record or a request, one for each listener.
+    /// Creates endpoints in the iteration order of a Java `HashMap`. If a listener is repeated, its last address applies.
     pub fn new(addresses: impl IntoIterator<Item = (ListenerName, Address)>) -> Self {
         let mut entries: Vec<(ListenerName, Address)> = Vec::new();
         for (name, address) in addresses {
@@ -86,8 +86,8 @@ impl Endpoints {
         Endpoints(entries.into())
     }
 
-    /// Creates the endpoints of the local node from its configuration. Kafka uses a Scala map for them, which keeps the
-    /// order of up to four entries (`4.4:core/…/server/SharedServer.scala`).
+    /// Creates endpoints that keep the order of `addresses`. Kafka holds the local node's configured listeners in a Scala map,
+    /// which keeps the insertion order of up to four entries (`4.4:core/…/server/SharedServer.scala`).
     pub fn in_order(addresses: impl IntoIterator<Item = (ListenerName, Address)>) -> Self {
         Endpoints(addresses.into_iter().collect())
     }
@@ -103,7 +103,6 @@ impl Endpoints {
         endpoints.find_map(|(name, address)| (name == listener).then_some(address))
     }
 
-    /// Number of listeners.
     pub fn len(&self) -> usize {
         self.0.len()
     }
@@ -116,7 +115,7 @@ impl Endpoints {
         self.0.iter().map(|(name, address)| (name, address))
     }
 
-    /// Returns the same value as `Endpoints.hashCode()`. This value decides the iteration order of Kafka's hash
+    /// Returns the same value as Java's `Endpoints.hashCode()`. This value decides the iteration order of Kafka's hash
     /// tables of voters.
     pub fn hash_code(&self) -> i32 {
         let entries = self

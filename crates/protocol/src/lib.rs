@@ -1,6 +1,6 @@
 //! The RPCs between the nodes of a KRaft cluster and its clients: typed messages, versions, codecs and frames. It does no I/O.
 //!
-//! Reading order: [`message`] (the messages of raft), [`controller`] (requests to the active controller and their results) with
+//! Reading order: [`message`] (the messages of Raft), [`controller`] (requests to the active controller and their results) with
 //! [`wire::controller_rpc`] (their wire schemas), [`wire`] (bytes, versions, headers and frames), [`payload`] (typed
 //! messages between processes), [`transit`] (conversion between payloads and frames).
 

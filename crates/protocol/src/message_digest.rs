@@ -1,4 +1,4 @@
-//! Adds the content of Raft messages to a digest.
+//! Hashes the content of Raft messages into a [`Digest`], the fingerprint by which simulation runs are compared.
 
 use determinism::Digest;
 use raft_log::batch::Batch;
@@ -105,7 +105,7 @@ fn hash_fetch_partition(partition: &FetchPartitionResponse, digest: &mut Digest)
     }
     hash_snapshot_id(partition.snapshot_id, digest);
     for batch in &partition.records {
-        digest.write_bytes(header(batch));
+        digest.write_bytes(batch_header(batch));
     }
 }
 
@@ -126,7 +126,7 @@ fn hash_snapshot_chunk(partition: &FetchSnapshotPartitionResponse, digest: &mut 
     digest.write_bytes(&partition.unaligned_records);
 }
 
-fn header(batch: &Batch) -> &[u8] {
+fn batch_header(batch: &Batch) -> &[u8] {
     let bytes = batch.bytes();
     &bytes[..BATCH_HEADER_BYTES.min(bytes.len())]
 }
@@ -145,7 +145,7 @@ fn hash_snapshot_id(id: Option<OffsetAndEpoch>, digest: &mut Digest) {
     digest.write_i64(i64::from(id.epoch));
 }
 
-/// Hashes an infrequent message through its text representation.
+/// Hashes a message as the text `name(body)`. This is slower than hashing its fields, so only infrequent messages use it.
 fn hash_text(name: &str, body: &dyn Text, digest: &mut Digest) {
     tuple(name, body, &mut |token| {
         digest.write_bytes(token.as_bytes());

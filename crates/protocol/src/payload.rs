@@ -26,7 +26,7 @@ pub enum RequestId {
     Controller(u32),
 }
 
-/// Identifies the connection of a request. The caller chooses the number.
+/// Identifies the connection of a request. The network layer chooses the number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Connection(pub u64);
 
@@ -42,7 +42,7 @@ pub struct Sender<'a> {
 /// How the API version of a request is chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Versions<'a> {
-    /// The newest versions that both sides support. Holds the rules of the sender's release.
+    /// The newest versions that both sides support. The [`RaftRules`] list the versions of the sender's Kafka release.
     Newest(&'a RaftRules),
     Exactly(i16),
 }
@@ -70,14 +70,13 @@ pub enum Destination {
 pub enum Payload {
     RaftRequest {
         correlation_id: i32,
-        /// The request in the newest version.
+        /// The request, with all fields of the newest API version.
         request: Request,
     },
     RaftResponse {
         correlation_id: i32,
         response: Response,
     },
-    /// A controller registers.
     Registration {
         number: u32,
         registration: Box<ControllerRegistration>,
@@ -94,7 +93,7 @@ pub enum Payload {
     },
     /// A client requests the finalized features with `ApiVersions`.
     AskForFeatures { number: u32 },
-    /// The response to [`Self::AskForFeatures`].
+    /// The `ApiVersions` response to [`Self::AskForFeatures`].
     Features {
         number: u32,
         features: FinalizedFeatures,
@@ -172,7 +171,7 @@ impl Payload {
         }
     }
 
-    /// Adds the content to a digest.
+    /// Hashes the message into `digest`, the fingerprint by which simulation runs are compared.
     pub fn digest(&self, digest: &mut Digest) {
         digest.write_bytes(self.kind().as_bytes());
         match self {

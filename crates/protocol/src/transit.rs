@@ -35,10 +35,10 @@ pub enum WireFault {
 /// The size assumed for a message that is not encoded.
 const DEFAULT_SIZE_BYTES: u64 = 100;
 
-/// Encodes and decodes a message in the version that the releases of `sender` and `receiver` negotiate.
+/// Encodes and decodes a message in the API version that two Kafka releases, described by `sender` and `receiver`, negotiate.
 ///
 /// Three kinds of message are returned unchanged: requests that the negotiated version cannot represent (the simulated receiver
-/// rejects them), admin responses (encoding would lose details of their errors), and requests that have no RPC.
+/// rejects them), admin responses (encoding would lose details of their errors), and simulator-only requests, which have no RPC.
 pub fn round_trip(
     payload: Payload,
     sender: &Rules,
@@ -63,7 +63,7 @@ fn round_trip_controller_request(
     sender: &Rules,
     receiver: &Rules,
 ) -> Result<Payload, WireFault> {
-    let (number, request) = match &payload {
+    let (id, request) = match &payload {
         Payload::UpdateFeatures { number, update } => {
             (*number, ControllerRequest::UpdateFeatures(update.clone()))
         }
@@ -77,26 +77,26 @@ fn round_trip_controller_request(
     let Some((version, message)) = converted else {
         return Ok(payload);
     };
-    let decoded = encode_and_decode(version, number.cast_signed(), Message::Controller(message))?;
+    let decoded = encode_and_decode(version, id.cast_signed(), Message::Controller(message))?;
     Ok(match (payload, decoded) {
         (Payload::UpdateFeatures { .. }, Payload::Controller { number, request }) => match *request
         {
             ControllerRequest::UpdateFeatures(update) => Payload::UpdateFeatures { number, update },
             _ => Payload::Controller { number, request },
         },
-        // `CreateTopics` and `SetConfigs` decode as their general variants. Keep the original variant, since it
-        // determines the type of the response.
+        // `CreateTopics` and `SetConfigs` decode as `CreateConfiguredTopics` and `AlterConfigs`. Keep the original variant,
+        // since it determines the type of the response.
         (
-            sent,
+            original,
             Payload::Controller {
                 request: decoded, ..
             },
-        ) if request.to_general_variant().as_ref() == Some(&*decoded) => sent,
+        ) if request.to_general_variant().as_ref() == Some(&*decoded) => original,
         (_, decoded) => decoded,
     })
 }
 
-/// The encoded size of a Raft message. Other messages count as a small constant.
+/// The frame size in bytes of a Raft or controller registration message; a small constant for any other message.
 pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
     let encoded = to_wire_message(payload).and_then(|(correlation_id, message)| {
         let api = message.kind().api;
@@ -198,27 +198,27 @@ pub fn response_frame(
     frame.encode(version)
 }
 
-/// Converts a wire message with the correlation id `number` to a payload.
-pub fn from_wire_message(number: i32, message: Message) -> Result<Payload, Unmodelled> {
+/// Converts a wire message to a payload. Fails for a controller message that is a response or is not implemented.
+pub fn from_wire_message(correlation_id: i32, message: Message) -> Result<Payload, Unmodelled> {
     Ok(match message {
         Message::Controller(message) => Payload::Controller {
-            number: number.cast_unsigned(),
+            number: correlation_id.cast_unsigned(),
             request: Box::new(message.into_request()?),
         },
         Message::Request(request) => Payload::RaftRequest {
-            correlation_id: number,
+            correlation_id,
             request,
         },
         Message::Response(response) => Payload::RaftResponse {
-            correlation_id: number,
+            correlation_id,
             response,
         },
         Message::ControllerRegistrationRequest(request) => Payload::Registration {
-            number: number.cast_unsigned(),
+            number: correlation_id.cast_unsigned(),
             registration: Box::new(to_registration(request)),
         },
         Message::ControllerRegistrationResponse(response) => Payload::RegistrationReply {
-            number: number.cast_unsigned(),
+            number: correlation_id.cast_unsigned(),
             outcome: to_outcome(response),
         },
     })

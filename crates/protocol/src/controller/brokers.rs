@@ -23,12 +23,12 @@ pub struct BrokerRegistration {
 /// The state that a broker requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestedBrokerState {
-    /// The broker wants to be unfenced as soon as it has caught up.
+    /// Unfence the broker as soon as it has caught up with the metadata log.
     Serve,
     Fence,
-    /// The broker wants to stop after its partitions have other leaders.
+    /// Controlled shutdown: stop after the broker's partitions have other leaders.
     ShutDown,
-    /// The broker wants to stop immediately.
+    /// Stop immediately, without a controlled shutdown.
     FenceAndShutDown,
 }
 
@@ -69,7 +69,7 @@ impl BrokerHeartbeat {
     reason = "the four flags of Kafka's response"
 )]
 pub struct HeartbeatReply {
-    /// Whether the broker has read its own registration.
+    /// Whether the broker has replayed the metadata log up to its own registration record.
     pub is_caught_up: bool,
     pub is_fenced: bool,
     pub in_controlled_shutdown: bool,

@@ -10,7 +10,7 @@ pub enum ResourceKind {
     /// A type that Kafka does not know.
     Unknown = 0,
     Topic = 2,
-    /// A broker or controller; the empty name means all of them.
+    /// A broker or controller; an empty resource name selects the cluster-wide default.
     Broker = 4,
     BrokerLogger = 8,
 }
@@ -58,7 +58,6 @@ pub struct AlterConfigs {
 }
 
 impl AlterConfigs {
-    /// A request that applies or only validates these changes.
     pub fn new(resources: Vec<(ConfigResource, Vec<ConfigChange>)>, execution: Execution) -> Self {
         Self {
             resources,
@@ -114,8 +113,8 @@ impl fmt::Debug for ConfigChange {
 pub enum ConfigOperation {
     Set = 0,
     Delete = 1,
-    /// Adds the missing items to a list. An unset list starts from its default value.
+    /// Adds items to a list-valued config, unless they are present. An unset config starts from its default value.
     Append = 2,
-    /// Removes items from a list. An unset list starts from its default value.
+    /// Removes items from a list-valued config. An unset config starts from its default value.
     Subtract = 3,
 }

@@ -4,14 +4,14 @@ use std::fmt;
 
 use bytes::Bytes;
 
-/// The fields of an ACL, or of a filter for ACLs. The codes are Kafka's: 0 is unknown, and 1 matches any value.
+/// The fields of an ACL, or of a filter for ACLs. The `i8` fields hold Kafka's enum codes: 0 is `UNKNOWN`, 1 is `ANY`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Acl<Text> {
     /// 2: topic; 3: group; 4: cluster; 5: transactional id; 6: delegation token; 7: user.
     pub resource_type: i8,
     pub resource_name: Text,
-    /// 2: all patterns that apply to the name (only in filters); 3: literal; 4: prefixed.
+    /// 2: match (only in filters: selects all patterns that apply to the name); 3: literal; 4: prefixed.
     pub pattern_type: i8,
     /// The principal, such as `User:alice`.
     pub principal: Text,
@@ -49,13 +49,12 @@ impl<Text> Acl<Text> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct AlterScramCredentials {
-    /// Users, each with the code of a mechanism.
+    /// The credentials to delete, as (user name, mechanism code). See [`ScramUpsertion::mechanism`] for the codes.
     pub deletions: Vec<(String, i8)>,
     pub upsertions: Vec<ScramUpsertion>,
 }
 
 impl AlterScramCredentials {
-    /// A request that removes some credentials and sets others.
     pub fn new(deletions: Vec<(String, i8)>, upsertions: Vec<ScramUpsertion>) -> Self {
         Self {
             deletions,
@@ -78,7 +77,6 @@ pub struct ScramUpsertion {
 }
 
 impl ScramUpsertion {
-    /// The credential of a user for one mechanism.
     pub fn new(
         user: impl Into<String>,
         mechanism: i8,

@@ -1,4 +1,4 @@
-//! Admin requests for topics.
+//! Requests about topics and partitions, from administrators and brokers, and their results.
 
 use records::Uuid;
 
@@ -46,7 +46,6 @@ pub struct CreateTopics {
 }
 
 impl CreateTopics {
-    /// A request that creates or only validates these topics.
     pub fn new(topics: Vec<ConfiguredTopic>, execution: Execution) -> Self {
         Self { topics, execution }
     }
@@ -90,7 +89,6 @@ pub struct CreatePartitions {
 }
 
 impl CreatePartitions {
-    /// A request that creates or only validates these partitions.
     pub fn new(topics: Vec<NewPartitions>, execution: Execution) -> Self {
         Self { topics, execution }
     }
@@ -105,7 +103,6 @@ pub struct CreatedTopic {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicProperties {
     pub id: Uuid,
-    /// Number of partitions.
     pub partitions: usize,
     /// Number of replicas for each partition.
     pub replication_factor: usize,
@@ -154,7 +151,7 @@ pub enum ElectionKind {
     Unclean,
 }
 
-/// How a request identifies its topics; this depends on its version.
+/// How a request identifies its topics; this depends on its API version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TopicAddressing {
     /// By name (versions 0 and 1).
@@ -188,7 +185,7 @@ pub struct AlteredTopic {
 pub struct IsrChange {
     pub partition: i32,
     pub leader_epoch: i32,
-    /// The partition epoch that the leader knows.
+    /// The partition epoch on which the leader bases this change.
     pub partition_epoch: i32,
     /// The in-sync replicas, as (broker id, broker epoch). The epoch is −1 if the request version lacks it.
     pub isr: Vec<(i32, i64)>,
@@ -199,11 +196,11 @@ pub struct IsrChange {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionOutcome<T> {
     pub partition: i32,
-    /// The new state of the partition, or the error.
+    /// The partition's new state (`()` for requests that return none), or the error.
     pub outcome: Result<T, ApiError>,
 }
 
-/// The results for partitions, grouped by topic.
+/// The results for partitions, grouped by topic. `K` is the topic name or id.
 pub type PartitionOutcomes<K, T> = Vec<(K, Vec<PartitionOutcome<T>>)>;
 
 /// The state of a partition in the response to its leader.
@@ -237,7 +234,7 @@ pub struct Reassign {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplicationFactorChange {
     Allowed,
-    /// The number of replicas cannot change (4.1 and later).
+    /// The number of replicas cannot change (an option since Kafka 4.1).
     Refused,
 }
 

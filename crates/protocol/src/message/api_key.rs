@@ -53,13 +53,13 @@ impl ApiKey {
         ][self as usize]
     }
 
-    /// The newest version that a release supports; −1 if it does not have the API.
+    /// The newest version of this API in the Kafka release that `rules` describes; −1 if the release lacks the API.
     pub fn latest_version(self, rules: &RaftRules) -> i16 {
         let versions = rules.api_versions.versions(self.code());
         versions.map_or(-1, |versions| *versions.end())
     }
 
-    /// The version that two releases negotiate.
+    /// The newest version that both Kafka releases support; −1 if either lacks the API.
     pub fn common_version(self, local: &RaftRules, remote: &RaftRules) -> i16 {
         self.latest_version(local).min(self.latest_version(remote))
     }
@@ -71,7 +71,7 @@ impl fmt::Display for ApiKey {
     }
 }
 
-/// A request contains a value that the version cannot represent. The sender receives `UNSUPPORTED_VERSION`.
+/// A request contains a value that its API version cannot represent. The sender receives `UNSUPPORTED_VERSION`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{api} in version {version} cannot say this")]
 pub struct UnsupportedVersion {

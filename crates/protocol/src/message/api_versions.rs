@@ -11,7 +11,7 @@ use crate::SupportedVersionRange;
 
 /// The only feature that Raft looks up.
 const KRAFT_VERSION: &str = "kraft.version";
-/// The software name and version that Kafka's clients send if the version is unknown.
+/// The software name and version that Kafka's Java client sends if it cannot determine its own version.
 ///
 /// Source: `4.4:clients/…/ApiVersionsRequest.java` and `AppInfoParser.java`.
 const SOFTWARE_NAME: &str = "apache-kafka-java";
@@ -57,7 +57,6 @@ message! {
         error_code: Errors = "errorCode", since 0;
         /// The supported APIs. Raft leaves this list empty.
         api_keys: Vec<ApiVersionData> = "apiKeys", since 0;
-        /// Unused by Raft.
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 1;
         /// The features that the responder supports.
         supported_features: Vec<SupportedFeatureData> = ignorable "supportedFeatures", since 3, tag 0;
@@ -113,8 +112,8 @@ impl ApiVersionsResponseData {
         }
     }
 
-    /// Adds the supported levels of features. Clients that use versions before 4 treat a minimum level of 0 as an error, so such
-    /// features are left out for them (KAFKA-17492, `4.4:clients/…/ApiVersionsResponse.java`).
+    /// Sets the supported levels of features. Before API `version` 4, clients treat a minimum level of 0 as an error, so such
+    /// features are left out (KAFKA-17492, `4.4:clients/…/ApiVersionsResponse.java`).
     #[must_use]
     pub fn with_supported_features<'a>(
         self,
@@ -136,7 +135,7 @@ impl ApiVersionsResponseData {
         }
     }
 
-    /// Adds the finalized levels that are not 0, with their epoch.
+    /// Sets the finalized feature levels, omitting those at 0. `epoch` is the offset of their last change; `None` if unknown.
     #[must_use]
     pub fn with_finalized_features(
         self,

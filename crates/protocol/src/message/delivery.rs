@@ -6,18 +6,17 @@ use crate::ListenerName;
 /// A message that a replica sends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outbound {
-    /// A request from this replica. The caller must return the response, or [`Response::failed`], as
-    /// [`Inbound::Response`], with the same `correlation_id` and with `to` as the source.
+    /// A request from this replica. The network layer must deliver its response (or [`Response::failed`]) to the replica as an
+    /// [`Inbound::Response`], with the same `correlation_id` and with `to` as the `source`.
     Request {
         to: Node,
         /// Unique among the requests of this replica.
         correlation_id: i32,
-        /// The request, in the newest version.
+        /// The request, with all fields of the newest API version.
         request: Request,
     },
-    /// The response to the request with this token.
     Reply {
-        /// The token from [`InboundRequest::token`].
+        /// The [`InboundRequest::token`] of the request that this responds to.
         token: u64,
         response: Response,
     },
@@ -39,7 +38,7 @@ pub enum Inbound {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InboundRequest {
-    /// An opaque id that the caller chooses. The response has the same token.
+    /// An opaque id that the network layer chooses. The response has the same token.
     pub token: u64,
     /// The listener that received the request. The response contains the leader's address for this listener.
     pub listener_name: ListenerName,

@@ -17,7 +17,7 @@ use crate::Endpoints;
 const FIRST_VERSION_WITH_NODES: i16 = 2;
 
 rpc! {
-    /// `DESCRIBE_QUORUM`. It contains only the topic and the partition.
+    /// `DESCRIBE_QUORUM`. It has no fields of its own: the empty `+ topics` block adds the metadata topic and partition.
     pub struct DescribeQuorumRequest in DescribeQuorumRequestData {
         + topics: DescribeQuorumTopic "topicName", DescribeQuorumPartition "partitionIndex" {
         }
@@ -154,7 +154,7 @@ impl Rpc for DescribeQuorumResponse {
                 partitions: vec![partition.to_data(version)],
                 ..DescribeQuorumResponseTopic::default()
             });
-        // Older versions have no `nodes` field, and it is not ignorable.
+        // Older versions have no `nodes` field, and encoding them fails unless it is empty.
         let nodes = self
             .nodes
             .iter()
@@ -194,7 +194,7 @@ impl Rpc for DescribeQuorumResponse {
 
 impl DescribeQuorumPartitionResponse {
     fn to_data(&self, version: i16) -> DescribeQuorumResponsePartition {
-        let states = |states: &[ReplicaStateInfo]| {
+        let to_wire = |states: &[ReplicaStateInfo]| {
             let states = states.iter().map(|state| state.to_data(version));
             states.collect()
         };
@@ -204,14 +204,14 @@ impl DescribeQuorumPartitionResponse {
             leader_id: self.leader_id,
             leader_epoch: self.leader_epoch,
             high_watermark: self.high_watermark,
-            current_voters: states(&self.current_voters),
-            observers: states(&self.observers),
+            current_voters: to_wire(&self.current_voters),
+            observers: to_wire(&self.observers),
             ..DescribeQuorumResponsePartition::default()
         }
     }
 
     fn from_data(data: &DescribeQuorumResponsePartition) -> Self {
-        let states = |states: &[ReplicaStateData]| {
+        let from_wire = |states: &[ReplicaStateData]| {
             let states = states.iter().map(ReplicaStateInfo::from_data);
             states.collect()
         };
@@ -220,8 +220,8 @@ impl DescribeQuorumPartitionResponse {
             leader_id: data.leader_id,
             leader_epoch: data.leader_epoch,
             high_watermark: data.high_watermark,
-            current_voters: states(&data.current_voters),
-            observers: states(&data.observers),
+            current_voters: from_wire(&data.current_voters),
+            observers: from_wire(&data.observers),
         }
     }
 }

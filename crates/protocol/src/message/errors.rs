@@ -28,7 +28,7 @@ macro_rules! errors {
             }
         }
 
-        /// The error with which a controller refuses a request, or one part of it.
+        /// The subset of [`Errors`] with which a controller rejects a request, or one item of it, such as a topic.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum ErrorCode {
             $($(#[doc = concat!("[`Errors::", stringify!($name), "`]")] $variant,)?)+
@@ -162,14 +162,14 @@ errors! {
     DUPLICATE_RESOURCE = 92 => DuplicateResource "DuplicateResourceException",
     /// The user name or the number of iterations is not allowed.
     UNACCEPTABLE_CREDENTIAL = 93 => UnacceptableCredential "UnacceptableCredentialException",
-    /// Only one of the sender and the receiver is a voter, before KIP-853.
+    /// Before KIP-853: a voter-only request whose sender or receiver is not in the expected voter set.
     INCONSISTENT_VOTER_SET = 94,
-    /// The requested feature level is not possible.
+    /// The requested feature level is invalid or unsupported.
     INVALID_UPDATE_VERSION = 95 => InvalidUpdateVersion "InvalidUpdateVersionException",
     FEATURE_UPDATE_FAILED = 96,
     PRINCIPAL_DESERIALIZATION_FAILURE = 97,
     SNAPSHOT_NOT_FOUND = 98,
-    /// The position is outside the snapshot.
+    /// The byte position in a `FetchSnapshot` request is outside the snapshot.
     POSITION_OUT_OF_RANGE = 99,
     UNKNOWN_TOPIC_ID = 100 => UnknownTopicId "UnknownTopicIdException",
     /// Another process is registered with this id.
@@ -182,7 +182,7 @@ errors! {
     FETCH_SESSION_TOPIC_ID_ERROR = 106,
     /// The proposed ISR contains a replica that is not eligible to join the ISR.
     INELIGIBLE_REPLICA = 107 => IneligibleReplica "IneligibleReplicaException",
-    /// The change caused the election of another leader.
+    /// The ISR change succeeded, but made another replica the partition leader.
     NEW_LEADER_ELECTED = 108 => NewLeaderElected "NewLeaderElectedException",
     OFFSET_MOVED_TO_TIERED_STORAGE = 109,
     FENCED_MEMBER_EPOCH = 110,

@@ -15,7 +15,7 @@ use super::fetch_data::{
 use super::node::NodeEndpoint;
 use super::rpc::{
     ContentError, METADATA_PARTITION, Rpc, at_most_one, check_partition, check_topic, exactly_one,
-    metadata_topic, node_endpoint, parse_port,
+    leader_endpoint, metadata_topic, parse_port,
 };
 use crate::Address;
 
@@ -28,7 +28,7 @@ const FIRST_VERSION_WITH_REPLICA_STATE: i16 = 15;
 /// First version with the leader's endpoint. Kafka's Raft client sets it only from version 17 on.
 const FIRST_VERSION_WITH_ENDPOINTS: i16 = 16;
 
-/// A replica asks the leader for the records starting at `fetch_offset`.
+/// A replica's request to the leader for the records starting at `fetch_offset`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchRequest {
     pub cluster_id: Option<Arc<str>>,
@@ -47,15 +47,13 @@ pub struct FetchRequest {
     pub fetch_offset: i64,
     /// Epoch of the sender's last record.
     pub last_fetched_epoch: i32,
-    /// The high watermark that the sender knows; −1 if unknown (v18+). For older versions, the value is the largest
-    /// possible offset.
+    /// The high watermark that the sender knows; −1 if unknown (v18+). In older versions, it is `i64::MAX`.
     pub high_watermark: i64,
 }
 
 /// Response to [`FetchRequest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchResponse {
-    /// The top-level error.
     pub error_code: Errors,
     /// `None` if there is a top-level error.
     pub partition: Option<FetchPartitionResponse>,
@@ -79,7 +77,7 @@ pub struct FetchPartitionResponse {
     pub leader_epoch: i32,
     /// Present if the follower must fetch this snapshot.
     pub snapshot_id: Option<OffsetAndEpoch>,
-    /// Complete batches, whose bytes are shared.
+    /// The complete record batches.
     pub records: Vec<Batch>,
     /// A trailing partial batch, truncated at the maximum size of the response. Receivers ignore it.
     pub cut: Bytes,
@@ -102,10 +100,10 @@ impl FetchResponse {
         }
     }
 
-    /// Whether the response contains a batch of data records.
+    /// Whether the response contains a batch of data records, as opposed to control records.
     pub fn carries_data(&self) -> bool {
-        let records = self.partition.iter().flat_map(|part| &part.records);
-        records.into_iter().any(|batch| !batch.is_control())
+        let batches = self.partition.iter().flat_map(|part| &part.records);
+        batches.into_iter().any(|batch| !batch.is_control())
     }
 }
 
@@ -227,7 +225,7 @@ impl Rpc for FetchResponse {
         Ok(FetchResponse {
             error_code: data.error_code,
             partition,
-            node_endpoint: node_endpoint(leader_id, endpoints),
+            node_endpoint: leader_endpoint(leader_id, endpoints),
         })
     }
 }
@@ -263,6 +261,7 @@ impl FetchPartitionResponse {
         let bytes = data.records.unwrap_or_default();
         let records = read_complete_batches(&bytes)?;
         let complete_bytes: usize = records.iter().map(Batch::size).sum();
+        let partial_batch = bytes.slice(complete_bytes..);
         Ok(FetchPartitionResponse {
             error_code: data.error_code,
             high_watermark: data.high_watermark,
@@ -278,11 +277,12 @@ impl FetchPartitionResponse {
             snapshot_id: (*snapshot != FetchSnapshotIdData::default())
                 .then_some(OffsetAndEpoch::new(snapshot.end_offset, snapshot.epoch)),
             records,
-            cut: bytes.slice(complete_bytes..),
+            cut: partial_batch,
         })
     }
 }
 
+/// Requires the fixed id of the metadata topic, which the error shows in base64.
 fn check_topic_id(id: Uuid, field: &'static str) -> Result<(), ContentError> {
     match id {
         Uuid::METADATA_TOPIC_ID => Ok(()),

@@ -1,4 +1,4 @@
-//! The fields of FETCH in Kafka's schema.
+//! The wire structs of the `Fetch` request and response, which mirror Kafka's schema.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use records::wire::message;
 use super::errors::Errors;
 
 message! {
-    /// The fields of FETCH in the versions that Raft uses. Fields that only consumers use keep their default values.
+    /// The `Fetch` request. Fields that only consumers use keep their default values.
     pub struct FetchRequestData {
         cluster_id: Option<Arc<str>> = ignorable "clusterId", since 12, tag 0;
         replica_id: i32 = "replicaId", since 0 until 14, default -1;
@@ -107,19 +107,19 @@ message! {
         records: Option<Bytes> = "records", since 0;
     }
 
-    /// The end of an epoch; both fields are −1 for none.
+    /// The end of an epoch; both fields are −1 if it is not set.
     pub struct EpochEndOffsetData {
         epoch: i32 = "epoch", since 12, default -1;
         end_offset: i64 = "endOffset", since 12, default -1;
     }
 
-    /// A leader with its epoch; both fields are −1 for none.
+    /// A leader with its epoch; both fields are −1 if it is not set.
     pub struct LeaderIdAndEpochData {
         leader_id: i32 = "leaderId", since 12, default -1;
         leader_epoch: i32 = "leaderEpoch", since 12, default -1;
     }
 
-    /// Id of a snapshot; both fields are −1 for none.
+    /// Id of a snapshot; both fields are −1 if it is not set.
     pub struct FetchSnapshotIdData {
         end_offset: i64 = "endOffset", since 0, default -1;
         epoch: i32 = "epoch", since 0, default -1;

@@ -11,7 +11,7 @@ use super::macros::rpc;
 use super::node::NodeEndpoint;
 use super::rpc::{
     ContentError, METADATA_PARTITION, NodeEndpointData, Rpc, SnapshotIdData, WireField as _,
-    at_most_one, check_partition, check_topic, exactly_one, metadata_topic, node_endpoint,
+    at_most_one, check_partition, check_topic, exactly_one, leader_endpoint, metadata_topic,
 };
 
 rpc! {
@@ -47,7 +47,7 @@ pub struct FetchSnapshotResponse {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchSnapshotPartitionResponse {
     pub error_code: Errors,
-    /// Id of the snapshot; both fields are −1 with an error.
+    /// Id of the snapshot; both fields are −1 if `error_code` is an error.
     pub snapshot_id: OffsetAndEpoch,
     /// Leader known to the responder; −1 if unknown.
     pub leader_id: i32,
@@ -75,7 +75,6 @@ impl FetchSnapshotResponse {
 message! {
     /// Response to [`FetchSnapshotRequest`].
     pub struct FetchSnapshotResponseData {
-        /// Unused by Raft.
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 0;
         error_code: Errors = "errorCode", since 0;
         /// The topic of the metadata log; empty if there is a top-level error.
@@ -102,7 +101,6 @@ message! {
         size: i64 = "size", since 0;
         /// Position of the first byte in this response.
         position: i64 = "position", since 0;
-        /// Bytes of the file.
         unaligned_records: Bytes = "unalignedRecords", since 0;
     }
 
@@ -145,7 +143,7 @@ impl Rpc for FetchSnapshotResponse {
         Ok(FetchSnapshotResponse {
             error_code: data.error_code,
             partition,
-            node_endpoint: node_endpoint(leader_id, data.node_endpoints),
+            node_endpoint: leader_endpoint(leader_id, data.node_endpoints),
         })
     }
 }

@@ -1,11 +1,12 @@
 //! `rpc!` and `response!` describe a message once. They generate the message, its wire struct (Kafka's `*Data` class), and the
 //! conversions between them.
 
-/// Describes a message with the same fields as its wire struct. `as` specifies the wire type of a field, if it is
+/// `struct Name in Data` defines a message and its wire struct, with the same fields. `as` specifies the wire type of a field, if it is
 /// different. Fields after a `-` exist only in the wire struct, because Raft does not use them.
 ///
 /// The fields in a `+ topics` block belong to the only partition of the only topic. The block specifies the structs
 /// of the topic and the partition, and the schema's names for the topic name and the partition index.
+/// In the macro, `$in_*` matches the fields inside that block, and `$last*` the fields after it.
 macro_rules! rpc {
     (
         $(#[$meta:meta])*
@@ -138,8 +139,8 @@ macro_rules! rpc {
     (@data $type:ty, $as:ty) => { $as };
 }
 
-/// Describes a response for the metadata partition. It has a top-level error, the partition if there is no such error, and,
-/// from version 1 on, the leader's endpoint.
+/// Describes a response for the metadata partition. It has a top-level error code, the partition's result (unless that code is an error)
+/// and, from version 1 on, the leader's endpoint.
 macro_rules! response {
     (
         $(#[$meta:meta])*
@@ -153,7 +154,6 @@ macro_rules! response {
         $(#[$meta])*
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub struct $name {
-            /// The top-level error.
             pub error_code: Errors,
             /// `None` if there is a top-level error.
             pub partition: Option<$typed_partition>,
@@ -177,7 +177,6 @@ macro_rules! response {
         ::records::wire::message! {
             $(#[$meta])*
             pub struct $data {
-                /// The top-level error.
                 error_code: Errors = "errorCode", since 0;
                 /// The topic of the metadata log; empty if there is a top-level error.
                 topics: Vec<$topic> = "topics", since 0;
@@ -223,7 +222,7 @@ macro_rules! response {
             }
 
             fn from_data(data: $data, _: i16) -> Result<Self, $crate::message::rpc::ContentError> {
-                use $crate::message::rpc::{at_most_one, check_partition, check_topic, node_endpoint, exactly_one};
+                use $crate::message::rpc::{at_most_one, check_partition, check_topic, exactly_one, leader_endpoint};
                 let mut partition = None;
                 if let Some(topic) = at_most_one(data.topics, "topics")? {
                     check_topic(&topic.name, "topics[0].topicName")?;
@@ -235,7 +234,7 @@ macro_rules! response {
                 Ok($name {
                     error_code: data.error_code,
                     partition,
-                    node_endpoint: node_endpoint(leader_id, data.node_endpoints),
+                    node_endpoint: leader_endpoint(leader_id, data.node_endpoints),
                 })
             }
         }

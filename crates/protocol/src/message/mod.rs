@@ -1,12 +1,12 @@
 //! The typed messages that Raft replicas exchange. Each message concerns only the metadata partition.
 //!
-//! Batches and snapshot chunks are not copied. The types have the fields of the newest version.
+//! Batches and snapshot chunks are not copied. The types have the fields of the newest API version.
 //! [`Request::at_version`] removes the fields that an older version does not have. A response is always built for the
 //! version of its request.
 //!
 //! Each message is described here once, field by field, with Kafka's names and versions. `rpc!` describes a message
-//! with the same fields as Kafka's schema. If Raft needs a different view of a message, `message!` describes its wire struct
-//! in the schema, and the code converts in both directions. [`crate::wire`] encodes messages with these descriptions.
+//! with the same fields as Kafka's schema. If Raft's type differs from the schema, `message!` describes the wire struct,
+//! and hand-written code converts between the two. [`crate::wire`] encodes messages with these descriptions.
 
 mod api_key;
 mod api_versions;

@@ -11,8 +11,8 @@ pub struct Node {
 }
 
 impl Node {
-    /// Returns the same value as `Node.hashCode()`. This value decides the iteration order of Kafka's hash tables of
-    /// nodes.
+    /// Java's `Node.hashCode()`, which decides the iteration order of Kafka's hash tables of nodes. `rule` selects the hashed
+    /// fields, which depend on the Kafka release. The rack is always null (hashed as 0), and `isFenced` is always false.
     pub fn hash_code(&self, rule: NodeHash) -> i32 {
         let (host, port) = (hash_string(&self.address.host), self.address.port);
         let fields = [host, self.id, i32::from(port), 0];

@@ -17,7 +17,7 @@ rpc! {
     /// `BEGIN_QUORUM_EPOCH`: a new leader announces itself to the voters.
     pub struct BeginQuorumEpochRequest in BeginQuorumEpochRequestData {
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
-        /// Id of the receiver in the sender's voter set (v1+); else −1.
+        /// Id of the receiver in the sender's voter set; −1 in v0.
         voter_id: i32 = ignorable "voterId", since 1, default -1;
         + topics: BeginQuorumEpochTopic "topicName", BeginQuorumEpochPartition "partitionIndex" {
             /// Id of the receiver's directory (v1+).
@@ -30,7 +30,7 @@ rpc! {
     }
 }
 
-/// `END_QUORUM_EPOCH`.
+/// `END_QUORUM_EPOCH`: a leader announces its resignation to the voters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EndQuorumEpochRequest {
     pub cluster_id: Option<Arc<str>>,
@@ -83,7 +83,7 @@ impl Rpc for EndQuorumEpochRequest {
 
     fn to_data(&self, _: i16) -> EndQuorumEpochRequestData {
         let preferred = self.preferred_candidates.iter();
-        let candidate = |candidate: &ReplicaKey| ReplicaInfoData {
+        let to_wire = |candidate: &ReplicaKey| ReplicaInfoData {
             candidate_id: candidate.id.0,
             candidate_directory_id: candidate.directory_id_or_zero(),
             ..ReplicaInfoData::default()
@@ -93,7 +93,7 @@ impl Rpc for EndQuorumEpochRequest {
             leader_id: self.leader_id,
             leader_epoch: self.leader_epoch,
             preferred_successors: preferred.clone().map(|candidate| candidate.id.0).collect(),
-            preferred_candidates: preferred.map(candidate).collect(),
+            preferred_candidates: preferred.map(to_wire).collect(),
             ..EndQuorumEpochPartition::default()
         };
         let topic = EndQuorumEpochTopic {
@@ -121,13 +121,13 @@ impl Rpc for EndQuorumEpochRequest {
                 .collect()
         } else {
             let candidates = partition.preferred_candidates.into_iter();
-            let key = |candidate: ReplicaInfoData| {
+            let to_key = |candidate: ReplicaInfoData| {
                 ReplicaKey::new(
                     NodeId(candidate.candidate_id),
                     candidate.candidate_directory_id,
                 )
             };
-            candidates.map(key).collect()
+            candidates.map(to_key).collect()
         };
         Ok(EndQuorumEpochRequest {
             cluster_id: data.cluster_id,

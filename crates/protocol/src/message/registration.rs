@@ -43,7 +43,7 @@ message! {
     }
 }
 
-/// Implements [`Rpc`] for messages that are their own wire structs.
+/// Implements [`Rpc`] for types that serve as both the message and its wire struct, so that the conversions change nothing.
 macro_rules! impl_identity_rpc {
     ($($message:ty),*) => {$(
         impl Rpc for $message {

@@ -18,17 +18,16 @@ pub enum Request {
     BeginQuorumEpoch(BeginQuorumEpochRequest),
     /// The sender announces that it resigns as the leader of this epoch.
     EndQuorumEpoch(EndQuorumEpochRequest),
-    /// Requests batches.
     Fetch(FetchRequest),
     /// Requests a part of a snapshot.
     FetchSnapshot(FetchSnapshotRequest),
-    /// Asks a new voter which levels of kraft.version it supports.
+    /// Requests the `kraft.version` levels that a replica supports, before the leader adds it as a voter.
     ApiVersions,
     AddRaftVoter(AddRaftVoterRequest),
     RemoveRaftVoter(RemoveRaftVoterRequest),
     /// A voter sends its endpoints and its supported kraft.version levels to the leader.
     UpdateRaftVoter(UpdateRaftVoterRequest),
-    /// Asks the leader for the state of the quorum.
+    /// Requests the state of the quorum from the leader.
     DescribeQuorum,
 }
 
@@ -48,11 +47,11 @@ impl Request {
         }
     }
 
-    /// The request as a receiver reads it after it was sent in `version`.
+    /// The request as a receiver reads it after it was sent in `version`. Fails if that version cannot represent a required value.
     pub fn at_version(self, version: i16) -> Result<Request, UnsupportedVersion> {
         let api = self.api();
-        let versions = RaftApiVersions::versions_of_any(api.code());
-        if versions.is_some_and(|versions| version >= *versions.end()) {
+        let known_versions = RaftApiVersions::versions_of_any(api.code());
+        if known_versions.is_some_and(|versions| version >= *versions.end()) {
             return Ok(self);
         }
         let converted = match &self {

@@ -25,7 +25,7 @@ pub(crate) trait Rpc: Sized {
     fn from_data(data: Self::Data, version: i16) -> Result<Self, ContentError>;
 }
 
-/// A valid message that Raft does not accept.
+/// Why Raft does not accept a message that matches its wire schema.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ContentError {
     /// A field with an unexpected value: another topic, several partitions, or an invalid port.
@@ -91,7 +91,7 @@ message! {
         epoch: i32 = "epoch", since 0;
     }
 
-    /// Levels of kraft.version.
+    /// The range of `kraft.version` levels that a voter supports.
     pub struct KRaftVersionFeatureData {
         min: i16 = "minSupportedVersion", since 0;
         max: i16 = "maxSupportedVersion", since 0;
@@ -149,8 +149,8 @@ impl WireField<KRaftVersionFeatureData> for SupportedVersionRange {
 }
 
 impl NodeEndpointData {
-    /// The leader's endpoint for a response. Only versions from `min_version` on contain it. Raft leaves it out of earlier
-    /// versions, because the schema would refuse it (`4.4:raft/…/RaftUtil.java`).
+    /// The leader's endpoint for a response. The list is empty if `version` is below `min_version`, the first version
+    /// with this field, because encoding would otherwise fail (`4.4:raft/…/RaftUtil.java`).
     pub(super) fn for_version(
         endpoint: Option<&NodeEndpoint>,
         min_version: i16,
@@ -180,7 +180,7 @@ impl From<NodeEndpointData> for NodeEndpoint {
 }
 
 /// Selects the endpoint of `leader_id`, or else the first endpoint; `None` if the list is empty.
-pub(super) fn node_endpoint<E: Into<NodeEndpoint>>(
+pub(super) fn leader_endpoint<E: Into<NodeEndpoint>>(
     leader_id: Option<i32>,
     endpoints: Vec<E>,
 ) -> Option<NodeEndpoint> {

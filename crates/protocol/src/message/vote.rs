@@ -6,10 +6,10 @@ use super::errors::Errors;
 use super::macros::{response, rpc};
 
 rpc! {
-    /// VOTE (KIP-595, KIP-853, KIP-996).
+    /// `VOTE` (KIP-595, KIP-853, KIP-996).
     pub struct VoteRequest in VoteRequestData {
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
-        /// Id of the receiver in the sender's voter set (v1+); else −1.
+        /// Id of the receiver in the sender's voter set; −1 in v0.
         voter_id: i32 = ignorable "voterId", since 1, default -1;
         + topics: VoteRequestTopic "topicName", VoteRequestPartition "partitionIndex" {
             /// The epoch of the candidate, or, for a pre-vote, the current epoch of the prospective candidate.
@@ -23,7 +23,7 @@ rpc! {
             last_offset_epoch: i32 = "lastOffsetEpoch", since 0;
             /// The sender's log end offset.
             last_offset: i64 = "lastOffset", since 0;
-            /// Whether this is a pre-vote: the sender only asks whether it would receive the vote (v2+).
+            /// Whether this is a pre-vote: a non-binding check of whether the receiver would grant its vote (v2+).
             pre_vote: bool = "preVote", since 2;
         }
     }

@@ -38,6 +38,7 @@ rpc! {
 rpc! {
     /// Response to `ADD_RAFT_VOTER` and `REMOVE_RAFT_VOTER`.
     pub struct VoterChangeResponse in VoterChangeResponseData {
+        // `-` marks a field that exists only on the wire.
         - throttle_time_ms: i32 = "throttleTimeMs";
         error_code: Errors = "errorCode", since 0;
         /// Explanation of the error; `None` if Kafka sends the standard text of the code.
@@ -46,7 +47,7 @@ rpc! {
 }
 
 impl VoterChangeResponse {
-    /// A response without a specific explanation.
+    /// A response with an error code and no error message.
     pub fn failed(error_code: Errors) -> Self {
         VoterChangeResponse {
             error_code,
@@ -54,7 +55,6 @@ impl VoterChangeResponse {
         }
     }
 
-    /// A response with an explanation.
     pub fn with_message(error_code: Errors, message: String) -> Self {
         VoterChangeResponse {
             error_code,
@@ -92,7 +92,6 @@ pub struct UpdateRaftVoterResponse {
 message! {
     /// Response to [`UpdateRaftVoterRequest`].
     pub struct UpdateRaftVoterResponseData {
-        /// Unused by Raft.
         throttle_time_ms: i32 = "throttleTimeMs", since 0;
         error_code: Errors = "errorCode", since 0;
         current_leader: CurrentLeaderData = "currentLeader", since 0, tag 0;

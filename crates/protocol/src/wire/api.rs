@@ -22,7 +22,7 @@ pub enum Side {
     Response,
 }
 
-/// The type of a message: API and side.
+/// The type of a message: its API, and whether it is the request or the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Kind {
     pub api: Api,
@@ -123,7 +123,7 @@ impl fmt::Display for Kind {
     }
 }
 
-macro_rules! names {
+macro_rules! define_names {
     ($($api:pat => $name:literal,)*) => {
         impl Api {
             /// The names of the API, its request and its response.
@@ -137,7 +137,7 @@ macro_rules! names {
     };
 }
 
-names! {
+define_names! {
     Api::Raft(ApiKey::Fetch) => "Fetch",
     Api::Raft(ApiKey::ApiVersions) => "ApiVersions",
     Api::Raft(ApiKey::Vote) => "Vote",

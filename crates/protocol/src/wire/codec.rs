@@ -1,4 +1,4 @@
-//! Encodes, decodes and visits any message. Only this module maps each API and side to a type.
+//! Encodes, decodes and visits any message. Only this module maps each message [`Kind`] (API, request or response) to its Rust type.
 
 use bytes::Bytes;
 use records::visit::Visitor;
@@ -20,17 +20,17 @@ use crate::message::{
     VoteResponse, VoterChangeResponse,
 };
 
-/// Initial buffer size, which is enough for a message without batches.
+/// Initial buffer size, which is enough for a message without record batches.
 pub(super) const INITIAL_CAPACITY: usize = 256;
 
-/// An operation that depends on the type of a message.
+/// An operation, such as decoding, that needs the Rust type `R` of a message body but no value of it.
 trait TypeOperation {
     type Output;
 
     fn run<R: Rpc>(self, into_message: fn(R) -> Message) -> Self::Output;
 }
 
-/// An operation on a message that is generic over the body type.
+/// An operation, such as encoding, on an existing message body of any type `R`.
 trait MessageOperation {
     type Output;
 
@@ -229,7 +229,7 @@ impl TypeOperation for Decode<'_> {
         let (kind, version) = (self.kind, self.version);
         let mut data: R::Data = self.read_data()?;
         let mut unknown = UnknownTaggedFields::none();
-        let mut take = |path: &Path<'_>, _, fields: &mut TaggedFields| {
+        let mut take_unknown = |path: &Path<'_>, _, fields: &mut TaggedFields| {
             if !fields.is_empty() {
                 unknown.insert(path.relative_to_root(), std::mem::take(fields));
             }
@@ -237,7 +237,7 @@ impl TypeOperation for Decode<'_> {
         data.each_struct(
             &Path::Root(kind.name()),
             kind.api.layout(version),
-            &mut take,
+            &mut take_unknown,
         );
         let message = R::from_data(data, version);
         let message = message.map_err(|content| DecodeError::from_content(kind, content))?;

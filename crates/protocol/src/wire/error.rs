@@ -6,27 +6,22 @@ use crate::message::{ContentError, UnsupportedVersion};
 /// Why a message cannot be encoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EncodeError {
-    /// No release supports this version of the API.
+    /// No Kafka release supports this version of the API.
     #[error("{api} has no version {version}")]
     NoSuchVersion { api: Api, version: i16 },
     /// The header of a frame does not match its message.
     #[error("the header announces {expected}, the message is {found}")]
     OtherMessage {
-        /// The kind in the header.
+        /// The message type (API and direction) that the header implies.
         expected: Kind,
-        /// The kind of the message.
         found: Kind,
     },
     /// The message has a value that the version cannot represent.
     #[error(transparent)]
     Unsupported(#[from] UnsupportedVersion),
-    /// A string or an array is longer than the format allows.
+    /// A string or an array is longer than the format allows. Also covers codec errors that have no variant of their own.
     #[error("{kind}: {reason}")]
-    TooLong {
-        kind: Kind,
-        /// Description of the value that is too long.
-        reason: String,
-    },
+    TooLong { kind: Kind, reason: String },
     /// An unknown tagged field cannot be written. Possible reasons: the message has no such struct, the version has
     /// no tagged fields, the schema already has this tag, or the tags are not in ascending order.
     #[error("{kind}: unknown tagged field {tag} within \"{within}\" has no place: {reason}")]
@@ -42,13 +37,12 @@ pub enum EncodeError {
 /// Why bytes cannot be decoded. Positions are relative to the start of the input.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// No release supports this version of the API.
+    /// No Kafka release supports this version of the API.
     #[error("{api} has no version {version}")]
     NoSuchVersion { api: Api, version: i16 },
-    /// The API key is unknown.
     #[error("byte {position}: expected the number of an API, found {found}")]
     NoSuchApi { position: usize, found: i16 },
-    /// The bytes do not encode such a message.
+    /// The bytes do not match the schema of the expected message.
     #[error(transparent)]
     Malformed(#[from] records::DecodeError),
     /// The size of a frame is negative, or exceeds the receiver's limit.
@@ -58,12 +52,12 @@ pub enum DecodeError {
         /// The value of the size prefix.
         found: i32,
     },
-    /// A valid message that Raft does not accept: it has another topic, several partitions or an invalid port.
+    /// A well-formed message with an unacceptable value, such as a topic other than the metadata topic, or an invalid port.
     #[error("{field}: expected {expected}, found {found}")]
     Content {
         /// Path of the field.
         field: String,
-        /// The values that Raft accepts.
+        /// Description of the acceptable values.
         expected: &'static str,
         found: String,
     },

@@ -5,17 +5,17 @@
 //! +------------------------+                 +------------------------+
 //! | size             int32 | of what follows | size             int32 |
 //! | api key          int16 |                 | correlation id   int32 |
-//! | api version      int16 |                 | tagged fields          | header 1
+//! | api version      int16 |                 | tagged fields          | header v1 only
 //! | correlation id   int32 |                 +------------------------+
 //! | client id  int16, text | −1 for null     | message                |
-//! | tagged fields          | header 2        +------------------------+
+//! | tagged fields          | header v2 only  +------------------------+
 //! +------------------------+
 //! | message                |
 //! +------------------------+
 //! ```
 //!
-//! A header has tagged fields if the encoding of the message is flexible. The response to `ApiVersions` is an
-//! exception, because a client must be able to read it before it knows the versions of the other side.
+//! A header has tagged fields if the encoding of the message is flexible. The response header of `ApiVersions` never
+//! has them, because a client must be able to read it before it knows the versions of the other side.
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use records::TaggedFields;
@@ -174,7 +174,7 @@ pub struct RequestPrefix {
 }
 
 impl RequestPrefix {
-    /// Decodes the beginning of a frame without its size prefix.
+    /// Decodes the first three header fields. `frame` excludes the size prefix.
     pub fn decode(frame: &Bytes) -> Result<Self, DecodeError> {
         Self::read(&mut Reader::shared(frame, 0))
     }
@@ -187,7 +187,7 @@ impl RequestPrefix {
         })
     }
 
-    /// Decodes the whole request in this frame, for an API that [`Api`] does not list.
+    /// Skips the header in `frame` and decodes the request body as the wire struct `F`. Works for APIs that [`Api`] does not list.
     pub fn request<F: Described>(frame: &Bytes, layout: Layout) -> Result<F, DecodeError> {
         let mut input = Reader::shared(frame, 0);
         Self::read(&mut input)?;
@@ -199,7 +199,7 @@ impl RequestPrefix {
         Ok(data)
     }
 
-    /// Encodes a response that [`Message`] does not cover, including the size prefix.
+    /// Encodes `data` as the response frame for this request, including the size prefix. Works for types that [`Message`] lacks.
     pub fn response(
         self,
         data: &impl Described,

@@ -25,10 +25,10 @@ use crate::wire::{Api, DecodeError, Message};
 /// `request` was sent as `api` in `version`. The result has the correlation id of `request`, not that of the frame.
 ///
 /// Errors keep their code. If the wire lacks the fields of the matching
-/// [`RequestError`](crate::controller::RequestError) variant, the error becomes `Refused`. Old versions report
+/// [`RequestError`](crate::controller::RequestError) variant, the catch-all `RequestError::Refused` is used. Old versions report
 /// a created topic with a zero id and no configs. `UPDATE_FEATURES` before version 2 always has a result for each feature.
 ///
-/// Fails on unknown tagged fields, on results that do not match the requested items, and on values that the types cannot express.
+/// Fails on unknown tagged fields, on results that do not match the requested items, and on values that [`Payload`] cannot hold.
 pub fn decode_reply(
     request: &Payload,
     api: Api,
@@ -78,6 +78,7 @@ fn to_payload(
             correlation_id: *correlation_id,
             response,
         },
+        // An `ApiVersions` request that a client sent to read the finalized features.
         (Payload::AskForFeatures { number }, Message::Response(response))
             if response.api() == ApiKey::ApiVersions =>
         {

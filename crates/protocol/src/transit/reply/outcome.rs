@@ -1,11 +1,11 @@
-//! Converts a wire response to the typed outcome of its request (`4.4:core/…/server/ControllerApis.scala`).
+//! Converts a wire response to a [`ControllerResponse`] or a [`RequestError`] (`4.4:core/…/server/ControllerApis.scala`).
 
 use super::partition_results::{
     altered_partitions, assigned_replicas, elected_leaders, reassigned_partitions,
 };
 use super::resource_results::{
     altered_configs, altered_credentials, altered_quotas, created_acls, created_partitions,
-    created_topics, deleted_acls, deleted_topics, set_configs,
+    created_topics, deleted_acls, deleted_topics, set_configs_result,
 };
 use super::status::{Failure, ResponseResult, Status, status};
 use super::validation::{DecodeResult, require_default, require_same_keys, unexpected};
@@ -53,7 +53,7 @@ pub(super) fn api_mismatch(request: &str) -> DecodeError {
     unexpected("apiKey", "a request of this API", request)
 }
 
-macro_rules! throttle_times {
+macro_rules! define_throttle_time_ms {
     ($($api:ident = $code:literal, flexible since $flexible:literal: $request:ident, $response:ident;)*) => {
         fn throttle_time_ms(message: &ControllerMessage) -> i32 {
             match message {
@@ -64,7 +64,7 @@ macro_rules! throttle_times {
     };
 }
 
-with_controller_apis!(throttle_times);
+with_controller_apis!(define_throttle_time_ms);
 
 fn request_error(request: &ControllerRequest, status: Status) -> DecodeResult<RequestError> {
     match (request, status.code) {
@@ -98,7 +98,7 @@ fn convert_response(
             created_partitions(body, data)
         }
         (Req::SetConfigs(body), Wire::IncrementalAlterConfigsResponse(data)) => {
-            set_configs(body, data)
+            set_configs_result(body, data)
         }
         (Req::AlterConfigs(body), Wire::IncrementalAlterConfigsResponse(data)) => {
             altered_configs(body, data)
@@ -182,7 +182,7 @@ fn heartbeat_reply(request: &BrokerHeartbeat, data: &BrokerHeartbeatResponse) ->
     Ok(ControllerResponse::Heartbeat(HeartbeatReply {
         is_caught_up: data.is_caught_up,
         is_fenced: data.is_fenced,
-        // This flag is not on the wire. A broker that wants to stop and must still wait is in a controlled shutdown.
+        // This flag is not on the wire. It holds for an unfenced broker that requested a shutdown and may not stop yet.
         in_controlled_shutdown: wants_shutdown && !data.is_fenced && !data.should_shut_down,
         should_shut_down: data.should_shut_down,
     }))

@@ -14,12 +14,16 @@ use crate::wire::controller_rpc::{
     DirectoryTopicResult, ElectLeadersResponse, IsrPartitionResult,
 };
 
-fn to_outcome<T>(partition: i32, status: Status, value: T) -> DecodeResult<PartitionOutcome<T>> {
+fn partition_outcome<T>(
+    partition: i32,
+    status: Status,
+    value: T,
+) -> DecodeResult<PartitionOutcome<T>> {
     let outcome = status.into_item_result()?.map(|()| value);
     Ok(PartitionOutcome { partition, outcome })
 }
 
-fn partitions_of<K, T>(topics: &PartitionOutcomes<K, T>) -> impl Iterator<Item = (&K, i32)> {
+fn partition_keys<K, T>(topics: &PartitionOutcomes<K, T>) -> impl Iterator<Item = (&K, i32)> {
     topics
         .iter()
         .flat_map(|(key, items)| items.iter().map(move |result| (key, result.partition)))
@@ -38,7 +42,7 @@ fn collect_topics<
     let decoded = response_items.map(|(key, items)| Ok((key, items.collect::<DecodeResult<_>>()?)));
     let decoded = decoded.collect::<DecodeResult<_>>()?;
     let requested: Vec<(&K, i32)> = requested.collect();
-    require_same_keys(requested, partitions_of(&decoded))?;
+    require_same_keys(requested, partition_keys(&decoded))?;
     Ok(decoded)
 }
 
@@ -55,14 +59,17 @@ pub(super) fn elected_leaders(
         .find_map(|result| result.error_message.clone());
     Status::new(data.error_code, message).check_top_level()?;
     if version == 0 {
+        // `POLICY_VIOLATION` for every partition means that the whole request would write too many records.
         let statuses: Vec<Status> = items.map(|result| status!(result)).collect();
         check_request_wide_error(&statuses, Some(Errors::POLICY_VIOLATION))?;
     }
     let topics = request.partitions.iter();
-    let requested = topics.flat_map(|(name, ids)| ids.iter().map(move |index| (name, *index)));
+    let requested =
+        topics.flat_map(|(name, indexes)| indexes.iter().map(move |index| (name, *index)));
     let response_items = results.iter().map(|topic| {
         let items = topic.partition_result.iter();
-        let decoded = items.map(|result| to_outcome(result.partition_id, status!(result), ()));
+        let decoded =
+            items.map(|result| partition_outcome(result.partition_id, status!(result), ()));
         (topic.topic.clone(), decoded)
     });
     let decoded = collect_topics(requested, response_items)?;
@@ -79,7 +86,8 @@ pub(super) fn reassigned_partitions(
         topics.flat_map(|(name, targets)| targets.iter().map(move |(index, _)| (name, *index)));
     let response_items = data.responses.iter().map(|topic| {
         let items = topic.partitions.iter();
-        let decoded = items.map(|result| to_outcome(result.partition_index, status!(result), ()));
+        let decoded =
+            items.map(|result| partition_outcome(result.partition_index, status!(result), ()));
         (topic.name.clone(), decoded)
     });
     Ok(ControllerResponse::Reassigned {
@@ -117,7 +125,7 @@ pub(super) fn altered_partitions(
     }
     let requested = request.topics.iter().flat_map(|topic| {
         let items = topic.partitions.iter();
-        items.map(|state| (&topic.id, state.partition))
+        items.map(|change| (&topic.id, change.partition))
     });
     let decoded = collect_topics(requested, response_items.into_iter())?;
     Ok(ControllerResponse::PartitionsAltered(decoded))
@@ -132,7 +140,7 @@ fn to_state_outcome(result: &IsrPartitionResult) -> DecodeResult<PartitionOutcom
         partition_epoch: result.partition_epoch,
     };
     let status = Status::new(result.error_code, None);
-    to_outcome(result.partition_index, status, partition_state)
+    partition_outcome(result.partition_index, status, partition_state)
 }
 
 pub(super) fn assigned_replicas(
@@ -143,7 +151,7 @@ pub(super) fn assigned_replicas(
     let decode_topic = |topic: &DirectoryTopicResult| {
         let items = topic.partitions.iter();
         let decoded = items.map(|result| {
-            to_outcome(
+            partition_outcome(
                 result.partition_index,
                 Status::new(result.error_code, None),
                 (),
@@ -162,7 +170,7 @@ pub(super) fn assigned_replicas(
         })
     });
     let response_items = decoded.iter().flat_map(|(directory, topics)| {
-        partitions_of(topics).map(move |partition| (directory, partition))
+        partition_keys(topics).map(move |partition| (directory, partition))
     });
     require_same_keys(requested, response_items)?;
     Ok(ControllerResponse::ReplicasAssigned(decoded))

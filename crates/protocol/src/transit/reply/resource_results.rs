@@ -29,14 +29,15 @@ const BATCH_LIMIT_ERROR: Option<Errors> = Some(Errors::POLICY_VIOLATION);
 /// The first version of `CREATE_TOPICS` whose response has the numbers of partitions and replicas.
 const FIRST_VERSION_WITH_COUNTS: i16 = 5;
 
-/// Converts the items' statuses to results, in response order. Fails if the keys differ from `request`, or on a request-level error.
+/// Converts the items' statuses to results, in response order. Fails if their keys differ from `requested_keys`, or if all items repeat
+/// one request-level error: a generic one such as `NOT_CONTROLLER`, or the API-specific `request_wide_code`.
 fn to_outcomes<'a, K: Debug + Ord + 'a>(
-    request: impl IntoIterator<Item = &'a K>,
+    requested_keys: impl IntoIterator<Item = &'a K>,
     items: Vec<(K, Status)>,
     request_wide_code: Option<Errors>,
 ) -> Result<Outcomes<K>, Failure> {
-    let request: Vec<&K> = request.into_iter().collect();
-    require_same_keys(request, items.iter().map(|(key, _)| key))?;
+    let requested_keys: Vec<&K> = requested_keys.into_iter().collect();
+    require_same_keys(requested_keys, items.iter().map(|(key, _)| key))?;
     check_request_wide_error(items.iter().map(|(_, status)| status), request_wide_code)?;
     let convert = |(key, status): (K, Status)| Ok((key, status.into_item_result()?));
     items.into_iter().map(convert).collect()
@@ -105,7 +106,7 @@ fn topic_properties(
         Some((_, replicas)) => (request.assignments.len() as i32, replicas.len() as i32),
         None => (request.topic.partitions, request.topic.replication_factor),
     };
-    let count = |field, count: i32| {
+    let to_count = |field, count: i32| {
         usize::try_from(count).map_err(|_| unexpected(field, "a known number", count))
     };
     let configs = data.configs.iter().flatten().map(effective_config);
@@ -113,8 +114,8 @@ fn topic_properties(
     configs.sort_by_key(|config| config.name);
     Ok(TopicProperties {
         id: data.topic_id,
-        partitions: count("topics.numPartitions", partitions)?,
-        replication_factor: count("topics.replicationFactor", replica_count)?,
+        partitions: to_count("topics.numPartitions", partitions)?,
+        replication_factor: to_count("topics.replicationFactor", replica_count)?,
         configs,
     })
 }
@@ -188,7 +189,7 @@ fn resource_outcomes(
     )
 }
 
-pub(super) fn set_configs(
+pub(super) fn set_configs_result(
     request: &SetConfigs,
     data: &IncrementalAlterConfigsResponse,
 ) -> ResponseResult {
@@ -253,12 +254,12 @@ pub(super) fn deleted_acls(request: &[AclFilter], data: &DeleteAclsResponse) -> 
 
 /// Whether the filter's enum codes are valid in every release. See [`Acl`] for the codes.
 fn is_valid_filter(filter: &AclFilter) -> bool {
-    let knows_operation =
+    let supports_operation =
         |release| (1..=AdminRules::of(release).highest_operation).contains(&filter.operation);
     (1..=7).contains(&filter.resource_type)
         && (1..=4).contains(&filter.pattern_type)
         && (1..=3).contains(&filter.permission_type)
-        && Release::ALL.into_iter().all(knows_operation)
+        && Release::ALL.into_iter().all(supports_operation)
 }
 
 fn deleted_acl(acl: &DeleteAclsMatchingAcl) -> DecodeResult<AclBinding> {

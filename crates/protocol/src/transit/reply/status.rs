@@ -1,4 +1,4 @@
-//! Converts error codes and messages to typed errors.
+//! Converts error codes and messages to [`ApiError`] and [`RequestError`].
 
 use super::validation::{DecodeResult, unexpected};
 use crate::api_error::{ApiError, ErrorCode};
@@ -10,7 +10,7 @@ use crate::wire::DecodeError;
 pub(super) enum Failure {
     /// The whole request has failed.
     Request(Status),
-    /// The response contains a value that the typed response cannot represent.
+    /// The response contains a value that [`ControllerResponse`] cannot represent.
     Content(DecodeError),
 }
 
@@ -51,7 +51,7 @@ impl Status {
         }
     }
 
-    /// Converts the status of one item, such as a topic, to a result.
+    /// Converts the status of one item, such as a topic, to a result. The outer error means that [`ErrorCode`] lacks its code.
     pub(super) fn into_item_result(self) -> DecodeResult<Result<(), ApiError>> {
         match self.code {
             Errors::NONE => Ok(Ok(())),
@@ -96,7 +96,7 @@ impl Status {
 /// `request_wide_code` is an API-specific code that also counts as request-level.
 ///
 /// An `UNKNOWN_SERVER_ERROR` in every item is ambiguous. Treating it as request-level is the safe choice, because the
-/// changes may then have been applied.
+/// caller then assumes that the changes may have been applied.
 pub(super) fn check_request_wide_error<'a>(
     items: impl IntoIterator<Item = &'a Status>,
     request_wide_code: Option<Errors>,

@@ -1,4 +1,4 @@
-//! Errors for responses that are valid on the wire, but that the typed values cannot represent.
+//! Errors for responses that are valid on the wire, but that the simulator's response types, such as `ControllerResponse`, cannot hold.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -16,7 +16,7 @@ pub(super) fn unexpected(field: &str, expected: &'static str, found: impl Debug)
     }
 }
 
-/// Requires the default value in a field that the typed value drops.
+/// Requires the default value in a wire field that the conversion discards, so that no information is lost silently.
 pub(super) fn require_default<T: Debug + Default + PartialEq>(
     field: &str,
     value: T,
@@ -44,7 +44,7 @@ pub(super) fn require_same_keys<K: Debug + Ord>(
         });
     }
     match response_keys.difference(&request_keys).next() {
-        Some(other) => Err(unexpected("results", "only parts of the request", other)),
+        Some(extra) => Err(unexpected("results", "only parts of the request", extra)),
         None => Ok(()),
     }
 }

@@ -1,4 +1,5 @@
 //! The wire schemas of the admin RPCs (`4.4:clients/src/main/resources/common/message`).
+//! `since` and `until` are API versions. An `ignorable` field is silently dropped in versions that lack it.
 
 use records::Uuid;
 use records::wire::message;

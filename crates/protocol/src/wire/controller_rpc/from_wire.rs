@@ -1,4 +1,4 @@
-//! Converts wire requests to typed requests. Each helper is named after the request that it converts.
+//! Converts wire structs to [`ControllerRequest`]s. Each helper is named after the request that it converts.
 
 use records::NodeId;
 use records::feature::VersionRange;
@@ -20,7 +20,7 @@ use crate::controller::{
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
-/// A valid message that is not a request, or that uses something the simulator does not implement.
+/// A valid message that is not a request, or that uses something the simulator does not implement. The string names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the model does not serve {0}")]
 #[non_exhaustive]
@@ -30,7 +30,7 @@ pub struct Unmodelled(pub &'static str);
 type ConversionResult = Result<ControllerRequest, &'static str>;
 
 impl ControllerMessage {
-    /// Converts the message to a typed request. Fails for a response, and for content that the simulator does not implement.
+    /// Converts the message to a [`ControllerRequest`]. Fails for a response, and for content that the simulator does not implement.
     pub fn into_request(self) -> Result<ControllerRequest, Unmodelled> {
         let result = match self {
             Self::CreateTopicsRequest(data) => Ok(create_topics(data)),

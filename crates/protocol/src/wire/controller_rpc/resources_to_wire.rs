@@ -1,4 +1,4 @@
-//! Converts typed requests about topics, configs, ACLs, quotas and credentials to their wire structs.
+//! Converts the [`crate::controller`] requests about topics, configs, ACLs, quotas and credentials to their wire structs.
 
 use super::{
     AclCreation, AlterClientQuotasRequest, AlterUserScramCredentialsRequest, AlterableConfig,

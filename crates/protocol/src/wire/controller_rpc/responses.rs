@@ -23,7 +23,7 @@ fn status<T>(outcome: &Result<T, ApiError>) -> Status {
     }
 }
 
-/// Builds a wire struct from a [`Status`] and the listed fields.
+/// Builds a wire struct with an error code and message, such as the result for one topic, from a [`Status`] and the listed fields.
 macro_rules! item {
     ($status:expr, $data:ident { $($fields:tt)* }) => {{
         let (error_code, error_message): Status = $status;
@@ -37,7 +37,7 @@ macro_rules! status_response {
 }
 
 impl ControllerMessage {
-    /// The successful response to this request; `None` if `self` is not a request.
+    /// The wire response that carries `result` for this request; `None` if `self` is not a request.
     pub fn response(&self, result: &ControllerResponse) -> Option<Self> {
         use ControllerResponse as Resp;
         Some(match result {
@@ -119,7 +119,7 @@ impl ControllerMessage {
         })
     }
 
-    /// A response with this error for the whole request and for each of its parts; `None` if `self` is not a request.
+    /// A response with this error for the whole request and for each of its items, such as topics; `None` if `self` is not a request.
     pub fn error_response(&self, error_code: Errors, message: Option<&str>) -> Option<Self> {
         let error = || (error_code, message.map(str::to_owned));
         Some(match self {
@@ -194,7 +194,7 @@ impl ControllerMessage {
                     results: results.collect()
                 })
             }
-            _ => return self.top_level_error(error_code, message),
+            _ => return self.top_level_error_response(error_code, message),
         })
     }
 
@@ -221,7 +221,8 @@ impl ControllerMessage {
         self.error_response(code, Some(message))
     }
 
-    fn top_level_error(&self, error_code: Errors, message: Option<&str>) -> Option<Self> {
+    /// The error response for the APIs that have a top-level error code; `None` for any other message.
+    fn top_level_error_response(&self, error_code: Errors, message: Option<&str>) -> Option<Self> {
         let error = || (error_code, message.map(str::to_owned));
         Some(match self {
             Self::UpdateFeaturesRequest(request) => status_response!(
@@ -262,7 +263,7 @@ impl ControllerMessage {
 
     /// Builds the `AlterPartition` response. Versions 0 and 1 need topic names, which are copied from the request.
     fn altered_partitions(&self, topics: &[(Uuid, Vec<PartitionOutcome<PartitionState>>)]) -> Self {
-        let name = |index: usize| match self {
+        let topic_name_at = |index: usize| match self {
             Self::AlterPartitionRequest(request) => {
                 Some(request.topics.get(index)?.topic_name.clone())
             }
@@ -270,7 +271,7 @@ impl ControllerMessage {
         };
         let topics = topics.iter().enumerate().map(|(index, (id, partitions))| {
             data!(IsrTopicResult {
-                topic_name: name(index).unwrap_or_default(),
+                topic_name: topic_name_at(index).unwrap_or_default(),
                 topic_id: *id,
                 partitions: map_all(partitions, altered_partition),
             })

@@ -1,4 +1,4 @@
-//! Converts typed requests to their wire structs. Each helper is named after the request that it converts.
+//! Converts [`ControllerRequest`]s to their wire structs. Each helper is named after the request that it converts.
 
 use records::feature::VersionRange;
 
@@ -22,7 +22,7 @@ use crate::controller::{
 use crate::message::{RegisteredFeature, RegisteredListener};
 
 impl ControllerApi {
-    /// The RPC that carries a request; `None` for the registration of a controller, and for requests that only a simulation makes.
+    /// The RPC that carries a request; `None` for a controller registration (a separate `Api` variant) and for simulator-only requests.
     pub fn for_request(request: &ControllerRequest) -> Option<Self> {
         Some(match request {
             ControllerRequest::UpdateFeatures(_) => Self::UpdateFeatures,
@@ -165,25 +165,26 @@ fn update_features(update: &UpdateFeatures, version: i16) -> ControllerMessage {
 
 /// `None` if the request's topic addressing does not match `version`: versions 0 and 1 use names, later versions use ids.
 fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMessage> {
-    if (alter.form == TopicAddressing::ByName) != (version < 2) {
+    let uses_topic_names = alter.form == TopicAddressing::ByName;
+    if uses_topic_names != (version < 2) {
         return None;
     }
     let topics = map_all(&alter.topics, |topic| {
-        let partitions = map_all(&topic.partitions, |state| {
+        let partitions = map_all(&topic.partitions, |change| {
             let (ids_only, with_epochs) =
-                state
+                change
                     .isr
-                    .split_at(if version < 3 { state.isr.len() } else { 0 });
+                    .split_at(if version < 3 { change.isr.len() } else { 0 });
             data!(IsrPartition {
-                partition_index: state.partition,
-                leader_epoch: state.leader_epoch,
+                partition_index: change.partition,
+                leader_epoch: change.leader_epoch,
                 new_isr: map_all(ids_only, |(id, _)| *id),
                 new_isr_with_epochs: map_all(with_epochs, |(id, epoch)| data!(IsrMember {
                     broker_id: *id,
                     broker_epoch: *epoch
                 })),
-                leader_recovery_state: state.recovery_state,
-                partition_epoch: state.partition_epoch,
+                leader_recovery_state: change.recovery_state,
+                partition_epoch: change.partition_epoch,
             })
         });
         data!(IsrTopic {
