@@ -41,10 +41,10 @@ const PROFILES: [&str; 15] = [
 
 const BROKERS_PROFILE: &str = "brokers";
 
-/// Scenario commands that clear a fault or start a process. They are never removed, because the cluster could not recover.
+/// Scenario commands that clear a fault or start a process. [`required_commands`] keeps them, or the cluster could not recover.
 const RECOVERY_COMMANDS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];
 
-/// The first seeds of two ranges are this far apart.
+/// The first seeds of two consecutive ranges are this far apart.
 const SEED_RANGE_STRIDE: u64 = 100_000;
 
 /// A bug to search for, and the release to run. Other known bugs are disabled, so that they cannot cause a failure.
@@ -60,7 +60,7 @@ pub struct Bug {
 pub struct Hit {
     pub profile: String,
     pub seed: u64,
-    /// The violated invariants, in order.
+    /// The ids of the violated invariants.
     pub invariants: Vec<String>,
     /// The wall-clock time spent on this profile up to and including this seed.
     pub millis: u64,
@@ -73,10 +73,9 @@ impl Hit {
     }
 }
 
-/// The result of the search for one bug.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Search {
-    /// The hit with the median number of seeds; `None` if most ranges had none.
+    /// Of the first hits of all ranges, the one that took the median number of seeds; `None` if at most half of the ranges had a hit.
     pub median: Option<Hit>,
     /// Number of seed ranges in which a run failed.
     #[serde(rename = "found")]
@@ -93,6 +92,7 @@ pub struct Search {
     pub single_violations: BTreeMap<String, Hit>,
 }
 
+/// Search results by bug id.
 pub type Searches = BTreeMap<String, Search>;
 
 impl Bug {
@@ -143,7 +143,6 @@ impl Bug {
             .collect()
     }
 
-    /// The scenario that reproduces a hit.
     pub fn scenario_of(self, hit: &Hit) -> Scenario {
         self.run(&hit.profile, hit.seed, Some(self.id)).scenario()
     }
@@ -170,7 +169,7 @@ impl Bug {
         }
     }
 
-    /// Runs `max_runs` seeds and yields the hits. To share time evenly, each run uses the profile with the fewest events so far.
+    /// Yields the hits among `max_runs` runs in seed range number `range`. Each run uses the profile with the fewest events so far.
     fn hits(self, profiles: &[&str], range: usize, max_runs: u64) -> impl Iterator<Item = Hit> {
         let base_seed = range as u64 * SEED_RANGE_STRIDE;
         let mut profiles: Vec<_> = profiles
@@ -232,8 +231,8 @@ impl Bug {
     }
 }
 
-/// Whether violating this invariant counts as detecting a mutant. LIVE-3, LIVE-4 and the strict properties do not:
-/// they fire for most mutants, and would mask a broken basic check.
+/// Whether violating this invariant counts as detecting a mutant. The liveness checks LIVE-3 and LIVE-4 and the opt-in strict
+/// properties do not: they fire for most mutants, and would mask a broken basic check.
 pub fn is_tested_by_mutants(id: &str) -> bool {
     !["LIVE-3", "LIVE-4"].contains(&id)
         && StrictProperty::all().all(|property| property.definition().0 != id)
@@ -277,7 +276,6 @@ pub fn read_searches(file: &str) -> Result<Searches, String> {
     (1..).zip(text.lines()).map(read).collect()
 }
 
-/// Writes the file that [`read_searches`] reads.
 pub fn write_searches(file: &str, searches: &Searches) -> Result<(), String> {
     let lines = searches
         .iter()

@@ -16,7 +16,6 @@ pub struct GoldenDir {
     case: UnpackedCase,
 }
 
-/// Unpacks a case of `tests/golden`.
 pub fn unpack_golden(id: &str) -> GoldenDir {
     let cases = cases_in(&golden().join(id)).expect("the golden case is readable");
     let case = cases
@@ -57,7 +56,7 @@ impl GoldenDir {
         self.case.work_dir()
     }
 
-    /// The path of a node's `server.properties`, which refers to the node's unpacked directories.
+    /// Points the `server.properties` in `node`, a relative path such as `phase-1/node-1`, at the unpacked directories. Returns its path.
     pub fn config(&self, node: &str) -> String {
         let folder = self.path().join(node);
         let base = folder.parent().expect("a node's folder has a parent");
@@ -99,7 +98,6 @@ impl CliOutput {
         assert!(self.err.contains(text), "no `{text}` in stderr: {self:?}");
     }
 
-    /// Parses stdout.
     pub fn json(&self) -> serde_json::Value {
         serde_json::from_str(&self.out).unwrap_or_else(|_| panic!("{self:?}"))
     }
@@ -108,8 +106,8 @@ impl CliOutput {
 /// Runs one command line, without the name of the program.
 pub fn run_cli<A: AsRef<str>>(args: &[A]) -> CliOutput {
     let (mut out, mut err) = (Vec::new(), Vec::new());
-    let line = std::iter::once("kraftsim").chain(args.iter().map(AsRef::as_ref));
-    let exit = kraftsim::run(line, &mut Console::new(&mut out, &mut err, Style::Plain));
+    let argv = std::iter::once("kraftsim").chain(args.iter().map(AsRef::as_ref));
+    let exit = kraftsim::run(argv, &mut Console::new(&mut out, &mut err, Style::Plain));
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     CliOutput {
         code: exit.code(),
@@ -127,7 +125,8 @@ pub fn run_line(line: &str) -> CliOutput {
 #[derive(Default)]
 pub struct Session {
     text: String,
-    folder: Option<String>,
+    /// A temporary path that the transcript replaces with `<work>`.
+    masked_path: Option<String>,
 }
 
 impl Session {
@@ -135,7 +134,7 @@ impl Session {
     pub fn in_folder(work: &GoldenDir) -> Self {
         Session {
             text: String::new(),
-            folder: Some(work.path().display().to_string()),
+            masked_path: Some(work.path().display().to_string()),
         }
     }
 
@@ -150,9 +149,8 @@ impl Session {
         write!(self.text, "exit {code}\n\n").expect("writing to a String cannot fail");
     }
 
-    /// Returns the transcript.
     pub fn finish(self) -> String {
-        match self.folder {
+        match self.masked_path {
             Some(folder) => self.text.replace(&folder, "<work>"),
             None => self.text,
         }

@@ -1,4 +1,4 @@
-//! Checks that the usual cargo commands enable the same features in every dependency, so that they share one build.
+//! Checks that the usual cargo commands enable the same Cargo features in every dependency, so that they share one build.
 
 use std::collections::BTreeSet;
 
@@ -27,7 +27,7 @@ fn rebuilt_packages(selections: &[String]) -> Vec<String> {
 
 #[test]
 fn running_and_testing_enable_the_same_features() {
-    // `determinism` has no dependencies, and `releases` must remain testable without mutants.
+    // `determinism` has no dependencies, and `releases` must remain testable without the feature for mutants (injected bugs).
     let tested_packages = packages().into_iter();
     let tested_packages =
         tested_packages.filter(|package| !["determinism", "releases"].contains(&&*package.name));

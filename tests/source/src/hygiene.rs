@@ -10,7 +10,7 @@ use crate::workspace::{files, read, root};
 
 const MAX_FILE_LINES: usize = 500;
 const MAX_FUNCTION_LINES: usize = 80;
-/// Tests have a higher limit, because many contain a table of cases.
+/// The limit for a function in a test file. It is higher, because many tests contain a table of cases.
 const MAX_TEST_LINES: usize = 120;
 
 /// The relative path and the text of every Rust file.
@@ -29,8 +29,8 @@ fn relative_path(root: &Path, path: &Path) -> String {
         .to_string()
 }
 
-fn is_test(name: &str) -> bool {
-    name.contains("tests/") || name.ends_with("/tests.rs")
+fn is_test_file(path: &str) -> bool {
+    path.contains("tests/") || path.ends_with("/tests.rs")
 }
 
 /// Returns (first line number, line count) for each function longer than `max_lines`. A function ends at the first closing brace
@@ -82,7 +82,7 @@ fn files_are_short_enough_to_read() {
 fn functions_are_short_enough_to_read() {
     let mut too_long = Vec::new();
     for (name, text) in sources() {
-        let max_lines = if is_test(&name) {
+        let max_lines = if is_test_file(&name) {
             MAX_TEST_LINES
         } else {
             MAX_FUNCTION_LINES
@@ -153,7 +153,7 @@ fn no_local_paths_or_registry_hosts() {
     assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
-/// Only the `releases` crate may match on a Kafka release. Other crates must use its rule tables.
+/// Only the `releases` crate may match on a Kafka release. Other crates must look up release-specific behaviour in its tables.
 #[test]
 fn only_the_releases_crate_matches_on_releases() {
     let is_arm = |line: &str| {
@@ -182,7 +182,7 @@ fn only_the_releases_crate_matches_on_releases() {
     }
     let other_sources = sources()
         .into_iter()
-        .filter(|(name, _)| !name.starts_with("crates/releases/") && !is_test(name));
+        .filter(|(name, _)| !name.starts_with("crates/releases/") && !is_test_file(name));
     let mut violations = Vec::new();
     for (name, text) in other_sources {
         let arms = text.lines().enumerate().filter(|(_, line)| is_arm(line));
@@ -196,7 +196,7 @@ const IO_CRATES: [&str; 8] = [
     "terminal", "files", "campaign", "live", "jvm", "tui", "cli", "kraftsim",
 ];
 
-/// The core crates must share the `clippy.toml` that forbids nondeterminism.
+/// Core crates must inherit `crates/clippy.toml`, which forbids nondeterminism. Only the I/O crates override it.
 #[test]
 fn every_crate_has_docs_and_the_right_lints() {
     let crates = root().join("crates");
@@ -290,7 +290,7 @@ fn public_types_and_functions_with_arguments_are_documented() {
     let mut undocumented = Vec::new();
     for (name, text) in sources()
         .iter()
-        .filter(|(name, _)| !is_test(name) && !name.contains("/src/compat"))
+        .filter(|(name, _)| !is_test_file(name) && !name.contains("/src/compat"))
     {
         undocumented.extend(
             UndocumentedItems::find_in(text)

@@ -1,4 +1,4 @@
-//! Checks which crates may depend on each other, and that no core crate gets a new external dependency unnoticed.
+//! Checks which crates may depend on each other, and which of them may use certain external libraries.
 
 use crate::module_graph::ModuleGraph;
 use crate::workspace::{Package, packages, root};
@@ -21,7 +21,7 @@ const LAYERS: &[&[&str]] = &[
     &["kraftsim"],
 ];
 
-/// For each crate below the engine, the workspace crates that it may depend on.
+/// Stricter rules for the lower crates: (crate, the only workspace crates that it may depend on, separated by spaces).
 const ALLOWED: &[(&str, &str)] = &[
     ("determinism", ""),
     ("disk", "determinism"),
@@ -111,7 +111,7 @@ fn forbidden_dependencies(packages: &[Package]) -> Vec<String> {
         if layer(name).is_none() {
             violations.push(format!("{name} has no layer"));
         }
-        let allowed = ALLOWED.iter().find(|(user, _)| user == name);
+        let allowed = ALLOWED.iter().find(|(owner, _)| owner == name);
         let is_forbidden = |dependency: &&String| {
             let is_listed =
                 allowed.is_none_or(|(_, all)| all.split(' ').any(|name| name == *dependency));

@@ -30,7 +30,6 @@ struct ModuleImports {
 }
 
 impl ModuleGraph {
-    /// Reads all files below `src`.
     pub(crate) fn from_crate(src: &Path) -> Self {
         let module = |path: &Path| -> Module {
             let path = path.strip_prefix(src).unwrap().with_extension("");
@@ -82,7 +81,7 @@ impl ModuleGraph {
         self.uses.len()
     }
 
-    /// The groups of modules that depend on each other. Among its siblings, a folder counts as one module.
+    /// The groups of modules that depend on each other. A folder also counts as one module, together with all its files.
     pub(crate) fn cycles(&self) -> Vec<Vec<String>> {
         let max_depth = self.uses.keys().map(Vec::len).max().unwrap_or(0);
         let mut cycles = BTreeSet::new();
@@ -92,7 +91,7 @@ impl ModuleGraph {
                 if reached.contains(current) {
                     let reaches_back =
                         |other: &&Module| graph.reachable_from(other).contains(current);
-                    cycles.insert(reached.iter().filter(reaches_back).map(name).collect());
+                    cycles.insert(reached.iter().filter(reaches_back).map(label).collect());
                 }
             }
         }
@@ -131,7 +130,7 @@ impl ModuleGraph {
     }
 }
 
-fn name(module: &Module) -> String {
+fn label(module: &Module) -> String {
     if module.is_empty() {
         "lib".to_owned()
     } else {
@@ -139,7 +138,7 @@ fn name(module: &Module) -> String {
     }
 }
 
-/// The module that defines the item at `path`, following re-exports.
+/// The module that defines the item at `path`, following re-exports. `depth` counts those followed so far.
 fn defining_module(
     sources: &BTreeMap<Module, ModuleImports>,
     path: &Module,
@@ -155,7 +154,7 @@ fn defining_module(
         source.re_exported.get(name)
     });
     match re_exported {
-        // Valid Rust has no cycles of re-exports. The depth only protects this recursion.
+        // Valid Rust has no cycles of re-exports. The limit only guards against endless recursion.
         Some(target) if depth < 9 && *target != *path => {
             defining_module(sources, target, depth + 1)
         }

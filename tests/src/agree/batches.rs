@@ -36,6 +36,7 @@ fn is_only_no_ops(batch: &Batch) -> bool {
     !batch.records.is_empty() && records.all(|record| record.kind == "NO_OP_RECORD")
 }
 
+/// Removes what [`Strictness::MultipleControllers`] ignores. The last voter set and the sorted registrations move to the end.
 fn normalize_timing(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
     let (mut normalized, mut registrations, mut voters) = (Vec::new(), Vec::new(), None);
     for batch in batches {
@@ -96,13 +97,13 @@ mod tests {
 
     #[test]
     fn no_op_batches_are_left_out() {
-        let normalized = batch(1, &json!([{ "type": "X", "version": 0, "data": {} }]));
-        let mut after = normalized.clone();
-        after["noops_before"] = 1.into();
-        let all = json!([batch(0, &json!([{ "type": "NO_OP_RECORD" }])), after]);
+        let data_batch = batch(1, &json!([{ "type": "X", "version": 0, "data": {} }]));
+        let mut after_no_op = data_batch.clone();
+        after_no_op["noops_before"] = 1.into();
+        let all = json!([batch(0, &json!([{ "type": "NO_OP_RECORD" }])), after_no_op]);
         assert_eq!(
             normalize_log(log(all), Strictness::SingleController),
-            [normalized]
+            [data_batch]
         );
     }
 

@@ -41,7 +41,6 @@ fn is_case(folder: &Path) -> bool {
 }
 
 impl RecordedCase {
-    /// The folder's name.
     pub fn id(&self) -> String {
         let name = self.folder.file_name().unwrap_or_default();
         name.display().to_string()
@@ -80,7 +79,7 @@ pub struct UnpackedCase {
 }
 
 impl UnpackedCase {
-    /// The folder with `phase-N/`, `final/` or `formatted/`.
+    /// The temporary folder. It holds the log directories before each server run (`phase-N/`), and in `final/` or `formatted/`.
     pub fn work_dir(&self) -> &Path {
         self.work_dir.path()
     }

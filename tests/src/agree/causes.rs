@@ -15,13 +15,12 @@ use crate::recorded::{self, ReadError};
 /// The number of seeds with which `diagnose` simulates the outage and each recovery procedure.
 const SEED_COUNT: &str = "4";
 
-/// An outage with its diagnosis.
 #[derive(Clone, Debug)]
 pub struct DiagnosedOutage {
     pub case_id: String,
     /// When the outage occurred: `phase N` of a case in `tests/golden`, or the `end` of a cluster history in `tests/lived`.
     pub stage: String,
-    /// The outcome in real Kafka: `no leader`, `exited_nodes`, `node 3 exited`.
+    /// The outcome in real Kafka: `no leader`, `exited` (all servers), or for example `node 3 exited`.
     pub outcome: String,
     pub diagnosis: Diagnosis,
     /// Whether real Kafka had a leader after a recovery procedure.
@@ -48,6 +47,7 @@ pub struct Finding {
 pub struct Procedure {
     #[serde(rename = "do")]
     pub description: String,
+    /// A precondition that the operator must check first.
     pub only_if: Option<String>,
 }
 
@@ -57,7 +57,7 @@ impl DiagnosedOutage {
     }
 }
 
-/// Diagnoses each outage in a golden case or in a recorded cluster history.
+/// Diagnoses each outage in a case of `tests/golden` (server runs, called phases) or of `tests/lived` (a cluster history).
 pub fn diagnose_outages(
     kraftsim: &Kraftsim,
     case: &RecordedCase,
@@ -137,10 +137,10 @@ fn final_outage(
             Operation::Start(StartNodes { version, .. }) => version.clone(),
             _ => None,
         });
-    let (work, configs) = unpack_saved(case.folder(), "final");
+    let (temp, configs) = unpack_saved(case.folder(), "final");
     let configs = configs.into_iter().flat_map(|path| ["-c".to_owned(), path]);
     let release_args = ["--on".to_owned(), release.unwrap_or(spec.version)];
-    let diagnosis = diagnose(kraftsim, work.path(), configs.chain(release_args).collect())?;
+    let diagnosis = diagnose(kraftsim, temp.path(), configs.chain(release_args).collect())?;
     Ok(vec![DiagnosedOutage {
         case_id: case.id(),
         stage: "end".to_owned(),

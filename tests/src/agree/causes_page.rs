@@ -22,17 +22,17 @@ pub fn causes_page(outages: &[DiagnosedOutage]) -> String {
     let mut page = INTRODUCTION.to_owned();
     let count =
         |predicate: &dyn Fn(&&DiagnosedOutage) -> bool| outages.iter().filter(predicate).count();
-    let [diagnosed_count, procedure_count, verified_count] = [
+    let [diagnosed_count, procedure_count, recovered_count] = [
         count(&|outage| outage.has_cause()),
         count(&|outage| !outage.diagnosis.procedures.is_empty()),
         count(&|outage| outage.recovered_in_kafka),
     ];
     let total = outages.len();
-    let line = format!(
-        "\n{diagnosed_count} of {total} states have a cause, and {procedure_count} a recovery procedure; {verified_count} procedures were applied to real Kafka.\n\n\
+    let summary = format!(
+        "\n{diagnosed_count} of {total} states have a cause, and {procedure_count} a recovery procedure; {recovered_count} procedures were applied to real Kafka.\n\n\
          | cause | meaning | states | with a procedure |\n|---|---|--:|--:|\n"
     );
-    page.push_str(&line);
+    page.push_str(&summary);
     let groups = Cause::all().map(|cause| (cause, outages_with_cause(outages, cause.name())));
     let groups: Vec<_> = groups.filter(|(_, group)| !group.is_empty()).collect();
     let groups = groups.iter();

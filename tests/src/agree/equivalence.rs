@@ -6,7 +6,7 @@ use super::placeholder;
 use crate::recorded::json_diff::{Equivalence, RANDOM_FIELDS, is_empty, is_set};
 use crate::recorded::unquoted;
 
-/// The equivalence for recorded cases: a placeholder matches any value, a number can be text, and default values can be missing.
+/// The matching rules for recorded cases: a placeholder matches any value, a number can be text, and default values can be missing.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct CaseEquivalence;
 

@@ -38,7 +38,7 @@ impl ExitCounts {
         Err(format!("exceptions {recorded:?}, got {simulated}"))
     }
 
-    /// Compares the exceptions of the processes that exited in a phase. `rehearse --json` omits exceptions, so this calls the library.
+    /// Simulates a phase (one run of the servers) from the directories in `base`, and compares the exceptions of those that exited.
     pub(super) fn compare_phase(
         &mut self,
         base: &Path,
@@ -51,7 +51,8 @@ impl ExitCounts {
         let rehearsal = rehearse(&phase_plan(base, expected, spec)?);
         for (id, simulated_node) in &rehearsal.phases[0].nodes {
             let node = &expected.nodes[&id.to_string()];
-            if node.exited && simulated_node.refusal.is_some() {
+            let exit_message = &simulated_node.refusal;
+            if node.exited && exit_message.is_some() {
                 // Several threads can fail, and the first error may be only a symptom, so any fatal error may match.
                 let errors = node.errors.iter().filter(|error| error.is_fatal());
                 self.compare(simulated_node.exception, node.fatal.iter().chain(errors))

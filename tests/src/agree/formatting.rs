@@ -1,4 +1,4 @@
-//! Checks recorded cases that only format directories: repeats the formatting with kraftsim, and compares all files.
+//! Checks recorded cases that only run `kafka-storage format`: repeats the formatting with kraftsim, and compares all files.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -10,7 +10,7 @@ use super::placeholder::{PlaceholderValues, uuid_bytes};
 use super::{CheckResult, Verdict, differ};
 use crate::recorded::golden::FormatInvocation;
 
-/// Formats with the same options as the case, in a folder next to the recorded one.
+/// Formats new log directories with the recorded options, and compares them with those that `kafka-storage format` wrote.
 pub(super) fn check(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()> {
     let steps = &case.spec.steps;
     if !steps.iter().all(|step| step.edits.is_empty()) {
@@ -34,19 +34,19 @@ pub(super) fn check(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()>
         let cluster_id = step_cluster_id.unwrap_or(&case.outcome.cluster_id);
         replay_format(kraftsim, &actual_dir, format, cluster_id, &placeholders)?;
     }
-    for (id, node) in node_folders(&recorded_dir) {
-        compare_node_files(&id, &node, &actual_dir.join(format!("node-{id}")))?;
+    for (id, recorded_node) in node_folders(&recorded_dir) {
+        compare_node_files(&id, &recorded_node, &actual_dir.join(format!("node-{id}")))?;
     }
     Ok(())
 }
 
 /// Creates a folder for every node, with its configuration and its empty directories.
 fn create_node_folders(recorded_dir: &Path, actual_dir: &Path) -> io::Result<()> {
-    for (id, node) in node_folders(recorded_dir) {
+    for (id, recorded_node) in node_folders(recorded_dir) {
         let folder = actual_dir.join(format!("node-{id}"));
         fs::create_dir_all(&folder)?;
         fs::copy(
-            node.join("server.properties"),
+            recorded_node.join("server.properties"),
             folder.join("server.properties"),
         )?;
         let config = fs::read_to_string(relocate_config(&folder, actual_dir)?)?;

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use kraftsim::{Console, Style};
 
-/// The kraftsim under test.
+/// Runs the commands of the kraftsim build under test.
 #[derive(Clone, Debug)]
 pub struct Kraftsim {
     pub invocation: Invocation,
@@ -14,11 +14,11 @@ pub struct Kraftsim {
     pub seed: Option<u64>,
 }
 
-/// How kraftsim is run.
 #[derive(Clone, Debug)]
 pub enum Invocation {
     /// `kraftsim::run` is called in this process.
     InProcess,
+    /// The executable at this path runs as a subprocess.
     Program(PathBuf),
 }
 
@@ -46,8 +46,8 @@ impl Kraftsim {
     /// Runs one command line, without the name of the program.
     pub fn run(&self, args: &[String]) -> CommandOutput {
         let (exit, out, err) = match &self.invocation {
-            Invocation::InProcess => in_process(args),
-            Invocation::Program(program) => in_subprocess(program, args),
+            Invocation::InProcess => run_in_process(args),
+            Invocation::Program(program) => run_subprocess(program, args),
         };
         let text = String::from_utf8_lossy(&err);
         let text = text.trim();
@@ -60,12 +60,13 @@ impl Kraftsim {
     }
 }
 
-fn in_process(args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
+/// Returns (exit status, stdout, stderr).
+fn run_in_process(args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
     let (mut out, mut err) = (Vec::new(), Vec::new());
-    let line = std::iter::once("kraftsim").chain(args.iter().map(String::as_str));
+    let argv = std::iter::once("kraftsim").chain(args.iter().map(String::as_str));
     let mut console = Console::new(&mut out, &mut err, Style::Plain);
     // A panic fails only the current test case, and must not abort the others.
-    let exit = catch_unwind(AssertUnwindSafe(|| kraftsim::run(line, &mut console)));
+    let exit = catch_unwind(AssertUnwindSafe(|| kraftsim::run(argv, &mut console)));
     match exit {
         Ok(exit) => (Some(i32::from(exit.code())), out, err),
         Err(panic) => {
@@ -77,7 +78,7 @@ fn in_process(args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
     }
 }
 
-fn in_subprocess(program: &PathBuf, args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
+fn run_subprocess(program: &PathBuf, args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
     match Command::new(program)
         .args(args)
         .stdin(Stdio::null())

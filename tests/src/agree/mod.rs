@@ -1,9 +1,8 @@
 //! Compares kraftsim with recordings of real Kafka, case by case.
 //!
 //! A case is a folder with `spec.json` (the steps), `result.json` (the results of real Kafka) and `input.tar.gz` (the
-//! directories before every phase). `tests/golden/README.md` says which parts must agree. If a case starts servers,
-//! each of its phases is simulated by `kraftsim rehearse` with the input of the case. If it only formats, the directories are formatted
-//! again.
+//! log directories before every phase, that is, every run of the servers). `tests/golden/README.md` says which parts must agree.
+//! `kraftsim rehearse` simulates each phase from its input. If a case only formats storage, kraftsim repeats the formatting.
 //!
 //! `case` reads a case, and `kraftsim` runs commands. `phases` and `formatting` check the two kinds of cases, using the comparisons in
 //! `batches`, `exceptions` and `equivalence`. `placeholder` resolves placeholders for ids and ports. `table` renders the verdicts.
@@ -28,7 +27,7 @@ pub use causes::{
 pub use causes_page::causes_page;
 pub use exceptions::ExitCounts;
 pub use kraftsim::{Invocation, Kraftsim};
-pub use phases::{bootstrap_records, source_kind};
+pub use phases::{parse_bootstrap_count, source_kind};
 pub use placeholder::PlaceholderValues;
 pub use table::{Differences, page};
 
@@ -37,13 +36,13 @@ pub use table::{Differences, page};
 pub enum Verdict {
     /// Everything that must agree is the same as in real Kafka.
     Agree,
-    /// The first difference.
+    /// Describes the first difference.
     Differ(String),
+    /// The case cannot be compared, for this reason.
     Skip(String),
 }
 
 impl Verdict {
-    /// `agree`, `differ`, `skip`.
     pub fn name(&self) -> &'static str {
         match self {
             Verdict::Agree => "agree",

@@ -1,4 +1,4 @@
-//! Checks recorded cases that start servers: runs `kraftsim rehearse` on the input of each phase, and compares the results.
+//! Checks recorded cases that start servers: simulates each phase (one run of the servers) with `kraftsim rehearse`, and compares.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -69,10 +69,12 @@ struct RehearsedPhase {
 #[derive(Clone, Debug, Deserialize)]
 struct RehearsedNode {
     exited: bool,
-    /// The exit reason, or null if the process kept running.
-    refusal: Value,
+    /// Null if the process kept running.
+    #[serde(rename = "refusal")]
+    exit_reason: Value,
     bootstrap_source: String,
-    bootstrap_records: u64,
+    #[serde(rename = "bootstrap_records")]
+    bootstrap_record_count: u64,
 }
 
 #[derive(Debug, Deserialize)]
@@ -80,7 +82,7 @@ struct RehearsalOutput {
     phases: Vec<RehearsedPhase>,
 }
 
-/// Returns the `-c` and `--on` arguments for each node of a phase.
+/// Returns the `-c CONFIG` and `--on ID=RELEASE` arguments for each node of a phase.
 pub(super) fn node_args(
     base: &Path,
     expected: &Phase,
@@ -149,6 +151,7 @@ pub(super) fn newest_record_time(folder: &Path) -> Option<String> {
     newest.max().map(moment::format)
 }
 
+/// The recorded and the simulated result of the phase with this 1-based `number`.
 struct Comparison<'a> {
     number: usize,
     expected: &'a Phase,
@@ -203,7 +206,7 @@ impl Comparison<'_> {
             let fatal = node.fatal.as_ref().map(|fatal| &fatal.message);
             return differ(format!(
                 "phase {} node {id}: exited {} ({fatal:?}), got {} ({})",
-                self.number, node.exited, simulated.exited, simulated.refusal
+                self.number, node.exited, simulated.exited, simulated.exit_reason
             ));
         }
         Ok(())
@@ -228,10 +231,10 @@ impl Comparison<'_> {
             ));
         }
         let mut lines = node.activation.iter().rev();
-        match lines.find_map(|line| bootstrap_records(line)) {
-            Some(count) if simulated.bootstrap_records != count => differ(format!(
+        match lines.find_map(|line| parse_bootstrap_count(line)) {
+            Some(count) if simulated.bootstrap_record_count != count => differ(format!(
                 "phase {number} node {id}: {count} bootstrap records, got {}",
-                simulated.bootstrap_records
+                simulated.bootstrap_record_count
             )),
             _ => Ok(()),
         }
@@ -258,7 +261,7 @@ impl Comparison<'_> {
     }
 
     /// Whether the controller of a node began to activate, in Kafka or in kraftsim.
-    fn is_activated(&self, id: &str, node: &Server) -> bool {
+    fn began_activation(&self, id: &str, node: &Server) -> bool {
         let simulated = self.actual.nodes.get(id);
         node.bootstrap_source.is_some()
             || simulated.is_some_and(|node| node.bootstrap_source != "none")
@@ -289,7 +292,7 @@ impl Comparison<'_> {
             }
             if strictness == Strictness::SingleController
                 && node.exited
-                && self.is_activated(id, node)
+                && self.began_activation(id, node)
             {
                 // Whether the activation batch was written before the process exited depends on timing.
                 if expected.len().abs_diff(actual.len()) == 1 {
@@ -319,7 +322,7 @@ fn outcome(phase: &Phase) -> &'static str {
     }
 }
 
-/// Classifies the bootstrap source that a controller logged when it became active.
+/// Classifies where a controller read its bootstrap records, from the text that it logged. Unknown text gets a `?` prefix.
 pub fn source_kind(source: Option<&str>) -> String {
     let Some(text) = source else {
         return "none".to_owned();
@@ -338,7 +341,7 @@ pub fn source_kind(source: Option<&str>) -> String {
 }
 
 /// Parses N from the log line `Appending N bootstrap record(s)`. Returns `None` for any other line.
-pub fn bootstrap_records(line: &str) -> Option<u64> {
+pub fn parse_bootstrap_count(line: &str) -> Option<u64> {
     let rest = line.split_once("Appending ")?.1;
     rest.split_once(" bootstrap record")?.0.parse().ok()
 }
@@ -368,7 +371,10 @@ mod tests {
     #[test]
     fn the_number_of_records_is_read_from_the_log_line() {
         let line = "The metadata log appears to be empty. Appending 6 bootstrap record(s) in metadata transaction at";
-        assert_eq!(bootstrap_records(line), Some(6));
-        assert_eq!(bootstrap_records("Performing controller activation."), None);
+        assert_eq!(parse_bootstrap_count(line), Some(6));
+        assert_eq!(
+            parse_bootstrap_count("Performing controller activation."),
+            None
+        );
     }
 }

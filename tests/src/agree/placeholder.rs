@@ -67,6 +67,7 @@ fn is_numeric_suffix(mut text: &str) -> bool {
     text.is_empty()
 }
 
+/// The values that placeholders had in the recorded run, keyed by placeholder.
 #[derive(Clone, Debug, Default)]
 pub struct PlaceholderValues {
     values: BTreeMap<String, Value>,
@@ -107,12 +108,10 @@ impl PlaceholderValues {
         replace_strings(value, &|text| self.values.get(text).cloned())
     }
 
-    /// Replaces the known placeholders in the records of a batch.
     pub fn resolve_batch(&self, batch: &Batch) -> Batch {
         batch.map_fields(|value| self.resolve(value))
     }
 
-    /// Replaces every known placeholder in a text.
     pub fn resolve_text(&self, text: &str) -> String {
         let values = self.values.iter();
         values.fold(text.to_owned(), |text, (name, value)| {
@@ -121,7 +120,6 @@ impl PlaceholderValues {
     }
 }
 
-/// Whether `haystack` contains `needle`. This is true for an empty `needle`.
 pub(super) fn contains_bytes(haystack: &[u8], needle: &[u8]) -> bool {
     needle.is_empty()
         || haystack

@@ -39,7 +39,7 @@ impl Differences {
     }
 }
 
-/// The groups of cases, as (name prefix, description).
+/// The groups of cases, as (prefix of the case id, description).
 const GROUPS: [(&str, &str); 13] = [
     (
         "a",
@@ -96,6 +96,7 @@ impl VerdictCounts {
     }
 }
 
+/// Renders the Markdown page from (case id, verdict) pairs.
 pub fn page(verdicts: &[(String, Verdict)], differences: &Differences) -> String {
     let mut groups: BTreeMap<&str, VerdictCounts> = BTreeMap::new();
     let mut all = VerdictCounts::default();

@@ -29,16 +29,16 @@ impl Player<'_, '_, '_> {
             Operation::Wipe(action) => self.wipe(action)?,
             Operation::Configure(action) => self.configure(action)?,
             Operation::Wait(action) => self.wait(&action.wait)?,
-            Operation::KillDuring(action) => return self.kill_during(entry, action),
+            Operation::KillDuring(action) => return self.kill_during_write(entry, action),
             Operation::InterruptActivation(_) => return self.interrupt_activation(entry),
             Operation::Tool(tool) => {
                 self.delay_pending_registrations(&pending)?;
                 self.replay_tool(entry, tool, &mut pending)?;
             }
-            Operation::Save(action) => self.await_saved_log_start(&action.save)?,
+            Operation::Save(action) => self.await_recorded_cleanup(&action.save)?,
         }
         self.await_effects(&pending)?;
-        self.await_quiet_period(&entry.action)
+        self.run_idle_period(&entry.action)
     }
 
     /// Blocks the controller registrations in `pending`, so that they can be released in the recorded order.
@@ -58,8 +58,8 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    /// Runs for the idle period that followed the action in the recording.
-    fn await_quiet_period(&mut self, action: &Action) -> StepResult<()> {
+    /// Simulates the time for which the recorder waited for the log to become idle after the action.
+    fn run_idle_period(&mut self, action: &Action) -> StepResult<()> {
         if !matches!(
             action.operation,
             Operation::Tool(_) | Operation::Start(_) | Operation::Stop(_)
@@ -70,7 +70,7 @@ impl Player<'_, '_, '_> {
         self.execute(&format!("run {millis}ms")).map(|_| ())
     }
 
-    /// Resolves an action's node selector to controller ids.
+    /// Resolves an action's node selector to controller ids. `last` selects those that were stopped last.
     fn nodes(&self, selector: &Nodes) -> Vec<NodeId> {
         let all = self.recording.controllers();
         let name = match selector {
@@ -144,7 +144,7 @@ impl Player<'_, '_, '_> {
         }
     }
 
-    /// Whether node `id`, started in action `number`, registered only in a later action or was stopped before it could register.
+    /// Whether node `id`, started in action `number`, registered only in a later action or was stopped unregistered within two actions.
     pub(super) fn should_delay_registration(&self, number: u64, id: NodeId) -> bool {
         let later_actions = self.recording.actions().iter();
         let later_actions = later_actions.skip_while(|entry| entry.number <= number);
@@ -236,6 +236,7 @@ impl Player<'_, '_, '_> {
             .leader()
             .is_some_and(|id| stopped.contains(&id))
         {
+            // No node has this id, so all vote requests are dropped.
             self.favour_candidate(NodeId(-1))?;
         }
         let verb = action.scenario_verb();
@@ -287,13 +288,13 @@ impl Player<'_, '_, '_> {
     /// Waits until `nodes` have deleted their first log segment.
     pub(super) fn await_log_cleanup(&mut self, nodes: &[NodeId]) -> StepResult<()> {
         for &id in nodes {
-            let first = format!("{PARTITION}/{:020}.log", 0);
+            let first_segment = format!("{PARTITION}/{:020}.log", 0);
             self.run_until(
                 &format!("no file {id}:__cluster_metadata-0/{:020}.log", 0),
                 150,
                 move |world| {
                     let disk = world.machine(id).map(simulator::Machine::disk);
-                    disk.is_some_and(|disk| disk.peek(&first).is_none())
+                    disk.is_some_and(|disk| disk.peek(&first_segment).is_none())
                 },
             )?;
         }
@@ -301,15 +302,15 @@ impl Player<'_, '_, '_> {
     }
 
     /// Waits for log cleanup on each node whose recorded directory, saved under `label`, lacks its first segment.
-    fn await_saved_log_start(&mut self, label: &str) -> StepResult<()> {
+    fn await_recorded_cleanup(&mut self, label: &str) -> StepResult<()> {
         let mut nodes_to_clean = Vec::new();
         let saved = self.recording.outcome.directories.get(label);
         for (node, files) in saved.into_iter().flatten() {
-            let first = format!("data/__cluster_metadata-0/{:020}.log", 0);
-            let has_first_segment = files.iter().any(|file| file.name == first);
+            let name = format!("data/__cluster_metadata-0/{:020}.log", 0);
+            let has_first_segment = files.iter().any(|file| file.name == name);
             let id = NodeId(node.parse().unwrap_or(-1));
-            let first_segment = self.session.world().machine(id);
-            let first_segment = first_segment
+            let machine = self.session.world().machine(id);
+            let first_segment = machine
                 .and_then(|machine| machine.disk().peek(&format!("{PARTITION}/{:020}.log", 0)));
             if !has_first_segment && first_segment.is_some() && self.session.node(id).is_some() {
                 nodes_to_clean.push(id);
@@ -363,7 +364,7 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    /// Injects the recorded batches at `path` through the active controller.
+    /// Injects the recorded batches at `path` through the active controller. `options` is empty or ` uncommitted`.
     pub(super) fn inject_batches(&mut self, path: &str, options: &str) -> StepResult<()> {
         let id = self.recording.id();
         // Batches that stay uncommitted are written by an isolated leader.

@@ -6,7 +6,7 @@ use super::log::Entry;
 pub(super) enum DiffOp {
     /// The indexes of a recorded and a simulated record that correspond. The two records may differ.
     Both(usize, usize),
-    /// Only the recording has this record.
+    /// The index of a record that only the recording has.
     OnlyRecorded(usize),
     /// An extra simulated record: (index of the next recorded record, index of the simulated record).
     OnlySimulated(usize, usize),
@@ -40,8 +40,8 @@ pub(super) fn align(recorded: &[Entry], simulated: &[Entry]) -> Vec<DiffOp> {
                 &simulated[simulated_index.min(simulated.len())..],
             );
             let pairs = recorded_tail.iter().zip(simulated_tail);
-            let end_together = recorded_tail.is_empty() == simulated_tail.is_empty();
-            end_together
+            let both_or_neither_ended = recorded_tail.is_empty() == simulated_tail.is_empty();
+            both_or_neither_ended
                 && pairs
                     .take(RESYNC_MATCHES)
                     .all(|(entry, other)| entries_match(entry, other))

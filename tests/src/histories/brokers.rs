@@ -28,7 +28,7 @@ const STATE_TIMEOUT: Time = Time::from_secs(20);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BrokerVerdict {
-    /// Number of actions before the first difference.
+    /// Number of matching actions before the first difference.
     pub actions: usize,
     /// Number of recorded broker and partition records that were not injected, and that the simulation had to generate.
     pub generated: usize,
@@ -36,12 +36,12 @@ pub struct BrokerVerdict {
     pub difference: Option<String>,
 }
 
-/// A description of each broker, partition and feature, by name.
-type State = BTreeMap<String, String>;
+/// A description of each broker, each partition and `metadata.version`, by name.
+type ClusterSummary = BTreeMap<String, String>;
 
 /// Describes `image`, without the partitions of the `ignored` brokers. Broker epochs are offsets and differ between the logs, so the
 /// state only notes whether an epoch has changed since `before`.
-fn state(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> State {
+fn summarize(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> ClusterSummary {
     let set = |ids: &[i32]| ids.iter().copied().collect::<BTreeSet<i32>>();
     let brokers = image.cluster().brokers().map(|broker| {
         let earlier = before.cluster().broker(NodeId(broker.broker_id));
@@ -88,7 +88,7 @@ fn state(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> S
         .collect()
 }
 
-/// Replays a history. `None` if it has no brokers, or if it interrupts a controller in the middle of a write.
+/// Replays a history. Returns `None` if it has no brokers, or if it interrupts a controller in the middle of a write.
 pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
     let interrupts = |entry: &RecordedAction| {
         matches!(
@@ -100,16 +100,16 @@ pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
         return None;
     }
     // A copy of the recording's JSON, in which the simulated brokers' directory ids replace the recorded ones.
-    let file = RefCell::new(recording.file.clone());
+    let json = RefCell::new(recording.file.clone());
     let mut load = |path: &str| {
-        kraftsim::recorded::batches(&file.borrow(), path.trim_start_matches("result.json/"))
+        kraftsim::recorded::batches(&json.borrow(), path.trim_start_matches("result.json/"))
     };
     let mut verdict = BrokerVerdict::default();
     let replay_result = Session::begin(&declarations(recording), &mut load).and_then(|session| {
         let mut replay = Replay {
             recording,
             session,
-            file: &file,
+            result_json: &json,
             last_stopped: Vec::new(),
             reconfigured_brokers: Vec::new(),
         };
@@ -120,6 +120,7 @@ pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
     Some(verdict)
 }
 
+/// The scenario lines that declare and configure the controllers and brokers.
 fn declarations(recording: &Recording) -> String {
     let brokers = recording.brokers();
     let mut lines = vec![header(recording), format!("brokers {}", ids(&brokers))];
@@ -135,8 +136,8 @@ fn declarations(recording: &Recording) -> String {
         if let Some(dirs) = recording.spec.log_dirs.get(&id.to_string()) {
             lines.push(format!("set {id} log.dirs /{}", dirs.join(",/")));
         }
-        if let Some(overrides) = recording.spec.node_config.get(&id.to_string()) {
-            lines.extend(overrides.iter().map(|(key, value)| setting(id, key, value)));
+        if let Some(config) = recording.spec.node_config.get(&id.to_string()) {
+            lines.extend(config.iter().map(|(key, value)| set_line(id, key, value)));
         }
     }
     lines.join("\n") + "\n"
@@ -148,7 +149,7 @@ fn option_suffix(keyword: &str, value: Option<&str>) -> String {
 }
 
 /// The `set` command for a property. Strips the per-node folder from paths, because every simulated node has its own disk.
-fn setting(id: NodeId, key: &str, value: &Value) -> String {
+fn set_line(id: NodeId, key: &str, value: &Value) -> String {
     format!(
         "set {id} {key} {}",
         quoted(value)
@@ -160,7 +161,7 @@ fn setting(id: NodeId, key: &str, value: &Value) -> String {
 struct Replay<'r, 'l, 's> {
     recording: &'r Recording,
     session: Session<'l, 's>,
-    file: &'r RefCell<Value>,
+    result_json: &'r RefCell<Value>,
     last_stopped: Vec<NodeId>,
     /// Brokers whose `log.dirs` changed. Their partitions are not compared, because replica placement on disks is not reproduced.
     reconfigured_brokers: Vec<NodeId>,
@@ -171,13 +172,13 @@ impl Replay<'_, '_, '_> {
     fn run(&mut self, verdict: &mut BrokerVerdict) -> StepResult<Option<String>> {
         let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
         let (mut recorded, mut simulated) = (MetadataImage::empty(), MetadataImage::empty());
-        let mut is_paused = false;
+        let mut has_paused_node = false;
         for entry in self.recording.actions() {
             if let Operation::Signal(signal) = &entry.action.operation {
-                is_paused = signal.name == "STOP";
+                has_paused_node = signal.name == "STOP";
             }
             let mut records = entry.records.iter().flat_map(|batch| &batch.records);
-            is_paused &= !records.any(is_broker_record);
+            has_paused_node &= !records.any(is_broker_record);
             let before = recorded.clone();
             for batch in entry.records.iter().filter(|batch| !batch.control) {
                 for record in &self
@@ -193,9 +194,9 @@ impl Replay<'_, '_, '_> {
             }
             self.patch_broker_epochs(entry);
             let mut difference = self.replay_action(entry, &mut verdict.generated)?;
-            let expected = state(&recorded, &before, &self.reconfigured_brokers);
+            let expected = summarize(&recorded, &before, &self.reconfigured_brokers);
             // Skip the comparison while a paused broker is not yet fenced: a simulated leader would still add it to an ISR.
-            if difference.is_none() && entry.leader.is_some() && !is_paused {
+            if difference.is_none() && entry.leader.is_some() && !has_paused_node {
                 difference = self.await_state(&expected, &mut simulated)?;
             }
             let violation = self.session.violations().first().map(ToString::to_string);
@@ -212,8 +213,8 @@ impl Replay<'_, '_, '_> {
 
     /// Rewrites the recorded broker unregistrations to use the simulated broker epochs.
     fn patch_broker_epochs(&self, entry: &RecordedAction) {
-        let mut file = self.file.borrow_mut();
-        let batches = file["actions"][entry.number as usize - 1]["records"]
+        let mut json = self.result_json.borrow_mut();
+        let batches = json["actions"][entry.number as usize - 1]["records"]
             .as_array_mut()
             .into_iter()
             .flatten();
@@ -240,12 +241,12 @@ impl Replay<'_, '_, '_> {
     /// Runs until the active controller's state is `expected`, and stores its image in `before`. On a timeout, returns the difference.
     fn await_state(
         &mut self,
-        expected: &State,
+        expected: &ClusterSummary,
         before: &mut MetadataImage,
     ) -> StepResult<Option<String>> {
         let current_state = |run: &Run| {
             run.active_node()
-                .map(|node| state(node.image(), before, &self.reconfigured_brokers))
+                .map(|node| summarize(node.image(), before, &self.reconfigured_brokers))
         };
         let mut lookahead = self.session.run().clone();
         let mut last_hash = None;
@@ -338,7 +339,7 @@ impl Replay<'_, '_, '_> {
                     action
                         .config
                         .iter()
-                        .try_for_each(|(key, value)| self.execute(&setting(id, key, value)))?;
+                        .try_for_each(|(key, value)| self.execute(&set_line(id, key, value)))?;
                 }
             }
             Operation::Wait(action) => match action.wait {
@@ -391,7 +392,7 @@ impl Replay<'_, '_, '_> {
                 let directory = text
                     .lines()
                     .find_map(|line| line.strip_prefix("directory.id="));
-                self.file.borrow_mut()["volatile"]["ids"][format!("<dir-{id}{suffix}>")] =
+                self.result_json.borrow_mut()["volatile"]["ids"][format!("<dir-{id}{suffix}>")] =
                     directory.into();
             }
         }
@@ -407,7 +408,7 @@ impl Replay<'_, '_, '_> {
     ) -> StepResult<Option<String>> {
         let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
         let is_sent = !entry.output.iter().any(|line| line.starts_with("usage:"));
-        let Some(command) = features::command(&args).filter(|_| is_sent) else {
+        let Some(command) = features::update_command(&args).filter(|_| is_sent) else {
             return Ok(None);
         };
         let response_index = self.session.responses().len();
@@ -444,12 +445,12 @@ fn changes_partition(record: &Record) -> bool {
     record.kind == "PARTITION_CHANGE_RECORD"
 }
 
-/// The batches that an admin tool caused directly. For an election or a reassignment, only the first partition change batch counts.
+/// The batches that an admin tool caused directly. An election or a reassignment causes only the first batch of partition changes.
 fn tool_batches(entry: &RecordedAction) -> Vec<&Batch> {
     let Operation::Tool(Tool { tool, .. }) = &entry.action.operation else {
         return Vec::new();
     };
-    let mut changes_partitions = tool == "leader-election" || tool.starts_with("reassign");
+    let mut expects_change = tool == "leader-election" || tool.starts_with("reassign");
     let is_membership = |record: &Record| is_broker_record(record) || record.is_registration();
     entry
         .records
@@ -457,7 +458,7 @@ fn tool_batches(entry: &RecordedAction) -> Vec<&Batch> {
         .filter(|batch| tool != "features" && !batch.control)
         .filter(|batch| !batch.records.iter().any(is_membership))
         .filter(|batch| {
-            !batch.records.iter().all(changes_partition) || std::mem::take(&mut changes_partitions)
+            !batch.records.iter().all(changes_partition) || std::mem::take(&mut expects_change)
         })
         .collect()
 }

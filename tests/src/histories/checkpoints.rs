@@ -25,14 +25,14 @@ pub(super) struct Checkpoints {
 pub(super) struct CheckpointsVerdict {
     /// Number of recorded checkpoints that the simulation wrote with the same offset and content.
     pub equal_count: usize,
-    /// Number of recorded checkpoints that were due, but that the simulation did not write at the same offset.
+    /// Number of recorded checkpoints that the simulation lacks at that offset, although enough log bytes justify one there.
     pub shifted_count: usize,
     /// The equal checkpoints, by node and offset.
     pub matched: BTreeSet<(NodeId, i64)>,
     pub differences: Vec<String>,
 }
 
-/// The records of each checkpoint, by node, offset, and rank of the epoch in the log.
+/// The records of each checkpoint, by node, offset, and 1-based position of its epoch among the epochs of the log.
 type CheckpointRecords = BTreeMap<(NodeId, i64, usize), Vec<Value>>;
 
 impl Checkpoints {
@@ -52,7 +52,7 @@ impl Checkpoints {
         }
     }
 
-    /// Compares the checkpoints with the recorded ones.
+    /// Compares the checkpoints with the recorded ones. In the messages, "there" is real Kafka and "here" is the simulation.
     pub(super) fn compare(
         &self,
         recording: &Recording,
@@ -135,17 +135,17 @@ fn content_differences(recording: &Recording) -> Vec<String> {
             &checkpoint.content_key,
             &recording.outcome.placeholders,
         );
-        let simulated = replayed_by_offset.entry(offset).or_insert_with(|| {
+        let replayed = replayed_by_offset.entry(offset).or_insert_with(|| {
             Some(normalize_all(
                 snapshot_model::checkpoint_records(recording, offset)?.into_iter(),
             ))
         });
-        match simulated {
-            Some(simulated) if *simulated == recorded => {}
-            Some(simulated) => differences.push(format!(
+        match replayed {
+            Some(replayed) if *replayed == recorded => {}
+            Some(replayed) => differences.push(format!(
                 "{name} of node {} does not hold the log up to there: {}",
                 checkpoint.node,
-                first_mismatch(&recorded, simulated)
+                first_mismatch(&recorded, replayed)
             )),
             None => differences.push(format!("{name}: the log up to there cannot be folded")),
         }
@@ -153,8 +153,8 @@ fn content_differences(recording: &Recording) -> Vec<String> {
     differences
 }
 
-fn decoded_records(recording: &Recording, label: &str, placeholders: &Placeholders) -> Vec<Value> {
-    let decoded = recording.outcome.checkpoints.get(label).into_iter();
+fn decoded_records(recording: &Recording, key: &str, placeholders: &Placeholders) -> Vec<Value> {
+    let decoded = recording.outcome.checkpoints.get(key).into_iter();
     let batches = decoded.flat_map(|decoded| &decoded.batches);
     normalize_all(batches.flat_map(|batch| placeholders.resolve_batch(batch).records))
 }

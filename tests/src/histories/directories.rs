@@ -15,21 +15,20 @@ use crate::recorded::histories::SavedFile;
 /// The parts of a directory that must agree.
 #[derive(Debug, Default)]
 struct DirectorySummary {
-    /// The contents of small files by name.
+    /// The normalized contents of `meta.properties`, `quorum-state` and similar files, by name.
     small_files: BTreeMap<String, String>,
-    /// The base offsets of the segments.
-    segments: BTreeSet<i64>,
-    /// The offsets and epochs of the checkpoints.
+    segment_offsets: BTreeSet<i64>,
+    /// The (offset, [`epoch_label`]) of each checkpoint.
     checkpoints: BTreeSet<(i64, String)>,
-    /// The epochs with their start offsets.
+    /// The ([`epoch_label`], start offset) of each epoch.
     epochs: Vec<(String, i64)>,
-    start: i64,
+    log_start: i64,
 }
 
 impl DirectorySummary {
-    /// Removes everything before an offset.
     fn truncate_before(&mut self, start: i64) {
-        self.segments.retain(|base| *base > start || start == 0);
+        self.segment_offsets
+            .retain(|base| *base > start || start == 0);
         self.checkpoints.retain(|(offset, _)| *offset >= start);
         let later_epochs = self.epochs.iter().skip(1);
         let removed_count = later_epochs
@@ -44,7 +43,7 @@ impl DirectorySummary {
     /// All parts as text, by name.
     fn describe(&self) -> BTreeMap<String, String> {
         let mut parts = self.small_files.clone();
-        for base in &self.segments {
+        for base in &self.segment_offsets {
             parts.insert(format!("segment from {base}"), String::new());
         }
         for (offset, epoch) in &self.checkpoints {
@@ -76,7 +75,7 @@ impl Player<'_, '_, '_> {
         let controllers = self.recording.controllers().into_iter();
         let nodes = controllers.filter_map(|id| {
             let machine = self.session.world().machine(id)?;
-            Some((id, self.simulated_files(machine.disk())))
+            Some((id, self.summarize_disk(machine.disk())))
         });
         SavedDirectories {
             label: label.to_owned(),
@@ -85,7 +84,7 @@ impl Player<'_, '_, '_> {
     }
 
     /// Compares `saved` with the recorded directories of the same label. A checkpoint is compared only if its (node, offset) is in
-    /// `matched`.
+    /// `matched`, the checkpoints whose content is equal on both sides.
     pub(super) fn compare_directories(
         &self,
         recording: &Recording,
@@ -100,12 +99,12 @@ impl Player<'_, '_, '_> {
             let Some(simulated) = saved.nodes.get_mut(&id) else {
                 continue;
             };
-            let mut recorded = recorded_files(files, &self.recorded);
+            let mut recorded = summarize_recorded(files, &self.recorded);
             // Each node cleans its log at its own time, so only the common part is compared.
-            let start = recorded.start.max(simulated.start);
+            let start = recorded.log_start.max(simulated.log_start);
             let is_common_start = |start: i64| start == 0 || matched.contains(&(id, start));
             let has_comparable_segments =
-                is_common_start(recorded.start) && is_common_start(simulated.start);
+                is_common_start(recorded.log_start) && is_common_start(simulated.log_start);
             for files in [&mut recorded, simulated] {
                 files.truncate_before(start);
                 files
@@ -113,7 +112,7 @@ impl Player<'_, '_, '_> {
                     .retain(|(offset, _)| matched.contains(&(id, *offset)));
                 if !has_comparable_segments {
                     // A fetched snapshot starts a new segment, so different snapshot offsets lead to different segments.
-                    files.segments.clear();
+                    files.segment_offsets.clear();
                 }
             }
             for mismatch in mismatches(&recorded.describe(), &simulated.describe()) {
@@ -123,7 +122,7 @@ impl Player<'_, '_, '_> {
         differences
     }
 
-    fn simulated_files(&self, disk: &SimDisk) -> DirectorySummary {
+    fn summarize_disk(&self, disk: &SimDisk) -> DirectorySummary {
         let mut files = DirectorySummary::default();
         for file in disk.files_in("/data") {
             let text = String::from_utf8_lossy(&file.content()).into_owned();
@@ -135,7 +134,7 @@ impl Player<'_, '_, '_> {
     }
 }
 
-/// The differences between two directories, including missing parts.
+/// The differences between two directories, including missing parts. "There" is real Kafka and "here" is the simulation.
 fn mismatches(
     recorded: &BTreeMap<String, String>,
     simulated: &BTreeMap<String, String>,
@@ -158,7 +157,7 @@ fn mismatches(
     names.into_iter().filter_map(mismatch).collect()
 }
 
-fn recorded_files(files: &[SavedFile], log: &Log) -> DirectorySummary {
+fn summarize_recorded(files: &[SavedFile], log: &Log) -> DirectorySummary {
     let mut directory = DirectorySummary::default();
     for file in files {
         let name = file.name.strip_prefix("data/").unwrap_or(&file.name);
@@ -174,18 +173,18 @@ const NO_LEADER: &str = "an epoch without a leader";
 fn add_file(files: &mut DirectorySummary, name: &str, lines: &[String], log: &Log) {
     let file = name.rsplit('/').next().unwrap_or(name);
     let content = match file {
-        "quorum-state" => quorum_state(lines, log),
+        "quorum-state" => normalize_quorum_state(lines, log),
         "leader-epoch-checkpoint" => {
             files.epochs = leader_epochs(lines, log);
-            files.start = files.epochs.first().map_or(0, |(_, offset)| *offset);
+            files.log_start = files.epochs.first().map_or(0, |(_, offset)| *offset);
             return;
         }
         "partition.metadata" => lines.join(" "),
-        "meta.properties" => properties(lines),
+        "meta.properties" => normalize_properties(lines),
         "bootstrap.checkpoint" => String::new(),
         _ => {
             if let Some(base) = file.strip_suffix(".log").and_then(|base| base.parse().ok()) {
-                files.segments.insert(log.normalized_offset(base));
+                files.segment_offsets.insert(log.normalized_offset(base));
             } else if let Some((offset, epoch)) = parse_snapshot_id(file) {
                 let epoch = epoch_label(log, epoch);
                 files
@@ -198,7 +197,7 @@ fn add_file(files: &mut DirectorySummary, name: &str, lines: &[String], log: &Lo
     files.small_files.insert(file.to_owned(), content);
 }
 
-/// Labels an epoch by its rank in the log, because absolute epoch numbers depend on timing.
+/// Labels an epoch by its position among the epochs of the log, because absolute epoch numbers depend on timing.
 fn epoch_label(log: &Log, epoch: i64) -> String {
     match log.epoch_rank(epoch) {
         Some(epoch_rank) => format!("epoch no. {epoch_rank}"),
@@ -208,7 +207,7 @@ fn epoch_label(log: &Log, epoch: i64) -> String {
 }
 
 /// The comparable part of `quorum-state`. The vote depends on timing, so it is masked.
-fn quorum_state(lines: &[String], log: &Log) -> String {
+fn normalize_quorum_state(lines: &[String], log: &Log) -> String {
     let Ok(mut state) = serde_json::from_str::<Value>(&lines.join("")) else {
         return "no JSON".to_owned();
     };
@@ -234,7 +233,7 @@ fn leader_epochs(lines: &[String], log: &Log) -> Vec<(String, i64)> {
     entries.collect()
 }
 
-fn properties(lines: &[String]) -> String {
+fn normalize_properties(lines: &[String]) -> String {
     let mut lines: Vec<&str> = lines
         .iter()
         .map(|line| line.trim())

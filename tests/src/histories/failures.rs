@@ -12,7 +12,7 @@ use crate::recorded::{Batch, Record};
 
 impl Player<'_, '_, '_> {
     /// Replays a failover: the leader is killed while it writes, another node is elected, and the killed node restarts.
-    pub(super) fn kill_during(
+    pub(super) fn kill_during_write(
         &mut self,
         entry: &RecordedAction,
         action: &KillDuring,
@@ -26,8 +26,8 @@ impl Player<'_, '_, '_> {
         let index = effects.iter().position(LogEffect::is_election);
         let (before, after) = effects.split_at(index.unwrap_or(effects.len()));
         self.await_effects(before)?;
-        let tail = entry.truncated.iter();
-        let tail: Vec<i64> = tail
+        let truncated = entry.truncated.iter();
+        let lost_offsets: Vec<i64> = truncated
             .filter(|batch| !batch.control && !batch.records.iter().all(Record::is_registration))
             .map(|batch| batch.offset)
             .collect();
@@ -35,7 +35,7 @@ impl Player<'_, '_, '_> {
             .session
             .node(killed)
             .map(|node| node.replica().log_end_offset());
-        if let (Some(first), Some(last)) = (tail.first(), tail.last()) {
+        if let (Some(first), Some(last)) = (lost_offsets.first(), lost_offsets.last()) {
             // Only a follower with the longest log can win the next election.
             self.await_catch_up()?;
             self.execute(&format!("isolate {killed}"))?;
@@ -55,18 +55,19 @@ impl Player<'_, '_, '_> {
             let registration_index = rest
                 .iter()
                 .position(|effect| is_registration_of(effect, killed));
-            let (rest, last) = rest.split_at(registration_index.unwrap_or(rest.len()));
-            self.await_effects(rest)?;
+            let (while_down, after_restart) =
+                rest.split_at(registration_index.unwrap_or(rest.len()));
+            self.await_effects(while_down)?;
             self.restart_killed(
                 killed,
                 registration_index.is_none() && self.should_delay_registration(number, killed),
             )?;
-            self.await_effects(last)?;
+            self.await_effects(after_restart)?;
         } else {
             self.restart_killed(killed, self.should_delay_registration(number, killed))?;
         }
         self.await_catch_up()?;
-        if !tail.is_empty() {
+        if !lost_offsets.is_empty() {
             self.check_truncation(killed, log_end_offset);
         }
         Ok(())
@@ -98,8 +99,8 @@ impl Player<'_, '_, '_> {
     /// Replays an interrupted activation: data batches are not replicated until one process becomes active for the second time.
     pub(super) fn interrupt_activation(&mut self, entry: &RecordedAction) -> StepResult<()> {
         let effects = log_effects(entry);
-        let leaders = effects.iter().take_while(|effect| effect.is_election());
-        let election_count = leaders.count();
+        let elections = effects.iter().take_while(|effect| effect.is_election());
+        let election_count = elections.count();
         self.execute("drop data-fetch-response")?;
         let voters = self.recording.voters();
         self.execute(&format!("start {}", ids(&voters)))?;

@@ -6,7 +6,7 @@ use super::tools::{field, flag_value};
 use crate::recorded::histories::RecordedAction;
 
 impl Player<'_, '_, '_> {
-    /// Sends the same feature change as the tool.
+    /// Sends the feature update that the tool sent for `args`. `pending` holds the recorded log effects that are not yet replayed.
     pub(super) fn update_features(
         &mut self,
         entry: &RecordedAction,
@@ -14,10 +14,10 @@ impl Player<'_, '_, '_> {
         pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
         if entry.output.iter().any(|line| line.starts_with("usage:")) {
-            // The tool refused its arguments, and sent nothing.
+            // The tool rejected its arguments, and sent nothing.
             return Ok(());
         }
-        let Some(command) = command(args) else {
+        let Some(command) = update_command(args) else {
             self.report_difference("this change of features is not translated");
             return Ok(());
         };
@@ -62,7 +62,7 @@ impl Player<'_, '_, '_> {
 }
 
 /// Translates `kafka-features` arguments into a scenario command. Returns `None` if they specify no feature level.
-pub(super) fn command(args: &[&str]) -> Option<String> {
+pub(super) fn update_command(args: &[&str]) -> Option<String> {
     let value_of = |flag| flag_value(args, flag);
     let feature = value_of("--feature");
     let (name, level) = match (value_of("--release-version"), value_of("--metadata")) {
@@ -99,7 +99,7 @@ mod tests {
 
     #[test]
     fn tool_arguments_become_scenario_commands() {
-        let translate = |args: &str| command(&args.split(' ').collect::<Vec<_>>());
+        let translate = |args: &str| update_command(&args.split(' ').collect::<Vec<_>>());
         for (args, expected) in [
             (
                 "upgrade --release-version 4.1 --dry-run",

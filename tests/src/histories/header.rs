@@ -29,7 +29,7 @@ impl Quorum {
 }
 
 pub(crate) fn header(recording: &Recording) -> String {
-    let mut text = comment(recording);
+    let mut text = header_comment(recording);
     let _ = writeln!(
         text,
         "title \"{}\"\nshows lived-in cluster {}\n",
@@ -79,7 +79,7 @@ pub(crate) fn header(recording: &Recording) -> String {
     text
 }
 
-fn comment(recording: &Recording) -> String {
+fn header_comment(recording: &Recording) -> String {
     let id = recording.id();
     format!(
         "# What was done to a cluster of real Kafka, done here again, action by action; who leads is steered to be who led there.\n\

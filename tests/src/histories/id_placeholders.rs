@@ -13,7 +13,7 @@ use crate::recorded::replace_strings;
 #[derive(Clone, Debug, Default)]
 pub struct IdPlaceholders {
     placeholders_by_id: BTreeMap<String, String>,
-    counts: BTreeMap<NodeId, usize>,
+    id_counts_by_node: BTreeMap<NodeId, usize>,
 }
 
 impl IdPlaceholders {
@@ -22,7 +22,6 @@ impl IdPlaceholders {
         self.add_disk(machine.id(), machine.disk());
     }
 
-    /// Adds the directory id that is stored on `disk`.
     pub fn add_disk(&mut self, node: NodeId, disk: &SimDisk) {
         let file = disk.peek("/data/meta.properties");
         let text = file.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
@@ -38,7 +37,7 @@ impl IdPlaceholders {
         if id.is_empty() || self.placeholders_by_id.contains_key(id) {
             return;
         }
-        let count = self.counts.entry(node).or_default();
+        let count = self.id_counts_by_node.entry(node).or_default();
         *count += 1;
         let placeholder = match *count {
             1 => format!("<dir-{node}>"),
@@ -47,7 +46,6 @@ impl IdPlaceholders {
         self.placeholders_by_id.insert(id.to_owned(), placeholder);
     }
 
-    /// Replaces all known ids in a text by their placeholders.
     pub fn replace_in_text(&self, text: &str) -> String {
         let substitute =
             |text: String, (id, placeholder): (&String, &String)| text.replace(id, placeholder);
@@ -56,7 +54,6 @@ impl IdPlaceholders {
             .fold(text.to_owned(), substitute)
     }
 
-    /// Replaces all known ids in a JSON value by their placeholders.
     pub fn replace_in_value(&self, value: &Value) -> Value {
         let placeholder_of = |id: &str| self.placeholders_by_id.get(id).cloned().map(Value::String);
         replace_strings(value, &placeholder_of)

@@ -1,4 +1,4 @@
-//! Replays a recorded cluster history, and compares the simulation with real Kafka.
+//! Replays a recorded cluster history, and compares the simulation ("here" in the messages) with real Kafka ("there").
 
 use std::collections::BTreeSet;
 
@@ -22,11 +22,9 @@ use crate::recorded::histories::Operation;
 pub struct ActionVerdict {
     /// Number of the action, counted from 1.
     pub number: u64,
-    /// The differences from the recording; empty if there are none.
     pub differences: Vec<String>,
 }
 
-/// The result for one cluster history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HistoryVerdict {
     pub title: String,
@@ -37,7 +35,7 @@ pub struct HistoryVerdict {
     pub injected: usize,
     /// Number of records that the simulated cluster generated, including controller registrations.
     pub generated: usize,
-    /// The numbers of recorded checkpoints that the simulation wrote: (at the same offset, at a different offset).
+    /// The numbers of recorded checkpoints that the simulation reproduced: (exactly, or only at a different offset).
     pub checkpoints: (usize, usize),
     pub exits: ExitCounts,
     /// The second replay, with simulated brokers. Its difference is also in `global_differences`.
@@ -47,7 +45,6 @@ pub struct HistoryVerdict {
 }
 
 impl HistoryVerdict {
-    /// Number of actions without differences.
     pub fn matching_action_count(&self) -> usize {
         let agrees = |action: &&ActionVerdict| action.differences.is_empty();
         self.actions.iter().filter(agrees).count()
@@ -176,14 +173,15 @@ pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdi
     }
 }
 
-/// Adds an `expect violation` line for each violated invariant. Returns the violations that no recorded Kafka bug explains.
+/// Adds an `expect violation` line for each violated invariant. Returns a difference for each violation, except BOOT-1 after an
+/// interrupted activation: real Kafka has that bug too.
 fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
     let violated = player.session.violations().iter();
     let ids: BTreeSet<&'static str> = violated.map(|violation| violation.id).collect();
     if ids.is_empty() {
         return Vec::new();
     }
-    let shows_bug = player
+    let interrupts_activation = player
         .recording
         .actions()
         .iter()
@@ -196,7 +194,7 @@ fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
         if let Err(problem) = player.execute(&format!("expect violation {id}")) {
             differences.push(problem.to_string());
         }
-        if !shows_bug || id != "BOOT-1" {
+        if !interrupts_activation || id != "BOOT-1" {
             differences.push(format!("the invariant {id} is violated"));
         }
     }
@@ -211,7 +209,7 @@ fn load_batches(recording: &Recording, path: &str) -> Result<Files, String> {
     recorded::batches(&recording.file, batch_path)
 }
 
-/// Compares the complete logs. Each difference is attributed to the action that wrote the recorded record.
+/// Compares the complete logs, and attributes each difference to an action. `action_ends` is the recorded entry count after each one.
 fn compare_logs(
     player: &mut Player<'_, '_, '_>,
     action_ends: &[usize],
@@ -280,7 +278,7 @@ fn describe(entry: &Entry) -> String {
     format!("{} in epoch no. {}", entry.record, entry.epoch)
 }
 
-/// Checks that the processes of each controller registered equally often, with the same endpoints and features.
+/// Checks that each controller registered equally often in both logs, with the same endpoints and features.
 fn compare_registrations(recorded: &Log, simulated: &Log, global_differences: &mut Vec<String>) {
     let names = recorded
         .registrations

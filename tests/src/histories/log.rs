@@ -21,23 +21,23 @@ pub(crate) struct Entry {
     pub raw_offset: i64,
     /// The normalized offset, which does not count retried controller registrations.
     pub offset: i64,
-    /// The rank of the record's epoch in this log, counted from 1.
+    /// The position of the record's epoch among the epochs of this log, counted from 1.
     pub epoch: usize,
     /// Type, version and fields, with placeholders instead of ids.
     pub record: Value,
 }
 
-/// A committed log.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Log {
     /// All records except the registrations of controllers.
     pub entries: Vec<Entry>,
-    /// The registrations of each controller in order, with the index of the next entry.
+    /// The registrations by controller id, each with the number of `entries` that precede it.
     pub registrations: BTreeMap<String, Vec<(usize, Record)>>,
     /// The sizes of batches by offset, except batches with registrations and the first batches of epochs.
     pub sizes: BTreeMap<i64, u64>,
     /// The epochs that begin in this log.
     pub epochs: Vec<i64>,
+    /// The incarnation ids of each controller, in the order of their first registration.
     incarnations: BTreeMap<String, Vec<Value>>,
     /// The offsets that normalized offsets skip: repeated registrations, and records that the other log lacks.
     excluded_offsets: Vec<i64>,
@@ -57,7 +57,7 @@ impl Log {
         }
         for (offset, record) in (batch.offset..).zip(records) {
             if record.is_registration() {
-                self.register(offset, record);
+                self.push_registration(offset, record);
                 continue;
             }
             self.entries.push(Entry {
@@ -71,7 +71,7 @@ impl Log {
 
     /// Adds a controller registration, with a sequence number in place of its random incarnation id. A retried registration is
     /// skipped, because retries depend on timing.
-    fn register(&mut self, offset: i64, record: &Record) {
+    fn push_registration(&mut self, offset: i64, record: &Record) {
         let controller = record.field("controllerId").to_string();
         let incarnations = self.incarnations.entry(controller.clone()).or_default();
         let (incarnation, features) = (record.field("incarnationId"), record.field("features"));
@@ -123,8 +123,7 @@ impl Log {
     }
 }
 
-/// A record without random values and without empty defaults. Granting voters and times are removed, and sets are
-/// sorted.
+/// Removes random values, timestamps, granting voters and defaults from a record, and sorts the lists that are sets.
 pub(crate) fn normalize(value: &Value) -> Value {
     match value {
         Value::Object(fields) => {
@@ -148,7 +147,6 @@ pub(crate) fn normalize(value: &Value) -> Value {
     }
 }
 
-/// [`normalize`] for the fields of a record.
 pub(crate) fn normalize_record(record: &Record) -> Record {
     let data = normalize(&Value::Object(record.data.clone()));
     Record {

@@ -30,14 +30,14 @@ pub(super) struct Player<'r, 'l, 's> {
     pub checkpoints: Checkpoints,
     /// Controllers whose registrations are delayed, because they came later in the recording.
     delayed_nodes: BTreeSet<NodeId>,
-    /// The nodes that the last `stop` stopped.
+    /// The nodes that were stopped or killed most recently.
     pub(super) last_stopped: Vec<NodeId>,
-    /// The exceptions of the simulated processes that exited.
     pub(super) exceptions: Exceptions,
     /// The differences in the current action.
     pub(super) differences: Vec<String>,
 }
 
+/// The offsets up to which the two committed logs have been collected.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct EndOffsets {
     pub recorded: i64,
@@ -77,16 +77,17 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         self.differences.push(difference.into());
     }
 
-    /// Runs until a condition holds, and returns whether it did in time. If not, the run advances by only two seconds.
+    /// Runs until `condition` holds, which is `predicate` in scenario syntax. A copy of the run tries this first: if it times out, the
+    /// real run advances by only two seconds, and the result is `false`.
     pub(super) fn run_until(
         &mut self,
         condition: &str,
-        seconds: u64,
+        timeout_secs: u64,
         predicate: impl Fn(&World) -> bool,
     ) -> StepResult<bool> {
         let mut lookahead = self.session.run().clone();
-        if lookahead.run_until(Time::from_secs(seconds), |run| predicate(run.world())) {
-            self.execute(&format!("run until {condition} within {seconds}s"))?;
+        if lookahead.run_until(Time::from_secs(timeout_secs), |run| predicate(run.world())) {
+            self.execute(&format!("run until {condition} within {timeout_secs}s"))?;
             return Ok(true);
         }
         self.execute("run 2s")?;
@@ -100,7 +101,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
             .collect()
     }
 
-    /// Drops the vote requests of all other nodes, so that only this node can win an election.
+    /// Drops the vote requests of all other nodes, so that only `candidate` can win an election.
     pub(super) fn favour_candidate(&mut self, candidate: NodeId) -> StepResult<()> {
         let running = self.running();
         for from in running.iter().filter(|id| **id != candidate) {
@@ -125,7 +126,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Ok(is_elected)
     }
 
-    /// Waits until the node leads and has committed the first batch of its epoch.
+    /// Waits until `candidate` leads and has committed `batch`, the first batch of its epoch.
     pub(super) fn await_new_epoch(&mut self, candidate: NodeId, batch: &Batch) -> StepResult<()> {
         if self.await_leader(candidate)? {
             self.await_commit(batch.end())?;
@@ -139,7 +140,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         self.run_until(&format!("no leader {id}"), 60, has_resigned)
     }
 
-    /// Causes another election, which this node wins.
+    /// Causes another election, which `candidate` wins.
     pub(super) fn elect(&mut self, candidate: NodeId) -> StepResult<()> {
         self.favour_candidate(candidate)?;
         if let Some(current_leader) = self.session.leader() {

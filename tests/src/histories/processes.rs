@@ -1,4 +1,4 @@
-//! Compares the exits and bootstrap sources of simulated and recorded processes.
+//! Compares the exits and bootstrap sources of simulated ("here" in the messages) and recorded ("there") server processes.
 
 use std::collections::BTreeMap;
 
@@ -7,16 +7,17 @@ use simulator::World;
 use simulator::observer::{JournalEntry, JournalEvent};
 
 use super::recording::Recording;
-use crate::agree::{ExitCounts, bootstrap_records, source_kind};
+use crate::agree::{ExitCounts, parse_bootstrap_count, source_kind};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Process {
     /// The exit reason, if the process exited on its own.
     pub exit_reason: Option<String>,
-    /// The activations that wrote bootstrap records, with the number of these records and their source.
+    /// The (record count, source) of each controller activation that wrote bootstrap records.
     pub bootstraps: Vec<(u64, String)>,
 }
 
+/// The successive processes of each node.
 type Processes = BTreeMap<NodeId, Vec<Process>>;
 
 pub(super) fn recorded_processes(recording: &Recording) -> Processes {
@@ -35,7 +36,7 @@ pub(super) fn recorded_processes(recording: &Recording) -> Processes {
             let source = line.split_once("bootstrap source ").map(|(_, rest)| rest);
             let source = source.map(|source| source.trim_end_matches('.'));
             let source = source_kind(source);
-            Some((bootstrap_records(line)?, source))
+            Some((parse_bootstrap_count(line)?, source))
         });
         processes.entry(id).or_default().push(Process {
             exit_reason: (server.ended_by == "itself").then(|| exit_reason.to_owned()),
@@ -52,8 +53,8 @@ pub(super) fn simulated_processes(journal: &[JournalEntry]) -> Processes {
         let node_processes = processes.entry(node).or_default();
         match &entry.what {
             JournalEvent::Started(_) => node_processes.push(Process::default()),
-            JournalEvent::Refused(reason) => node_processes.push(Process {
-                exit_reason: Some(reason.clone()),
+            JournalEvent::Refused(startup_error) => node_processes.push(Process {
+                exit_reason: Some(startup_error.clone()),
                 ..Process::default()
             }),
             JournalEvent::Ended(reason) if reason != "killed" && reason != "stopped" => {
@@ -61,9 +62,9 @@ pub(super) fn simulated_processes(journal: &[JournalEntry]) -> Processes {
                     process.exit_reason = Some(reason.clone());
                 }
             }
-            JournalEvent::Active(_, text) => {
+            JournalEvent::Active(_, activation) => {
                 if let Some(process) = node_processes.last_mut() {
-                    process.bootstraps.extend(parse_bootstrap(text));
+                    process.bootstraps.extend(parse_bootstrap(activation));
                 }
             }
             _ => {}
@@ -72,7 +73,7 @@ pub(super) fn simulated_processes(journal: &[JournalEntry]) -> Processes {
     processes
 }
 
-/// The exceptions of the simulated processes that exited, by node and number of the process.
+/// The exceptions of the simulated processes that exited, by node and 1-based position among the processes of that node.
 #[derive(Debug, Default)]
 pub(super) struct Exceptions(BTreeMap<(NodeId, usize), Option<&'static str>>);
 

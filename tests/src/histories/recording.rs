@@ -18,7 +18,7 @@ pub struct Recording {
     pub spec: Spec,
     /// The results. Each batch belongs to the action that wrote it.
     pub outcome: Outcome,
-    /// The original JSON of the recorder, to which the paths in scenarios refer.
+    /// The raw `result.json`, from which the `write` commands of scenarios take their batches.
     pub file: Value,
 }
 
@@ -29,7 +29,7 @@ pub(super) enum LogEffect<'a> {
     NewLeader(NodeId, &'a Batch),
     /// Any other batch that the Raft layer or a controller writes on its own.
     Generated(&'a Batch),
-    /// Batches that are taken from the recording: the number of the action, the first offset and the last offset.
+    /// Batches that the replay copies from the recording: (action number, first offset, last offset).
     Injected(u64, i64, i64),
 }
 
@@ -176,7 +176,7 @@ pub(super) fn log_effects(entry: &RecordedAction) -> Vec<LogEffect<'_>> {
     effects
 }
 
-/// Whether an action calls the tool that changes features.
+/// Whether an action runs `kafka-features`.
 pub(super) fn updates_features(entry: &RecordedAction) -> bool {
     matches!(&entry.action.operation, Operation::Tool(tool) if tool.tool == "features")
 }
@@ -186,11 +186,11 @@ pub(super) fn is_injected(batch: &Batch, updates_features: bool) -> bool {
     if batch.control {
         return false;
     }
-    let record_kinds = batch
+    let other_records = batch
         .records
         .iter()
         .filter(|record| !record.is_registration());
-    let record_kinds: Vec<&str> = record_kinds.map(|record| record.kind.as_str()).collect();
+    let record_kinds: Vec<&str> = other_records.map(|record| record.kind.as_str()).collect();
     let is_generated = match record_kinds.first() {
         None => return false,
         // A feature update can write other records too: enabling ELR sets the cluster-wide `min.insync.replicas`.

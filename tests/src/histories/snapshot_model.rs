@@ -11,10 +11,9 @@ use super::recording::Recording;
 use crate::recorded::Record;
 
 /// Default of `metadata.log.max.record.bytes.between.snapshots`.
-const BYTES_BETWEEN_SNAPSHOTS: u64 = 20 * 1024 * 1024;
+const DEFAULT_SNAPSHOT_BYTES: u64 = 20 * 1024 * 1024;
 
-/// Replays the recorded log up to an offset with the original ids, and returns the records of a checkpoint. `None` if
-/// the log cannot be replayed.
+/// The records that a checkpoint at `offset` must contain; `None` if the recorded log cannot be replayed up to there.
 pub(super) fn checkpoint_records(recording: &Recording, offset: i64) -> Option<Vec<Record>> {
     let release: Release = recording.version().parse().ok()?;
     let dialect = Dialect::from_rules(&release.rules());
@@ -71,7 +70,7 @@ pub(super) fn apply_record(
     image.apply(&record, dialect, &mut Delta::default()).ok()
 }
 
-/// All committed records of the recording with their offsets, original ids and ports.
+/// All committed records of the recording with their offsets. Placeholders are resolved to the real ids and ports.
 fn recorded_records(recording: &Recording) -> impl Iterator<Item = (i64, Record)> + '_ {
     let batches = recording.actions().iter().flat_map(|entry| &entry.records);
     batches.flat_map(move |batch| {
@@ -80,7 +79,7 @@ fn recorded_records(recording: &Recording) -> impl Iterator<Item = (i64, Record)
     })
 }
 
-/// Whether there are enough bytes between two offsets of the recorded log for a new checkpoint.
+/// Whether the recorded batches in the offset range `from..to` are large enough to trigger a snapshot.
 pub(super) fn is_snapshot_due(recording: &Recording, from: i64, to: i64) -> bool {
     let key = "metadata.log.max.record.bytes.between.snapshots";
     let configured_bytes = [&recording.spec.config, &recording.spec.controller_config]
@@ -90,5 +89,5 @@ pub(super) fn is_snapshot_due(recording: &Recording, from: i64, to: i64) -> bool
     let batches = recording.actions().iter().flat_map(|entry| &entry.records);
     let batches_in_range = batches.filter(|batch| (from..to).contains(&batch.offset));
     let bytes: u64 = batches_in_range.map(|batch| batch.size).sum();
-    bytes >= configured_bytes.unwrap_or(BYTES_BETWEEN_SNAPSHOTS)
+    bytes >= configured_bytes.unwrap_or(DEFAULT_SNAPSHOT_BYTES)
 }

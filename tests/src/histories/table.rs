@@ -41,6 +41,7 @@ impl KnownDifferences {
     }
 }
 
+/// Renders the Markdown page from (case id, verdict) pairs.
 pub fn page(verdicts: &[(String, HistoryVerdict)], known: &KnownDifferences) -> String {
     let mut text = String::from(INTRODUCTION);
     text.push_str("\n| case | subject | actions | agree | generated records | injected records | checkpoints: same / at another offset | differences |\n");
@@ -74,12 +75,12 @@ pub fn page(verdicts: &[(String, HistoryVerdict)], known: &KnownDifferences) -> 
         total(|verdict| verdict.checkpoints.1),
         total(|verdict| verdict.differences().len())
     );
-    write_brokers(&mut text, verdicts);
+    write_broker_table(&mut text, verdicts);
     write_differences(&mut text, verdicts, known);
     text
 }
 
-fn write_brokers(text: &mut String, verdicts: &[(String, HistoryVerdict)]) {
+fn write_broker_table(text: &mut String, verdicts: &[(String, HistoryVerdict)]) {
     text.push_str("\n## With simulated brokers\n\n| case | actions | agree | records of brokers and partitions that are not injected |\n|---|--:|--:|--:|\n");
     for (id, verdict) in verdicts {
         if let Some(brokers) = &verdict.brokers {

@@ -1,4 +1,4 @@
-//! Replays the recorded requests of Kafka's admin tools, and compares the responses.
+//! Replays the recorded requests of Kafka's admin tools, and compares the responses ("there": Kafka, "here": the simulation).
 
 use quorum_controller::ControllerResponse;
 use raft::message::{DescribeQuorumResponse, Errors, ReplicaStateInfo, Response};
@@ -13,7 +13,7 @@ use crate::recorded::histories::{Placeholders, RecordedAction, Tool};
 /// A replica in `kafka-metadata-quorum describe` output: (node id, directory id placeholder, remaining columns).
 type Row = (i32, String, Vec<String>);
 
-/// A voter or observer in the status of the quorum.
+/// A voter or observer in the output of `kafka-metadata-quorum describe --status`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 struct ReplicaDescription {
@@ -23,7 +23,7 @@ struct ReplicaDescription {
 }
 
 impl Player<'_, '_, '_> {
-    /// Sends the same request as a tool.
+    /// Sends the same request as a tool. `pending` holds the recorded log effects of the action that are not yet replayed.
     pub(super) fn replay_tool(
         &mut self,
         entry: &RecordedAction,
@@ -35,7 +35,7 @@ impl Player<'_, '_, '_> {
         match tool.tool.as_str() {
             "metadata-quorum" if has_arg("describe") => {
                 self.await_described_effects(entry, pending)?;
-                self.describe(entry, has_arg("--replication"))
+                self.compare_quorum(entry, has_arg("--replication"))
             }
             "metadata-quorum" if has_arg("add-controller") => {
                 let Some(id) = node_of_config(&args) else {
@@ -74,11 +74,11 @@ impl Player<'_, '_, '_> {
         pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
         let end = described_end(entry).unwrap_or(i64::MAX);
-        let first_unseen = pending.iter().position(|effect| match effect {
+        let first_later = pending.iter().position(|effect| match effect {
             LogEffect::NewLeader(_, batch) | LogEffect::Generated(batch) => batch.end() > end,
             LogEffect::Injected(_, _, to) => *to >= end,
         });
-        let rest = pending.split_off(first_unseen.unwrap_or(pending.len()));
+        let rest = pending.split_off(first_later.unwrap_or(pending.len()));
         let before = std::mem::replace(pending, rest);
         self.await_effects(&before)?;
         if !pending.is_empty() {
@@ -147,7 +147,7 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    fn describe(&mut self, entry: &RecordedAction, replication: bool) -> StepResult<()> {
+    fn compare_quorum(&mut self, entry: &RecordedAction, is_replication: bool) -> StepResult<()> {
         if self.session.leader().is_none() {
             if entry.ok {
                 self.report_difference("the quorum was described there, and nobody leads here");
@@ -166,7 +166,7 @@ impl Player<'_, '_, '_> {
             .map(|(_, admin_response)| admin_response.clone());
         match admin_response {
             Some(AdminResponse::Raft(Response::DescribeQuorum(quorum))) if entry.ok => {
-                if replication {
+                if is_replication {
                     self.compare_replication(entry, &quorum);
                 } else {
                     self.compare_status(entry, &quorum);
@@ -191,8 +191,8 @@ impl Player<'_, '_, '_> {
                 .filter_map(|line| line.strip_prefix(name));
             lines.next().unwrap_or_default().trim().to_owned()
         };
-        let leader = simulated.current_voters.iter().chain(&simulated.observers);
-        let mut leader = leader.filter(|state| state.replica.id.0 == simulated.leader_id);
+        let replicas = simulated.current_voters.iter().chain(&simulated.observers);
+        let mut leader = replicas.filter(|state| state.replica.id.0 == simulated.leader_id);
         let end = leader.next().map_or(-1, |state| state.log_end_offset);
         let min_end = simulated
             .current_voters
@@ -201,8 +201,7 @@ impl Player<'_, '_, '_> {
             .min();
         let lag = end - min_end.unwrap_or(end);
         let offset_delta = self.ends.recorded - self.ends.simulated;
-        // If the leader has never heard from a voter, the voter's offset is −1. Its lag is then the leader's end
-        // offset plus one.
+        // A voter that has never fetched has offset -1 in both clusters, so its lag includes the difference between the log ends.
         let lag = lag + if min_end == Some(-1) { offset_delta } else { 0 };
         for (name, simulated) in [
             ("LeaderId:", simulated.leader_id.to_string()),
@@ -238,7 +237,7 @@ impl Player<'_, '_, '_> {
                 let endpoints = node.into_iter().flat_map(|node| node.listeners.iter());
                 let endpoints =
                     endpoints.map(|(name, address)| format!("{}://{address}", name.as_str()));
-                (id.0, self.directory(state), endpoints.collect())
+                (id.0, self.dir_label(state), endpoints.collect())
             };
             sorted(states.iter().map(row))
         };
@@ -247,7 +246,7 @@ impl Player<'_, '_, '_> {
             ("voters", "CurrentVoters:", rows(&simulated.current_voters)),
             ("observers", "CurrentObservers:", rows(&simulated.observers)),
         ] {
-            let recorded = parse_rows(&with_ports(&printed(label), &placeholders));
+            let recorded = parse_rows(&resolve_ports(&printed(label), &placeholders));
             if recorded != simulated {
                 self.report_difference(format!("{role} {recorded:?} there, {simulated:?} here"));
             }
@@ -260,9 +259,9 @@ impl Player<'_, '_, '_> {
         };
         let controllers = self.recording.controllers();
         let offset_delta = self.ends.recorded - self.ends.simulated;
-        let leader_end = simulated.current_voters.iter().chain(&simulated.observers);
-        let leader_end = leader_end.filter(|state| state.replica.id.0 == simulated.leader_id);
-        let leader_end = leader_end
+        let replicas = simulated.current_voters.iter().chain(&simulated.observers);
+        let leader_end = replicas
+            .filter(|state| state.replica.id.0 == simulated.leader_id)
             .map(|state| state.log_end_offset)
             .max()
             .unwrap_or(-1);
@@ -279,7 +278,7 @@ impl Player<'_, '_, '_> {
                 lag.to_string(),
                 status.to_owned(),
             ];
-            (state.replica.id.0, self.directory(state), columns.to_vec())
+            (state.replica.id.0, self.dir_label(state), columns.to_vec())
         };
         let voters = simulated
             .current_voters
@@ -293,7 +292,7 @@ impl Player<'_, '_, '_> {
         let rows = entry.output.iter().skip(1).filter_map(|line| {
             let fields: Vec<&str> = line.split('\t').map(str::trim).collect();
             let id = fields.first()?.parse().ok()?;
-            let directory = directory_text(fields.get(1)?);
+            let directory = blank_if_zero_uuid(fields.get(1)?);
             let columns =
                 [2, 3, 6].map(|index| fields.get(index).copied().unwrap_or_default().to_owned());
             controllers
@@ -306,7 +305,8 @@ impl Player<'_, '_, '_> {
         }
     }
 
-    fn directory(&self, state: &ReplicaStateInfo) -> String {
+    /// The placeholder of the replica's directory id; empty if it has none.
+    fn dir_label(&self, state: &ReplicaStateInfo) -> String {
         let id = state.replica.directory_id.filter(|id| !id.is_reserved());
         id.map_or_else(String::new, |id| {
             self.id_placeholders.replace_in_text(&id.to_string())
@@ -324,7 +324,7 @@ fn described_end(entry: &RecordedAction) -> Option<i64> {
     ends.max()
 }
 
-fn directory_text(text: &str) -> String {
+fn blank_if_zero_uuid(text: &str) -> String {
     if text == "AAAAAAAAAAAAAAAAAAAAAA" {
         String::new()
     } else {
@@ -338,7 +338,7 @@ fn sorted(rows: impl Iterator<Item = Row>) -> Vec<Row> {
     rows
 }
 
-fn with_ports(text: &str, placeholders: &Placeholders) -> String {
+fn resolve_ports(text: &str, placeholders: &Placeholders) -> String {
     let ports = placeholders.ports.iter();
     ports.fold(text.to_owned(), |text, (name, port)| {
         text.replace(name, &port.to_string())
@@ -364,6 +364,7 @@ pub(crate) fn field<'a>(line: &'a str, label: &str) -> Option<&'a str> {
     rest.split_whitespace().next()
 }
 
+/// The name of the response's error code. `AdminResponse::Told` is a successful query.
 pub(super) fn simulated_code(admin_response: &AdminResponse) -> String {
     let code = match admin_response {
         AdminResponse::Raft(response) => match response {
@@ -399,14 +400,14 @@ pub(super) fn recorded_code(entry: &RecordedAction) -> String {
             return upper_snake_case(name);
         }
     }
-    let refusals = [
+    let rejections = [
         "Invalid update version",
         "Invalid upgrade of kraft.version",
         "Invalid metadata.version",
         "Unsupported metadata.version",
     ];
-    let is_refusal = |line: &String| refusals.iter().any(|message| line.contains(message));
-    if entry.output.iter().any(is_refusal) {
+    let is_rejection = |line: &String| rejections.iter().any(|message| line.contains(message));
+    if entry.output.iter().any(is_rejection) {
         return "INVALID_UPDATE_VERSION".to_owned();
     }
     format!("an error: {}", entry.output.join(" "))

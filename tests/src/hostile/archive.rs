@@ -12,7 +12,7 @@ use crate::repository::golden;
 
 const BLOCK_SIZE: usize = 512;
 
-/// Uncompressed tar archives of some directories of real Kafka.
+/// Uncompressed tar archives of log directories that real Kafka wrote.
 static CORPUS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
     let cases = [
         "c-restart-static-4.4.0",
@@ -31,7 +31,7 @@ static CORPUS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
 });
 
 /// The tar header fields name, size, typeflag, linkname and prefix, as (offset, length, replacement values).
-const FIELDS: [(usize, usize, &[&[u8]]); 5] = [
+const HEADER_FIELDS: [(usize, usize, &[&[u8]]); 5] = [
     (
         0,
         100,
@@ -94,16 +94,16 @@ pub fn archive(sampler: &mut Sampler<'_>) -> Vec<u8> {
 }
 
 fn mutate(sampler: &mut Sampler<'_>, tar: &mut Vec<u8>) {
-    let blocks = tar.len() / BLOCK_SIZE;
-    if blocks == 0 {
+    let block_count = tar.len() / BLOCK_SIZE;
+    if block_count == 0 {
         return;
     }
-    let offset = sampler.below(blocks) * BLOCK_SIZE;
+    let offset = sampler.below(block_count) * BLOCK_SIZE;
     match sampler.below(8) {
         0 => tar.truncate(offset + sampler.below(BLOCK_SIZE)),
         1 => {
             let block = tar[offset..offset + BLOCK_SIZE].to_vec();
-            let to = sampler.below(blocks) * BLOCK_SIZE;
+            let to = sampler.below(block_count) * BLOCK_SIZE;
             tar.splice(to..to, block);
         }
         2 => {
@@ -132,7 +132,7 @@ fn mutate_header(sampler: &mut Sampler<'_>, tar: &mut [u8]) {
     let Some(header) = tar.get_mut(offset..offset + BLOCK_SIZE) else {
         return;
     };
-    let (start, length, values) = sampler.pick(&FIELDS);
+    let (start, length, values) = sampler.pick(&HEADER_FIELDS);
     let value = sampler.pick(values);
     header[*start..start + length].fill(0);
     header[*start..start + value.len()].copy_from_slice(value);

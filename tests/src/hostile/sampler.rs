@@ -11,14 +11,14 @@ impl<'a> Sampler<'a> {
     /// A number below `end`. `end` must be at least 1.
     pub fn below(&mut self, end: usize) -> usize {
         let mut number = 0;
-        let mut width = 1;
-        while width < end {
+        let mut range_covered = 1;
+        while range_covered < end {
             let Some((first, rest)) = self.bytes.split_first() else {
                 return 0;
             };
             self.bytes = rest;
             number = number << 8 | usize::from(*first);
-            width <<= 8;
+            range_covered <<= 8;
         }
         number % end
     }

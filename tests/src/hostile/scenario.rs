@@ -6,14 +6,14 @@ use std::sync::LazyLock;
 use super::Sampler;
 use crate::repository::{files, root};
 
-/// The lines of all scenarios in the repository without their output, and all words in them.
+/// (The distinct command lines of the repository's scenarios, the distinct words in those lines).
 static CORPUS: LazyLock<(Vec<String>, Vec<String>)> = LazyLock::new(|| {
     let mut lines = Vec::new();
     for path in files(&root().join("simulations"), &[".scenario"]) {
         let text = std::fs::read_to_string(&path).expect("a scenario can be read");
         let commands = text.lines().map(str::trim);
         let commands = commands.filter(|line| !line.is_empty() && !line.starts_with(['#', '|']));
-        // Other tests cover commands that read recordings or take a long time.
+        // Skip `write`, which reads a recording, and long durations such as `30s`. Other tests cover them.
         let fast_commands =
             commands.filter(|line| !line.starts_with("write ") && !line.contains("0s"));
         lines.extend(fast_commands.map(str::to_owned));

@@ -76,7 +76,7 @@ fn mutate(sampler: &mut Sampler<'_>, value: &mut Value) {
 }
 
 /// Limits the duration of a `run` command, because other tests cover long runs.
-fn shorten(line: &mut Value) {
+fn shorten_run(line: &mut Value) {
     for key in ["ms", "step"] {
         if line["cmd"] == "run"
             && let Some(ms) = line[key].as_f64()
@@ -100,7 +100,7 @@ pub fn schedule(sampler: &mut Sampler<'_>) -> Vec<String> {
         for _ in 0..sampler.below(3) {
             mutate(sampler, &mut line);
         }
-        shorten(&mut line);
+        shorten_run(&mut line);
         lines.push(line);
     }
     let mut lines: Vec<String> = lines.iter().map(Value::to_string).collect();
