@@ -1,4 +1,5 @@
 //! Backward compatibility: the API names of earlier releases, and the wording that their transcripts and run hashes contain.
+//! Each alias reads `old name => current name`.
 
 use crate::observer::{ActivationDecision, BootstrapOutcome, Importance, Observer};
 use crate::playback::{ExternalRun, Session};
@@ -95,6 +96,7 @@ impl fmt::Display for JournalEntry {
 }
 
 impl Phrase<'_> {
+    /// The wording of earlier releases, which must not change.
     pub(crate) fn frozen_text(self) -> String {
         match self {
             Self::Running => "it runs".to_owned(),

@@ -13,7 +13,6 @@ use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path};
 use scenario::is_secret;
 
-/// A field of a record, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordField {
     /// Name, such as `key length` or `voters[0].voterId`.
@@ -32,8 +31,7 @@ impl RecordField {
     }
 }
 
-/// The fields of each record of a batch, in the order of their bytes. A nested field follows its parent. The list
-/// ends before the first unreadable record.
+/// The fields of each record of a batch, in byte order, with nested fields after their parent. Stops at an unreadable record.
 pub fn record_fields(batch: &Batch) -> Vec<Vec<RecordField>> {
     let records = batch.records().map_while(Result::ok);
     records.map(|view| fields_of(batch, &view)).collect()
@@ -43,14 +41,14 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
     let frame = view.frame_fields(batch).into_iter().map(RecordField::from);
     let mut fields: Vec<RecordField> = frame.collect();
     let value = view.value.as_deref().unwrap_or_default();
-    let trace = Trace {
+    let collector = FieldCollector {
         start: view.value_position,
-        ..Trace::default()
+        ..FieldCollector::default()
     };
     let mut should_redact = true;
     if batch.is_control() {
         let key = view.key.as_deref().unwrap_or_default();
-        let decoded = ControlRecord::decode_traced(key, value, &trace);
+        let decoded = ControlRecord::decode_traced(key, value, &collector);
         let name = decoded.map_or("unknown", |record| record.type_name());
         // The key ends where the sixth frame field, the value length, begins.
         let end = fields[5].bytes.start;
@@ -60,11 +58,11 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
             value: name.to_owned(),
             secrecy: Secrecy::Public,
         });
-    } else if let Ok(decoded) = VersionedRecord::decode_traced(value, &trace) {
+    } else if let Ok(decoded) = VersionedRecord::decode_traced(value, &collector) {
         should_redact = !matches!(&decoded.record, MetadataRecord::Config(config)
             if !is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
     }
-    for mut field in trace.fields.into_inner() {
+    for mut field in collector.fields.into_inner() {
         if should_redact && field.is_hidden() {
             "(redacted)".clone_into(&mut field.value);
         } else {
@@ -89,12 +87,12 @@ impl From<BatchField> for RecordField {
 
 /// Collects the fields of a record value that begins at byte `start` of its batch.
 #[derive(Debug, Default)]
-struct Trace {
+struct FieldCollector {
     start: usize,
     fields: RefCell<Vec<RecordField>>,
 }
 
-impl FieldTrace for Trace {
+impl FieldTrace for FieldCollector {
     fn field(
         &self,
         path: &Path<'_>,

@@ -6,7 +6,6 @@ use records::control::ControlRecord;
 
 use super::batch::batch_lines;
 
-/// Maximum number of records that are described one by one.
 const MAX_LISTED_RECORDS: usize = 8;
 
 /// Describes the content of a file in a controller's directory on one line. `name` is its path or its file name.
@@ -150,7 +149,7 @@ mod tests {
 
     use super::*;
 
-    fn encoded_level(feature_level: i16) -> Vec<u8> {
+    fn encoded_metadata_version(feature_level: i16) -> Vec<u8> {
         let name = "metadata.version".to_owned();
         let record = FeatureLevelRecord {
             name,
@@ -165,13 +164,13 @@ mod tests {
     #[test]
     fn snapshots_show_records_and_damage() {
         let mut builder = BatchBuilder::data(0, 0, 0);
-        builder.append_value(&encoded_level(21));
-        let whole = builder.finish().bytes().clone();
+        builder.append_value(&encoded_metadata_version(21));
+        let intact = builder.finish().bytes().clone();
         assert_eq!(
-            file("a/bootstrap.checkpoint", &whole),
+            file("a/bootstrap.checkpoint", &intact),
             "metadata.version 21 (3.9-IV0)"
         );
-        let truncated = whole.slice(..whole.len() - 1);
+        let truncated = intact.slice(..intact.len() - 1);
         let description = file("a/bootstrap.checkpoint", &truncated);
         assert!(
             description.starts_with("no metadata records; damaged: "),
@@ -182,8 +181,8 @@ mod tests {
     #[test]
     fn segments_show_their_offset_range() {
         let mut builder = BatchBuilder::data(3, 2, 0);
-        builder.append_value(&encoded_level(21));
-        builder.append_value(&encoded_level(25));
+        builder.append_value(&encoded_metadata_version(21));
+        builder.append_value(&encoded_metadata_version(25));
         let bytes = builder.finish().bytes().clone();
         assert_eq!(
             file("0.log", &bytes),

@@ -1,9 +1,9 @@
-//! Describes records, batches and files, each on one line. Scenarios, rehearsals and reports use these descriptions.
+//! Describes records, batches and files, each on one line. Scenarios, upgrade rehearsals and reports use these descriptions.
 //!
 //! The text does not change from run to run, because it contains no times and no random ids. It also contains no
 //! secrets, and no control characters from external input.
 //!
-//! Reading order: [`record`] and [`control_record`], [`batch_lines`], [`record_fields`], [`file()`], [`visible`].
+//! Reading order: [`record`] and [`control_record`], [`batch_lines`], [`record_fields`], [`file()`], [`visible`] (escaping).
 
 mod batch;
 mod counted;

@@ -9,8 +9,7 @@ use scenario::is_secret;
 pub fn feature_level(name: &str, level: i16) -> String {
     let lookup =
         |line: &ReleaseLine| FeatureTable::for_line(*line).metadata_version(MetadataVersion(level));
-    // Use the newest release line that knows the level, because older lines may have an outdated name for an unstable
-    // level.
+    // Use the newest release line that defines the level: older ones may have an outdated name for an unstable level.
     match ReleaseLine::ALL.iter().rev().find_map(lookup) {
         Some(info) if name == "metadata.version" => format!("{name} {level} ({})", info.name),
         _ => format!("{name} {level}"),
@@ -69,8 +68,7 @@ fn describe(record: &VersionedRecord) -> String {
     }
 }
 
-/// The label of a config resource, such as `config of broker 1`. In Kafka's `ConfigResource.Type`, 2 is a topic and 4 a
-/// broker.
+/// A label such as `config of broker 1`. In Kafka's `ConfigResource.Type`, 2 is a topic and 4 a broker.
 pub(crate) fn config_resource_label(resource_type: i8, resource_name: &str) -> String {
     match (resource_type, resource_name) {
         (4, "") => "config of all brokers".to_owned(),

@@ -12,7 +12,7 @@ pub fn path(path: impl AsRef<Path>) -> String {
     }
 }
 
-/// Quotes any text as one argument.
+/// Quotes any text as one shell word (one argument).
 pub fn word(text: &str) -> String {
     let quoted = shlex::Quoter::new().allow_nul(true).quote(text);
     quoted.expect("only NUL is refused").into_owned()

@@ -1,4 +1,4 @@
-/// Replaces each sequence of words that contain a digit with one `#`, so that different runs report a problem with equal messages.
+/// Replaces consecutive words that contain digits with one `#`, so that messages that differ only in numbers compare equal.
 pub fn without_numbers(text: &str) -> String {
     let mut normalized = String::with_capacity(text.len());
     let mut previous = None;

@@ -14,11 +14,10 @@ pub struct Checks {
     checked: BTreeSet<&'static str>,
     skipped: BTreeSet<Skip>,
     is_strict: bool,
-    /// For each violated invariant: the worst status, and the known causes of the violations with that status.
+    /// For each violated invariant: the worst status, and the known causes (bug ids) of each violation with that status.
     violated: BTreeMap<&'static str, (Status, BTreeSet<Vec<&'static str>>)>,
 }
 
-/// The result of one invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CheckResult {
@@ -59,7 +58,7 @@ impl fmt::Display for NotChecked {
 }
 
 impl Checks {
-    /// Records which invariants were checked or skipped. Violations are added with [`Self::add_violated`].
+    /// Copies the checked and skipped invariants from a run's check summary, `remarks`. Add violations with [`Self::add_violated`].
     pub fn of(remarks: &Remarks) -> Self {
         Checks {
             checked: remarks.checked.clone(),

@@ -25,7 +25,7 @@ pub(super) fn candidates<'a>(
     documented_exits: impl Iterator<Item = &'a Violation>,
     exits: &'a [ProcessExit],
 ) -> impl Iterator<Item = (&'a Violation, Origin)> {
-    // An exit after a disk fault counts as injected. A justified refusal to start is reported by its `start` line instead.
+    // An exit after a disk fault counts as injected. A justified startup failure is reported by the `start` command instead.
     let other_exits = exits.iter().filter(|exit| {
         exit.justification.is_none_or(|justification| {
             justification != ExitJustification::DiskFault && !exit.is_refused_start
@@ -76,6 +76,6 @@ pub(crate) struct FailedLine {
 pub(crate) struct UnmetRequirement {
     pub(crate) expects_refusal: bool,
     pub(crate) is_request: bool,
-    /// Whether the command definitely succeeded or was refused. After a timeout, for example, that is unknown.
-    pub(crate) is_decided: bool,
+    /// Whether the command is known to have succeeded or to have been refused. False after a timeout, for example.
+    pub(crate) is_outcome_known: bool,
 }

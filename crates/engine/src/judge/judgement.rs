@@ -35,26 +35,25 @@ impl JudgedViolation {
 #[non_exhaustive]
 #[must_use = "a failed run is a judgement too, and is no error"]
 pub struct Judgement {
-    /// The options that decide which results fail the run.
     pub policy: Policy,
     violations: Vec<JudgedViolation>,
     remarks: Remarks,
     expected: ExpectedFailures,
     /// The ids of the bugs that were injected into the run.
     injected: Vec<String>,
-    pub(crate) lines: Vec<FailedLine>,
-    /// The commands whose output differs from the transcript, and for each, whether it has any expected output (`|` lines).
-    pub(crate) output: Vec<(Problem, bool)>,
+    pub(crate) failed_lines: Vec<FailedLine>,
+    /// The commands whose output differs from the transcript, each with `true` if it has any expected output (`|` lines).
+    pub(crate) mismatches: Vec<(Problem, bool)>,
     pub(crate) warnings: Vec<Problem>,
 }
 
 impl Judgement {
-    /// Judges a run that has no scenario, from what its invariants have reported.
+    /// Judges a run that has no scenario, from its violations and `remarks`, the summary of its checks and process exits.
     pub fn of(violations: &[Violation], remarks: Remarks, policy: Policy) -> Self {
         Self::with_expected_failures(violations, remarks, policy, ExpectedFailures::default())
     }
 
-    /// The known bugs and findings that a violation resembles on these releases. With real nodes, no rerun can confirm them.
+    /// The known bugs and findings that a violation resembles on these releases. On Kafka's jars, no rerun can confirm them.
     pub fn likely_causes(
         &self,
         violation: &Violation,
@@ -116,13 +115,11 @@ impl Judgement {
         self.remarks.driver_failure.as_deref()
     }
 
-    /// Whether the run has a warning that the policy denies.
     pub fn has_denied_warnings(&self) -> bool {
         self.policy.denies_warnings
             && (!self.warnings.is_empty() || self.with_status(Status::Warning).next().is_some())
     }
 
-    /// The status of a violation under the current policy.
     pub fn status(&self, entry: &JudgedViolation) -> Status {
         let causes = entry.causes.as_deref().unwrap_or_default();
         match self
@@ -146,7 +143,6 @@ impl Judgement {
             .filter(move |entry| self.status(entry) == status)
     }
 
-    /// The violations that fail the run.
     pub fn failures(&self) -> impl Iterator<Item = &JudgedViolation> {
         self.with_status(Status::Failed)
     }
@@ -165,14 +161,17 @@ impl Judgement {
 
     /// The assertions, waits and commands that fail the run.
     pub fn failed_lines(&self) -> impl Iterator<Item = &Problem> {
-        let failed = self.lines.iter().filter(|line| self.policy.fails(line));
+        let failed = self
+            .failed_lines
+            .iter()
+            .filter(|line| self.policy.fails(line));
         failed.map(|line| &line.problem)
     }
 
     /// The [`Self::failed_lines`] that are neither assertions nor waits.
     pub fn failed_commands(&self) -> impl Iterator<Item = &Problem> {
         let failed = self
-            .lines
+            .failed_lines
             .iter()
             .filter(|line| line.requirement.is_some() && self.policy.fails(line));
         failed.map(|line| &line.problem)
@@ -180,23 +179,22 @@ impl Judgement {
 
     /// The commands that fail the run because their output differs from the transcript.
     pub fn output_mismatches(&self) -> impl Iterator<Item = &Problem> {
-        let failed =
-            self.output
-                .iter()
-                .filter(|(_, has_expected_output)| match self.policy.transcript {
-                    Transcript::Compared => true,
-                    Transcript::ComparedIfPresent => *has_expected_output,
-                    Transcript::Ignored => false,
-                });
+        let failed = self.mismatches.iter().filter(|(_, has_expected_output)| {
+            match self.policy.transcript {
+                Transcript::Compared => true,
+                Transcript::ComparedIfPresent => *has_expected_output,
+                Transcript::Ignored => false,
+            }
+        });
         failed.map(|(problem, _)| problem)
     }
 
-    /// Warnings about weak assertions and, in version 1 scenarios, about commands without effect.
+    /// Warnings about assertions that check less than they appear to and, in version 1 scenarios, about commands without effect.
     pub fn warnings(&self) -> &[Problem] {
         &self.warnings
     }
 
-    /// Every spontaneous exit and every refused start, in order.
+    /// Every exit that a process initiated itself, and every startup failure, in order.
     pub fn exits(&self) -> &[ProcessExit] {
         &self.remarks.process_exits
     }
@@ -215,7 +213,6 @@ impl Judgement {
             .collect()
     }
 
-    /// The result of each invariant.
     pub fn checks(&self) -> Checks {
         let mut checks = Checks::of(&self.remarks);
         for entry in &self.violations {
@@ -232,8 +229,7 @@ impl Judgement {
         checks
     }
 
-    /// The policy for reruns with added faults. Faults change the timing, so this run's expected exits are permitted at
-    /// any time.
+    /// The policy for reruns with added faults. Faults change the timing, so this run's expected exits are permitted at any time.
     pub fn policy_with(&self, added_faults: AddedFaults) -> Policy {
         let expected = self.with_status(Status::Expected);
         Policy {
@@ -269,10 +265,10 @@ impl Judgement {
 
     /// Adds line numbers to all problems, given the source text of the scenario.
     pub fn add_line_numbers(&mut self, text: &str) {
-        let lines = self.lines.iter_mut().map(|line| &mut line.problem);
+        let lines = self.failed_lines.iter_mut().map(|line| &mut line.problem);
         for problem in lines
             .chain(&mut self.warnings)
-            .chain(self.output.iter_mut().map(|(problem, _)| problem))
+            .chain(self.mismatches.iter_mut().map(|(problem, _)| problem))
         {
             *problem = problem.clone().with_line(text);
         }

@@ -1,6 +1,6 @@
 //! Decides whether a finished run has passed.
 //!
-//! Every command and the library turn a run into a [`Judgement`]. They differ only in its [`Policy`]. [`Checks`] has the result of
+//! The CLI and the library both turn a run into a [`Judgement`]. They differ only in its [`Policy`]. [`Checks`] has the result of
 //! each invariant, for one run or for many.
 
 mod checks;

@@ -33,7 +33,7 @@ pub enum Exits {
     Undocumented,
     /// The violations of EXIT-1, as in scenario version 2 and in random runs.
     Violations,
-    /// Every exit that no line injects or expects, as in scenario version 3.
+    /// Every exit that no scenario line injects or expects, as in scenario version 3.
     Unexpected,
 }
 
@@ -45,7 +45,7 @@ pub enum AcceptedBugs {
     #[default]
     Standard,
     All,
-    /// Only these known bugs (by id) and findings (by name).
+    /// Only these known bugs (by id) and documented findings (by name).
     Only(BTreeSet<String>),
 }
 
@@ -189,7 +189,7 @@ impl Policy {
         }
     }
 
-    /// The violations so far, each with whether it fails. An exit can appear twice. This is cheap enough for every event.
+    /// The violations so far, each with `true` if it fails the run. An exit can appear twice. Cheap enough to call after every event.
     pub(crate) fn violations<'a>(
         &'a self,
         invariants: &'a Invariants,
@@ -207,6 +207,7 @@ impl Policy {
             })
     }
 
+    /// Whether a scenario line that did not have its required result fails the whole run.
     pub(super) fn fails(&self, line: &FailedLine) -> bool {
         line.requirement.is_none_or(|requirement| {
             (self.requires_effects || requirement.expects_refusal)
@@ -214,7 +215,7 @@ impl Policy {
                     AddedFaults::None => true,
                     AddedFaults::RequestsMustSucceed => requirement.is_request,
                     AddedFaults::MayLoseRequests => {
-                        requirement.is_request && requirement.is_decided
+                        requirement.is_request && requirement.is_outcome_known
                     }
                 }
         })

@@ -27,10 +27,10 @@ pub struct ActivationRow {
     pub log_rule: &'static str,
     pub source: SourceKind,
     pub bootstrap_records: usize,
+    /// The controller's [`ActivationDecision`], as text.
     pub text: String,
 }
 
-/// The source of the bootstrap records.
 pub fn source(activation: &Activation) -> SourceKind {
     match &activation.source {
         None => SourceKind::None,
@@ -87,7 +87,7 @@ pub(super) fn snapshot_voters(machine: &Machine, id: OffsetAndEpoch) -> Option<V
 }
 
 /// Whether a snapshot on disk sets metadata.version, and whether it has any metadata records.
-pub(super) fn loaded_content(machine: &Machine, id: OffsetAndEpoch) -> (SnapshotContent, bool) {
+pub(super) fn classify_snapshot(machine: &Machine, id: OffsetAndEpoch) -> (SnapshotContent, bool) {
     let file = snapshot_file(machine, id);
     *machine.disk().shared_files().cached(&file, (), || {
         if data_records(&file).any(|record| sets_metadata_version(&record)) {

@@ -1,4 +1,4 @@
-//! Checks each distinct metadata image and snapshot of a cluster once. Snapshots are read under the rules of each release in `readers`.
+//! Checks each distinct metadata image and snapshot of a cluster once. `readers` has the rules of the releases that read the snapshots.
 
 use std::collections::BTreeSet;
 
@@ -20,14 +20,14 @@ impl Results {
             };
             if let Some(loader) = node.loader().filter(|loader| loader.is_complete) {
                 let image = loader.image;
-                let metadata = ObservedImage {
+                let observed = ObservedImage {
                     offset: loader.offset,
                     hash: image.hash(),
                     image,
                     rules: node.rules(),
                 };
-                if audited_images.insert((metadata.offset, metadata.hash)) {
-                    let inspection = Inspection::AuditedImage(metadata);
+                if audited_images.insert((observed.offset, observed.hash)) {
+                    let inspection = Inspection::AuditedImage(observed);
                     self.inspect(now, node.id(), &inspection);
                 }
             }

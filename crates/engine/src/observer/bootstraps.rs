@@ -32,14 +32,14 @@ pub enum Difference {
     Added(BootstrapItem),
 }
 
-/// The outcome of the bootstrap in a run, and the nodes that exited. Runs with the same outcome have equal values.
+/// The outcome of the bootstrap in a run, and the nodes that exited.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct BootstrapOutcome {
     /// The source of the last committed bootstrap records. `None` if this run committed none, or if they are unknown
     /// because a log was modified externally.
     pub source: Option<SourceKind>,
-    /// The differences from what the controllers were last formatted with at the time of that activation.
+    /// How those records differ from the ones that the controllers had been formatted with when the records were written.
     pub differences: Vec<Difference>,
     /// The nodes that exited on their own or refused to start.
     pub exited: Vec<NodeId>,
@@ -160,6 +160,7 @@ impl Bootstraps {
                     && replaced_credentials(&written.records, &stored).is_empty()
             })
         };
+        // The minimum is `Some(true)` only if some log has these offsets, and every such log matches.
         if logs.filter_map(has_same_bootstrap).min() != Some(true) {
             (self.outcome.source, self.outcome.differences) = (None, Vec::new());
         }

@@ -14,6 +14,7 @@ const START: u8 = 5;
 
 const LISTENERS: [Listener; 3] = [Listener::Loader, Listener::Controller, Listener::Recorder];
 
+/// For each listener, the index in `CALLBACKS` of its latest callback.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LastCallbacks([u8; 3]);
 

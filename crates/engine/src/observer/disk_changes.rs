@@ -8,7 +8,6 @@ use raft_log::quorum_state;
 use records::NodeId;
 use world::SimDisk;
 
-/// How a command changed a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiskChange {
     /// Files were written or removed.
@@ -16,7 +15,7 @@ pub(crate) enum DiskChange {
     /// A whole directory replaced the disk's content.
     Imported,
     Formatted,
-    /// The storage tool refused to format the disk, which has no `meta.properties`.
+    /// The storage tool refused to format the disk, so it still has no `meta.properties`.
     LeftUnformatted,
 }
 
@@ -34,8 +33,8 @@ pub(super) struct DiskChanges {
     has_edits: bool,
 }
 
-/// The kind of damage for each file that differs between two disks.
-pub(super) fn differences(old: &SimDisk, new: &SimDisk) -> BTreeSet<Damage> {
+/// The kinds of damage that the differences between two disks amount to; empty if all files are equal.
+pub(super) fn damage_between(old: &SimDisk, new: &SimDisk) -> BTreeSet<Damage> {
     let names: BTreeSet<&str> = old
         .files_in("")
         .chain(new.files_in(""))
@@ -63,7 +62,7 @@ impl DiskChanges {
             .originals
             .entry(node)
             .or_insert_with(|| (before, damage.clone()));
-        let new_damage = differences(original, disk);
+        let new_damage = damage_between(original, disk);
         match change {
             DiskChange::Formatted => damage.clear(),
             DiskChange::LeftUnformatted => _ = damage.insert(Damage::Identity),

@@ -8,14 +8,13 @@ use quorum_controller::ErrorCode;
 use raft::message::Errors;
 use releases::Release;
 
-/// The structured data behind the text of a journal entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum EventData {
     #[default]
     None,
     Start(Release),
-    /// A process exited. `None` means that it was stopped or killed.
+    /// A process exited. The reason is `None` if it was stopped or killed.
     Exit(Option<ExitReason>),
     Role(raft::Role),
     Activation(Box<ActivationDecision>),
@@ -27,7 +26,6 @@ pub enum EventData {
     Format,
 }
 
-/// What a command of a scenario does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CommandKind {
@@ -39,7 +37,6 @@ pub enum CommandKind {
     Other,
 }
 
-/// The error code of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct ResponseCode {
@@ -109,15 +106,15 @@ impl ActivationDecision {
             }
         };
         let count = self.bootstrap_records;
-        let plural = if count == 1 { "record" } else { "records" };
-        let shape = if self.in_transaction {
+        let noun = if count == 1 { "record" } else { "records" };
+        let atomicity = if self.in_transaction {
             "in a transaction"
         } else {
             "in one atomic batch"
         };
         let version = &self.metadata_version;
         parts.push(format!(
-            "{count} bootstrap {plural} from {origin}, {shape}, metadata.version {version}"
+            "{count} bootstrap {noun} from {origin}, {atomicity}, metadata.version {version}"
         ));
         parts.join(", ")
     }

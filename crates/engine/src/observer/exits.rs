@@ -59,7 +59,7 @@ fn has_unsupported_level(levels: &Levels, rules: &Rules) -> bool {
 }
 
 /// Whether a level was once too new for the release, but all final levels are supported.
-fn was_lowered(levels: &Levels, rules: &Rules) -> bool {
+fn was_downgraded(levels: &Levels, rules: &Rules) -> bool {
     let mut final_levels = BTreeMap::new();
     final_levels.extend(levels.iter().cloned());
     has_unsupported_level(levels, rules)
@@ -74,14 +74,14 @@ fn last_committed_voters(logs: &Logs) -> Option<Vec<ReplicaKey>> {
 }
 
 impl Results {
-    fn had_outage(&self, now: Time, broker: NodeId) -> bool {
+    fn had_recent_outage(&self, now: Time, broker: NodeId) -> bool {
         self.history
             .outages
             .get(&broker)
             .is_some_and(|until| now.since(*until) <= MAX_RECOVERY_TIME)
     }
 
-    /// Describes the exit of a broker that is simulated without a machine. The broker's release may be unknown.
+    /// Describes the exit of a broker that is simulated as a client only, with no machine or disk. The broker's release may be unknown.
     pub(super) fn broker_exit(
         &self,
         now: Time,
@@ -97,7 +97,7 @@ impl Results {
             has_too_new_level: broker
                 .rules()
                 .is_some_and(|rules| has_unsupported_level(&levels, rules)),
-            had_outage: self.had_outage(now, broker.id()),
+            had_outage: self.had_recent_outage(now, broker.id()),
             circumstances: BTreeSet::new(),
         }
     }
@@ -130,7 +130,7 @@ impl MachineObserver<'_> {
         };
         let mut damage = self.results.disks.damage_of(self.id);
         damage.extend(has_io_error.then_some(Damage::IoError));
-        // These two faults report no error, and give the process wrong bytes instead.
+        // An ignored sync and a flipped bit fail no system call. The process reads wrong bytes instead.
         let has_fired = |effect: FaultEffect| {
             machine
                 .disk()
@@ -151,7 +151,7 @@ impl MachineObserver<'_> {
             has_too_new_level: levels
                 .iter()
                 .any(|levels| has_unsupported_level(levels, rules)),
-            had_outage: self.results.had_outage(self.now, self.id),
+            had_outage: self.results.had_recent_outage(self.now, self.id),
             circumstances: self.circumstances(state, &levels),
         };
         self.results.record_exit(self.now, self.id, &exit);
@@ -177,7 +177,7 @@ impl MachineObserver<'_> {
         let (replica, rules) = (machine.last_process(), machine.started_rules());
         let is_restart = machine.starts() > 1;
         let has_voter_set = replica.is_some_and(|node| node.log_kraft_version() > 0);
-        // A replica that is behind does not know the committed voter sets yet.
+        // A replica that is behind has not replicated the committed voter sets yet.
         let is_dynamic = has_voter_set
             || replica.is_some_and(|node| node.voters().voter_keys().next().is_none())
             || last_committed_voters(self.results.invariants.logs()).is_some();
@@ -190,7 +190,7 @@ impl MachineObserver<'_> {
         });
         let voters = state.voters.current(machine);
         let is_voter = |id: &NodeId| voters.iter().any(|key| key.id == *id);
-        let has_leader_outside = history.last_led.iter().any(|(leader, (epoch, _))| {
+        let has_non_voter_leader = history.last_led.iter().any(|(leader, (epoch, _))| {
             *leader != self.id && Some(*epoch) >= state.epoch && !is_voter(leader)
         });
         // A leader uses a new voter set before writing that set to disk.
@@ -198,6 +198,7 @@ impl MachineObserver<'_> {
             history.voters.contains(id)
                 && replica.is_some_and(|node| node.voters().voter(*id).is_none())
         };
+        // Whether a removed voter responded to this leader's `BeginQuorumEpoch` just before the exit.
         let has_removed_responder = machine.epoch_responses().iter().any(|(responder, at)| {
             history
                 .last_led
@@ -227,7 +228,7 @@ impl MachineObserver<'_> {
             (Circumstance::Removal, has_removed_responder),
             (Circumstance::VoterSetInLog, has_voter_set),
             (Circumstance::DynamicVoters, is_dynamic),
-            (Circumstance::LeaderOutsideVoters, has_leader_outside),
+            (Circumstance::LeaderOutsideVoters, has_non_voter_leader),
             (
                 Circumstance::SmallSegments,
                 segment_bytes < MAX_BATCH_SIZE_BYTES as i32,
@@ -238,7 +239,7 @@ impl MachineObserver<'_> {
             ),
             (
                 Circumstance::Downgrade,
-                levels.iter().any(|levels| was_lowered(levels, rules)),
+                levels.iter().any(|levels| was_downgraded(levels, rules)),
             ),
         ];
         preconditions
@@ -276,7 +277,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Detects when the voters whose directory ids no longer match their disks have been removed from the committed voter set.
+    /// Ends `KRaftVersionUpgrade` once the committed voter set has no lost voter: one recorded with a directory id that its disk lacks.
     pub(super) fn track_lost_voters(&mut self) {
         let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
         if !history.lost_voters.is_empty()

@@ -25,10 +25,10 @@ use super::activation::{checkpoint_content, legacy_records, source};
 const ZK_NONE: i8 = 0;
 const ZK_PRE_MIGRATION: i8 = 2;
 
-/// The complete snapshots on disk.
+/// The complete snapshots on disk, which Kafka calls frozen.
 pub(super) fn snapshots(machine: &Machine) -> impl Iterator<Item = OffsetAndEpoch> {
-    let names = machine.disk().files_in(machine.partition_dir());
-    let snapshots = names.filter_map(|file| parse_name(file.name).ok().flatten());
+    let files = machine.disk().files_in(machine.partition_dir());
+    let snapshots = files.filter_map(|file| parse_name(file.name).ok().flatten());
     snapshots
         .filter(|snapshot| snapshot.state == SnapshotState::Frozen)
         .map(|snapshot| snapshot.id)
@@ -38,7 +38,8 @@ pub(super) fn latest_snapshot(machine: &Machine) -> Option<OffsetAndEpoch> {
     snapshots(machine).max()
 }
 
-/// The records of the zero checkpoint, or else of `bootstrap.checkpoint`. `None` if the node has run before.
+/// The records of the zero checkpoint (the snapshot at offset 0), or else of the legacy `bootstrap.checkpoint`.
+/// `None` if the node has run before.
 pub(super) fn formatted_records(machine: &Machine) -> Option<Vec<VersionedRecord>> {
     let mut files = machine.disk().files_in(machine.partition_dir());
     let has_log = files.any(|file| {
@@ -87,7 +88,7 @@ fn allowed_bootstraps(machine: &Machine) -> Vec<ExpectedBootstrap> {
     let zero_checkpoint_records = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
     let legacy_file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     let has_legacy = machine.disk().peek(&legacy_file).is_some();
-    // If only the zero checkpoint has bootstrap records and the unmodified release reads it, a rule override does not justify ignoring it.
+    // Without a legacy file, the zero checkpoint is required if the unmodified release reads it, whatever the overridden `rules` say.
     let has_precedence = !has_legacy || rules.bootstrap.both_files != BothFiles::LegacyFile;
     let uses_zero_checkpoint = !zero_checkpoint_records.is_empty()
         && has_precedence
@@ -97,7 +98,7 @@ fn allowed_bootstraps(machine: &Machine) -> Vec<ExpectedBootstrap> {
     if uses_zero_checkpoint {
         sources.push((SourceKind::ZeroCheckpoint, zero_checkpoint_records));
     }
-    // A listener receives only the latest snapshot, so the controller may never see a superseded zero checkpoint.
+    // A listener receives only the latest snapshot, so the controller may never receive a superseded zero checkpoint.
     if !uses_zero_checkpoint || latest_snapshot(machine) != Some(BOOTSTRAP_SNAPSHOT_ID) {
         sources.push(if has_legacy {
             (SourceKind::LegacyFile, legacy_records(machine))

@@ -8,7 +8,6 @@ use world::TraceEvent;
 
 use super::event_data::EventData;
 
-/// An event with its time and its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JournalEntry {
     pub at: Time,
@@ -20,7 +19,6 @@ pub struct JournalEntry {
     pub exception: Option<&'static str>,
 }
 
-/// An event on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JournalEvent {
     /// A process started with this release.
@@ -33,7 +31,7 @@ pub enum JournalEvent {
     DiskChanged,
     /// A scenario command changed the world. This is recorded only for HTML reports.
     Acted(String),
-    /// The replica changed its role in an epoch.
+    /// A role change: the name of the replica's new role, and its epoch.
     Role(String, i32),
     /// The replica became the leader of an epoch.
     Leads(i32),
@@ -47,7 +45,7 @@ pub enum JournalEvent {
     Renounced(i32),
     /// The bootstrap records of the activation are committed up to this offset.
     BootstrapCommitted(i64),
-    /// A broker has reached a state. The entry of a broker without a machine has no node.
+    /// A broker has reached a state. `JournalEntry::node` is `None` if the broker is simulated as a client only, without a machine.
     Broker(NodeId, BrokerState),
     /// A broker without a machine has exited, for this reason.
     BrokerExited(NodeId, String),
@@ -59,7 +57,7 @@ pub enum JournalEvent {
     },
     Appended(Batch),
     HighWatermark(i64),
-    /// A listener received an event.
+    /// A `RaftClient.Listener` received a callback.
     Callback(Listener, Callback),
     /// The node responded to an admin request.
     Answered {
@@ -143,8 +141,7 @@ impl JournalEvent {
         }
     }
 
-    /// Whether the event only reports the progress of a log or a listener. An idle cluster has dozens of these per
-    /// second.
+    /// Whether the event only reports the progress of a log or a listener. An idle cluster has dozens of these per second.
     pub(super) fn is_progress(&self) -> bool {
         matches!(
             self,

@@ -23,7 +23,7 @@ impl Listing {
     pub(super) fn of(machine: &Machine) -> Self {
         let mut listing = Listing::default();
         for file in machine.disk().files_in(machine.partition_dir()) {
-            listing.set(file.name, Some(file));
+            listing.update_file(file.name, Some(file));
         }
         listing.new_snapshots.clear();
         listing
@@ -32,7 +32,7 @@ impl Listing {
     /// Applies the changes on disk. `since` is the disk's operation count at the last update, or `None` for the first update.
     pub(super) fn update(&mut self, machine: &Machine, since: Option<u64>) {
         let (disk, dir) = (machine.disk(), machine.partition_dir());
-        // The paths of the disk are normalized, and a configured one may not be.
+        // The disk reports normalized paths. If the configured `dir` is not normalized, they cannot match it, so list all files again.
         let is_normalized = !dir.contains('.') && !dir.contains("//");
         let Some(paths) = since
             .filter(|_| is_normalized && machine.process().is_some())
@@ -53,12 +53,12 @@ impl Listing {
                 .strip_prefix(dir)
                 .and_then(|rest| rest.strip_prefix('/'))
             {
-                self.set(name, disk.file(path));
+                self.update_file(name, disk.file(path));
             }
         }
     }
 
-    fn set(&mut self, name: &str, file: Option<FileView<'_>>) {
+    fn update_file(&mut self, name: &str, file: Option<FileView<'_>>) {
         if let Some(base) = name.strip_suffix(".log") {
             match file {
                 Some(file) => self.segments.insert(
@@ -104,7 +104,7 @@ impl Listing {
         }
     }
 
-    pub(super) fn first_segment(&self) -> i64 {
+    pub(super) fn first_segment_offset(&self) -> i64 {
         self.segments
             .values()
             .find_map(|(base, ..)| *base)
@@ -115,7 +115,7 @@ impl Listing {
         self.segments.values().all(|(.., is_durable)| *is_durable)
     }
 
-    pub(super) fn is_election_durable(&self) -> bool {
+    pub(super) fn is_quorum_state_durable(&self) -> bool {
         !self.has_unsynced_election
     }
 
@@ -156,7 +156,7 @@ mod tests {
                 spec.apply(declaration, &(0..0));
             }
         }
-        let (mut run, mut listing, mut since, mut total) =
+        let (mut run, mut listing, mut since, mut snapshots) =
             (Run::new(spec).unwrap(), Listing::default(), None, 0);
         for command in &commands {
             let Command::Action(action) = command else {
@@ -166,11 +166,14 @@ mod tests {
             run.run_until(Time::from_secs(70), |run| {
                 let machine = run.world().machine(NodeId(1)).unwrap();
                 listing.update(machine, since.replace(machine.disk().operations()));
-                total += listing.take_new_snapshots().len();
+                snapshots += listing.take_new_snapshots().len();
                 assert_eq!(listing, Listing::of(machine));
                 false
             });
         }
-        assert!(total > 50 && listing.first_segment() > 0, "{total}");
+        assert!(
+            snapshots > 50 && listing.first_segment_offset() > 0,
+            "{snapshots}"
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! A point-in-time view of a log. Batches from input files are shared between nodes, and are handled as whole ranges.
+//! A point-in-time view of a log. Batches from input files (files that a scenario loads) are shared between nodes, as whole ranges.
 
 use std::ops::Range;
 
@@ -75,8 +75,7 @@ impl LogPart {
     }
 }
 
-/// The valid batches of some segments. Once the input files are indexed, the cost of reading, cloning and comparing
-/// does not depend on how many batches they contain.
+/// The valid batches of some segments. The cost of reading, cloning and comparing does not depend on the size of indexed input files.
 #[derive(Clone, Debug, Default)]
 pub struct LogBatches {
     /// Each part with the index of its first batch.
@@ -185,7 +184,7 @@ impl LogBatches {
         })
     }
 
-    /// Each run of consecutive batches with the same epoch, and its offsets.
+    /// Each leader epoch with the offset range of its consecutive batches.
     pub fn epochs(&self) -> Vec<(i32, Range<i64>)> {
         let mut epochs: Vec<(i32, Range<i64>)> = Vec::new();
         for (_, part) in &self.parts {

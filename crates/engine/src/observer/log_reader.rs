@@ -12,18 +12,18 @@ use super::log_batches::{LogBatches, LogPart, read_parts};
 #[doc(hidden)]
 pub use crate::compat::LogContent;
 
-/// An incremental reader of a metadata log.
 #[derive(Clone, Debug, Default)]
 pub struct LogReader {
     /// An index of the batches read so far, with their end offsets and their end positions in the segments.
     entries: Vec<IndexEntry>,
+    /// The log start offset.
     start: i64,
     /// The base offset of the last segment, which may be empty.
     last_segment: i64,
     last_path: String,
     /// The number of indexed batches.
     batches: usize,
-    /// The offset before which the entries are merged, one per segment.
+    /// Below this offset, `entries` has only one entry per segment.
     merged_before: i64,
     /// The sum of the hashes of the indexed batches.
     sum: u64,
@@ -31,7 +31,9 @@ pub struct LogReader {
 
 #[derive(Clone, Debug)]
 struct IndexEntry {
+    /// The base offset of the segment.
     segment: i64,
+    /// The byte position in the segment after these batches.
     position: u64,
     next_offset: i64,
     /// The number of batches since the previous entry, and the sum of their hashes.
@@ -59,10 +61,8 @@ pub(crate) enum LogChange {
 }
 
 impl LogReader {
-    /// Log end offset.
-    ///
-    /// If a process crashed while resetting its log to a snapshot, an empty segment can follow a gap. The log then ends
-    /// at the base offset of that segment.
+    /// The log end offset. If a process crashed while resetting its log to a snapshot, an empty segment can follow a gap. The log
+    /// then ends at the base offset of that segment.
     pub fn end_offset(&self) -> i64 {
         self.end_of_batches().max(self.last_segment)
     }
@@ -73,7 +73,7 @@ impl LogReader {
             .map_or(self.start, |entry| entry.next_offset)
     }
 
-    pub(crate) fn content(&self) -> LogChecksum {
+    pub(crate) fn checksum(&self) -> LogChecksum {
         LogChecksum {
             batches: self.batches,
             sum: self.sum,
@@ -200,7 +200,7 @@ impl LogReader {
         changes: &mut Vec<LogChange>,
     ) {
         for part in read_parts(file, "", position, segment).map_while(Result::ok) {
-            // A server does not start if a batch does not continue the previous one.
+            // Stop at a batch with invalid offsets, because a server refuses to load it.
             let expected = (segment, self.end_of_batches());
             if check_offsets("", position, expected, part.batch(0)).is_err() {
                 return;
@@ -246,10 +246,9 @@ fn read_all(machine: &Machine) -> LogReader {
 
 /// The checksum of a machine's metadata log.
 pub fn content(machine: &Machine) -> LogChecksum {
-    read_all(machine).content()
+    read_all(machine).checksum()
 }
 
-/// The end offset of the metadata log on a machine's disk.
 pub(crate) fn end_offset(machine: &Machine) -> i64 {
     read_all(machine).end_offset()
 }

@@ -40,9 +40,9 @@ impl MachineObserver<'_> {
         self.results.record(self.now, Some(self.id), event);
     }
 
-    fn record_data(&mut self, event: JournalEvent, data: EventData) {
+    fn record_with_data(&mut self, event: JournalEvent, data: EventData) {
         self.results
-            .record_data(self.now, Some(self.id), event, data);
+            .record_with_data(self.now, Some(self.id), event, data);
     }
 
     fn record_exit(&mut self, event: JournalEvent) {
@@ -55,7 +55,7 @@ impl MachineObserver<'_> {
         }
         let disk_crash = world::DownReason::Ended(node::Termination::CrashedAtDisk);
         self.results.crashes_at_disk += u64::from(self.machine.down_reason() == Some(&disk_crash));
-        self.record_data(event, EventData::Exit(self.machine.exit_reason()));
+        self.record_with_data(event, EventData::Exit(self.machine.exit_reason()));
         if let Some(entry) = self.results.journal.last_mut() {
             entry.exception = self.machine.exit_exception();
         }
@@ -87,7 +87,7 @@ impl MachineObserver<'_> {
             if self.machine.process().is_some() {
                 self.results.disks.on_start(self.id);
                 let release = self.machine.rules().release;
-                self.record_data(
+                self.record_with_data(
                     JournalEvent::Started(release.to_string()),
                     EventData::Start(release),
                 );
@@ -117,9 +117,9 @@ impl MachineObserver<'_> {
 
     fn observe_node(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         // Most events change no file. After a process exits, the disk may have more or fewer files than it wrote.
-        let operations = Some(self.machine.disk().operations());
-        let disk_changed = operations != state.operations || self.machine.process().is_none();
-        let since = std::mem::replace(&mut state.operations, operations);
+        let operation_count = Some(self.machine.disk().operations());
+        let disk_changed = operation_count != state.operations || self.machine.process().is_none();
+        let since = std::mem::replace(&mut state.operations, operation_count);
         // Most changes are durable appends to the log.
         let appended_changes = since
             .filter(|_| {
@@ -140,7 +140,7 @@ impl MachineObserver<'_> {
         }
         self.observe_role(state, node);
         if let Some(changes) = appended_changes {
-            self.log_changed(state, state.log.end_offset(), changes);
+            self.on_log_changes(state, state.log.end_offset(), changes);
             self.check_log_start(state, node);
         } else if disk_changed {
             self.observe_log(state);
@@ -195,7 +195,7 @@ impl MachineObserver<'_> {
             if let Callback::LoadSnapshot(id) = callback
                 && id.offset == 0
                 && node.rules().storage.bootstrap_file == BootstrapFile::LegacyFile
-                && activation::loaded_content(self.machine, *id).1
+                && activation::classify_snapshot(self.machine, *id).1
             {
                 self.results
                     .invariants
@@ -207,7 +207,7 @@ impl MachineObserver<'_> {
             if *listener == Listener::Controller
                 && let Callback::LoadSnapshot(id) = callback
             {
-                let (content, has_records) = activation::loaded_content(self.machine, *id);
+                let (content, has_records) = activation::classify_snapshot(self.machine, *id);
                 self.check(Observed::SnapshotLoaded(content));
                 state.checked.loaded_snapshot = Some(*id);
                 if id.offset == 0 && has_records {
@@ -246,19 +246,24 @@ impl MachineObserver<'_> {
     }
 
     fn observe_log(&mut self, state: &mut MachineState) {
-        let before = state.log.end_offset();
+        let previous_end = state.log.end_offset();
         let since = state.listed_at.replace(self.machine.disk().operations());
         state.listing.update(self.machine, since);
         let changes = state.log.read(self.machine, &state.listing);
-        self.log_changed(state, before, changes);
-        // Entries above this replica's high watermark can still be truncated, so they are not merged.
+        self.on_log_changes(state, previous_end, changes);
+        // Index entries above this replica's high watermark can still be truncated, so they are not merged.
         let pruned_offset = self.results.invariants.logs().pruned_before();
         state
             .log
             .merge_before(pruned_offset.min(state.high_watermark.unwrap_or(0)));
     }
 
-    fn log_changed(&mut self, state: &mut MachineState, before: i64, changes: Vec<LogChange>) {
+    fn on_log_changes(
+        &mut self,
+        state: &mut MachineState,
+        previous_end: i64,
+        changes: Vec<LogChange>,
+    ) {
         for change in changes {
             match &change {
                 LogChange::Start(offset) => {
@@ -267,7 +272,7 @@ impl MachineObserver<'_> {
                 }
                 LogChange::Truncated(to) => {
                     self.record(JournalEvent::Truncated {
-                        from: before,
+                        from: previous_end,
                         to: *to,
                     });
                     state.bootstrap_end = state.bootstrap_end.filter(|end| end <= to);
@@ -279,7 +284,7 @@ impl MachineObserver<'_> {
                         self.track_voters(batch);
                         state.voters.append(batch);
                     }
-                    self.results.appended_shared(self.now, self.id, batches);
+                    self.results.on_shared_append(self.now, self.id, batches);
                 }
                 LogChange::Appended(LogPart::Single(batch)) => {
                     self.record(JournalEvent::Appended(batch.clone()));
@@ -316,7 +321,7 @@ impl MachineObserver<'_> {
                 self.results.leaders.push(self.id);
             }
         } else if role_or_epoch_changed {
-            self.record_data(
+            self.record_with_data(
                 JournalEvent::Role(role.name().to_owned(), epoch),
                 EventData::Role(role),
             );
@@ -336,13 +341,13 @@ impl MachineObserver<'_> {
         }
         let activations = node.activations();
         for activation in activations.get(state.activations..).unwrap_or_default() {
-            // After a lost leadership or a fatal fault, `i64::MAX` marks the records as never committed.
+            // If leadership was lost or a fatal fault occurred, `i64::MAX` marks the records as never committed.
             let end_offset = node.next_write_offset();
             let end_offset = end_offset.filter(|_| !self.machine.is_halting());
             let end_offset = end_offset.unwrap_or(i64::MAX);
             let decision = activation::decision(activation);
             let (text, source) = (decision.to_string(), decision.source);
-            self.record_data(
+            self.record_with_data(
                 JournalEvent::Active(activation.epoch, text.clone()),
                 EventData::Activation(Box::new(decision)),
             );

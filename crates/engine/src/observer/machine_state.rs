@@ -14,11 +14,13 @@ use super::stored_voters::StoredVoters;
 /// The last observed state of one machine.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MachineState {
+    /// The number of processes started on this machine so far.
     pub(super) starts: u32,
     pub(super) up: bool,
     pub(super) epoch: Option<i32>,
     pub(super) role: Option<raft::Role>,
     pub(super) has_contract_violation: bool,
+    /// The epoch in which the controller has claimed leadership; `None` for a standby.
     pub(super) claim_epoch: Option<i32>,
     /// The numbers of activations and warnings that are already in the journal.
     pub(super) activations: usize,
@@ -60,7 +62,7 @@ pub(super) struct CheckedState {
     /// The log end offset at the start of the process.
     pub(super) initial_end: Option<i64>,
     pub(super) committed_offset: Option<i64>,
-    /// The election state in memory, and the one in the files.
+    /// The election state in memory, and the one on disk.
     pub(super) election_states: Option<(ElectionState, ElectionState)>,
     pub(super) leading: Option<LeaderState>,
     /// For each listener: its next offset, and the epoch of the last snapshot that it loaded.
@@ -75,7 +77,7 @@ pub(super) struct CheckedState {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LeaderState {
     pub(super) epoch: i32,
-    /// The offset of the leader's voter set; `None` for static voters.
+    /// The log offset of the leader's voter set; `None` for static voters.
     pub(super) voters: Option<i64>,
     /// When the node began to lead this voter set.
     pub(super) since: Time,

@@ -12,7 +12,7 @@ use releases::Rules;
 use world::{Machine, SimDisk};
 
 use super::activation::ActivationRow;
-use super::disk_changes::{DiskChange, differences};
+use super::disk_changes::{DiskChange, damage_between};
 use super::event_data::{CommandKind, EventData, ResponseCode};
 use super::journal::{JournalEntry, JournalEvent};
 use super::listing::Listing;
@@ -50,7 +50,7 @@ impl Observer {
         self.results.inspect(now, node, inspection);
     }
 
-    /// Excludes the metadata images before `offset` from the invariants SNAP-3 and BOOT-2.
+    /// Excludes the metadata images before `offset` from the invariants that check images (SNAP-3 and BOOT-2).
     #[doc(hidden)]
     pub fn check_images_from(&mut self, offset: i64) {
         self.results.invariants.check_images_from(offset);
@@ -61,8 +61,8 @@ impl Observer {
         self.results.invariants.skip(skip);
     }
 
-    /// Records that a wait or an expectation tests this liveness property.
-    pub(crate) fn mark_checked(&mut self, id: Option<&str>) {
+    /// Records that a wait or an expectation tests the liveness property `id`, if there is one.
+    pub(crate) fn record_liveness_check(&mut self, id: Option<&str>) {
         if let Some(id) = id {
             self.results.invariants.record_liveness_check(id);
         }
@@ -85,7 +85,7 @@ impl Observer {
         self.results.history.outages.insert(broker, now);
     }
 
-    /// Records the exit of a broker without a machine.
+    /// Records the exit of a broker that is simulated as a client only, without a machine.
     pub(crate) fn broker_exited(
         &mut self,
         now: Time,
@@ -116,7 +116,7 @@ impl Observer {
         invariants.all_violations().take(count)
     }
 
-    /// Adds all state that determines future violations and the outcome. The journal is not part of that state.
+    /// Hashes all state that determines future violations and the outcome into `into`. The journal is not part of that state.
     pub fn fingerprint(&self, into: &mut Fingerprint) {
         let Results {
             invariants,
@@ -175,7 +175,6 @@ impl Observer {
         self.results.keeps_progress = true;
     }
 
-    /// The number of processes that crashed at a disk operation.
     pub fn crashes_at_disk(&self) -> u64 {
         self.results.crashes_at_disk
     }
@@ -189,7 +188,7 @@ impl Observer {
         self.results.bootstraps.outcome()
     }
 
-    /// The real nodes with an endless loop that no invariant has checked.
+    /// The nodes on Kafka's jars that entered an endless loop which no invariant reports, because strict mode is off.
     pub(crate) fn unchecked_endless_loops(&self) -> Vec<NodeId> {
         self.results.looping_nodes.iter().copied().collect()
     }
@@ -226,7 +225,7 @@ impl Observer {
     pub fn log_content(&self, machine: &Machine) -> LogChecksum {
         let state = self.machines.get(&machine.id());
         match state.filter(|state| state.up && machine.process().is_some()) {
-            Some(state) => state.log.content(),
+            Some(state) => state.log.checksum(),
             None => log_reader::content(machine),
         }
     }
@@ -235,7 +234,7 @@ impl Observer {
     pub fn disk_replaced(&mut self, now: Time, node: NodeId) {
         self.results.disks.record_unknown(node);
         self.record(now, node, JournalEvent::DiskChanged);
-        self.forget_disk(now, node);
+        self.reset_disk_state(now, node);
     }
 
     /// Records a command that may have changed the disk of `machine`. `before` is the disk before the command.
@@ -247,35 +246,36 @@ impl Observer {
         change: DiskChange,
     ) {
         let (node, results) = (machine.id(), &mut self.results);
-        let is_same = differences(&before, machine.disk()).is_empty();
+        let is_unchanged = damage_between(&before, machine.disk()).is_empty();
         results.disks.record(machine, before, change);
         results.faults.entry(node).or_default().earlier_errors = machine.disk().errors();
         let is_formatted = change == DiskChange::Formatted;
         results
             .reformatted
             .extend((is_formatted && machine.starts() > 0).then_some(node));
+        // The run hash omits the exit, disk and snapshot violations of a node whose files a command has altered.
         if is_formatted
             && machine.has_role(ProcessRole::Controller)
             && !results.disks.is_of_other_cluster(node)
         {
             results.invariants.unhashed_nodes_mut().remove(&node);
-        } else if !is_same {
+        } else if !is_unchanged {
             results.invariants.unhashed_nodes_mut().insert(node);
         }
         let data = match change {
             DiskChange::Formatted => EventData::Format,
             _ => EventData::None,
         };
-        results.record_data(now, Some(node), JournalEvent::DiskChanged, data);
+        results.record_with_data(now, Some(node), JournalEvent::DiskChanged, data);
         // Once any stopped node's disk has changed, all touched disks count as replaced: restoring backups starts a new history.
         results.disks.unchanged_nodes.insert(node);
         results
             .disks
             .changed_nodes
-            .extend((!is_same).then_some(node));
+            .extend((!is_unchanged).then_some(node));
         if !results.disks.changed_nodes.is_empty() {
             for node in std::mem::take(&mut results.disks.unchanged_nodes) {
-                self.forget_disk(now, node);
+                self.reset_disk_state(now, node);
             }
         }
     }
@@ -284,7 +284,7 @@ impl Observer {
         self.results.disks.cluster_ids.insert(node, id.to_owned());
     }
 
-    fn forget_disk(&mut self, now: Time, node: NodeId) {
+    fn reset_disk_state(&mut self, now: Time, node: NodeId) {
         // Keep the start count, or the next observation would report a new process.
         let state = self.machines.entry(node).or_default();
         *state = MachineState {
@@ -300,19 +300,18 @@ impl Observer {
         self.results.audit(world, readers);
     }
 
-    /// Adds an event that the state of the machine does not show.
+    /// Adds an event to the journal that [`Self::observe`] cannot derive from the machine's state.
     pub(crate) fn record(&mut self, at: Time, node: NodeId, event: JournalEvent) {
         self.results.record(at, Some(node), event);
     }
 
-    /// Adds an event that belongs to no machine.
     pub(crate) fn record_cluster_event(&mut self, at: Time, event: JournalEvent) {
         self.results.record(at, None, event);
     }
 
     pub(crate) fn record_action(&mut self, at: Time, command: String, kind: CommandKind) {
         let (event, data) = (JournalEvent::Acted(command), EventData::Command(kind));
-        self.results.record_data(at, None, event, data);
+        self.results.record_with_data(at, None, event, data);
     }
 
     pub(crate) fn record_response(
@@ -324,10 +323,10 @@ impl Observer {
     ) {
         let event = JournalEvent::Answered { command, outcome };
         self.results
-            .record_data(at, Some(node), event, EventData::Response(kind, code));
+            .record_with_data(at, Some(node), event, EventData::Response(kind, code));
     }
 
-    /// Reports an observation that the state of the machine does not show.
+    /// Reports an observation to the invariants that [`Self::observe`] cannot derive from the machine's state.
     pub(crate) fn check(&mut self, now: Time, node: NodeId, event: Observed<'_>) {
         self.results.check(now, node, event);
     }

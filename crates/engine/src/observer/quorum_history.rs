@@ -9,7 +9,7 @@ use records::{NodeId, ReplicaKey, Uuid};
 pub(super) struct QuorumHistory {
     /// The last epoch that each node led, and the start time of that leadership.
     pub(super) last_led: BTreeMap<NodeId, (i32, Time)>,
-    /// The release line (minor version of Kafka) of the first process.
+    /// The release line (minor version of Kafka) of the first process that started.
     pub(super) first_line: Option<records::feature::ReleaseLine>,
     /// Every node that has ever been in a voter set.
     pub(super) voters: BTreeSet<NodeId>,
@@ -27,7 +27,7 @@ impl QuorumHistory {
         voters: &[ReplicaKey],
         directories: &BTreeMap<NodeId, Uuid>,
     ) {
-        // A quorum that was formatted as a dynamic one has its voters in its first batch.
+        // A first voter set after offset 0 comes from a kraft.version upgrade: a quorum formatted as dynamic has one in its first batch.
         if self.voters.is_empty() && offset > 0 {
             let is_lost = |key: &&ReplicaKey| {
                 directories

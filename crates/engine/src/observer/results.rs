@@ -32,7 +32,7 @@ pub(super) struct Results {
     pub(super) bootstraps: super::bootstraps::Bootstraps,
     pub(super) leaders: Vec<NodeId>,
     pub(super) callback_orders: CallbackOrders,
-    /// The directory ids of the disks, as the last process of each node knew them.
+    /// The directory ids of the disks, as the latest process of each node read them.
     pub(super) directories: BTreeMap<NodeId, Uuid>,
     pub(super) is_strict: bool,
     pub(super) disks: super::disk_changes::DiskChanges,
@@ -40,10 +40,10 @@ pub(super) struct Results {
     pub(super) faults: BTreeMap<NodeId, InjectedFaults>,
     /// The nodes whose disks were formatted again after they had run.
     pub(super) reformatted: BTreeSet<NodeId>,
-    /// The nodes on Kafka's jars that entered an endless loop. Empty in strict mode, where the invariant EXIT-1 reports them.
+    /// The nodes on Kafka's jars that entered an endless loop. Empty in strict mode, where EXIT-1 (no process exits) reports them.
     pub(super) looping_nodes: BTreeSet<NodeId>,
     pub(super) crashes_at_disk: u64,
-    /// The digests of the snapshots that an audit has read.
+    /// The digests of the snapshots that were already checked, so that each is checked once.
     pub(super) audited_digests: BTreeSet<u64>,
     /// Whether the journal includes the exits that version 1 scenarios do not report.
     pub(super) reports_all_exits: bool,
@@ -51,10 +51,10 @@ pub(super) struct Results {
 
 impl Results {
     pub(super) fn record(&mut self, at: Time, node: Option<NodeId>, event: JournalEvent) {
-        self.record_data(at, node, event, EventData::None);
+        self.record_with_data(at, node, event, EventData::None);
     }
 
-    pub(super) fn record_data(
+    pub(super) fn record_with_data(
         &mut self,
         at: Time,
         node: Option<NodeId>,
@@ -77,24 +77,25 @@ impl Results {
         let new_count = self
             .invariants
             .observe(now, &Observation { node, what: event });
-        self.record_violations(now, new_count);
+        self.record_last_violations(now, new_count);
     }
 
-    /// Records and checks shared batches that were appended to a log.
-    pub(super) fn appended_shared(&mut self, now: Time, node: NodeId, batches: &SharedBatches) {
+    /// Records and checks appended batches that come from a loaded input file, which the nodes share.
+    pub(super) fn on_shared_append(&mut self, now: Time, node: NodeId, batches: &SharedBatches) {
         for index in batches.count().saturating_sub(MAX_JOURNALED_BATCHES)..batches.count() {
             let batch = batches.batch(index).clone();
             self.record(now, Some(node), JournalEvent::Appended(batch));
         }
         let new_count = self.invariants.observe_shared(now, node, batches);
-        self.record_violations(now, new_count);
+        self.record_last_violations(now, new_count);
     }
 
     #[inline]
     pub(super) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
         let previous_count = self.invariants.all_violations().count();
         let new_count = self.invariants.inspect(now, node, inspection);
-        self.record_violations(now, new_count);
+        self.record_last_violations(now, new_count);
+        // `new_count` omits the violations that are excluded from the run hash.
         if self.reports_all_exits && new_count == 0 {
             let exit = self
                 .invariants
@@ -115,7 +116,7 @@ impl Results {
     }
 
     #[inline]
-    fn record_violations(&mut self, now: Time, new_count: usize) {
+    fn record_last_violations(&mut self, now: Time, new_count: usize) {
         let count = self.invariants.violations().len();
         for at in count - new_count..count {
             self.record_violation(now, &self.invariants.violations()[at].clone());
@@ -125,11 +126,11 @@ impl Results {
     fn record_violation(&mut self, now: Time, violation: &Violation) {
         let event = JournalEvent::Violation(format!("of {}: {}", violation.id, violation.breach));
         let data = EventData::Violation(violation.id, violation.breach.symptom());
-        self.record_data(now, violation.node, event, data);
+        self.record_with_data(now, violation.node, event, data);
     }
 
     pub(super) fn report_liveness_violation(&mut self, now: Time, id: &str, breach: Breach) {
         let is_new = self.invariants.report_liveness(now, id, breach);
-        self.record_violations(now, usize::from(is_new));
+        self.record_last_violations(now, usize::from(is_new));
     }
 }

@@ -19,7 +19,7 @@ use super::machine_observer::MachineObserver;
 use super::machine_state::{LeaderState, MachineState};
 
 impl MachineObserver<'_> {
-    /// Compares the election state in memory with the one on disk, if either changed.
+    /// Reports the election state in memory and on disk (`Observed::Beliefs`) for comparison, if either changed.
     pub(super) fn check_election_state(
         &mut self,
         state: &mut MachineState,
@@ -111,7 +111,7 @@ impl MachineObserver<'_> {
         // A process that halts after a disk error acknowledges nothing any more.
         let is_healthy = self.is_healthy();
         let log_is_durable = state.listing.is_log_durable();
-        let election_is_durable = state.listing.is_election_durable();
+        let state_file_is_durable = state.listing.is_quorum_state_durable();
         let initial_end = *state
             .checked
             .initial_end
@@ -121,15 +121,15 @@ impl MachineObserver<'_> {
                 .invariants
                 .record_comparison(Comparison::Durability);
         }
-        if is_healthy && !election_is_durable {
+        if is_healthy && !state_file_is_durable {
             self.check(Observed::NotDurable("quorum-state"));
         }
         if is_healthy && !log_is_durable && state.log.end_offset() > initial_end {
             self.check(Observed::NotDurable("a batch"));
         }
-        state.checked.is_durable = log_is_durable && election_is_durable;
+        state.checked.is_durable = log_is_durable && state_file_is_durable;
         state.checked.durable_snapshot = state.listing.latest_durable_snapshot();
-        state.checked.first_segment = state.listing.first_segment();
+        state.checked.first_segment = state.listing.first_segment_offset();
         let alignment = self.machine.started_rules().raft.snapshot_alignment;
         for id in state.listing.take_new_snapshots() {
             self.check(Observed::Checkpoint { id, alignment });
@@ -226,8 +226,7 @@ impl MachineObserver<'_> {
         else {
             return;
         };
-        // A leader uses a new voter set before it is synced, so a power loss at that moment can remove the set that
-        // formed the majority.
+        // A leader uses a new voter set before syncing it, so a power loss can remove the set that formed the majority.
         let has_lost_tail =
             self.machine.process().is_none() && state.log.end_offset() < node.log_end_offset();
         if state.checked.committed_offset == Some(offset) || has_lost_tail {
@@ -260,9 +259,9 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Reports changes to the metadata of the loader and of the controller.
+    /// Reports changes to the loader's image, and to the controller's image at its last stable offset.
     pub(super) fn check_metadata(&mut self, state: &mut MachineState, node: NodeView<'_>) {
-        // A broker's loader skips a record that its release cannot apply, and the broker logs a warning.
+        // A broker's loader skips a record that its release cannot apply, so only complete images are checked.
         if let Some(loader) = node.loader().filter(|loader| loader.is_complete) {
             let offset = loader.offset;
             if offset != state.checked.image_offset {
@@ -270,10 +269,10 @@ impl MachineObserver<'_> {
                 self.report_image(Observed::Image, offset, loader.image, node);
             }
         }
-        if let Some((stable, image)) = node.reported_stable_state()
-            && std::mem::replace(&mut state.checked.stable_offset, stable) != stable
+        if let Some((stable_offset, image)) = node.reported_stable_state()
+            && std::mem::replace(&mut state.checked.stable_offset, stable_offset) != stable_offset
         {
-            self.report_image(Observed::Stable, stable, image, node);
+            self.report_image(Observed::Stable, stable_offset, image, node);
         }
         let Some(controller) = node.model().and_then(node::Node::controller) else {
             return;
@@ -294,7 +293,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Reports the process, the state and the metadata of a broker.
+    /// Reports a broker's start, state changes, warnings and metadata image.
     pub(super) fn observe_broker(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         let Some(broker) = node.broker() else { return };
         if state.broker_state.is_none() {

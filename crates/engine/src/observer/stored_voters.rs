@@ -31,7 +31,7 @@ impl StoredVoters {
         *self = StoredVoters::default();
     }
 
-    /// The offset of the last voter set in the log.
+    /// The offset of the last voter set in the log; `None` if the log has none.
     pub(super) fn offset(&self) -> Option<i64> {
         self.in_log.last().map(|(offset, _)| *offset)
     }

@@ -26,6 +26,7 @@ impl MachineObserver<'_> {
         self.injected_faults().earlier_errors != self.machine.disk().errors()
     }
 
+    /// Whether the process had an I/O error, or its log or snapshots were edited. If so, records that some checks are skipped.
     fn has_disk_fault(&mut self) -> bool {
         let has_fault = self.has_io_error() || self.results.disks.has_edited_content(self.id);
         if has_fault {
@@ -84,7 +85,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Summarizes the log files. For a modelled node, querying the log is faster than listing the directory.
+    /// Summarizes the log files. For a simulated node (not Kafka's jars), querying the log is faster than listing the directory.
     fn log_files(&self, node: NodeView<'_>) -> LogFiles {
         let Some(log) = node.model().map(|node| node.replica().log()) else {
             return Listing::of(self.machine).files();
@@ -96,9 +97,9 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Checks that the node advertises the feature levels that its loader has loaded.
+    /// Checks that the finalized features that the node advertises to clients (`Observed::ToldFeatures`) match its loader's image.
     fn check_advertised_features(&mut self, node: NodeView<'_>) {
-        // For a real node, only the responses are checked.
+        // For a node on Kafka's jars, only the features in its responses are checked.
         let Some(node) = node.model() else { return };
         let Some(loader) = node.loader().filter(|loader| {
             !loader.is_catching_up()
@@ -116,7 +117,7 @@ impl MachineObserver<'_> {
         self.results
             .invariants
             .record_comparison(Comparison::AdvertisedFeatures);
-        // The image itself is checked by the invariant SNAP-3, so report only levels that differ from the image.
+        // The image itself is checked against a reference model (invariant SNAP-3), so report only levels that differ from the image.
         if !levels
             .iter()
             .map(|(name, level)| (name.as_str(), *level))

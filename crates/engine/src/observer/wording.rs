@@ -37,7 +37,7 @@ impl CurrentWording<'_> {
         )
     }
 
-    /// The node or broker that the entry is about. The entry of a broker without a machine has no node.
+    /// The node or broker that the entry is about. `JournalEntry::node` is `None` for a broker without a simulated machine.
     fn node_id(&self) -> Option<NodeId> {
         match self.0.what {
             JournalEvent::Broker(id, _) | JournalEvent::BrokerExited(id, _) => {
@@ -47,7 +47,7 @@ impl CurrentWording<'_> {
         }
     }
 
-    fn exception(&self) -> String {
+    fn exception_suffix(&self) -> String {
         self.0
             .exception
             .map_or(String::new(), |class| format!(" with {class}"))
@@ -69,10 +69,10 @@ impl fmt::Display for CurrentWording<'_> {
             JournalEvent::Refused(reason) => write!(
                 f,
                 "node {node} exits at startup{}: {reason}",
-                self.exception()
+                self.exception_suffix()
             ),
             JournalEvent::Ended(reason) => {
-                write!(f, "node {node} exits{}: {reason}", self.exception())
+                write!(f, "node {node} exits{}: {reason}", self.exception_suffix())
             }
             JournalEvent::DiskChanged => write!(f, "node {node}'s disk is changed from outside"),
             JournalEvent::Acted(command) => write!(f, "command for node {node}: {command}"),

@@ -1,4 +1,4 @@
-//! Warns of conditions that can hold only because the sessions of brokers do not expire.
+//! Warns about scenario conditions that may hold only because broker sessions never expire without a `brokers` declaration.
 
 use scenario::condition::{Entity, Fact};
 use scenario::{Command, Problem, Scenario};

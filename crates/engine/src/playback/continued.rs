@@ -35,9 +35,9 @@ impl Continuation<'_, '_, '_> {
     }
 
     /// Stops checking the `never` assertions at these source positions.
-    pub fn stop_watching(&mut self, lines: &[Span]) {
+    pub fn stop_watching(&mut self, spans: &[Span]) {
         let Executor { run, agent, .. } = &mut *self.executor;
-        agent.finish_never_where(run, |span| lines.contains(span));
+        agent.finish_never_where(run, |span| spans.contains(span));
     }
 }
 
@@ -76,13 +76,12 @@ pub fn run_continued(
     ))
 }
 
-/// The checks still pending after a scenario's last command: `never` assertions, unanswered requests and scheduled
-/// faults.
+/// The checks still pending after a scenario's last command: `never` assertions, open requests and scheduled faults.
 #[derive(Clone, Debug)]
 pub struct PendingChecks(pub(super) ScenarioAgent);
 
 impl PendingChecks {
-    /// Runs a scenario for a caller that continues the run with an agent of its own. Also returns the warnings so far.
+    /// Runs a scenario for a caller that continues the run itself. Returns the run, its pending checks, and the warnings so far.
     ///
     /// # Errors
     ///
@@ -114,11 +113,11 @@ impl PendingChecks {
             return Err(Problem::new(line.map_or(0..0, |(_, span)| span), message)
                 .with_suggestion("`kraftsim run` shows how; if a last line expects an exit, put `run 0s` after it"));
         }
-        let waiting = agent
+        let untriggered = agent
             .waiting
             .first()
             .map(|waiting| waiting.never_reached(&run));
-        if let Some(problem) = agent.failures.first().cloned().or(waiting) {
+        if let Some(problem) = agent.failures.first().cloned().or(untriggered) {
             return Err(problem);
         }
         let mut warnings = std::mem::take(&mut agent.warnings);
@@ -139,7 +138,6 @@ impl PendingChecks {
         self.0.violations(run).any(|(_, fails)| fails)
     }
 
-    /// Adds the state of the pending checks to a fingerprint.
     pub fn fingerprint(&self, run: &Run, into: &mut Fingerprint) {
         for never in &self.0.never {
             into.add(&(never.span.start, never.failure().is_some()));

@@ -1,4 +1,4 @@
-//! Converts the text of a scenario to the current version.
+//! Converts the text of a scenario to the current version of the scenario language.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use crate::run::ClusterSpec;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Refusals {
-    /// Adds `try`, so that the scenario can be rerun with other options.
+    /// Adds `try`, which allows any outcome, so that the scenario can be rerun with other options.
     Allowed,
     /// Adds `refused` if the command is refused every time, and `try` otherwise.
     Expected,
@@ -56,12 +56,12 @@ pub fn convert_scenario(
                 .unexpected_violations()
                 .any(|violation| violation.id == id)
     };
-    let is_same = new.hash == old.hash
+    let is_equivalent = new.hash == old.hash
         && failed_assertion_count(&new) == failed_assertion_count(&old)
         && old_violations
             .iter()
             .all(|violation| still_fails(violation.id));
-    Ok(if is_same {
+    Ok(if is_equivalent {
         with_expected_violations(&text, &added_ids)
     } else {
         old_text
@@ -146,7 +146,7 @@ fn add_outcome_prefixes(
 ) -> Result<(String, ScenarioOutcome), Problem> {
     let scenario = parse(text)?;
     let outcome = run(&scenario, options, load)?;
-    let mut requirements = BTreeMap::new();
+    let mut prefixes = BTreeMap::new();
     let statements = scenario.all_statements();
     for unmet in &outcome.ineffective {
         let mut commands = statements.iter().map(|statement| &statement.command);
@@ -156,14 +156,14 @@ fn add_outcome_prefixes(
         {
             continue;
         }
-        let requirement = match refusals {
+        let expected = match refusals {
             Refusals::Expected if unmet.is_refusal() => ExpectedOutcome::Refusal,
             _ => ExpectedOutcome::Any,
         };
-        requirements.insert(unmet.problem.span.start, requirement);
+        prefixes.insert(unmet.problem.span.start, expected);
     }
     let with_prefixes =
-        |text: &str, requirements: &BTreeMap<usize, ExpectedOutcome>| -> Result<String, Problem> {
+        |text: &str, prefixes: &BTreeMap<usize, ExpectedOutcome>| -> Result<String, Problem> {
             let mut text = text.to_owned();
             for (statement, old) in parse(&text)?
                 .all_statements()
@@ -171,19 +171,19 @@ fn add_outcome_prefixes(
                 .zip(&statements)
                 .rev()
             {
-                if let Some(requirement) = requirements.get(&old.command.span.start) {
-                    text.replace_range(statement.demand.span.clone(), requirement.prefix());
+                if let Some(expected) = prefixes.get(&old.command.span.start) {
+                    text.replace_range(statement.demand.span.clone(), expected.prefix());
                 }
             }
             Ok(text)
         };
-    // A command for several nodes, or in a `repeat`, can be refused only in part.
+    // A command for several nodes, or in a `repeat`, may be refused in some cases and not in others, so rerun to verify each `refused`.
     let mut candidate = scenario.clone();
-    if requirements
+    if prefixes
         .values()
-        .any(|requirement| *requirement == ExpectedOutcome::Refusal)
+        .any(|expected| *expected == ExpectedOutcome::Refusal)
     {
-        candidate = parse(&with_prefixes(text, &requirements)?)?;
+        candidate = parse(&with_prefixes(text, &prefixes)?)?;
     }
     let failures = if candidate == scenario {
         outcome.failures.clone()
@@ -192,14 +192,14 @@ fn add_outcome_prefixes(
     };
     for (statement, old) in candidate.all_statements().into_iter().zip(&statements) {
         // Downgrade a failing `refused` to `try`, unless the prefix was in the original scenario.
-        if requirements.get(&old.command.span.start) == Some(&ExpectedOutcome::Refusal)
+        if prefixes.get(&old.command.span.start) == Some(&ExpectedOutcome::Refusal)
             && failures
                 .iter()
                 .any(|failure| failure.span == statement.command.span)
         {
-            requirements.insert(old.command.span.start, ExpectedOutcome::Any);
+            prefixes.insert(old.command.span.start, ExpectedOutcome::Any);
         }
     }
-    let text = with_prefixes(&scenario.bless(text, &outcome.printed), &requirements)?;
+    let text = with_prefixes(&scenario.bless(text, &outcome.printed), &prefixes)?;
     Ok((text, outcome))
 }

@@ -12,7 +12,7 @@ use crate::observer::JournalEvent;
 const PREAMBLE: &str =
     "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
 
-fn lines_of<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
+fn line_numbers<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
     let mut lines: Vec<_> = problems
         .into_iter()
         .map(|problem| problem.position(text).line)
@@ -24,7 +24,7 @@ fn lines_of<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> 
 /// Runs `commands` after `PREAMBLE`, and checks the 1-based positions of those that fail. `;` separates commands.
 fn assert_failures(commands: &str, expected: &[usize]) {
     let text = format!("{PREAMBLE}{}\n", commands.replace("; ", "\n"));
-    let all = lines_of(&text, &outcome(&text).failures);
+    let all = line_numbers(&text, &outcome(&text).failures);
     let actual: Vec<_> = all.into_iter().map(|line| line - 5).collect();
     assert_eq!(actual, expected, "{commands}");
 }
@@ -60,7 +60,7 @@ fn an_unknown_condition_does_not_pass() {
     let text = format!("{PREAMBLE}never {offline}\ncrash all\nrun 1s\n");
     let result = outcome(&text);
     assert_eq!(result.verdict(), Verdict::PASSED);
-    assert_eq!(lines_of(&text, &result.warnings), [6]);
+    assert_eq!(line_numbers(&text, &result.warnings), [6]);
 }
 
 #[test]
@@ -78,10 +78,10 @@ fn commands_without_effect_fail_and_in_version_1_warn() {
          with KAFKA-20839\nwhen epoch at-least 7 crash leader\ncrash 2 at truncate of *.log\nrun 2s\n"
     );
     let expected = [6, 7, 8, 9, 10, 11];
-    assert_eq!(lines_of(&text, &outcome(&text).failures), expected);
+    assert_eq!(line_numbers(&text, &outcome(&text).failures), expected);
     let text = text.replace("version 2", "");
     let old = outcome(&text);
-    assert_eq!(lines_of(&text, &old.warnings), expected);
+    assert_eq!(line_numbers(&text, &old.warnings), expected);
     assert!(old.expectations_hold());
 }
 
@@ -150,7 +150,7 @@ fn a_request_that_another_release_refuses_fails() {
                 upgrade-feature metadata.version 4.3-IV0\nrun until answered within 10s\n";
     assert_eq!(outcome(text).verdict(), Verdict::PASSED);
     let older = with_options(text, &on_release(Release::V4_1_2));
-    assert_eq!(lines_of(text, &older.failures), [6]);
+    assert_eq!(line_numbers(text, &older.failures), [6]);
     assert!(older.ineffective[0].is_refusal());
 }
 
@@ -161,7 +161,7 @@ fn a_forced_release_selects_the_storage_tool_from_version_2_on() {
         let result = with_options(text, &on_release(Release::V4_3_1));
         (
             result.activations[0].source,
-            lines_of(text, &result.warnings),
+            line_numbers(text, &result.warnings),
         )
     };
     assert_eq!(source_and_warnings(old), (SourceKind::Default, vec![2]));
@@ -214,8 +214,8 @@ fn commands_that_change_nothing_fail() {
 
 #[test]
 fn kraft_version_and_metadata_version_are_features() {
-    let raised = "expect feature metadata.version=33; never feature kraft.version=1; run 10s; upgrade-feature kraft.version 1; run until feature kraft.version=1 within 5s; run 1s";
-    assert_failures(raised, &[2]);
+    let commands = "expect feature metadata.version=33; never feature kraft.version=1; run 10s; upgrade-feature kraft.version 1; run until feature kraft.version=1 within 5s; run 1s";
+    assert_failures(commands, &[2]);
 }
 
 #[test]
@@ -243,14 +243,14 @@ fn weak_assertions_get_a_warning() {
     ] {
         let text = format!("{PREAMBLE}{}\n", commands.replace("; ", "\n"));
         assert_eq!(
-            lines_of(&text, &outcome(&text).warnings),
+            line_numbers(&text, &outcome(&text).warnings),
             expected,
             "{commands}"
         );
     }
 }
 
-/// The nodes that a roll starts after these commands, and the failing lines.
+/// Runs `commands` and then `roll` (a rolling restart). Returns the restarted nodes in order, and the numbers of the failing lines.
 fn roll_after(commands: &str) -> (Vec<i32>, Vec<usize>) {
     let text = format!(
         "{}{commands}\nroll\n",
@@ -261,7 +261,7 @@ fn roll_after(commands: &str) -> (Vec<i32>, Vec<usize>) {
     let starts = entries.filter(|entry| matches!(entry.what, JournalEvent::Started(_)));
     (
         starts.map(|entry| entry.node.unwrap().0).collect(),
-        lines_of(&text, &result.failures),
+        line_numbers(&text, &result.failures),
     )
 }
 
@@ -282,11 +282,11 @@ fn a_transcript_is_absent_or_complete() {
         outcome(&PREAMBLE.replace("version 2", "")).verdict(),
         Verdict::Failed
     );
-    let blessed = parse(PREAMBLE)
+    let recorded = parse(PREAMBLE)
         .unwrap()
         .bless(PREAMBLE, &outcome(PREAMBLE).printed);
-    assert_eq!(outcome(&blessed).verdict(), Verdict::PASSED);
-    assert_eq!(outcome(&format!("{blessed}crash 2\n")).mismatches.len(), 1);
+    assert_eq!(outcome(&recorded).verdict(), Verdict::PASSED);
+    assert_eq!(outcome(&format!("{recorded}crash 2\n")).mismatches.len(), 1);
 }
 
 #[test]
@@ -303,7 +303,7 @@ fn a_converted_scenario_has_the_same_run_and_passes() {
             .skip(2)
             .map(|statement| statement.demand.value)
             .collect();
-        // `start all` is refused only in part.
+        // `start all` is refused for only one of its nodes, so it gets `try`.
         assert_eq!(
             requirements,
             [

@@ -24,9 +24,7 @@ use crate::run::{BugOverrides, ClusterSpec, Echo, Files, Run};
 /// Loads the files for `load`: a directory or a tar archive. The error is a description for the user.
 pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;
 
-/// Options that change a run.
-///
-/// If `release`, `quirks` or `variation` is set, the run differs from the transcript, so its output is not compared.
+/// Options that change a run. If `release`, `quirks` or `variation` is set, the output is not compared with the transcript.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Options {
     /// A release for every process, which overrides the scenario.
@@ -35,9 +33,9 @@ pub struct Options {
     pub quirks: BugOverrides,
     /// Rules whose behaviour is overridden after the known bugs are applied.
     pub variation: Variation,
-    /// Whether messages are encoded and decoded. This overrides the scenario.
+    /// Whether messages are serialized to Kafka's wire format and parsed again. This overrides the scenario.
     pub wire: Option<Wire>,
-    /// Whether the journal contains messages and disk operations.
+    /// Which trace events the journal contains: messages, disk operations and log progress.
     pub detail: TraceOptions,
     pub states: States,
 }
@@ -51,7 +49,6 @@ pub enum States {
 }
 
 impl Options {
-    /// Whether no option overrides the scenario's releases, bugs or rules.
     pub(super) fn has_no_overrides(&self) -> bool {
         self.release.is_none() && self.quirks.is_empty() && self.variation.varied.is_empty()
     }
@@ -76,7 +73,7 @@ pub fn run_with_shared_files(
     run_with(scenario, options, load, None, shared, Echo::Masked).map(|(outcome, _)| outcome)
 }
 
-/// Like [`run_with_shared_files`], but the output and the journal repeat commands with their passwords.
+/// Like [`run_with_shared_files`], but the output and the journal show the passwords in commands instead of masking them.
 pub fn run_with_secrets(
     scenario: &Scenario,
     options: &Options,
@@ -88,7 +85,7 @@ pub fn run_with_secrets(
 
 type OptionalSaver = Option<Box<StateSaver<ScenarioAgent>>>;
 
-/// Runs a scenario with a state saver, and returns the state saver.
+/// Runs a scenario. `saver`, if any, saves states for stepping back through the run, and is returned with the outcome.
 pub(super) fn run_with(
     scenario: &Scenario,
     options: &Options,
@@ -133,7 +130,7 @@ impl<'l, 's> Executor<'l, 's> {
         load: &'l mut LoadFiles<'s>,
     ) -> Result<Self, Problem> {
         let mut run = Run::new(cluster_spec(scenario, options))?;
-        let needs_progress = |statement: &&Statement| {
+        let prints_log_progress = |statement: &&Statement| {
             let command = &statement.command.value;
             matches!(
                 command,
@@ -142,7 +139,7 @@ impl<'l, 's> Executor<'l, 's> {
         };
         run.record_trace(TraceOptions {
             progress: options.detail.progress
-                || scenario.all_statements().iter().any(needs_progress),
+                || scenario.all_statements().iter().any(prints_log_progress),
             ..options.detail
         });
         run.effects.is_tracked = true;
@@ -295,7 +292,7 @@ fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
     spec
 }
 
-/// Whether the scenario has `start-broker`, or is only the header of a session, whose commands come later.
+/// Whether the scenario has `start-broker`, or is only the header of an interactive session, whose commands come later.
 fn may_start_brokers(scenario: &Scenario) -> bool {
     let statements = scenario.all_statements().into_iter();
     let mut commands = statements.map(|statement| &statement.command.value);
@@ -310,7 +307,7 @@ fn may_start_brokers(scenario: &Scenario) -> bool {
         })
 }
 
-/// Without `quorum`, the quorum is dynamic if some directory is formatted for a dynamic quorum.
+/// Without a `quorum` declaration, the quorum is dynamic if some directory is formatted for a dynamic quorum.
 fn implied_quorum(scenario: &Scenario) -> QuorumKind {
     let dynamic = scenario.all_statements().into_iter().any(|statement| {
         let Command::Action(Action::Disk(DiskAction::Format(format))) = &statement.command.value
@@ -357,7 +354,7 @@ pub(super) fn coverage_warnings(
     scenario: &Scenario,
     run: &Run,
 ) -> impl Iterator<Item = Problem> + use<> {
-    // Most scenarios with brokers have such requests, so only a file that asks for `strict` gets a warning.
+    // Most scenarios with brokers have requests that no invariant checks, so only those that declare `strict` get that warning.
     let strict = Command::Declaration(Declaration::Strict);
     let mut statements = scenario.statements();
     run.unchecked_requests()

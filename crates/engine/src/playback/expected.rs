@@ -33,12 +33,13 @@ impl ScenarioAgent {
         }
     }
 
+    /// Whether the run has a violation that matches `end`, the condition on which a trial run stops.
     pub(super) fn has_reached(&self, end: TrialEnd, run: &Run) -> bool {
         self.violations(run)
             .any(|(violation, _)| end.matches(violation))
     }
 
-    /// The violations so far, each with whether it fails the scenario.
+    /// The violations so far, each with `true` if it fails the scenario.
     pub(super) fn violations<'a>(
         &'a self,
         run: &'a Run,
@@ -47,7 +48,7 @@ impl ScenarioAgent {
             .violations(run.observer().invariants(), &self.expected)
     }
 
-    /// Expects the violation of an invariant, or of one of the invariants that a bug violates.
+    /// Executes `expect violation`. `id` names an invariant, or a known bug, which stands for any of the invariants that it violates.
     pub(super) fn expect_violation(&mut self, run: &Run, id: &str, span: &Span) {
         let ids = Invariants::resolve_id(id);
         if !self

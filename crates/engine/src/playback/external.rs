@@ -85,7 +85,7 @@ impl ExternalRun {
         self.run.observer_mut().record(now, self.id, event);
     }
 
-    /// The outcome, in which each peer is a node without events and properties. `hash` and `events` describe the caller's steps.
+    /// The outcome, in which each peer is a node without events and properties. The caller supplies the run hash and the event count.
     pub fn finish(
         mut self,
         termination: Option<&Termination>,

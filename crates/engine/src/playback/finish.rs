@@ -59,12 +59,12 @@ impl ScenarioAgent {
             self.policy.clone(),
             self.expected.clone(),
         );
-        judgement.lines = self.requirements.failed_lines(&self.failures, ineffective);
+        judgement.failed_lines = self.requirements.failed_lines(&self.failures, ineffective);
         judgement.warnings.clone_from(&self.warnings);
         judgement
     }
 
-    /// A warning for each exit that would fail the scenario in version 3.
+    /// A warning for each exit that would fail the scenario if it declared `version 3`.
     pub(super) fn exit_warnings(&self, judgement: &Judgement) -> Vec<Problem> {
         let warnings = judgement.with_status(Status::Warning).filter_map(|entry| {
             let Violation { id, node, at, .. } = &entry.violation;
@@ -106,7 +106,7 @@ impl Executor<'_, '_> {
         };
         let (run, agent) = (self.run, self.agent);
         let mut judgement = agent.judge(&run, &ineffective);
-        judgement.output = mismatches
+        judgement.mismatches = mismatches
             .iter()
             .map(|mismatch| {
                 (
@@ -169,16 +169,14 @@ fn final_states(run: &Run) -> Vec<FinalNodeState> {
     run.machines().map(final_state).collect()
 }
 
-/// The failure of a command that has not printed the lines of its transcript.
 pub(super) fn output_mismatch(span: &Span, printed: &[String]) -> Problem {
     let message = format!("the output differs; printed: {}", printed.join(" / "));
     Problem::new(span.clone(), message)
 }
 
-/// The statements whose printed output differs from the expected output.
 fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mismatch> {
     let echo = run.spec().echo;
-    let is_real = run.has_used_jars();
+    let has_used_jars = run.has_used_jars();
     let mask = |line: &String| {
         if echo == Echo::Verbatim {
             line.clone()
@@ -189,7 +187,7 @@ fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mi
     let differs = |(statement, printed): (&Statement, &Vec<String>)| {
         let expected = &statement.expected.value;
         let is_same = matches_line_by_line(expected, printed)
-            || is_real && real_output::matches_normalized(expected, printed);
+            || has_used_jars && real_output::matches_normalized(expected, printed);
         (!is_same).then(|| Mismatch {
             span: statement.command.span.clone(),
             expected: expected.iter().map(mask).collect(),

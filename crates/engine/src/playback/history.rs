@@ -41,7 +41,7 @@ impl History {
         History::with_echo(scenario, Echo::Masked, load)
     }
 
-    /// Like [`Self::of`], but the output and the journal repeat commands with their passwords.
+    /// Like [`Self::of`], but the output and the journal show the passwords in commands instead of masking them.
     ///
     /// # Errors
     ///
@@ -115,6 +115,7 @@ impl History {
         let mut replay = self.nearest_saved_state(after);
         for (number, stop) in self.stops.iter().enumerate().skip(after + 1) {
             while let Some(state) = later_states.next_if(|state| state.next_stop <= number) {
+                // Replaying reproduces the states saved while time advances (`is_turn`). The others must be restored.
                 if !state.is_turn {
                     replay.clone_from(state);
                 }
@@ -138,8 +139,10 @@ impl History {
 
 impl SavedState<ScenarioAgent> {
     fn replay_to(&mut self, stop: &Stop) {
-        let has_arrived = |run: &Run| run.turns() >= stop.turns;
-        let result = self.run.advance(Time::MAX, &mut self.agent, has_arrived);
+        let has_reached_stop = |run: &Run| run.turns() >= stop.turns;
+        let result = self
+            .run
+            .advance(Time::MAX, &mut self.agent, has_reached_stop);
         assert!(result.is_ok(), "the first run had no problem here");
     }
 }

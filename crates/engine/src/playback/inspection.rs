@@ -1,4 +1,4 @@
-//! Performs `files`, `log`, `quorum`, `image`, `diff`, `callbacks`, `timeline` and `versions`.
+//! Executes the inspection commands `files`, `log`, `quorum`, `image`, `diff`, `callbacks`, `timeline` and `versions`.
 
 use invariants::one_line::joined;
 use node::NodeView;
@@ -74,6 +74,7 @@ fn per_process(
     })
 }
 
+/// The quorum's state as a table. A trailing `>` in a heading right-aligns the column.
 fn quorum(run: &Run) -> Vec<String> {
     let mut table = Table::new(&[
         "node",
@@ -121,7 +122,7 @@ fn quorum(run: &Run) -> Vec<String> {
     lines
 }
 
-/// The voters and observers according to the running nodes; a single line if all nodes agree.
+/// The voters and Raft observers according to the running nodes; a single line if all nodes agree.
 fn voters(run: &Run) -> Vec<String> {
     let running: Vec<NodeView<'_>> = run.processes().collect();
     let mut groups: Vec<(String, Vec<String>)> = Vec::new();
@@ -176,7 +177,7 @@ fn callbacks(run: &Run, id: NodeId, node_count: usize) -> Vec<String> {
 
 fn timeline(run: &Run, uses_v2_wording: bool) -> Vec<String> {
     let mut table = Table::with_first_column_right_aligned();
-    // A run for an HTML report has more entries, but must print the same output.
+    // A run for an HTML report also records commands (`Acted`) and trace events (`Saw`), but must print the same output.
     let is_report_only =
         |entry: &&JournalEntry| matches!(entry.what, JournalEvent::Acted(_) | JournalEvent::Saw(_));
     let journal = run.observer().journal();

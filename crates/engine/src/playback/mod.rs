@@ -2,8 +2,8 @@
 //!
 //! This module does no file I/O. The caller provides a function that reads the files for `load`.
 //!
-//! Reading order: [`run`](fn@run) and `executor` (the statements), `scenario_agent` (the output, the waiting commands,
-//! and the conditions of `never`), `timing` and `write` (commands that take time), `inspection`, `show` and `table`
+//! Reading order: [`run`](fn@run) and `executor` (the statements), `scenario_agent` (the output, the deferred commands,
+//! and the `never` assertions), `timing` and `write` (commands that take time), `inspection`, `show` and `table`
 //! (printed output), [`ScenarioOutcome`]; `saver` and [`History`] (stepping back through a run); `recorder` (files and
 //! metadata for HTML reports); [`Session`] (a scenario that is built as it runs).
 

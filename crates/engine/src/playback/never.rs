@@ -1,4 +1,4 @@
-//! [`NeverAssertion`]: a condition that is watched until the end of the scenario.
+//! [`NeverAssertion`]: a condition that must not hold at any time until the end of the scenario.
 
 use determinism::Time;
 use node::BrokerState;
@@ -16,6 +16,7 @@ pub(super) struct NeverAssertion {
     pub(super) span: Span,
     /// The time and the result of the last evaluation.
     last_evaluation: (Time, Truth),
+    /// Whether any evaluation has been true or false, rather than unknown.
     was_known: bool,
     /// The total time for which the condition could not be evaluated, and the latest reason.
     unknown: (Time, &'static str),
@@ -75,13 +76,14 @@ impl NeverAssertion {
 
     /// The warning to report at the end of the run, if the condition was unknown for part of the time.
     pub(super) fn warning(&self) -> Option<Problem> {
-        let (length, why) = self.unknown;
+        let (unknown_for, why) = self.unknown;
         let message = format!(
             "`{}` could not be evaluated for {}: {why}",
             self.text,
-            duration::print(length)
+            duration::print(unknown_for)
         );
-        (self.was_known && length > Time::ZERO).then(|| Problem::new(self.span.clone(), message))
+        (self.was_known && unknown_for > Time::ZERO)
+            .then(|| Problem::new(self.span.clone(), message))
     }
 }
 

@@ -59,7 +59,7 @@ impl ScenarioOutcome {
         }
         let is_unexplained = |position| unexplained.iter().any(|diff| diff.position == position);
         self.judgement
-            .output
+            .mismatches
             .retain(|(problem, _)| is_unexplained(problem.span.end));
         self.mismatches
             .extract_if(.., |mismatch| !is_unexplained(mismatch.span.end))

@@ -79,7 +79,7 @@ impl Requirements {
         let requirement = |command: &IneffectiveCommand, expects_refusal| UnmetRequirement {
             expects_refusal,
             is_request: self.requests.contains(&command.problem.span.start),
-            is_decided: matches!(command.effect, Effect::Succeeded | Effect::Refused(_)),
+            is_outcome_known: matches!(command.effect, Effect::Succeeded | Effect::Refused(_)),
         };
         let failed = failures.iter().map(|problem| {
             let command = self

@@ -43,7 +43,7 @@ impl Run {
         invariant: Option<&str>,
         is_met: bool,
     ) -> Result<(), String> {
-        self.observer.mark_checked(invariant);
+        self.observer.record_liveness_check(invariant);
         if is_met {
             return Ok(());
         }
@@ -69,7 +69,7 @@ impl Run {
         invariant: Option<&str>,
         agent: &mut (impl Agent + ?Sized),
     ) -> Result<Result<(), String>, Problem> {
-        self.observer.mark_checked(invariant);
+        self.observer.record_liveness_check(invariant);
         let (deadline, was_true) = (self.now() + length, self.holds(condition));
         if !self.advance(deadline, agent, |run| !run.holds(condition))? {
             return Ok(Ok(()));
@@ -102,7 +102,7 @@ impl Run {
     /// Checks whether a condition holds now. If not, the result describes the actual state, and
     /// `invariant` is reported as violated, if set.
     pub fn expect(&mut self, condition: &Condition, invariant: Option<&str>) -> Result<(), String> {
-        self.observer.mark_checked(invariant);
+        self.observer.record_liveness_check(invariant);
         if self.holds(condition) {
             return Ok(());
         }

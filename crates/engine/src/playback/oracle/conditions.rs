@@ -17,7 +17,7 @@ use crate::playback::scenario_agent::{ScenarioAgent, Trigger};
 use crate::playback::tests::no_files;
 use crate::run::{Agent, Run, Truth};
 
-/// The facts that are unknown only if a role has no node. `G` is a selector, `N` a node and `C` a count.
+/// Templates of facts that are true or false, unless a selector matches no node. `G` is a node selector, `N` a node id and `C` a count.
 const TWO_VALUED: &[&str] = &[
     "active",
     "active G",
@@ -46,6 +46,7 @@ const TWO_VALUED: &[&str] = &[
     "exited any",
 ];
 
+/// Templates of facts that can also be unknown.
 const THREE_VALUED: &[&str] = &[
     "voter N",
     "non-voter N",
@@ -98,8 +99,8 @@ const THREE_VALUED: &[&str] = &[
     "scram-user a SCRAM-SHA-512 iterations 5000",
 ];
 
-/// Entities that differ from each other in one field.
-const SECURITY: &[&str] = &[
+/// Commands that create ACLs, credentials and configs which differ from those in the templates in at most a few fields.
+const ENTITY_COMMANDS: &[&str] = &[
     "create-acl allow User:a read topic a;set-credential a SCRAM-SHA-512 iterations 5000;run 200ms",
     "create-acl allow User:a read topic a prefixed;set-credential a SCRAM-SHA-256 iterations 5000;run 200ms",
     "create-acl deny User:a read topic a;set-credential a SCRAM-SHA-512;alter-config cluster set log.retention.ms 7;run 200ms",
@@ -142,10 +143,10 @@ fn sample(rng: &mut Rng, template: &'static str) -> Sample {
         has_role |= selector != "N";
         text = text.replacen(" G", &format!(" {selector}"), 1);
     }
-    // Few scenarios remove a voter, so these conditions also ask about a node that never was one.
-    let ids = if template.contains("voter N") { 4 } else { 3 };
+    // Few scenarios remove a voter, so these conditions also refer to a node that never was one.
+    let max_id = if template.contains("voter N") { 4 } else { 3 };
     while text.contains(" N") && !text.contains("NONE") {
-        text = text.replacen(" N", &format!(" {}", rng.below(ids) + 1), 1);
+        text = text.replacen(" N", &format!(" {}", rng.below(max_id) + 1), 1);
     }
     let condition = condition(&text);
     Sample {
@@ -296,7 +297,7 @@ impl Watcher<'_> {
                 self.agent
                     .defer(Trigger::When(condition.clone()), inner, span);
             }
-            // The journal could not tell the responses to two equal requests apart.
+            // The journal cannot distinguish the responses to two equal pending requests.
             Command::Action(Action::Client(request))
                 if run.world().pending_admin_requests() > 0 && self.requests.contains(request) => {}
             Command::Action(Action::Client(request)) => {
@@ -342,7 +343,7 @@ impl Agent for Watcher<'_> {
 fn run_seed(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
     let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
     lines.extend(
-        SECURITY[seed as usize % SECURITY.len()]
+        ENTITY_COMMANDS[seed as usize % ENTITY_COMMANDS.len()]
             .split(';')
             .map(str::to_owned),
     );

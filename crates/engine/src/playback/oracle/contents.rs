@@ -36,7 +36,7 @@ pub(super) fn log_end(machine: &Machine) -> i64 {
     if let Some(node) = machine.node() {
         return node.replica().log_end_offset();
     }
-    // After a fetched snapshot, the only segment is empty, and its name says where the log ends.
+    // After a fetched snapshot, the only segment is empty, and its base offset is the log end offset.
     let files = machine.disk().files_in(machine.partition_dir());
     let bases = files.filter_map(|file| file.name.strip_suffix(".log")?.parse().ok());
     bases
@@ -46,17 +46,18 @@ pub(super) fn log_end(machine: &Machine) -> i64 {
 }
 
 pub(super) fn is_in_transaction(machine: &Machine) -> bool {
-    let marker = |record: &MetadataRecord| match record {
+    let is_begin = |record: &MetadataRecord| match record {
         MetadataRecord::BeginTransaction(_) => Some(true),
         MetadataRecord::EndTransaction(_) | MetadataRecord::AbortTransaction(_) => Some(false),
         _ => None,
     };
-    records(machine, i64::MAX).iter().rev().find_map(marker) == Some(true)
+    records(machine, i64::MAX).iter().rev().find_map(is_begin) == Some(true)
 }
 
 pub(super) fn count_partitions(image: &MetadataImage, state: PartitionState) -> i64 {
     let mut count = 0;
     for topic in image.topics().iter() {
+        // Config resource type 2 is a topic.
         let min = image.configs().get(2, topic.name(), "min.insync.replicas");
         let min = min.map_or(1, |text| text.parse().unwrap());
         for partition in topic.partitions() {
@@ -130,10 +131,10 @@ pub(super) fn has_entity(image: &MetadataImage, entity: &Entity) -> Option<bool>
             isr,
         } => {
             let actual = *partitions_of(topic)?.get(*index as usize)?;
-            let is_isr = |ids: &Vec<NodeId>| {
+            let equals_isr = |ids: &Vec<NodeId>| {
                 ids.len() == actual.isr.len() && ids.iter().all(|id| actual.isr.contains(&id.0))
             };
-            [None, Some(NodeId(actual.leader))].contains(leader) && isr.iter().all(is_isr)
+            [None, Some(NodeId(actual.leader))].contains(leader) && isr.iter().all(equals_isr)
         }
         Entity::Config {
             resource,
