@@ -23,10 +23,10 @@ use releases::{KNOWN_BUGS, KnownBug};
 
 use super::failure::Failure;
 
-/// The number of other schedules in which a failure must be absent.
+/// The number of control runs, which use other schedules (delays and faults) to show that a fix did not help by coincidence.
 const CONTROL_SCHEDULES: u64 = 4;
 
-/// The result of one run.
+/// The failures of one run with their times, and what is needed to compare the run with a rerun.
 #[derive(Clone, Debug)]
 #[doc(hidden)]
 pub struct Evidence {
@@ -40,7 +40,7 @@ pub struct Evidence {
 impl Evidence {
     /// Whether the run has an equal failure, at any time.
     pub fn has(&self, failure: &Failure) -> bool {
-        self.failures.iter().any(|(known, _)| known == failure)
+        self.failures.iter().any(|(other, _)| other == failure)
     }
 }
 
@@ -51,11 +51,9 @@ pub trait Rerunnable {
         false
     }
 
-    /// Whether the run may execute the code path that contains this bug.
     fn may_reach(&self, bug: &KnownBug) -> bool;
     /// Whether a power loss discarded records that a process had found unsynced in its log.
     fn loses_unsynced_tail(&self) -> bool;
-    /// The names of the injected mutants.
     fn mutants(&self) -> Vec<&'static str>;
     /// Runs again without these bugs, with the original schedule or with the numbered alternative. `None` if it cannot run.
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence>;
@@ -75,7 +73,7 @@ pub trait Rerunnable {
         self.circumstances()
     }
 
-    /// The ids of everything that the published releases lack: mutants, added bugs and changed rules.
+    /// The ids of all changes to the published Kafka releases: mutants, injected known bugs and changed rules.
     #[doc(hidden)]
     fn additions(&self) -> Vec<&'static str> {
         self.mutants()
@@ -96,7 +94,7 @@ pub trait Rerunnable {
                 || run
                     .failures
                     .iter()
-                    .any(|known| known.0.exit.is_some() && !fixed.failures.contains(known))
+                    .any(|entry| entry.0.exit.is_some() && !fixed.failures.contains(entry))
         })
     }
 }
@@ -140,8 +138,8 @@ pub fn causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static s
     causes.collect()
 }
 
-/// Returns the bugs that affected `run` and cause an exit with the same reason as `failure`. A rerun cannot identify these bugs if a
-/// finding causes the same exit, because the exit remains after the fix.
+/// Returns the bugs that affected `run` and cause an exit with the same reason as `failure`. If a finding causes that exit too, fixing
+/// such a bug does not remove the exit, so the usual attribution misses the bug.
 #[doc(hidden)]
 pub fn bugs_that_exit_first(
     simulation: &dyn Rerunnable,
@@ -232,18 +230,18 @@ impl<'a> Attribution<'a> {
             .flat_map(|(other, time)| self.causes_of_listed_symptom(other, *time))
             .map(|bug| bug.id)
             .collect();
-        let (mut active, latent): (Bugs, Bugs) = suspects
+        let (mut triggered, latent): (Bugs, Bugs) = suspects
             .iter()
             .partition(|bug| earlier_causes.contains(&bug.id));
         // Try the bugs with the most earlier failures first. Fixing another bug probably helps only by changing the schedule.
-        active
+        triggered
             .sort_by_key(|bug| Reverse(earlier_causes.iter().filter(|id| **id == bug.id).count()));
-        let mut culprits = active
+        let mut culprits = triggered
             .iter()
             .find_map(|bug| self.sufficient_fixes(vec![bug], failure, at))
             .unwrap_or_default();
-        if culprits.is_empty() && active.len() > 1 {
-            culprits = self.minimal_set(active, failure, at);
+        if culprits.is_empty() && triggered.len() > 1 {
+            culprits = self.minimal_set(triggered, failure, at);
         }
         if culprits.is_empty() && self.rerun(&latent).is_some_and(|fixed| !fixed.has(failure)) {
             culprits = self.minimal_set(latent, failure, at);
@@ -302,6 +300,7 @@ impl<'a> Attribution<'a> {
         bugs
     }
 
+    /// The name of the finding that explains `failure`, if any.
     fn finding(&self, failure: &Failure, at: Time) -> Option<&'static str> {
         let mut rows = KNOWN_FAILURES.iter().filter(|row| row.bugs.is_empty());
         let (name, _) = rows
@@ -332,7 +331,7 @@ impl<'a> Attribution<'a> {
         culprits
     }
 
-    /// The bugs that the failure depends on, and any bugs that they mask.
+    /// Each of `bugs` whose fix alone prevents `failure`, together with the bugs that it masks.
     fn individual_causes(
         &mut self,
         bugs: &[&'static KnownBug],
@@ -372,7 +371,7 @@ impl<'a> Attribution<'a> {
                 return None;
             }
             let mut candidates = self.candidates(&masked_failure, at);
-            candidates.retain(|bug| bugs.iter().all(|known| known.id != bug.id));
+            candidates.retain(|bug| bugs.iter().all(|fixed| fixed.id != bug.id));
             let extended = |candidates: &[&'static KnownBug]| [&bugs[..], candidates].concat();
             let is_gone = |remaining: Vec<Failure>| !remaining.contains(&masked_failure);
             let sufficient = candidates.iter().find(|bug| {
@@ -427,6 +426,7 @@ impl<'a> Attribution<'a> {
             .as_ref()
     }
 
+    /// Whether `bugs` may be blamed wrongly: `failure` needs a mutant, or it recurs in a control run although they are fixed.
     fn is_coincidence(&mut self, bugs: &[&'static KnownBug], failure: &Failure) -> bool {
         let may_be_coincidence = bugs.iter().any(|bug| changes_most_runs(bug));
         if !may_be_coincidence && self.simulation.mutants().is_empty() {
@@ -442,7 +442,6 @@ impl<'a> Attribution<'a> {
     }
 }
 
-/// Whether the failure also happens without the injected mutants.
 pub fn is_independent_of_mutants(simulation: &dyn Rerunnable, failure: &Failure) -> bool {
     let mutants = simulation.mutants();
     mutants.is_empty()

@@ -1,4 +1,5 @@
-//! Selects the journal entries that causally precede a violation, using vector clocks.
+//! Selects the journal entries that causally precede a violation, using vector clocks. Sent, lost and arrived messages are
+//! [`TraceEvent`]s, which the journal wraps in [`JournalEvent::Saw`].
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -13,10 +14,10 @@ use super::removable::{ends_fault, is_fault};
 /// For each node, the position of its last change in the journal.
 type VectorClock = BTreeMap<NodeId, usize>;
 
-/// A message in flight. `sent` is the journal position of its send event.
+/// A message in flight.
 struct Message {
     arrives: Time,
-    sent: usize,
+    send_position: usize,
     sender_clock: VectorClock,
 }
 
@@ -33,7 +34,7 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
     let Some(violation) = journal.iter().position(is_violation) else {
         return Vec::new();
     };
-    let informing_arrivals = informing_arrivals(&journal[..violation]);
+    let clock_advancing_arrivals = clock_advancing_arrivals(&journal[..violation]);
     // For each node, the last journal position that could influence the violation.
     let mut frontier = VectorClock::new();
     if let Some(node) = journal[violation].node {
@@ -48,13 +49,13 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
         if frontier.get(&node).is_none_or(|frontier| at > *frontier) {
             continue;
         }
-        if let (JournalEvent::Saw(TraceEvent::Arrived { from, .. }), Some(sent)) =
-            (&entry.what, informing_arrivals.get(&at))
+        if let (JournalEvent::Saw(TraceEvent::Arrived { from, .. }), Some(send_position)) =
+            (&entry.what, clock_advancing_arrivals.get(&at))
         {
             let frontier = frontier.entry(*from).or_default();
-            *frontier = (*frontier).max(*sent);
+            *frontier = (*frontier).max(*send_position);
             cause.push(at);
-        } else if is_change(entry) {
+        } else if is_state_change(entry) {
             cause.push(at);
         }
     }
@@ -77,7 +78,7 @@ fn faults(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usize> {
             lossy_links.remove(&(from, *to));
             false
         }
-        // The journal has the commands in the scenario language.
+        // `Acted` holds the text of an executed scenario command.
         (JournalEvent::Acted(command), _) => matches!(
             parse_command(command),
             Ok(Command::Action(action)) if is_fault(&action) || ends_fault(&action)
@@ -106,23 +107,23 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
     let arrival = latest(last.node, |event| {
         matches!(event, JournalEvent::Saw(TraceEvent::Arrived { .. }))
     });
-    let sender = arrival.and_then(|at| match before[at].what {
+    let sender_role = arrival.and_then(|at| match before[at].what {
         JournalEvent::Saw(TraceEvent::Arrived { from, .. }) => latest(Some(from), is_role),
         _ => None,
     });
-    let moment = before
+    let same_instant = before
         .iter()
         .enumerate()
         .rev()
         .take_while(|(_, entry)| entry.at == last.at);
-    let simultaneous = moment.filter(|(_, entry)| {
+    let simultaneous = same_instant.filter(|(_, entry)| {
         let is_input = matches!(
             entry.what,
             JournalEvent::Saw(TraceEvent::Arrived { .. }) | JournalEvent::Claimed(_)
         );
         entry.node == last.node && (is_input || is_role(&entry.what))
     });
-    let earlier = [arrival, sender, latest(last.node, is_role)];
+    let earlier = [arrival, sender_role, latest(last.node, is_role)];
     simultaneous
         .map(|(at, _)| at)
         .chain(earlier.into_iter().flatten())
@@ -130,17 +131,17 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
 }
 
 /// Finds the messages that advanced the receiver's vector clock. Maps each one's arrival position to its send position.
-fn informing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
+fn clock_advancing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
     let mut clocks: BTreeMap<NodeId, VectorClock> = BTreeMap::new();
     let mut in_flight: BTreeMap<(NodeId, NodeId, &str), VecDeque<Message>> = BTreeMap::new();
-    let mut informing_arrivals = BTreeMap::new();
+    let mut clock_advancing_arrivals = BTreeMap::new();
     for (at, entry) in journal.iter().enumerate() {
         let Some(node) = entry.node else { continue };
         match &entry.what {
             JournalEvent::Saw(TraceEvent::Sent { to, kind, arrives }) => {
                 let message = Message {
                     arrives: *arrives,
-                    sent: at,
+                    send_position: at,
                     sender_clock: clocks.get(&node).cloned().unwrap_or_default(),
                 };
                 in_flight
@@ -161,20 +162,20 @@ fn informing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
                 for (other, change) in message.sender_clock {
                     if receiver_clock.get(&other).is_none_or(|last| change > *last) {
                         receiver_clock.insert(other, change);
-                        informing_arrivals.insert(at, message.sent);
+                        clock_advancing_arrivals.insert(at, message.send_position);
                     }
                 }
             }
-            _ if is_change(entry) => drop(clocks.entry(node).or_default().insert(node, at)),
+            _ if is_state_change(entry) => drop(clocks.entry(node).or_default().insert(node, at)),
             _ => {}
         }
     }
-    informing_arrivals
+    clock_advancing_arrivals
 }
 
 /// Whether an entry is a significant state change. Role changes other than to leader are omitted, because every
 /// election has them.
-fn is_change(entry: &JournalEntry) -> bool {
+fn is_state_change(entry: &JournalEntry) -> bool {
     let is_start = matches!(
         entry.what,
         JournalEvent::Started(_) | JournalEvent::DiskChanged
@@ -220,8 +221,8 @@ mod tests {
             entry(9, 2, JournalEvent::Leads(2)),
             arrived(13, 1, 2),
             sent(14, 1, 2),
-            arrived(15, 1, 2), // nothing new
-            arrived(19, 1, 2), // nothing new, but the trigger
+            arrived(15, 1, 2), // advances no clock
+            arrived(19, 1, 2), // advances no clock, but is the trigger
             entry(20, 2, JournalEvent::Violation("of X-1".to_owned())),
             entry(21, 2, JournalEvent::Leads(3)),
         ];

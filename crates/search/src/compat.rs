@@ -1,4 +1,4 @@
-//! Compatibility with earlier kraftsim releases.
+//! Names from earlier kraftsim releases, kept as aliases so that existing callers compile. `old => new` forwards a method.
 
 use crate::cluster::{Cluster, ClusterShape, Director, Faults, Supervision};
 use crate::explore::{Comparison, Exploration, SeedOutcome, Situation};
@@ -38,8 +38,8 @@ impl Exploration {
     #[doc(hidden)]
     pub fn compare(&self, outcome: &SeedOutcome, baseline: Release) -> Comparison<Failure> {
         let on_baseline = self.with_jars(baseline);
-        let rerun = |side: &Exploration, schedule| {
-            failures(&side.run_with_schedule(outcome.seed, schedule))
+        let rerun = |exploration: &Exploration, schedule| {
+            failures(&exploration.run_with_schedule(outcome.seed, schedule))
         };
         Comparison::of(
             (failures(outcome), |schedule| rerun(self, schedule)),

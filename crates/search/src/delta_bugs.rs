@@ -42,7 +42,7 @@ pub(crate) fn is_deletion(command: &Command) -> bool {
     )
 }
 
-/// Whether the command removes one of the bugs. Such a line keeps a scenario from running on jars.
+/// Whether the command removes one of the bugs. A scenario with such a line cannot run on real Kafka jars.
 pub(crate) fn is_removal(command: &Command) -> bool {
     matches!(command, Command::Declaration(Declaration::Without(id)) if DELTA_BUGS.contains(&id.value.as_str()))
 }

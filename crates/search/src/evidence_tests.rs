@@ -19,8 +19,7 @@ const DYNAMIC: &str = "controllers 1 2 3; format all initial-controllers; start 
 const WITH_BROKER: &str = "strict; controllers 1; brokers 11; set 11 initial.broker.registration.timeout.ms 3000; \
                            format 1 standalone; format 11; start 1; run 1s";
 
-/// A scenario from commands that are separated by semicolons.
-fn parse_commands(commands: &str) -> Scenario {
+fn parse_semicolon_separated(commands: &str) -> Scenario {
     let text = format!("version 2\n{}\n", commands.replace("; ", "\n"));
     scenario::parse(&text).expect(commands)
 }
@@ -37,12 +36,13 @@ fn run_of(scenario: &Scenario) -> Run {
     run
 }
 
-fn remarks(commands: &str) -> Remarks {
-    run_of(&parse_commands(commands)).remarks()
+/// Runs the commands, and returns the results other than violations: checked invariants, skipped checks and process exits.
+fn report_of(commands: &str) -> Remarks {
+    run_of(&parse_semicolon_separated(commands)).remarks()
 }
 
-fn justifications(remarks: &Remarks) -> Vec<Option<ExitJustification>> {
-    remarks
+fn justifications(report: &Remarks) -> Vec<Option<ExitJustification>> {
+    report
         .process_exits
         .iter()
         .map(|exit| exit.justification)
@@ -58,8 +58,11 @@ fn preconditions_hold(finding: &str, circumstances: &BTreeSet<Circumstance>) -> 
 
 #[test]
 fn invariants_without_input_are_not_reported_as_checked() {
-    assert_eq!(remarks("strict; controllers 1; run 1s").checked, [].into());
-    let checked = remarks(DYNAMIC).checked;
+    assert_eq!(
+        report_of("strict; controllers 1; run 1s").checked,
+        [].into()
+    );
+    let checked = report_of(DYNAMIC).checked;
     for id in ["BOOT-2", "CB-2", "DUR-1", "LOG-2"] {
         assert!(checked.contains(id), "{id}");
     }
@@ -143,10 +146,10 @@ fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
 
 #[test]
 fn a_finding_requires_all_its_preconditions() {
-    let remarks = remarks(&format!(
+    let report = report_of(&format!(
         "release 3.9.2; {DYNAMIC}; restart all; run 20s; remove-voter follower; run 6s; fail leader at append of *.log; run 2s"
     ));
-    let circumstances = &remarks.process_exits[0].circumstances;
+    let circumstances = &report.process_exits[0].circumstances;
     assert!(circumstances.contains(&Circumstance::DynamicVoters));
     assert!(circumstances.contains(&Circumstance::Restart));
     assert!(circumstances.contains(&Circumstance::NoPreVote));
@@ -170,7 +173,7 @@ fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter
         );
         preconditions_hold(
             "voter-of-a-lost-directory",
-            &remarks(&commands).circumstances_at(at, None),
+            &report_of(&commands).circumstances_at(at, None),
         )
     };
     assert!(explains(&[reformat, upgrade], Time::MAX));
@@ -204,11 +207,11 @@ fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
         // The session of the first process outlasts the timeout of the second.
         ("start 11; run 2s; kill 11", None, None),
     ] {
-        let remarks = remarks(&format!("{WITH_BROKER}; {commands}; start 11; run 5s"));
-        assert_eq!(justifications(&remarks), [justification], "{commands}");
-        let last_skip = remarks.skipped.iter().rfind(|skip| **skip != Skip::Spin);
+        let report = report_of(&format!("{WITH_BROKER}; {commands}; start 11; run 5s"));
+        assert_eq!(justifications(&report), [justification], "{commands}");
+        let last_skip = report.skipped.iter().rfind(|skip| **skip != Skip::Spin);
         assert_eq!(last_skip.copied(), skip, "{commands}");
-        assert_eq!(remarks.exits.len(), usize::from(justification.is_none()));
+        assert_eq!(report.exits.len(), usize::from(justification.is_none()));
     }
 }
 
@@ -228,24 +231,24 @@ fn a_harmless_command_does_not_disable_any_check() {
             &format!("{copy}; remove 2:meta.properties; put saved at 2:meta.properties"),
         ),
     ] {
-        let remarks = remarks(&format!(
+        let report = report_of(&format!(
             "strict; controllers 1; observers 2; format 1 standalone{option}; format 2 no-initial-controllers{option}; start 1; \
              run 1s; crash 2 at append 1 of *.log; start 2; run 3s; {command}; start 2; run 3s"
         ));
-        assert_eq!(justifications(&remarks), [None], "{option}{command}");
-        assert_eq!(remarks.exits[0].node, Some(NodeId(2)));
-        assert_eq!(remarks.skipped, [].into(), "{option}{command}");
+        assert_eq!(justifications(&report), [None], "{option}{command}");
+        assert_eq!(report.exits[0].node, Some(NodeId(2)));
+        assert_eq!(report.skipped, [].into(), "{option}{command}");
     }
 }
 
 #[test]
 fn a_refused_start_on_a_wiped_disk_is_recorded_and_excused() {
-    let remarks = remarks(&format!("{DYNAMIC}; kill 3; wipe 3; refused start 3"));
+    let report = report_of(&format!("{DYNAMIC}; kill 3; wipe 3; refused start 3"));
     assert_eq!(
-        justifications(&remarks),
+        justifications(&report),
         [Some(ExitJustification::DiskFault)]
     );
-    assert!(remarks.process_exits[0].is_refused_start);
+    assert!(report.process_exits[0].is_refused_start);
 }
 
 #[test]
@@ -257,7 +260,7 @@ fn the_reference_model_accepts_what_kafka_does() {
         "unregister-broker 11; broker-heartbeat 11",
         "create-topic a; run 1s; kill all; back-up 1 as saved; wipe all; restore saved to 1; start 1; run 5s; delete-topic a",
     ] {
-        let run = run_of(&parse_commands(&format!(
+        let run = run_of(&parse_semicolon_separated(&format!(
             "{WITH_BROKER}; start 11; run 3s; create-topic b; run 1s; {commands}; run 1s"
         )));
         assert_eq!(run.observer().invariants().violations(), [], "{commands}");

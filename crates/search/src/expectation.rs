@@ -106,7 +106,7 @@ fn is_violated(trial: &Trial) -> bool {
     trial.judgement.failures().next().is_some()
 }
 
-/// Whether this line expects an invariant violation or a process exit that would otherwise fail the scenario.
+/// Whether this command expects an invariant violation or a process exit that would otherwise fail the scenario.
 fn expects_failure(command: &Command) -> bool {
     match command {
         Command::Judging(Assertion::Expect(condition, _)) => {
@@ -160,20 +160,21 @@ impl FailureContext {
             .iter()
             .filter_map(|statement| action_of(&statement.command.value));
         let actions: BTreeSet<String> = actions.map(ToString::to_string).collect();
-        let mut unanswered = original.responses.difference(&self.responses);
+        let mut missing_responses = original.responses.difference(&self.responses);
         let was_down = |(id, reason)| original.down.get(id) == Some(reason);
         self.had_active_controller == original.had_active_controller
             && self.down.iter().all(was_down)
             && self.responses.is_subset(&original.responses)
-            && unanswered.all(|(request, _)| !actions.contains(request))
+            && missing_responses.all(|(request, _)| !actions.contains(request))
     }
 }
 
-type Candidate<'a> = dyn Fn(&Search<'_>, usize) -> Option<Vec<Statement>> + Sync + 'a;
+type CandidateFn<'a> = dyn Fn(&Search<'_>, usize) -> Option<Vec<Statement>> + Sync + 'a;
 
 struct Search<'a> {
     /// The shortest failing scenario so far. Its statements keep their source spans, which distinguish equal expectations.
     best: Vec<Statement>,
+    /// The source span of the failed expectation.
     span: Span,
     message: String,
     /// The cluster state at the original failure; `None` until the commands after the failure are removed.
@@ -231,7 +232,7 @@ impl Search<'_> {
                 break;
             }
         }
-        self.remove_other_nodes();
+        self.remove_non_voters();
         while self.try_candidates(self.best.len(), &|search, index| {
             search.with_waits_joined(index)
         }) {}
@@ -251,7 +252,7 @@ impl Search<'_> {
     }
 
     /// Accepts the first of `count` candidates that fails in the same way. Returns whether there was one.
-    fn try_candidates(&mut self, count: usize, candidate: &Candidate<'_>) -> bool {
+    fn try_candidates(&mut self, count: usize, candidate: &CandidateFn<'_>) -> bool {
         let cost = self.events + 100;
         let max_runs = usize::try_from(self.event_budget / cost).unwrap_or(usize::MAX);
         let indexes = (0..count).filter(|index| candidate(self, *index).is_some());
@@ -269,12 +270,12 @@ impl Search<'_> {
     }
 
     /// Removes ranges of decreasing length. The shortest ones overlap, since a crash, a wait and a start can only be removed together.
-    fn remove_ranges(&mut self, includes_waits: bool) {
+    fn remove_ranges(&mut self, may_remove_waits: bool) {
         let mut size = self.best.len();
         while size > 0 {
             let step = if size > 4 { size } else { 1 };
             let without = |search: &Search<'_>, index: usize| {
-                search.without(index * step..index * step + size, includes_waits)
+                search.without(index * step..index * step + size, may_remove_waits)
             };
             while self.try_candidates(self.best.len().div_ceil(step), &without) {}
             size = if size > 4 {
@@ -286,7 +287,7 @@ impl Search<'_> {
     }
 
     /// The statements without the removable ones in a range; `None` if it has none.
-    fn without(&self, range: Range<usize>, includes_waits: bool) -> Option<Vec<Statement>> {
+    fn without(&self, range: Range<usize>, may_remove_waits: bool) -> Option<Vec<Statement>> {
         let is_action = |statement: &Statement| {
             !is_wait(&statement.command.value) && !self.is_failed_expectation(statement)
         };
@@ -301,7 +302,7 @@ impl Search<'_> {
             range.contains(&index)
                 && !self.is_failed_expectation(statement)
                 && is_ever_removable(command)
-                && (!is_wait(command) || (includes_waits && index < last_action))
+                && (!is_wait(command) || (may_remove_waits && index < last_action))
                 && !action_of(command).is_some_and(is_needed)
         };
         let remaining = self.best.iter().enumerate();
@@ -310,7 +311,7 @@ impl Search<'_> {
         (remaining.len() < self.best.len()).then_some(remaining)
     }
 
-    /// Removes the commands that have no effect on the run, such as a `heal` whose `cut` is gone.
+    /// Removes the commands that have no effect on the run, such as a `heal` whose network partition was removed.
     fn remove_ineffective(&mut self) {
         let hash = |search: &Self, statements: &[Statement]| {
             let trial = search.reproduce(statements)?;
@@ -333,7 +334,7 @@ impl Search<'_> {
     }
 
     /// Tries to remove each node that is not a voter. Removing a voter would change the size of a majority.
-    fn remove_other_nodes(&mut self) {
+    fn remove_non_voters(&mut self) {
         let script = Script::of(&scenario_of(&self.best));
         let mut others = script.all_nodes();
         others.retain(|id| !script.voters().contains(id));
@@ -349,7 +350,6 @@ impl Search<'_> {
         }
     }
 
-    /// Merges the two consecutive `run` commands at this position.
     fn with_waits_joined(&self, index: usize) -> Option<Vec<Statement>> {
         let length = |index: usize| match self.best.get(index)?.command.value {
             Command::Timing(Timing::RunFor(length)) => Some(length),

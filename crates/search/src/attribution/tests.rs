@@ -28,13 +28,13 @@ struct MockRun {
     symptom_of: SymptomFn,
     mutants: Vec<&'static str>,
     stuck_at: Option<Time>,
-    control: Option<Symptom>,
+    other_schedule_symptom: Option<Symptom>,
     /// Whether other schedules give the same result.
     recurs: bool,
     /// Whether bug `A` first violates another invariant.
-    has_earlier_damage: bool,
+    has_earlier_failure: bool,
     circumstances: BTreeSet<Circumstance>,
-    released: Option<Evidence>,
+    without_injected_bugs: Option<Evidence>,
 }
 
 impl MockRun {
@@ -44,11 +44,11 @@ impl MockRun {
             symptom_of,
             mutants: Vec::new(),
             stuck_at: None,
-            control: None,
+            other_schedule_symptom: None,
             recurs: false,
-            has_earlier_damage: false,
+            has_earlier_failure: false,
             circumstances: BTreeSet::new(),
-            released: None,
+            without_injected_bugs: None,
         }
     }
 
@@ -80,10 +80,10 @@ impl Rerunnable for MockRun {
         let symptom = if schedule.is_none() || self.recurs {
             original_symptom
         } else {
-            self.control
+            self.other_schedule_symptom
         };
         let mut evidence = run(symptom.as_slice(), 9 + without.len() as u64);
-        if self.has_earlier_damage && has(A) {
+        if self.has_earlier_failure && has(A) {
             let (mut earlier, _) = run(&[EpochsIncomplete], 0).failures.remove(0);
             earlier.id = "Y-1";
             evidence.failures.push((earlier, Time::from_secs(1)));
@@ -97,10 +97,11 @@ impl Rerunnable for MockRun {
     }
 
     fn as_released(&self) -> Option<Evidence> {
-        self.released.clone()
+        self.without_injected_bugs.clone()
     }
 }
 
+// The ids of three known bugs.
 const A: &str = "MISSING-EPOCHS";
 const B: &str = "RECORD-AFTER-CHECKPOINT";
 const C: &str = "ABORTED-RECORDS";
@@ -154,16 +155,16 @@ fn a_failure_is_new_unless_all_attribution_criteria_hold() {
         symptom_of: needs_mutant,
         ..known()
     }));
-    let delay = || {
+    let delay_bug = || {
         MockRun::new(&["KAFKA-14145"], |has| {
             has("KAFKA-14145").then_some(NodeBehind)
         })
     };
-    assert!(!is_new(delay()));
+    assert!(!is_new(delay_bug()));
     assert!(
         is_new(MockRun {
-            control: Some(NodeBehind),
-            ..delay()
+            other_schedule_symptom: Some(NodeBehind),
+            ..delay_bug()
         }),
         "the failure disappeared by coincidence"
     );
@@ -175,11 +176,11 @@ fn a_finding_is_the_cause_only_if_its_preconditions_hold_without_injected_bugs()
     assert!(simulation.causes().is_empty());
     simulation.circumstances.insert(Circumstance::SmallSegments);
     assert_eq!(simulation.causes(), ["batch-larger-than-a-segment"].into());
-    simulation.released = Some(run(&[], 9));
+    simulation.without_injected_bugs = Some(run(&[], 9));
     assert!(simulation.causes().is_empty());
 }
 
-/// A run whose process exits at the wrapped time with KAFKA-19192, and after 5 seconds for another cause without it.
+/// A run whose process exits at this time because of KAFKA-19192. With that bug fixed, a finding causes the same exit after 5 seconds.
 struct ExitingRun(Time);
 
 impl Rerunnable for ExitingRun {
@@ -221,11 +222,11 @@ fn a_finding_does_not_hide_a_bug_with_the_same_exit() {
 
 #[test]
 fn an_unlisted_symptom_is_attributed_unless_a_mutant_causes_it() {
-    for (recurs, has_earlier_damage) in [(true, false), (false, true)] {
+    for (recurs, has_earlier_failure) in [(true, false), (false, true)] {
         let causes = |symptom_of: SymptomFn| {
             MockRun {
                 recurs,
-                has_earlier_damage,
+                has_earlier_failure,
                 mutants: vec!["MUTANT"],
                 ..MockRun::new(&[A, B], symptom_of)
             }

@@ -31,7 +31,7 @@ pub(crate) enum AdminAction {
 }
 
 impl Administration {
-    pub(crate) fn draw(mut rng: Rng, faults: &Faults, rules: &[Rules]) -> Self {
+    pub(crate) fn random(mut rng: Rng, faults: &Faults, rules: &[Rules]) -> Self {
         let max_interval_ms = *rng.pick(&[800, 3_000]).expect("the list is not empty");
         Administration {
             rng,
@@ -44,17 +44,17 @@ impl Administration {
     /// Returns the action to take now (`None` if none is possible), and the delay until the next action.
     pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<AdminAction>, Time) {
         let actions = self.possible_actions(run, ids);
-        let pause = self.rng.range(20, self.max_interval_ms);
+        let delay_ms = self.rng.range(20, self.max_interval_ms);
         let action = if self.rng.chance(1, 4) {
-            self.draw_feature_update(run)
+            self.random_feature_update(run)
         } else {
             self.rng.pick(&actions).cloned()
         };
-        (action, Time::from_millis(pause))
+        (action, Time::from_millis(delay_ms))
     }
 
     /// Generates an update of a random feature, which the controller may reject. `None` if there is no leader.
-    fn draw_feature_update(&mut self, run: &Run) -> Option<AdminAction> {
+    fn random_feature_update(&mut self, run: &Run) -> Option<AdminAction> {
         let leader = run.world().machine(run.leader()?)?;
         let node = leader.process()?;
         let table = leader.rules().features;
@@ -97,7 +97,7 @@ impl Administration {
         let leader = run.leading_process();
         let compatible = self.releases.iter().copied();
         let compatible: Vec<Release> = compatible
-            .filter(|release| leader.is_some_and(|leader| can_read(*release, leader, run)))
+            .filter(|release| leader.is_some_and(|leader| is_compatible(*release, leader, run)))
             .collect();
         for id in ids {
             let current = run
@@ -118,17 +118,17 @@ pub(crate) fn supports(release: Release, name: &str, level: i16) -> bool {
         .rules()
         .features
         .supported_features(UnstableFeatureVersions::Disabled);
-    let mut known = supported.iter();
+    let mut ranges = supported.iter();
     (level == 0 && name != METADATA_VERSION)
-        || known.any(|(known, range)| *known == name && range.contains(level))
+        || ranges.any(|(feature, range)| *feature == name && range.contains(level))
 }
 
 /// Whether a process of this release supports the feature levels in the leader's metadata image.
-fn can_read(release: Release, leader: NodeView<'_>, run: &Run) -> bool {
+fn is_compatible(release: Release, leader: NodeView<'_>, run: &Run) -> bool {
     let features = leader.image().features();
     let supports_version = match features.metadata_version() {
         Some(version) => supports(release, METADATA_VERSION, version.0),
-        // The directories were formatted by the oldest release.
+        // No metadata.version is finalized yet. The oldest release formatted the storage, so no older one is safe.
         None => run
             .world()
             .machines()

@@ -12,7 +12,7 @@ use super::selector;
 /// Brokers without a simulated process. They only register and send heartbeats.
 const BROKERS: [NodeId; 2] = [NodeId(101), NodeId(102)];
 /// Topic configs that accept small numbers.
-const SETTINGS: [&str; 3] = ["min.insync.replicas", "max.message.bytes", "retention.ms"];
+const CONFIGS: [&str; 3] = ["min.insync.replicas", "max.message.bytes", "retention.ms"];
 
 /// Simulated clients that create, configure and delete topics, and query the finalized features.
 #[derive(Clone, Debug)]
@@ -21,18 +21,18 @@ pub(crate) struct Clients {
     max_interval_ms: u64,
     /// Number of `CreateTopic` requests so far. It makes each topic name unique.
     topic_count: u64,
-    injects_errors: bool,
+    injects_exceptions: bool,
     /// Whether the clients send arbitrary requests, valid or not.
     is_unrestricted: bool,
 }
 
 impl Clients {
-    pub(crate) fn draw(mut rng: Rng) -> Self {
+    pub(crate) fn random(mut rng: Rng) -> Self {
         let max_interval_ms = *rng.pick(&[300, 2_000]).expect("the list is not empty");
         Clients {
             max_interval_ms,
             topic_count: 0,
-            injects_errors: rng.chance(1, 4),
+            injects_exceptions: rng.chance(1, 4),
             is_unrestricted: false,
             rng,
         }
@@ -44,7 +44,7 @@ impl Clients {
         Clients {
             max_interval_ms,
             is_unrestricted: true,
-            ..Clients::draw(rng)
+            ..Clients::random(rng)
         }
     }
 
@@ -58,19 +58,19 @@ impl Clients {
             .then(|| Time::from_micros(self.rng.range(3_000, 30_000)))
     }
 
-    /// The request to send now, and the time until the next one.
+    /// The request to send now (`None` if none is possible), and the time until the next one.
     pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<ClientAction>, Time) {
-        let pause = Time::from_millis(self.rng.range(20, self.max_interval_ms));
+        let delay = Time::from_millis(self.rng.range(20, self.max_interval_ms));
         if self.is_unrestricted {
-            return (super::requests::any_request(&mut self.rng, run), pause);
+            return (super::requests::any_request(&mut self.rng, run), delay);
         }
-        let broker = BROKERS.into_iter().find(|id| !is_unfenced(run, *id));
+        let fenced_broker = BROKERS.into_iter().find(|id| !is_unfenced(run, *id));
         let request = match self.rng.below(12) {
             0..=3 => self.rng.pick(ids).map(|id| {
                 let node = selector(*id);
                 ClientAction::DescribeFeatures(node)
             }),
-            0..=7 if broker.is_some() => broker.map(ClientAction::BrokerHeartbeat),
+            0..=7 if fenced_broker.is_some() => fenced_broker.map(ClientAction::BrokerHeartbeat),
             4..=6 => {
                 self.topic_count += 1;
                 Some(ClientAction::CreateTopic {
@@ -79,16 +79,16 @@ impl Clients {
                 })
             }
             7 => self.topic().map(ClientAction::DeleteTopic),
-            11 if self.injects_errors && self.rng.chance(1, 5) => {
+            11 if self.injects_exceptions && self.rng.chance(1, 5) => {
                 Some(ClientAction::INJECT_EXCEPTION)
             }
             _ => self.topic().map(|topic| ClientAction::SetTopicConfig {
                 topic,
-                key: Spanned::unspanned((*self.rng.pick(&SETTINGS).expect("not empty")).to_owned()),
+                key: Spanned::unspanned((*self.rng.pick(&CONFIGS).expect("not empty")).to_owned()),
                 value: Spanned::unspanned(self.rng.range(1, 3).to_string()),
             }),
         };
-        (request, pause)
+        (request, delay)
     }
 
     /// Picks a recently requested topic, which may not exist. `None` before the first topic is requested.
@@ -99,7 +99,6 @@ impl Clients {
     }
 }
 
-/// Whether the broker is registered and unfenced in the leader's metadata image.
 fn is_unfenced(run: &Run, broker: NodeId) -> bool {
     let registration = run
         .leading_process()

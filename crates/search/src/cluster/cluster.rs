@@ -14,7 +14,7 @@ use world::Machine;
 use super::custom_invariant::BoxedInvariant;
 use super::director::{Director, Supervision};
 
-/// A simulated cluster with the director that schedules its actions and faults. Every action is recorded, so [`Cluster::into_script`]
+/// A simulated cluster with the [`Director`] that schedules its actions and faults. Every action is recorded, so [`Cluster::into_script`]
 /// returns a scenario with the same events and the same hash.
 #[derive(Clone, Debug)]
 pub struct Cluster {
@@ -55,7 +55,6 @@ impl Cluster {
         self.run.world().machines()
     }
 
-    /// Returns the run's random number stream with this label.
     pub(crate) fn rng(&self, label: &str) -> Rng {
         self.run.world().fork_rng(label)
     }
@@ -66,7 +65,6 @@ impl Cluster {
         ids
     }
 
-    /// The machine of a node, which must be in the cluster.
     pub fn machine(&self, id: NodeId) -> &Machine {
         let machine = self.run.world().machine(id);
         machine.expect("every node of the cluster has a machine")
@@ -77,7 +75,7 @@ impl Cluster {
     /// Advances time to `deadline` or until `until` holds, and returns whether it holds. The wait is not recorded in the script.
     pub(crate) fn advance(&mut self, deadline: Time, until: impl FnMut(&Run) -> bool) -> bool {
         let is_met = self.run.advance(deadline, &mut self.director, until);
-        // Only a signal causes an error, and the outcome of an interrupted run is discarded.
+        // Only an interrupt such as Ctrl-C causes an error, and the outcome of an interrupted run is discarded.
         is_met.unwrap_or(false)
     }
 
@@ -123,7 +121,6 @@ impl Cluster {
         self.director.record(Command::Judging(command));
     }
 
-    /// Advances time, and records that in the script.
     pub fn run_for(&mut self, duration: Time) {
         self.advance(self.run.now() + duration, |_| false);
         self.director.record(Timing::RunFor(duration).into());
@@ -143,7 +140,7 @@ impl Cluster {
 
     // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
-    /// Performs an action after all events of the current moment.
+    /// Schedules an action for the current instant, after all of its events.
     pub fn act(&mut self, action: impl Into<Action>) {
         self.director.act_at(self.run.now(), action);
     }
@@ -152,7 +149,7 @@ impl Cluster {
         self.director.act_at(at, action);
     }
 
-    /// Records a declaration. The caller makes the corresponding change.
+    /// Records a declaration (a scenario line that configures the cluster) without applying it. The caller must apply it.
     pub fn record_declaration(&mut self, declaration: Declaration) {
         self.run.record_declaration(&declaration);
         self.director.record(Command::Declaration(declaration));
@@ -166,13 +163,13 @@ impl Cluster {
     }
 
     /// Starts all nodes, each after its own delay.
-    pub(crate) fn start_all(&mut self, mut pause: impl FnMut() -> Time) {
+    pub(crate) fn start_all(&mut self, mut start_delay: impl FnMut() -> Time) {
         for id in self.ids() {
-            self.director.start_at(self.run.now() + pause(), id);
+            self.director.start_at(self.run.now() + start_delay(), id);
         }
     }
 
-    /// Crashes a process. The supervisor will not restart it.
+    /// Crashes a process, and keeps the director from restarting it.
     pub fn crash_without_restart(&mut self, id: NodeId) {
         self.director.disable_restart(id);
         self.act(ProcessAction::Crash(Nodes::single(id)));
@@ -188,6 +185,7 @@ impl Cluster {
         self.director.record(Command::Judging(Assertion::Audit));
     }
 
+    /// Records that a check was skipped.
     pub(crate) fn skip(&mut self, skip: Skip) {
         self.run.observer_mut().skip(skip);
     }

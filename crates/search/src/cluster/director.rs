@@ -20,7 +20,6 @@ enum Task {
     Start(NodeId),
     /// Inject a fault on a random node.
     Fault,
-    /// Inject a fault on this node.
     FaultOn(NodeId),
     Administer,
     ClientRequest,
@@ -120,12 +119,10 @@ impl Director {
         }
     }
 
-    /// Prevents the supervisor from starting this node.
     pub fn disable_restart(&mut self, id: NodeId) {
         self.restart_disabled.insert(id);
     }
 
-    /// Sets the release for the next process of a node.
     pub fn set_next_release(&mut self, id: NodeId, release: Release) {
         self.nodes.insert(id, release);
     }
@@ -140,18 +137,17 @@ impl Director {
         self.nodes.get(&id).copied()
     }
 
-    /// The number of `pause` actions that left a process suspended.
+    /// The number of `delay` actions that left a process suspended.
     pub(crate) fn pause_count(&self) -> u64 {
         self.pause_count
     }
 
-    /// Allows the supervisor to start a node again.
+    /// Allows the supervisor to start a node again, and schedules a start.
     pub fn allow_restart(&mut self, at: Time, id: NodeId) {
         self.restart_disabled.remove(&id);
         self.start_at(at, id);
     }
 
-    /// Starts injecting faults at random times.
     pub(crate) fn begin_faults(&mut self, now: Time, faults: Faults) {
         self.faults = Some(faults);
         self.schedule(now, Task::Fault);
@@ -181,9 +177,8 @@ impl Director {
         self.schedule(now, Task::ClientRequest);
     }
 
-    /// Sets the restart delay that applies while fault injection is off.
-    pub(crate) fn set_restart_delay(&mut self, pause: Time) {
-        self.restart_delay = pause;
+    pub(crate) fn set_restart_delay(&mut self, delay: Time) {
+        self.restart_delay = delay;
     }
 
     /// Hashes the state that determines later actions. Valid only if there are no random faults, admin actions or clients.
@@ -209,8 +204,9 @@ impl Director {
                 self.act_at(now, ProcessAction::Resume(Nodes::single(machine.id())));
             }
             if !machine.wall_clock().is_drift_free() {
-                let steady = MachineAction::Clock(Nodes::single(machine.id()), ClockChange::Steady);
-                self.act_at(now, steady);
+                let no_drift =
+                    MachineAction::Clock(Nodes::single(machine.id()), ClockChange::Steady);
+                self.act_at(now, no_drift);
             }
             if machine.disk().disk_state() != DiskState::HEALTHY {
                 let repair = MachineAction::Disk(Nodes::single(machine.id()), DiskState::HEALTHY);
@@ -250,6 +246,7 @@ impl Director {
 
     // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
+    /// Performs and records an action, unless it is a fault that cannot be injected into a node that runs real Kafka jars.
     fn perform(&mut self, run: &mut Run, action: Action) {
         if run.needs_model(&action).is_some() {
             return run.observer_mut().skip(invariants::Skip::RealFault);
@@ -275,7 +272,7 @@ impl Director {
     fn inject_fault(&mut self, run: &Run, id: NodeId) {
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         let faults = self.faults.as_mut();
-        let Some(fault) = faults.and_then(|faults| faults.draw_fault(run, &ids, id)) else {
+        let Some(fault) = faults.and_then(|faults| faults.random_fault(run, &ids, id)) else {
             return;
         };
         self.fault_count += 1;
@@ -293,16 +290,16 @@ impl Director {
         let Some(administration) = &mut self.administration else {
             return;
         };
-        let (act, pause) = administration.next(run, &ids);
+        let (action, delay) = administration.next(run, &ids);
         let now = run.now();
-        match act {
-            Some(AdminAction::Request(client)) => self.act_at(now, client),
+        match action {
+            Some(AdminAction::Request(request)) => self.act_at(now, request),
             Some(AdminAction::ChangeRelease(id, release)) => {
                 self.nodes.insert(id, release);
             }
             None => {}
         }
-        self.schedule(now + pause, Task::Administer);
+        self.schedule(now + delay, Task::Administer);
     }
 
     fn send_client_request(&mut self, run: &Run) {
@@ -310,16 +307,16 @@ impl Director {
         let Some(clients) = &mut self.clients else {
             return;
         };
-        let (request, pause) = clients.next(run, &ids);
+        let (request, delay) = clients.next(run, &ids);
         let now = run.now();
-        let delay = clients.fault_delay(request.as_ref());
+        let fault_delay = clients.fault_delay(request.as_ref());
         if let Some(request) = request {
             self.act_at(now, request);
         }
-        if let (Some(after), Some(leader)) = (delay, run.leader()) {
+        if let (Some(after), Some(leader)) = (fault_delay, run.leader()) {
             self.schedule(now + after, Task::FaultOn(leader));
         }
-        self.schedule(now + pause, Task::ClientRequest);
+        self.schedule(now + delay, Task::ClientRequest);
     }
 
     /// Checks a node after an event: injects a fault if the node has just become leader or active, and restarts a process that has exited.
@@ -334,8 +331,8 @@ impl Director {
                 active_epoch: node.claim_epoch(),
             });
         let before = self.leaderships.get(&id).copied().unwrap_or_default();
-        let has_exited = self.needs_restart(machine);
-        if leadership == before && !has_exited {
+        let is_down = self.needs_restart(machine);
+        if leadership == before && !is_down {
             return;
         }
         self.leaderships.insert(id, leadership);
@@ -351,10 +348,9 @@ impl Director {
                 self.schedule(now + after, Task::FaultOn(id));
             }
         }
-        if has_exited && !self.restart_disabled.contains(&id) && !self.pending_starts.contains(&id)
-        {
-            let pause = self.next_restart_delay();
-            self.start_at(now + pause, id);
+        if is_down && !self.restart_disabled.contains(&id) && !self.pending_starts.contains(&id) {
+            let delay = self.next_restart_delay();
+            self.start_at(now + delay, id);
         }
     }
 
@@ -400,8 +396,8 @@ impl Agent for Director {
                 let Some(faults) = &mut self.faults else {
                     return Ok(());
                 };
-                let (pause, node) = faults.next(&ids);
-                self.schedule(run.now() + pause, Task::Fault);
+                let (delay, node) = faults.next(&ids);
+                self.schedule(run.now() + delay, Task::Fault);
                 if let Some(node) = node {
                     self.inject_fault(run, node);
                 }
@@ -413,11 +409,12 @@ impl Agent for Director {
         Ok(())
     }
 
+    /// Called after an event; `node` is the node that handled it.
     fn touched(&mut self, run: &mut Run, node: Option<NodeId>) -> Result<(), Problem> {
         // Elections, activations and exits all add journal entries, so skip the check if the journal has not grown.
         let length = run.observer().journal().len();
-        let read = std::mem::replace(&mut self.journal_position, length);
-        if let Some(id) = node.filter(|_| length > read) {
+        let previous_length = std::mem::replace(&mut self.journal_position, length);
+        if let Some(id) = node.filter(|_| length > previous_length) {
             self.check_node(run, id);
         }
         Ok(())

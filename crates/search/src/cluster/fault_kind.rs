@@ -1,4 +1,4 @@
-/// A kind of fault in a random run. A profile gives each kind its frequency.
+/// A kind of fault in a random run. A fault profile (a preset for random runs) sets how often each kind occurs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FaultKind {
     /// `kill -9`.
@@ -82,11 +82,11 @@ pub const FAULT_ALIASES: [(&str, &str); 3] = [
     ("hasty-stops", "early-stops"),
 ];
 
-/// The name under which resume files store a fault: its old alias, if it has one.
+/// The name under which a resumable search saves a fault: its legacy name, if it has one.
 #[doc(hidden)]
 pub fn stored_fault(fault: &str) -> &str {
-    let alias = FAULT_ALIASES.iter().find(|(_, new)| *new == fault);
-    alias.map_or(fault, |(old, _)| old)
+    let alias = FAULT_ALIASES.iter().find(|(_, name)| *name == fault);
+    alias.map_or(fault, |(legacy, _)| legacy)
 }
 
 /// Converts a description in [`KINDS`] to a fault name, such as `power-loss`.
@@ -98,12 +98,12 @@ pub(super) fn fault_name(description: &str) -> String {
 fn fault_names() -> impl Iterator<Item = String> {
     KINDS.iter().map(|(_, description)| {
         let name = fault_name(description);
-        let alias = FAULT_ALIASES.iter().find(|(old, _)| *old == name);
-        alias.map_or(name, |(_, new)| (*new).to_owned())
+        let alias = FAULT_ALIASES.iter().find(|(legacy, _)| *legacy == name);
+        alias.map_or(name, |(_, documented)| (*documented).to_owned())
     })
 }
 
-/// Looks up a row of [`KINDS`] by either of its names.
+/// Looks up a row of [`KINDS`] by its legacy or its documented name.
 pub(super) fn kind_named(name: &str) -> Result<(FaultKind, &'static str), UnknownFault> {
     let mut rows = KINDS.into_iter();
     rows.find(|(_, description)| fault_name(description) == stored_fault(name))

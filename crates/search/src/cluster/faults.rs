@@ -89,7 +89,7 @@ impl FaultPlan {
 
 impl Faults {
     /// Enables a random subset of the default fault kinds. A run with only a few kinds tests each of them more thoroughly.
-    pub(crate) fn draw(mut rng: Rng, mut ids: Vec<NodeId>, timing: FaultTiming) -> Self {
+    pub(crate) fn random(mut rng: Rng, mut ids: Vec<NodeId>, timing: FaultTiming) -> Self {
         let mut kinds = KINDS[..DEFAULT_KIND_COUNT].to_vec();
         kinds.retain(|_| rng.chance(1, 2));
         rng.shuffle(&mut ids);
@@ -98,21 +98,21 @@ impl Faults {
         ids.truncate(if can_lose_data { minority } else { 0 });
         let max_interval_ms = *rng.pick(&[300, 1_500, 4_000]).expect("not empty");
         let timing = match timing {
-            FaultTiming::AtStages if rng.chance(3, 4) => FaultTiming::AtStages,
-            _ => FaultTiming::AtAnyTime,
+            FaultTiming::AFTER_ELECTIONS if rng.chance(3, 4) => FaultTiming::AFTER_ELECTIONS,
+            _ => FaultTiming::RANDOM,
         };
         Faults {
             kinds,
             max_interval_ms,
             timing,
             lossy_nodes: ids.into_iter().collect(),
-            contract: FaultContract::Kept,
+            contract: FaultContract::WITHIN,
             rng,
         }
     }
 
     /// Enables a random subset of the plan's fault kinds for one run.
-    pub(crate) fn planned(mut rng: Rng, mut ids: Vec<NodeId>, plan: &FaultPlan) -> Self {
+    pub(crate) fn from_plan(mut rng: Rng, mut ids: Vec<NodeId>, plan: &FaultPlan) -> Self {
         let is_disabled: Vec<bool> = KINDS.iter().map(|_| rng.chance(1, 3)).collect();
         let mut kinds = plan.kinds.clone();
         kinds.retain(|(kind, _)| !is_disabled[*kind as usize]);
@@ -120,7 +120,7 @@ impl Faults {
         if kinds.iter().all(|(kind, _)| *kind != FaultKind::PowerLoss) {
             // Without power losses, every node can crash at any disk operation.
             ids.clear();
-        } else if plan.contract == FaultContract::Kept {
+        } else if plan.contract == FaultContract::WITHIN {
             ids.truncate((ids.len() - 1) / 2);
         }
         Faults {
@@ -133,7 +133,7 @@ impl Faults {
         }
     }
 
-    /// Enables a random subset of the weighted fault kinds, with [`FaultTiming::AtStages`].
+    /// Enables a random subset of the weighted fault kinds, with [`FaultTiming::AFTER_ELECTIONS`].
     pub(crate) fn weighted(
         rng: Rng,
         ids: Vec<NodeId>,
@@ -147,11 +147,11 @@ impl Faults {
         let plan = FaultPlan::new(
             &weights,
             max_interval_ms,
-            FaultTiming::AtStages,
-            FaultContract::Kept,
+            FaultTiming::AFTER_ELECTIONS,
+            FaultContract::WITHIN,
         );
         let plan = plan.expect("a built-in profile names known faults");
-        Faults::planned(rng, ids, &plan)
+        Faults::from_plan(rng, ids, &plan)
     }
 
     /// Creates a generator whose only fault is to isolate a node that has just become leader or active.
@@ -159,9 +159,9 @@ impl Faults {
         Faults {
             kinds: vec![(FaultKind::Isolate, "isolation")],
             max_interval_ms: u64::MAX,
-            timing: FaultTiming::AtStages,
+            timing: FaultTiming::AFTER_ELECTIONS,
             lossy_nodes: BTreeSet::new(),
-            contract: FaultContract::Kept,
+            contract: FaultContract::WITHIN,
             rng,
         }
     }
@@ -191,15 +191,15 @@ impl Faults {
         self
     }
 
-    /// Returns the delay until the following fault, and the target node of the current fault.
+    /// Returns the delay until the next fault, and the node on which to inject a fault now.
     pub(crate) fn next(&mut self, ids: &[NodeId]) -> (Time, Option<NodeId>) {
-        let pause = self.rng.range(20, self.max_interval_ms);
-        (Time::from_millis(pause), self.rng.pick(ids).copied())
+        let delay_ms = self.rng.range(20, self.max_interval_ms);
+        (Time::from_millis(delay_ms), self.rng.pick(ids).copied())
     }
 
     /// Picks the delay of a fault on a node that has just become leader or active; `None` if no fault is to be injected.
     pub(crate) fn fault_delay_after_election(&mut self) -> Option<Time> {
-        let has_fault = self.timing == FaultTiming::AtStages && self.rng.chance(1, 2);
+        let has_fault = self.timing == FaultTiming::AFTER_ELECTIONS && self.rng.chance(1, 2);
         has_fault.then(|| Time::from_micros(self.rng.below(40_000)))
     }
 }
@@ -212,10 +212,10 @@ impl fmt::Display for Faults {
             return f.write_str("no faults");
         }
         write!(f, "faults: {}", names.join(", "))?;
-        if self.timing == FaultTiming::AtStages {
+        if self.timing == FaultTiming::AFTER_ELECTIONS {
             f.write_str("; some come just after an election or an activation")?;
         }
-        if self.contract == FaultContract::Left {
+        if self.contract == FaultContract::OUTSIDE {
             f.write_str("; outside of the fault contract, so only safety is judged")?;
         }
         Ok(())
@@ -232,8 +232,8 @@ mod tests {
         FaultPlan::new(
             &weights.into(),
             1_000,
-            FaultTiming::AtStages,
-            FaultContract::Kept,
+            FaultTiming::AFTER_ELECTIONS,
+            FaultContract::WITHIN,
         )
     }
 

@@ -16,11 +16,11 @@ use super::fault_kind::FaultKind;
 use super::faults::{FaultContract, Faults};
 use super::selector;
 
-/// A random crash happens within this number of disk operations. The first start of a node makes about forty.
-const OPERATIONS_AHEAD: u64 = 60;
+/// A random crash happens within this number of disk operations. The first start of a node performs about forty.
+const MAX_DISK_OPS: u64 = 60;
 /// The limit for a backward clock jump, in ms. No raft timeout expires before the clock has caught up.
-const MAX_BACK_MS: u64 = 5_000;
-const MAX_FORWARD_MS: u64 = 60_000;
+const MAX_BACKWARD_JUMP_MS: u64 = 5_000;
+const MAX_FORWARD_JUMP_MS: u64 = 60_000;
 
 /// One fault: the actions that cause it, and the actions that end it later.
 #[derive(Clone, Debug)]
@@ -30,15 +30,15 @@ pub(crate) struct InjectedFault {
     pub(crate) length: Time,
 }
 
-/// The parameters of any fault: its target node, a peer, and some random numbers.
+/// The parameters of any fault: its target node `id`, the `others`, a random `other` among them, and some random numbers.
 struct FaultParams {
     id: NodeId,
     others: Vec<NodeId>,
     other: Option<NodeId>,
     length: Time,
-    /// A random number below 6.
+    /// A random number below 6. It selects a clock jump or a drift, or is the number of messages that pass before a message fault.
     variant: u64,
-    /// A random number below [`OPERATIONS_AHEAD`], from which counts and durations are derived.
+    /// A random number below [`MAX_DISK_OPS`], from which counts and durations are derived.
     magnitude: u64,
     coin_flip: bool,
     is_up: bool,
@@ -57,12 +57,12 @@ enum UnsyncedRisk {
     Both,
 }
 
-/// The actions that cause a fault, and those that end it.
+/// `(start actions, end actions)` of a fault.
 type FaultActions = (Vec<Action>, Vec<Action>);
 
 impl Faults {
     /// Generates a random fault for node `id`; `None` if the chosen kind is not possible now.
-    pub(crate) fn draw_fault(
+    pub(crate) fn random_fault(
         &mut self,
         run: &Run,
         ids: &[NodeId],
@@ -74,7 +74,7 @@ impl Faults {
         let other = rng.pick(&others).copied();
         let length = Time::from_millis(rng.range(100, 6_000));
         let (variant, magnitude, coin_flip) =
-            (rng.below(6), rng.below(OPERATIONS_AHEAD), rng.chance(1, 2));
+            (rng.below(6), rng.below(MAX_DISK_OPS), rng.chance(1, 2));
         let params = FaultParams {
             id,
             others,
@@ -167,40 +167,41 @@ impl FaultParams {
     /// Makes the disk slow, full or read-only. A failed append leaves unsynced batches, so a node that can lose power only gets a slow
     /// disk.
     fn disk_fault(&self, kind: FaultKind) -> Option<FaultActions> {
-        let disk = |condition| Action::from(MachineAction::Disk(Nodes::single(self.id), condition));
-        let condition = match kind {
+        let disk = |state| Action::from(MachineAction::Disk(Nodes::single(self.id), state));
+        let state = match kind {
             FaultKind::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.magnitude)),
             _ if self.risk == UnsyncedRisk::PowerLoss => return None,
             _ if self.coin_flip => DiskState::Full,
             _ => DiskState::ReadOnly,
         };
-        Some((vec![disk(condition)], vec![disk(DiskState::HEALTHY)]))
+        Some((vec![disk(state)], vec![disk(DiskState::HEALTHY)]))
     }
 
     /// Makes the clock jump or drift. Returns `None` instead of setting back a clock that is still behind, which would delay recovery.
     fn clock_fault(&self, machine: &Machine, now: Time, rng: &mut Rng) -> Option<FaultActions> {
         let clock = |change| Action::from(MachineAction::Clock(Nodes::single(self.id), change));
-        let jump = |max_ms| Time::from_millis(1 + self.magnitude * max_ms / OPERATIONS_AHEAD);
-        let gain = Time::from_millis(1 + rng.below(50));
+        let jump = |max_ms| Time::from_millis(1 + self.magnitude * max_ms / MAX_DISK_OPS);
+        let drift = Time::from_millis(1 + rng.below(50));
         let (change, is_drift) = match (self.variant, self.coin_flip) {
             (0..3, true) if machine.clock_behind_until() > now => return None,
-            (0..3, true) => (ClockChange::Back(jump(MAX_BACK_MS)), false),
-            (0..3, false) => (ClockChange::Forward(jump(MAX_FORWARD_MS)), false),
-            (_, true) => (ClockChange::Gains(gain), true),
-            (_, false) => (ClockChange::Loses(gain), true),
+            (0..3, true) => (ClockChange::Back(jump(MAX_BACKWARD_JUMP_MS)), false),
+            (0..3, false) => (ClockChange::Forward(jump(MAX_FORWARD_JUMP_MS)), false),
+            (_, true) => (ClockChange::Gains(drift), true),
+            (_, false) => (ClockChange::Loses(drift), true),
         };
-        let steady = is_drift.then(|| clock(ClockChange::Steady));
-        Some((vec![clock(change)], steady.into_iter().collect()))
+        let end_drift = is_drift.then(|| clock(ClockChange::Steady));
+        Some((vec![clock(change)], end_drift.into_iter().collect()))
     }
 
+    /// `Cut` partitions a link, `Mend` restores it, and `Break` closes its connections.
     fn network_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<FaultActions> {
         let (id, other) = (self.id, self.other?);
         let (target, peer) = (|| selector(id), || selector(other));
         let both_directions = |action: &dyn Fn(LinkEnds) -> NetworkAction| {
             let directions = [link(id, other), link(other, id)];
             let restore = NetworkAction::Mend(target(), peer());
-            let now = directions.map(|direction| Action::from(action(direction)));
-            (now.to_vec(), vec![restore.into()])
+            let start_actions = directions.map(|direction| Action::from(action(direction)));
+            (start_actions.to_vec(), vec![restore.into()])
         };
         let actions = match kind {
             FaultKind::BrokenConnections => one_shot(NetworkAction::Break(target(), peer())),
@@ -248,7 +249,7 @@ impl FaultParams {
     /// Drops or delays the next few messages on a link. A stranded message arrives late, after its connection has closed.
     fn message_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<NetworkAction> {
         let (id, other) = (self.id, self.other?);
-        let (dropped, late) = (MessageFault::Dropped, MessageFault::Delayed(self.length));
+        let (dropped, delayed) = (MessageFault::Dropped, MessageFault::Delayed(self.length));
         let count = 1 + self.magnitude as u32 % 3;
         let (fate, kind, count) = match kind {
             FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.magnitude as u32 % 8),
@@ -258,7 +259,7 @@ impl FaultParams {
             }
             _ => {
                 let kind = rng.pick(&TARGETED_KINDS).copied()?;
-                let fate = if rng.chance(1, 2) { dropped } else { late };
+                let fate = if rng.chance(1, 2) { dropped } else { delayed };
                 (fate, kind, count)
             }
         };

@@ -8,11 +8,11 @@ use super::cluster::Cluster;
 use super::metadata_requests::{BROKERS, MetadataRequests};
 
 /// `request.timeout.ms` of Kafka's tools.
-const TIMEOUT: Time = Time::from_secs(30);
+const ADMIN_TIMEOUT: Time = Time::from_secs(30);
 
 impl Cluster {
-    /// Registers any missing scripted brokers, which have no process, and sends `request_count` random requests in turn. Returns `None`
-    /// if a request gets no response.
+    /// Registers those of `BROKERS` that are missing (they have no process), and sends `request_count` random requests one by one.
+    /// Returns `None` if there is no leader, or a request gets no response.
     pub fn change_metadata(&mut self, rng: &mut Rng, request_count: u64) -> Option<()> {
         for broker in BROKERS {
             let image = self.run.leading_process()?.image();
@@ -32,7 +32,7 @@ impl Cluster {
             } else {
                 rng.below(MetadataRequests::KINDS)
             };
-            let request = MetadataRequests { rng, image }.draw(kind);
+            let request = MetadataRequests { rng, image }.generate(kind);
             self.request(request)?;
         }
         Some(())
@@ -43,6 +43,6 @@ impl Cluster {
         self.act(request);
         self.run_for(Time::ZERO);
         let has_response = |run: &engine::run::Run| run.holds(&Fact::REQUESTS_COMPLETED.into());
-        self.run_until(TIMEOUT, has_response).then_some(())
+        self.run_until(ADMIN_TIMEOUT, has_response).then_some(())
     }
 }

@@ -15,7 +15,7 @@ use super::requests::TOPICS;
 
 pub const BROKERS: [NodeId; 4] = [NodeId(101), NodeId(102), NodeId(103), NodeId(104)];
 const UNKNOWN_BROKER: NodeId = NodeId(109);
-/// Config keys with candidate values. The last value of each key is invalid.
+/// Config keys with candidate values. The last value of each key is invalid, as is the last key.
 const TOPIC_CONFIGS: [(&str, &[&str]); 10] = [
     ("min.insync.replicas", &["1", "2", "2", "3", "0"]),
     ("min.insync.replicas", &["1", "2", "3", "x"]),
@@ -71,23 +71,23 @@ pub(crate) struct MetadataRequests<'a> {
 }
 
 impl<'a> MetadataRequests<'a> {
-    /// The number of request kinds that [`Self::draw`] accepts.
+    /// The number of request kinds. A kind is a number below this, which selects an arm of the `match` in [`Self::generate`].
     pub(crate) const KINDS: u64 = 16;
     pub(crate) const TOPIC: u64 = 3;
     /// The kinds of requests that admin clients send, as opposed to brokers.
     pub(crate) const ADMIN_KINDS: [u64; 7] = [3, 4, 10, 11, 12, 13, 14];
     pub(crate) const PLAIN_HEARTBEAT: u64 = Self::KINDS - 1;
 
-    pub(crate) fn draw(&mut self, kind: u64) -> ClientAction {
+    pub(crate) fn generate(&mut self, kind: u64) -> ClientAction {
         ClientAction::Metadata(match kind {
             0 | 1 => return self.heartbeat(),
             2 => self.registration(),
             Self::TOPIC if self.rng.chance(1, 5) => {
                 return ClientAction::DeleteTopic(Spanned::unspanned(self.topic()));
             }
-            Self::TOPIC => self.new_topic(),
-            4 => self.new_partitions(),
-            5 | 6 => self.isr(),
+            Self::TOPIC => self.create_topic(),
+            4 => self.create_partitions(),
+            5 | 6 => self.alter_partition(),
             7 => self.reassignment(),
             8 => {
                 let (topic, partition, _) = self.partition();
@@ -107,12 +107,12 @@ impl<'a> MetadataRequests<'a> {
                     directory: self.pick(&[1, 1, 2, 2, 3]),
                 }
             }
-            10 | 11 => self.configs(),
+            10 | 11 => self.alter_configs(),
             12 => self.acl(),
             13 => self.quota(),
             14 if self.rng.chance(1, 4) => MetadataRequest::AllocateProducerIds(self.broker()),
             14 => MetadataRequest::AlterCredential {
-                user: self.text(&["alice", "alice", "bob", ""]),
+                user: self.one_of(&["alice", "alice", "bob", ""]),
                 mechanism: self.pick(&[1, 2]),
                 iterations: self.pick(&[
                     None,
@@ -131,7 +131,7 @@ impl<'a> MetadataRequests<'a> {
         *self.rng.pick(choices).expect("there is a choice")
     }
 
-    fn text(&mut self, choices: &[&str]) -> String {
+    fn one_of(&mut self, choices: &[&str]) -> String {
         self.pick(choices).to_owned()
     }
 
@@ -183,7 +183,7 @@ impl<'a> MetadataRequests<'a> {
             Some((name, partition)) => {
                 ((*name).to_owned(), partition.partition_id, Some(partition))
             }
-            None => (self.text(&TOPICS), self.pick(&[0, 9]), None),
+            None => (self.one_of(&TOPICS), self.pick(&[0, 9]), None),
         }
     }
 
@@ -227,14 +227,14 @@ impl<'a> MetadataRequests<'a> {
 
     fn config(&mut self, choices: &[(&str, &[&str])]) -> (String, String) {
         let (key, values) = self.pick(choices);
-        (key.to_owned(), self.text(values))
+        (key.to_owned(), self.one_of(values))
     }
 
-    fn new_topic(&mut self) -> MetadataRequest {
+    fn create_topic(&mut self) -> MetadataRequest {
         let (is_auto_assigned, factor) = (self.rng.chance(2, 3), self.pick(&[1, 2, 2, 3, 3, 3, 4]));
         let variant = self.rng.below(24);
         MetadataRequest::CreateTopic {
-            name: self.text(&TOPICS),
+            name: self.one_of(&TOPICS),
             partitions: (is_auto_assigned || variant == 0).then(|| {
                 if variant == 1 {
                     self.pick(&[0, 10_001])
@@ -260,7 +260,7 @@ impl<'a> MetadataRequests<'a> {
         }
     }
 
-    fn new_partitions(&mut self) -> MetadataRequest {
+    fn create_partitions(&mut self) -> MetadataRequest {
         let (topic, _, record) = self.partition();
         let current = self
             .image
@@ -272,8 +272,8 @@ impl<'a> MetadataRequests<'a> {
         } else {
             self.pick(&[-1, 0, 1, 1, 2])
         };
-        let assigned = self.pick(&[0, 0, 0, increase, increase, 1]);
-        let assignments = (0..assigned)
+        let assignment_count = self.pick(&[0, 0, 0, increase, increase, 1]);
+        let assignments = (0..assignment_count)
             .map(|_| self.brokers(record.map_or(1, |partition| partition.replicas.len())))
             .collect();
         MetadataRequest::CreatePartitions {
@@ -284,7 +284,7 @@ impl<'a> MetadataRequests<'a> {
         }
     }
 
-    fn isr(&mut self) -> MetadataRequest {
+    fn alter_partition(&mut self) -> MetadataRequest {
         use WrongEpoch::{NewLeader, NewPartition, OldBroker, OldLeader, OldPartition, OldReplica};
         let (topic, partition, record) = self.partition();
         let is_in_service = |id: &i32| {
@@ -350,11 +350,11 @@ impl<'a> MetadataRequests<'a> {
         }
     }
 
-    fn configs(&mut self) -> MetadataRequest {
+    fn alter_configs(&mut self) -> MetadataRequest {
         use ConfigOperation::{Append, Delete, Set, Subtract};
         let (kind, name) = match self.rng.below(8) {
             0 => (ResourceKind::Broker, String::new()),
-            1 => (ResourceKind::Broker, self.text(&["1", "2", "101", "109"])),
+            1 => (ResourceKind::Broker, self.one_of(&["1", "2", "101", "109"])),
             _ => (ResourceKind::Topic, self.topic()),
         };
         let count = self.pick(&[1, 1, 2]);
@@ -382,21 +382,21 @@ impl<'a> MetadataRequests<'a> {
 
     /// Creates or deletes ACLs. The numbers are Kafka's wire codes, in which 1 means `ANY`.
     fn acl(&mut self) -> MetadataRequest {
-        let name = self.text(&["a", "a", "ab", "ab", "b", "*", ""]);
-        let principal = self.text(&["User:alice", "User:alice", "User:alice", "User:bob", "bob"]);
+        let name = self.one_of(&["a", "a", "ab", "ab", "b", "*", ""]);
+        let principal = self.one_of(&["User:alice", "User:alice", "User:alice", "User:bob", "bob"]);
         let resource = self.pick(&[2, 2, 2, 7]);
         let operation = self.pick(&[2, 3, 3, 15]);
         let permission = self.pick(&[2, 3, 3]);
         if self.rng.chance(2, 3) {
             return MetadataRequest::CreateAcl(Acl::new(
                 (resource, name, self.pick(&[3, 4])),
-                (principal, self.text(&HOSTS), operation, permission),
+                (principal, self.one_of(&HOSTS), operation, permission),
             ));
         }
         let [resource, operation, permission] =
             [resource, operation, permission].map(|code| self.pick(&[1, 1, code]));
         let [name, principal, host] = [(name, 3), (principal, 1), ("*".to_owned(), 1)]
-            .map(|(text, odds)| self.rng.chance(odds, 4).then_some(text));
+            .map(|(text, chance_in_4)| self.rng.chance(chance_in_4, 4).then_some(text));
         MetadataRequest::DeleteAcls(Acl::new(
             (resource, name, self.pick(&[1, 2, 2, 3, 4])),
             (principal, host, operation, permission),
@@ -404,14 +404,14 @@ impl<'a> MetadataRequests<'a> {
     }
 
     fn quota(&mut self) -> MetadataRequest {
-        let key = self.text(&QUOTAS);
+        let key = self.one_of(&QUOTAS);
         let is_ip_quota = (key == "connection_creation_rate") == self.rng.chance(7, 8);
         let kinds: &[&str] = if is_ip_quota {
             self.pick(&[&["ip"][..], &["ip"], &["ip"], &["ip", "user"]])
         } else {
             self.pick(&[&["user"][..], &["user", "client-id"], &["client-id"]])
         };
-        let part = |kind: &&str| {
+        let entity_component = |kind: &&str| {
             let names: &[&str] = if *kind == "ip" {
                 &["10.0.0.1", "10.0.0.1", "localhost", "nowhere"]
             } else {
@@ -419,10 +419,10 @@ impl<'a> MetadataRequests<'a> {
             };
             (
                 (*kind).to_owned(),
-                self.rng.chance(2, 3).then(|| self.text(names)),
+                self.rng.chance(2, 3).then(|| self.one_of(names)),
             )
         };
-        let entity = kinds.iter().map(part).collect();
+        let entity = kinds.iter().map(entity_component).collect();
         let value = self.rng.chance(3, 4).then(|| {
             self.pick(&[
                 1.0,

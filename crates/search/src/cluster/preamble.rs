@@ -24,7 +24,7 @@ impl ClusterShape {
         self.wrap_run(run_preamble(&preamble), preamble, supervision)
     }
 
-    /// Like [`Self::cluster`], but forks a formatted world that all seeds with this shape share. They then have the same directory ids.
+    /// Like [`Self::cluster`], but copies a cached, already formatted run. All seeds with this shape then have the same directory ids.
     pub(crate) fn forked_cluster(&self, supervision: Supervision) -> Cluster {
         thread_local!(static FORMATTED: RecentResults<Rc<Run>> = const { RecentResults::new() });
         let mut preamble = self.preamble();
@@ -54,7 +54,7 @@ impl ClusterShape {
     /// The commands that declare the cluster and format every node.
     pub(super) fn preamble(&self) -> Vec<Command> {
         let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
-        let (voters, observers) = self.members();
+        let (voters, observers) = self.voters_and_observers();
         let mut declarations = vec![
             Declaration::Seed(self.world_seed),
             Declaration::Controllers(spanned(&voters)),
@@ -78,11 +78,11 @@ impl ClusterShape {
         }
         declarations.extend(self.properties());
         let declarations = declarations.into_iter().map(Command::Declaration);
-        let flag = match self.quorum {
+        let format_voters = match self.quorum {
             QuorumKind::Static => None,
             QuorumKind::Dynamic => Some(FormatVoters::InitialControllers),
         };
-        let mut formats = vec![self.format(voters, flag)];
+        let mut formats = vec![self.format(voters, format_voters)];
         if !observers.is_empty() {
             formats.push(self.format(observers, Some(FormatVoters::NoInitialControllers)));
         }
@@ -95,8 +95,7 @@ impl ClusterShape {
             .collect()
     }
 
-    /// The initial voters, and the other controllers.
-    pub(super) fn members(&self) -> (Vec<NodeId>, Vec<NodeId>) {
+    pub(super) fn voters_and_observers(&self) -> (Vec<NodeId>, Vec<NodeId>) {
         let mut voters = self.ids();
         let observers = voters.split_off(self.voters);
         (voters, observers)
@@ -113,8 +112,8 @@ impl ClusterShape {
                 lines.push(set_config(Some(id), "metadata.log.dir", DIRECTORY));
             }
         }
-        let (_, observers) = self.members();
-        // Up to 4.1, an observer that lost its leader asks only these servers, so they must include the next leader.
+        let (_, observers) = self.voters_and_observers();
+        // Up to 4.1, an observer that lost its leader contacts only these servers, so they must include the next leader.
         let servers: Vec<String> = self.ids().into_iter().map(address).collect();
         let brokers = self
             .brokers
@@ -130,7 +129,7 @@ impl ClusterShape {
             QuorumKind::Dynamic => self.ids(),
         };
         if self.auto_join == AutoJoin::Enabled {
-            for id in joiners.into_iter().filter(|id| self.may_join(*id)) {
+            for id in joiners.into_iter().filter(|id| self.can_auto_join(*id)) {
                 let key = "controller.quorum.auto.join.enable";
                 lines.push(set_config(Some(id), key, "true"));
             }
@@ -138,7 +137,7 @@ impl ClusterShape {
         lines
     }
 
-    fn may_join(&self, id: NodeId) -> bool {
+    fn can_auto_join(&self, id: NodeId) -> bool {
         let mut rules = self.nodes.iter().filter(|(other, _)| *other == id);
         rules.any(|(_, rules)| rules.raft.auto_join == releases::raft::AutoJoin::Configurable)
     }
@@ -159,14 +158,13 @@ impl ClusterShape {
 }
 
 impl Cluster {
-    /// The cluster after these declarations and formats. A node is supervised from its first [start](Self::start) on.
+    /// Creates a cluster by running `preamble`. A killed node is restarted only if it was started with [`Self::start`].
     pub(crate) fn from_preamble(preamble: Vec<Command>) -> Self {
         let run = run_preamble(&preamble);
         Cluster::from_run(run, preamble, [].into(), Supervision::RESTART_KILLED)
     }
 }
 
-/// Performs declarations and disk actions.
 fn run_preamble(preamble: &[Command]) -> Run {
     let mut spec = ClusterSpec::default();
     for command in preamble {

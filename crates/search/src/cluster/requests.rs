@@ -21,8 +21,7 @@ const CONFIGS: [&str; 5] = [
     "no.such.config",
 ];
 const VALUES: [&str; 8] = ["1", "1", "2", "0", "-1", "-2", "true", "4294967296"];
-/// No disk has this directory id.
-const OTHER_DIRECTORY: &str = "b3RoZXItZGlyZWN0b3J5MQ";
+const UNKNOWN_DIRECTORY_ID: &str = "b3RoZXItZGlyZWN0b3J5MQ";
 
 fn one_of(rng: &mut Rng, choices: &[&str]) -> Spanned<String> {
     Spanned::unspanned(
@@ -38,12 +37,12 @@ pub(crate) fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     let voters = run.leading_process()?.voters().voter_keys().count();
     Some(match rng.below(24) {
         0..4 => add_voter(id),
-        // A sole voter has no contested elections, so most quorums keep two voters. The leader of two is never
+        // A quorum of two rarely shrinks, because a sole voter has no contested elections. Its leader is never
         // removed: see docs/findings/leader-of-two-removes-itself.md.
         4..7 if voters != 2 || (rng.chance(1, 4) && run.leader() != Some(id)) => remove_voter(id),
         7 => ClientAction::RemoveVoter {
             node,
-            directory: Some(one_of(rng, &[OTHER_DIRECTORY])),
+            directory: Some(one_of(rng, &[UNKNOWN_DIRECTORY_ID])),
         },
         8 => ClientAction::UnregisterController(node),
         9 => ClientAction::DescribeQuorum,

@@ -12,7 +12,7 @@ use world::STOP_TIMEOUT;
 
 use super::cluster::Cluster;
 
-/// Whether a process has exited in a way that fails a scenario that declares `version 3`.
+/// Whether a process exit would fail a `version 3` scenario. Only a justified exit after a disk fault or at startup is tolerated.
 fn has_unexpected_exit(run: &Run) -> bool {
     let mut exits = run.observer().invariants().process_exits().iter();
     exits.any(|exit| {
@@ -28,7 +28,7 @@ impl Cluster {
         self.director.record(Command::Action(action));
     }
 
-    /// Starts a node, which the supervisor restarts on this release from now on.
+    /// Starts a node, which the director restarts on this release from now on.
     pub(crate) fn start(&mut self, id: NodeId, release: Release) {
         self.director.supervise(id, release);
         self.perform(ProcessAction::Start(Nodes::single(id), Some(release)));

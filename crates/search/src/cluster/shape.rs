@@ -36,10 +36,11 @@ pub struct ClusterShape {
     /// The release whose `kafka-storage` formats the directories. If `None`, the oldest release is used, so that all nodes can
     /// read the files.
     pub(super) tool: Option<Release>,
-    /// The `--release-version` option of the tool.
+    /// The `--release-version` option of `kafka-storage`.
     pub(super) release_version: Option<String>,
-    /// Whether the run declares `strict`.
+    /// Whether the run also checks the invariants that hold only under faults that KRaft is designed to tolerate.
     pub(super) is_strict: bool,
+    /// Whether the run also reports defects that lose no data, such as a slow leader handover.
     pub(super) is_pedantic: bool,
     /// An older release on which the cluster first starts. If set, the caller adds the bug overrides at the upgrade.
     pub(super) first_release: Option<Release>,
@@ -84,7 +85,6 @@ pub const FIRST_BROKER: i32 = 11;
 
 const LONG_IDLE_INTERVAL: (&str, &str) = ("metadata.max.idle.interval.ms", "8000");
 
-/// Whether a release has the key of [`SMALL_SEGMENTS`].
 pub(crate) fn has_segment_key(rules: &Rules) -> bool {
     let definitions = Definitions::of(rules.release);
     definitions.get(SMALL_SEGMENTS.0).is_some()
@@ -97,8 +97,8 @@ fn has_only_static_voters(rules: &[Rules]) -> bool {
 }
 
 impl ClusterShape {
-    /// Generates a random cluster that mixes the releases of `rules`. If `quorum` or `voters` is `None`, it is chosen at random.
-    pub(crate) fn draw(
+    /// Generates a random cluster that mixes the releases of `rules`. A missing `quorum` is random; missing `voters` is one of `sizes`.
+    pub(crate) fn random(
         seed: u64,
         sizes: &[u64],
         (rules, bugs): (&[Rules], &BugOverrides),
@@ -199,13 +199,12 @@ impl ClusterShape {
         }
     }
 
-    /// Adds or removes known bugs in every release.
     #[must_use]
     pub fn with_bug_overrides(self, bugs: BugOverrides) -> Self {
         ClusterShape { bugs, ..self }
     }
 
-    /// Formats with the tool of this release, at this metadata.version or at the default.
+    /// Formats with the `kafka-storage` of this release, at this metadata.version or at the default.
     #[must_use]
     pub fn formatted_by(self, tool: Release, release_version: Option<String>) -> Self {
         ClusterShape {
@@ -216,7 +215,7 @@ impl ClusterShape {
     }
 
     /// Writes the configurations and formats the disks for an older release.
-    pub(crate) fn first_started_on(self, release: Release) -> Self {
+    pub(crate) fn with_first_release(self, release: Release) -> Self {
         ClusterShape {
             first_release: Some(release),
             ..self
@@ -231,7 +230,6 @@ impl ClusterShape {
         self.nodes.iter().map(|(id, rules)| (*id, rules.release))
     }
 
-    /// Adds a controller that is not a voter.
     #[must_use]
     pub fn with_observer(mut self, rules: Rules) -> Self {
         let id = NodeId(self.nodes.len() as i32 + 1);
@@ -285,13 +283,12 @@ impl ClusterShape {
             .collect()
     }
 
-    /// Adds lines to the `server.properties` of every node.
     pub(crate) fn with_settings(mut self, settings: &[(&'static str, &'static str)]) -> Self {
         self.settings.extend(settings);
         self
     }
 
-    /// Declares `strict`, and writes a snapshot after every few dozen requests.
+    /// Enables the strict checks, and writes a snapshot after every few dozen requests.
     #[must_use]
     pub fn with_strict_checks_and_snapshots(mut self) -> Self {
         self.is_strict = true;
@@ -334,12 +331,12 @@ impl ClusterShape {
 
     /// For some seeds, lowers the fetch size limits, and splits the bootstrap transaction into several batches.
     ///
-    /// Kafka does not survive a log that ends within the bootstrap transaction. Therefore all of [`TRANSACTION_BUGS`] must be
-    /// removed, or one of them must be added by name, which shows that the user wants to find it.
+    /// Kafka cannot recover from a log that ends within the bootstrap transaction. So it is split only if all of [`TRANSACTION_BUGS`] are
+    /// fixed, or if the user injected one of them in order to find it.
     pub(crate) fn with_random_chunk_sizes(mut self, rules: &[Rules]) -> Self {
         let mut rng = Rng::from_seed(self.seed).fork("pieces");
         let (small_appends, small_fetches) = (rng.chance(1, 3), rng.chance(1, 3));
-        let records = rng.range(2, 4) as u32;
+        let batch_size = rng.range(2, 4) as u32;
         let bytes = rng.pick(&["100", "300", "900"]).copied();
         let is_transaction_bug = |id: &str| TRANSACTION_BUGS.contains(&id);
         let are_bugs_fixed = !rules
@@ -349,7 +346,7 @@ impl ClusterShape {
         let is_bug_injected = self.bugs.with.iter().any(|id| is_transaction_bug(id));
         let is_modelled = rules.iter().all(|rules| !rules.release.runs_on_jars());
         if small_appends && is_modelled && (are_bugs_fixed || is_bug_injected) {
-            self.bootstrap_batch_size = Some(records);
+            self.bootstrap_batch_size = Some(batch_size);
         }
         for key in FETCH_SIZE_KEYS {
             let has_key = |rules: &Rules| Definitions::of(rules.release).get(key).is_some();
@@ -408,7 +405,7 @@ impl fmt::Display for ClusterShape {
         if self.log_dirs().next().is_some() {
             f.write_str(", several directories")?;
         }
-        let has = |key: &str| self.settings.iter().any(|(known, _)| *known == key);
+        let has = |key: &str| self.settings.iter().any(|(name, _)| *name == key);
         for (key, description) in [
             (SMALL_SNAPSHOTS[0].0, "small checkpoints"),
             (FETCH_SIZE_KEYS[0], "small fetches"),
@@ -436,10 +433,10 @@ mod tests {
     #[test]
     fn only_real_nodes_get_several_directories() {
         let rules = [Release::V4_3_1, Release::V4_4_0.with_jars(1)].map(Release::rules);
-        let (mut layouts, mut seeds) = (BTreeSet::new(), 0);
+        let (mut layouts, mut multi_dir_count) = (BTreeSet::new(), 0);
         for seed in 0..60 {
             let shape =
-                ClusterShape::draw(seed, &[3], (&rules, &BugOverrides::default()), (None, None));
+                ClusterShape::random(seed, &[3], (&rules, &BugOverrides::default()), (None, None));
             for (id, directories) in shape.log_dirs() {
                 assert!(
                     shape
@@ -448,9 +445,9 @@ mod tests {
                 );
                 layouts.insert(directories);
             }
-            seeds += shape.log_dirs().take(1).count();
+            multi_dir_count += shape.log_dirs().take(1).count();
         }
         assert_eq!(layouts, LOG_DIRS.into());
-        assert!((10..30).contains(&seeds), "{seeds}");
+        assert!((10..30).contains(&multi_dir_count), "{multi_dir_count}");
     }
 }

@@ -8,9 +8,8 @@ pub struct Bounds {
     pub crashes: u32,
     /// Maximum number of crashes that also lose unsynced data.
     pub power_losses: u32,
-    /// Maximum number of dropped messages.
     pub drops: u32,
-    /// Maximum number of times that a message is overtaken by another message or a timer of its receiver.
+    /// Maximum number of times that a message is delayed until after another message or a timeout at its receiver.
     pub reorderings: u32,
     /// Maximum number of times that a node's Raft timers are forced to expire early.
     pub timeouts: u32,

@@ -1,4 +1,5 @@
-//! Lists the deviations (injected faults) that are possible before the next instant, by running that instant on a copy of the cluster.
+//! Lists the deviations (injected faults) that are possible before the next instant (all events with the next timestamp), by
+//! running that instant on a copy of the cluster. Traced messages appear in its journal as [`JournalEvent::Saw`].
 
 use std::collections::BTreeMap;
 
@@ -20,7 +21,7 @@ use crate::cluster::{Cluster, selector};
 /// The maximum delay of a message. After this time, its request has timed out as if it were lost.
 const MAX_DELAY: Time = Time::from_secs(2);
 /// The threads of a process hand work to each other in less time than this, so a later event is caused by a timer.
-const HANDOFF: Time = Time::from_millis(1);
+const MAX_THREAD_HANDOFF: Time = Time::from_millis(1);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Deviation {
@@ -37,7 +38,7 @@ struct SentMessage {
     to: NodeId,
     kind: MessageKind,
     /// Number of earlier messages of this kind on the same link.
-    after: u32,
+    earlier_count: u32,
     arrives: Time,
 }
 
@@ -46,7 +47,7 @@ impl SentMessage {
         let [from, to] = [self.from, self.to].map(selector);
         let which = MessageRange::Next {
             count: 1,
-            after: self.after,
+            after: self.earlier_count,
         };
         NetworkAction::Single {
             fate,
@@ -112,9 +113,9 @@ pub(super) fn look_ahead(
                 action,
             }));
         };
-        let has_acted = last_active_nodes.contains(&node) && before.process().is_some();
+        let was_active = last_active_nodes.contains(&node) && before.process().is_some();
         let points = (1..=operations).map(|nth| Some(DiskPoint { what: None, nth }));
-        for at in has_acted.then_some(None).into_iter().chain(points) {
+        for at in was_active.then_some(None).into_iter().chain(points) {
             let crash = at
                 .clone()
                 .map_or(ProcessAction::Crash(Nodes::single(node)), |point| {
@@ -128,7 +129,7 @@ pub(super) fn look_ahead(
                     .into(),
             );
         }
-        if has_acted {
+        if was_active {
             let jump = ClockChange::Forward(longest_timeout(before));
             let action = MachineAction::Clock(Nodes::single(node), jump);
             add(Kind::Timeout, 1, action.into());
@@ -172,7 +173,7 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
             .iter()
             .find(|(name, _)| name == kind)
             .map_or(MessageKind::Any, |(_, kind)| *kind);
-        let after = counts.get(&(from, *to, kind)).copied().unwrap_or(0);
+        let earlier_count = counts.get(&(from, *to, kind)).copied().unwrap_or(0);
         *counts.entry((from, *to, kind)).or_default() += 1;
         if kind != MessageKind::Any {
             *counts.entry((from, *to, MessageKind::Any)).or_default() += 1;
@@ -187,7 +188,7 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
                 from,
                 to: *to,
                 kind,
-                after,
+                earlier_count,
                 arrives,
             });
         }
@@ -195,18 +196,18 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
     messages
 }
 
-/// Returns up to `count` delays, of which the nth delivers `message` just after the receiver's nth next input. Events of other nodes are
-/// ignored, because they commute with the delivery.
+/// Returns up to `count` delays, each of which lets one more message or timeout at the receiver overtake `message`. Events of other
+/// nodes are ignored, because they commute with the delivery.
 fn delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
     let mut delays = Vec::new();
     if count == 0 {
         return delays;
     }
     let mut probe = clone_with_tracing(cluster);
-    probe.act(message.action(MessageFault::Delayed(MAX_DELAY + HANDOFF)));
+    probe.act(message.action(MessageFault::Delayed(MAX_DELAY + MAX_THREAD_HANDOFF)));
     let mut journal_position = probe.run.observer().journal().len();
     let mut events = probe.run.world().events();
-    let mut last = Time::ZERO;
+    let mut last_event_at = Time::ZERO;
     probe.advance(message.arrives + MAX_DELAY, |run| {
         let journal = run.observer().journal();
         let has_arrived = journal[std::mem::replace(&mut journal_position, journal.len())..]
@@ -214,10 +215,10 @@ fn delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
             .any(|entry| matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. })));
         let is_event = std::mem::replace(&mut events, run.world().events()) != run.world().events();
         if is_event && run.world().touched_machine().map(Machine::id) == Some(message.to) {
-            let is_input = has_arrived || run.now().since(last) >= HANDOFF;
-            last = run.now();
-            let delay = last.since(message.arrives) + Time::from_micros(1);
-            if is_input && last >= message.arrives && delays.last() != Some(&delay) {
+            let is_input = has_arrived || run.now().since(last_event_at) >= MAX_THREAD_HANDOFF;
+            last_event_at = run.now();
+            let delay = last_event_at.since(message.arrives) + Time::from_micros(1);
+            if is_input && last_event_at >= message.arrives && delays.last() != Some(&delay) {
                 delays.push(delay);
             }
         }

@@ -28,7 +28,7 @@ pub enum StartError {
     TooLong,
 }
 
-/// The interval at which states are stored, because a long path has too many to keep.
+/// The number of steps between two stored states. A long path has too many states to keep them all.
 const STORED_STATE_INTERVAL: usize = 32;
 /// The maximum number of states on the path without deviations. Each of them branches, so a larger search would never finish.
 const MAX_TASKS: usize = 20_000;
@@ -48,7 +48,7 @@ pub struct ExhaustiveSearch {
     bounds: Bounds,
     /// Every [`STORED_STATE_INTERVAL`]th state of the path without deviations.
     stored_states: Vec<State>,
-    tasks: usize,
+    task_count: usize,
     window_end: Time,
 }
 
@@ -60,7 +60,7 @@ impl ExhaustiveSearch {
         files: &InputFiles,
         bounds: Bounds,
     ) -> Result<Self, StartError> {
-        let (before, expectations) = without_last_expectations(scenario);
+        let (before, expectations) = split_trailing_expectations(scenario);
         let mut search = Self::from_end_of(&before, options, expectations, files, bounds)?;
         if !scenario.requires_effects() && !search.expectations.is_empty() {
             search.drop_preconditions();
@@ -71,7 +71,7 @@ impl ExhaustiveSearch {
     /// In version 1 scenarios, an expectation that holds before the search but not after the fault-free path is a
     /// precondition. This replaces it with a warning.
     fn drop_preconditions(&mut self) {
-        let fault_free = self.search(0, self.tasks - 1, &|| false).outcomes;
+        let fault_free = self.search(0, self.task_count - 1, &|| false).outcomes;
         let unmet = fault_free.keys().flat_map(|end| end.unmet.iter().copied());
         let start = &self.stored_states[0].cluster.run;
         let true_at_start = self
@@ -149,7 +149,7 @@ impl ExhaustiveSearch {
             expectations,
             bounds,
             stored_states: Vec::new(),
-            tasks: 0,
+            task_count: 0,
             window_end,
         };
         let walk = search.walk(&[], &|| false);
@@ -161,7 +161,7 @@ impl ExhaustiveSearch {
                 search.stored_states.push(state.clone());
             }
             if walk.is_end(&state) {
-                search.tasks = task + 1;
+                search.task_count = task + 1;
                 search.check_effects(state)?;
                 return Ok(search);
             }
@@ -173,7 +173,7 @@ impl ExhaustiveSearch {
     /// Checks that every scenario command took effect on the fault-free path, which ends in `state`.
     fn check_effects(&mut self, mut state: State) -> Result<(), StartError> {
         state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
-        let unfired = state.cluster.run.unfired_faults();
+        let unfired_faults = state.cluster.run.unfired_faults();
         state
             .pending_checks
             .close(&mut state.cluster.run, &self.expectations);
@@ -181,7 +181,7 @@ impl ExhaustiveSearch {
             .pending_checks
             .judge(&state.cluster.run, AddedFaults::None);
         if !judgement.policy.requires_effects {
-            self.warnings.extend(unfired);
+            self.warnings.extend(unfired_faults);
         }
         // After a violation, ignore failed commands: the violation probably caused them, and is reported instead.
         let ineffective = judgement
@@ -209,14 +209,14 @@ impl ExhaustiveSearch {
     }
 
     pub fn tasks(&self) -> usize {
-        self.tasks
+        self.task_count
     }
 
     /// Searches the paths that have exactly `depth` deviations, and branch off at the state of `task`. Searching the depths in
     /// ascending order finds a counterexample with the fewest deviations.
     pub fn search(&self, depth: u32, task: usize, should_stop: &dyn Fn() -> bool) -> SearchResult {
         let mut walk = self.walk(&self.expectations, should_stop);
-        if depth == 0 && task + 1 < self.tasks {
+        if depth == 0 && task + 1 < self.task_count {
             return SearchResult {
                 states: 1,
                 ..SearchResult::default()
@@ -230,7 +230,7 @@ impl ExhaustiveSearch {
         };
         if depth == 0 {
             walk.finish(state);
-        } else if task + 1 < self.tasks {
+        } else if task + 1 < self.task_count {
             walk.branch(&state, &[]);
         }
         walk.result
@@ -243,7 +243,7 @@ fn step(state: &mut State) {
 }
 
 /// Splits the `expect` lines off the end of a scenario. Commands that only print may appear between them.
-fn without_last_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Condition>>) {
+fn split_trailing_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Condition>>) {
     let is_trailing = |line: &&ScenarioLine| match line {
         ScenarioLine::Statement(statement) => matches!(
             statement.command.value,

@@ -1,10 +1,10 @@
 //! Tries every combination of a few faults, from the state that a scenario reaches.
 //!
-//! Without a fault, events run in time order. Between two instants, the search can add a *deviation*: a crash, a lost message, a
+//! Without a fault, events run in time order. Between two timestamps, the search can add a *deviation*: a crash, a lost message, a
 //! delayed message or an early timeout. Each is an ordinary action, so every path is a scenario.
 //!
 //! Reading order: [`Bounds`], `deviation` (what is possible in a state), [`ExhaustiveSearch`] (the start, and the division into tasks),
-//! `walk` (the depth-first search with its reductions).
+//! `walk` (the depth-first search and its pruning of equivalent paths).
 
 mod bounds;
 mod deviation;

@@ -112,9 +112,9 @@ fn an_unhealed_scenario_fault_is_a_counterexample_without_deviations() {
 
 #[test]
 fn a_stalled_node_in_an_idle_cluster_is_a_counterexample() {
-    let stuck = |first: &str, last: &str, drops| {
+    let violation = |setting: &str, fault: &str, drops| {
         let text = format!(
-            "controllers 1 2 3\n{first}\nformat all\nstart all\nrun until quiet within 20s\n{last}\n"
+            "controllers 1 2 3\n{setting}\nformat all\nstart all\nrun until quiet within 20s\n{fault}\n"
         );
         let window = determinism::Time::from_millis(600);
         let search = search(&text, drops_within(drops, window));
@@ -122,22 +122,22 @@ fn a_stalled_node_in_an_idle_cluster_is_a_counterexample() {
         example.map(|example| example.violation.id)
     };
     let without_no_ops = "set metadata.max.idle.interval.ms 0";
-    assert_eq!(stuck(without_no_ops, "", 1), None);
-    assert_eq!(stuck(without_no_ops, "pause 3", 0), Some("LIVE-3"));
+    assert_eq!(violation(without_no_ops, "", 1), None);
+    assert_eq!(violation(without_no_ops, "pause 3", 0), Some("LIVE-3"));
     // The timer that would retry a lost fetch does not expire.
-    assert_eq!(stuck("", "clock 3 back 1h", 0), None);
-    assert_eq!(stuck("", "clock 3 back 1h", 1), Some("LIVE-3"));
+    assert_eq!(violation("", "clock 3 back 1h", 0), None);
+    assert_eq!(violation("", "clock 3 back 1h", 1), Some("LIVE-3"));
 }
 
 #[test]
 fn a_path_ends_only_when_the_last_follower_has_the_records() {
-    let tasks = |delay| {
+    let path_length = |delay| {
         let text = format!(
             "{THREE_NODES}delay any 1 to 3 by {delay}\ncreate-acl allow User:a read topic t\n"
         );
         search(&text, bounds(0, 0)).tasks()
     };
-    assert!(tasks("900ms") > tasks("1ms") + 5);
+    assert!(path_length("900ms") > path_length("1ms") + 5);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Searches depth-first from one state. A path is a run with some deviations (injected faults) between its instants.
+//! Searches depth-first from one state. A path is a run with some deviations (injected faults) between its instants (timestamps).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,6 +20,7 @@ use crate::cluster::Cluster;
 use crate::explore::LIVENESS_BOUND;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
 
+/// The first broker id that [`write_probe_record`] tries to register.
 const FIRST_PROBE_BROKER: i32 = 1_000;
 
 /// Whether the search prunes equivalent paths, by sleep sets and state fingerprints.
@@ -40,7 +41,6 @@ pub struct Counterexample {
     pub commands: Vec<Command>,
     /// The commands that inject the deviations, each with its time.
     pub deviations: Vec<Command>,
-    /// The hash of the whole run.
     pub hash: u64,
 }
 
@@ -75,9 +75,9 @@ pub struct SearchResult {
     pub ends: BTreeSet<u128>,
     /// For each outcome: the number of its paths, and the commands of the first.
     pub outcomes: BTreeMap<PathEnd, (u64, Vec<Command>)>,
-    /// The result of each invariant on all paths, without known causes.
+    /// The result of each invariant on all paths. Violations are not attributed to known bugs.
     pub checks: Checks,
-    /// The first warning of each line on any path, by its position.
+    /// The first warning of each scenario line on any path, by its source offset.
     pub warnings: BTreeMap<usize, Problem>,
     /// The sum of the hashes of all paths.
     pub hash: u64,
@@ -123,7 +123,7 @@ pub(super) struct State {
 }
 
 impl State {
-    /// Advances time up to `deadline`, or until `until` holds, and watches the `never` lines meanwhile.
+    /// Advances time up to `deadline`, or until `until` holds, and checks the scenario's `never` assertions meanwhile.
     pub(super) fn advance(&mut self, deadline: Time, until: impl Fn(&Run) -> bool) {
         self.cluster.advance(deadline, |run| {
             self.pending_checks.check_never(run);
@@ -174,9 +174,10 @@ impl Walk<'_> {
     /// Whether a path ends in this state. A path never ends directly after a deviation, or while a restart is pending.
     pub(super) fn is_end(&self, state: &State) -> bool {
         let now = state.cluster.run.now();
-        let is_late = next_instant(&state.cluster).is_none_or(|next| next > self.deadline(state));
+        let is_overdue =
+            next_instant(&state.cluster).is_none_or(|next| next > self.deadline(state));
         state.is_violated()
-            || is_late
+            || is_overdue
             || state.cluster.run.is_stopped()
             || (now >= self.window_end && now > state.last_deviation && self.has_settled(state))
     }
@@ -218,9 +219,9 @@ impl Walk<'_> {
             }
             let active_nodes = self.branch(&state, &std::mem::take(&mut sleep_set));
             let starts = total_starts(&state.cluster);
-            let is_first = state.cluster.run.now() == state.last_deviation;
+            let follows_deviation = state.cluster.run.now() == state.last_deviation;
             Self::step(&mut state, active_nodes);
-            may_converge = is_first || starts != total_starts(&state.cluster);
+            may_converge = follows_deviation || starts != total_starts(&state.cluster);
         }
         self.finish(state);
     }
@@ -279,8 +280,8 @@ impl Walk<'_> {
         deadline
     }
 
-    /// Adds a finished path to the results. `settled_after` is the number of commands before the probe record was written.
-    fn record_path(&mut self, cluster: &Cluster, judgement: &Judgement, settled_after: usize) {
+    /// Adds a finished path to the results. If it has no violation, only its first `script_length` commands are kept.
+    fn record_path(&mut self, cluster: &Cluster, judgement: &Judgement, script_length: usize) {
         let violated = judgement.first_failure().map(|entry| entry.violation.id);
         // A violation ends the path before its expectations are due.
         let failed: Vec<_> = judgement
@@ -308,12 +309,12 @@ impl Walk<'_> {
                 .entry(warning.span.start)
                 .or_insert_with(|| warning.clone());
         }
-        let first = || {
+        let new_entry = || {
             let (mut commands, _) = cluster.clone().into_script();
-            commands.truncate(violated.map_or(settled_after, |_| usize::MAX));
+            commands.truncate(violated.map_or(script_length, |_| usize::MAX));
             (0, commands)
         };
-        self.result.outcomes.entry(end).or_insert_with(first).0 += 1;
+        self.result.outcomes.entry(end).or_insert_with(new_entry).0 += 1;
         self.result.hash = self.result.hash.wrapping_add(cluster.run.hash_with_files());
         self.result.paths += 1;
     }
@@ -342,7 +343,6 @@ impl Walk<'_> {
         state.require(log_has_grown, "LIVE-1");
     }
 
-    /// Checks the final state of a path.
     pub(super) fn finish(&mut self, mut state: State) {
         if (self.should_stop)() {
             self.result.is_incomplete = true;
@@ -374,7 +374,7 @@ impl Walk<'_> {
         state
             .pending_checks
             .close(&mut state.cluster.run, self.expectations);
-        let settled_after = state.cluster.command_count();
+        let script_length = state.cluster.command_count();
         // A path that has not used up its budget was checked at a smaller depth.
         if state.budget.total == 0 && !state.is_violated() {
             self.require_progress(&mut state);
@@ -387,7 +387,7 @@ impl Walk<'_> {
             .pending_checks
             .judge(&cluster.run, AddedFaults::MayLoseRequests);
         if state.budget.total == 0 {
-            self.record_path(&cluster, &judgement, settled_after);
+            self.record_path(&cluster, &judgement, script_length);
         }
         if let Some(failure) = judgement.first_failure() {
             let (hash, commands) = (cluster.run.hash(), cluster.into_script().0);

@@ -67,8 +67,8 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     liveness::outcome(cluster, seed, description, final_check.and(recovered_in))
 }
 
-/// Gives the initial voters every node as a bootstrap server, because requests may replace all voters. For some seeds, an observer gets
-/// only one voter.
+/// Lists every node in the bootstrap servers of the initial voters, because requests may replace all voters. For some seeds, an
+/// observer's list has only one voter.
 pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
     let addresses: Vec<String> = cluster.ids().into_iter().map(address).collect();
     let spec = cluster.run.spec();
@@ -88,6 +88,7 @@ pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
 }
 
 /// Sends random requests sequentially, so that each has one valid response. Then checks leader handover, and that a write commits.
+/// Returns `None` after a violation.
 fn check_without_faults(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     liveness::await_catch_up(cluster)?;
     for _ in 0..rng.below(12) {

@@ -1,4 +1,4 @@
-//! Compares the failures of a seed on two builds of Kafka, whose known bugs cannot be switched off.
+//! Compares the failures of a seed on two builds of Kafka, the candidate under test and the baseline.
 
 use std::collections::BTreeSet;
 
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failure_is_shared_if_the_other_side_has_it_in_any_schedule() {
+    fn a_failure_is_shared_if_the_other_build_has_it_in_any_schedule() {
         let set = |text: &str| text.chars().collect::<BTreeSet<char>>();
         let in_last_schedule = |text: &'static str| {
             move |schedule| {
@@ -69,8 +69,8 @@ mod tests {
 
     #[test]
     fn equal_failures_need_no_other_schedule() {
-        let never = |_| panic!("no rerun is needed");
-        let comparison = Comparison::of(([1].into(), never), ([1].into(), never));
+        let no_rerun = |_| panic!("no rerun is needed");
+        let comparison = Comparison::of(([1].into(), no_rerun), ([1].into(), no_rerun));
         assert_eq!(comparison.shared, [1].into());
     }
 }

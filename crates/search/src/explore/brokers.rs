@@ -1,4 +1,5 @@
 //! Profiles `brokers` and `combined`: inject faults into clusters with brokers, and check sessions, fencing and replica directories.
+//! A function that returns `Option<Time>` gives the duration of its last wait, or `None` if it could not finish.
 
 use config::ProcessRole;
 use determinism::{Rng, Time};
@@ -25,7 +26,7 @@ const SETTINGS: [(&str, &str); 3] = [
     ("leader.imbalance.check.interval.seconds", "7"),
 ];
 
-const TOPICS: u64 = 4;
+const TOPIC_COUNT: u64 = 4;
 const MAX_PARTITIONS: u64 = 4;
 /// The session timeout that [`SETTINGS`] configures.
 const SESSION_TIMEOUT: Time = Time::from_secs(3);
@@ -65,12 +66,12 @@ pub(super) fn run_seed(
         .with_settings(&SETTINGS);
     let mut cluster = shape.cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::from_millis(rng.below(3_000)));
-    let (voters, others): (Vec<NodeId>, Vec<NodeId>) = cluster
+    let (voters, broker_only): (Vec<NodeId>, Vec<NodeId>) = cluster
         .ids()
         .into_iter()
         .partition(|id| cluster.run.has_role(*id, ProcessRole::Controller));
-    let faults = Faults::draw(cluster.rng("faults"), voters, FaultTiming::AFTER_ELECTIONS)
-        .allow_data_loss_on(others);
+    let faults = Faults::random(cluster.rng("faults"), voters, FaultTiming::AFTER_ELECTIONS)
+        .allow_data_loss_on(broker_only);
     let description = format!("{shape}; {faults}");
     let mut recovered_in = cluster
         .await_controller()
@@ -94,7 +95,7 @@ pub(super) fn run_seed(
             cluster.run_for(Time::from_millis(rng.range(50, 2_000)));
         }
         recovered_in = liveness::check_recovery(&mut cluster)
-            .and_then(|quorum| Some(quorum + await_brokers(&mut cluster)?));
+            .and_then(|quorum_recovery| Some(quorum_recovery + await_brokers(&mut cluster)?));
         if recovered_in.is_some() {
             check_sessions(&mut cluster, &mut rng);
         }
@@ -176,7 +177,7 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
     let topics = cluster.run.active_process()?.image().topics();
     let mut clauses = Vec::new();
     for id in &cluster.run.spec().brokers {
-        for (topic, number) in (0..TOPICS).flat_map(|topic| {
+        for (topic, number) in (0..TOPIC_COUNT).flat_map(|topic| {
             (0..MAX_PARTITIONS as i32).map(move |number| (format!("t{topic}"), number))
         }) {
             let partition = topics
@@ -209,7 +210,7 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
 
 fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
     let spanned = |text: &str| Spanned::unspanned(text.to_owned());
-    let topic = spanned(&format!("t{}", rng.below(TOPICS)));
+    let topic = spanned(&format!("t{}", rng.below(TOPIC_COUNT)));
     let release = *rng.pick(releases).expect("some release is explored");
     match rng.below(10) {
         0..5 => cluster.act(ClientAction::CreateTopic {
@@ -246,7 +247,7 @@ mod tests {
     use super::*;
     use crate::cluster::FIRST_BROKER;
 
-    /// The first invariant that `check` reports after these commands, in a cluster with one broker.
+    /// The first invariant that `check` reports after these commands, in a cluster with one broker. `B` stands for its id.
     fn first_violation(commands: &str, check: fn(&mut Cluster)) -> Option<&'static str> {
         let shape = ClusterShape::plain(1, QuorumKind::Static, 1, &Release::V4_4_0.rules());
         let shape = shape

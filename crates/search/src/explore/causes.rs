@@ -14,7 +14,7 @@ use crate::failure::Failure;
 use crate::known_bugs::evidence;
 
 /// How long a rerun continues past the last symptom of the original run.
-const MARGIN: Time = Time::from_secs(3);
+const RERUN_MARGIN: Time = Time::from_secs(3);
 
 impl Exploration {
     fn seed_run<'a>(&'a self, outcome: &'a SeedOutcome) -> SeedRun<'a> {
@@ -24,7 +24,8 @@ impl Exploration {
         }
     }
 
-    /// For each violation of one of its seeds, the known bugs that cause it. [`Self::causes`] also reports findings.
+    /// For each violation of one of its seeds, the known bugs that cause it. [`Self::causes`] also reports findings, which are
+    /// documented Kafka problems for which the simulator has no fix.
     pub fn known_causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static KnownBug>> {
         attribute(
             &self.seed_run(outcome),
@@ -63,12 +64,12 @@ impl SeedRun<'_> {
     fn horizon(&self, without: &[&str]) -> Time {
         let is_disruptive = |id: &&str| KnownBug::named(id).is_ok_and(changes_most_runs);
         let violations = &self.outcome.violations;
-        let has_wait = violations.iter().any(|violation| violation.node.is_none());
-        if has_wait || self.injected_bugs().next().is_some() || without.iter().any(is_disruptive) {
+        let timed_out = violations.iter().any(|violation| violation.node.is_none());
+        if timed_out || self.injected_bugs().next().is_some() || without.iter().any(is_disruptive) {
             return Time::MAX;
         }
         let last_symptom = self.outcome.remarks.last_symptom.values().max();
-        last_symptom.map_or(Time::MAX, |time| *time + MARGIN)
+        last_symptom.map_or(Time::MAX, |time| *time + RERUN_MARGIN)
     }
 }
 

@@ -16,7 +16,7 @@ use crate::cluster::Cluster;
 /// A coverage point: something that happened at least once in a run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CoverageEvent {
-    /// The kind, such as `transition` or `lost message`.
+    /// The kind, such as `role` or `lost message`.
     pub kind: &'static str,
     /// The description, without numbers: `Follower to Unattached`.
     pub what: String,
@@ -32,10 +32,10 @@ impl From<ActiveRule> for CoverageEvent {
     }
 }
 
-/// The coverage kind for a run on a custom rule set that commits other bootstrap records than `kafka-storage format` wrote.
+/// The coverage kind of a run whose release has modified rules, and commits other bootstrap records than `kafka-storage format` wrote.
 pub const NOT_AS_FORMATTED: &str = "bootstrap records not as formatted";
-const ROLE: &str = "role";
-const LOST: &str = "lost message";
+const ROLE_TRANSITION: &str = "role";
+const LOST_MESSAGE: &str = "lost message";
 
 /// The role transitions from 4.0 on: `4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java`.
 const TRANSITIONS: &[(Role, &[Role])] = &[
@@ -62,7 +62,7 @@ fn point(kind: &'static str, what: impl Into<String>) -> CoverageEvent {
 }
 
 fn transition(from: &str, to: &str) -> CoverageEvent {
-    point(ROLE, format!("{from} to {to}"))
+    point(ROLE_TRANSITION, format!("{from} to {to}"))
 }
 
 /// The coverage points that runs on these releases must eventually reach: each role transition that Kafka documents, and the loss
@@ -70,18 +70,18 @@ fn transition(from: &str, to: &str) -> CoverageEvent {
 pub(super) fn goals(rules: &[Rules]) -> BTreeSet<CoverageEvent> {
     let mut points = BTreeSet::new();
     for release in rules {
-        let changes = if release.raft.pre_vote == PreVote::Absent {
+        let transitions = if release.raft.pre_vote == PreVote::Absent {
             TRANSITIONS_WITHOUT_PRE_VOTE
         } else {
             TRANSITIONS
         };
-        for (from, to) in changes {
+        for (from, to) in transitions {
             points.extend(to.iter().map(|to| transition(from.name(), to.name())));
         }
     }
     let kinds = MESSAGE_KINDS.iter().map(|(name, _)| *name);
     let kinds = kinds.filter(|name| !["any", "data-fetch-response"].contains(name));
-    points.extend(kinds.map(|kind| point(LOST, kind)));
+    points.extend(kinds.map(|kind| point(LOST_MESSAGE, kind)));
     points
 }
 
@@ -118,7 +118,7 @@ pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
         points.insert(point(NOT_AS_FORMATTED, format!("source {source}")));
     }
     let lost = run.world().network().lost_kinds().iter();
-    points.extend(lost.map(|kind| point(LOST, *kind)));
+    points.extend(lost.map(|kind| point(LOST_MESSAGE, *kind)));
     for (listener, before, after) in run.observer().callback_orders() {
         let what = format!("{}: {before}, {after}", listener.name());
         points.insert(point("callbacks", what));

@@ -1,4 +1,5 @@
-//! Profile `directories`: starts nodes for the first time with any combination of the bootstrap files of KIP-1170.
+//! Profile `directories`: starts nodes for the first time with any combination of the bootstrap files of KIP-1170: the legacy
+//! `bootstrap.checkpoint`, and the zero checkpoint, which is the snapshot at offset 0.
 
 use determinism::{Rng, Time};
 use records::NodeId;
@@ -16,7 +17,7 @@ struct Directory {
     /// 0: no bootstrap file. 1: only the legacy file. 2: the legacy file, and a zero checkpoint with only control
     /// records. 3: only a full zero checkpoint. 4: the legacy file and a full zero checkpoint.
     state: u64,
-    /// The options of the format that wrote the legacy file, and of the one that wrote the zero checkpoint.
+    /// The `kafka-storage format` calls that write the legacy file and the zero checkpoint.
     formats: [Format; 2],
 }
 
@@ -113,7 +114,7 @@ fn set_up_directory(cluster: &mut Cluster, id: NodeId, Directory { state, format
     if has_legacy {
         edit(cluster, format!("put legacy-{id} at {legacy}"));
     }
-    // After a restore, the outcome is compared with these files instead of the last format command.
+    // A restore makes the checks expect the bootstrap records of these files, not those of the last format command.
     edit(cluster, format!("back-up {id} as disk-{id}"));
     edit(cluster, format!("restore disk-{id} to {id}"));
 }

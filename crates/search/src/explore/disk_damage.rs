@@ -17,9 +17,9 @@ const MIN_VOTERS: usize = 3;
 const WRONG_DISK_TIME: Time = Time::from_secs(1);
 /// How long a node of another cluster tries to join.
 const FOREIGN_CLUSTER_TIME: Time = Time::from_secs(5);
-const OTHER_CLUSTER: &str = "b3RoZXItY2x1c3Rlci0wMQ";
+const OTHER_CLUSTER_ID: &str = "b3RoZXItY2x1c3Rlci0wMQ";
 /// The first bit of a segment that its checksum covers: the bytes before it are offsets, lengths, the epoch and the checksum.
-const FIRST_CHECKED_BIT: u64 = 8 * 21;
+const FIRST_CHECKSUMMED_BIT: u64 = 8 * 21;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DiskDamage {
@@ -67,7 +67,7 @@ pub(super) struct PlannedDamage {
 
 impl PlannedDamage {
     /// Plans random damage with a probability of `percentage`. Returns `None` otherwise, or if there are too few voters.
-    pub(super) fn draw(cluster: &Cluster, percentage: u64) -> Option<Self> {
+    pub(super) fn random(cluster: &Cluster, percentage: u64) -> Option<Self> {
         let mut rng = cluster.rng("mishap");
         let voters = &cluster.run.spec().controllers;
         if !rng.chance(percentage, 100) || voters.len() < MIN_VOTERS {
@@ -83,14 +83,13 @@ impl PlannedDamage {
         })
     }
 
-    /// Backs up the disk if it will be restored later.
     pub(super) fn prepare(&self, cluster: &mut Cluster) {
         if self.kind == DiskDamage::StaleBackup {
             cluster.act(back_up(self.victim));
         }
     }
 
-    /// Waits until all nodes have the same log, and injects the damage. Returns the time until the node has caught up.
+    /// Waits until all nodes have the same log, and injects the damage. Returns the time to catch up; `None` on timeout.
     pub(super) fn inject(mut self, cluster: &mut Cluster) -> Option<Time> {
         cluster.eventually(Fact::CONVERGED, CLUSTER_RECOVERS)?;
         let (victim, committed) = (self.victim, cluster.run.high_watermark());
@@ -125,7 +124,7 @@ impl PlannedDamage {
             DiskDamage::WrongCluster => {
                 cluster.crash_without_restart(victim);
                 cluster.act(back_up(victim));
-                cluster.act(new_disk(cluster, victim, Some(OTHER_CLUSTER)));
+                cluster.act(new_disk(cluster, victim, Some(OTHER_CLUSTER_ID)));
                 run_temporarily(cluster, &[victim], FOREIGN_CLUSTER_TIME);
                 cluster.act(restore(victim));
             }
@@ -137,7 +136,7 @@ impl PlannedDamage {
                         what: Some((Operation::Read, "*.log".to_owned())),
                         nth: 1,
                     },
-                    bit: FIRST_CHECKED_BIT + self.rng.below(300),
+                    bit: FIRST_CHECKSUMMED_BIT + self.rng.below(300),
                 });
             }
             DiskDamage::MissingFile => {

@@ -8,7 +8,7 @@ use releases::{ActiveRule, Variation};
 use super::outcome::SeedOutcome;
 
 impl SeedOutcome {
-    /// The `rules` that affected this run, up to its first violation. If there are none, this costs about one run.
+    /// The `rules` that affected this run, up to its first violation. Bisects them, so finding none costs about one run.
     pub fn effective_rules(&self, rules: &[ActiveRule]) -> Vec<ActiveRule> {
         if rules.is_empty() {
             return Vec::new();
@@ -28,14 +28,14 @@ impl SeedOutcome {
             let result = trial(&scenario, &options, (None, self.events), &mut load);
             result.ok().map(|result| result.run.hash())
         };
-        let original = if self.violations.is_empty() {
+        let original_hash = if self.violations.is_empty() {
             Some(self.hash)
         } else {
             hash(&[])
         };
         let (mut effective_rules, mut groups) = (Vec::new(), vec![rules]);
         while let Some(group) = groups.pop() {
-            if hash(group) == original {
+            if hash(group) == original_hash {
                 continue;
             }
             if let [rule] = group {
@@ -46,7 +46,7 @@ impl SeedOutcome {
             }
         }
         // If even the unchanged scenario differs, for example because it exceeds a limit, the differences prove nothing.
-        if !effective_rules.is_empty() && hash(&[]) != original {
+        if !effective_rules.is_empty() && hash(&[]) != original_hash {
             effective_rules.clear();
         }
         effective_rules

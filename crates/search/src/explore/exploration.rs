@@ -23,12 +23,10 @@ use crate::delta_bugs;
 const START_SPREAD_MS: u64 = 3_000;
 /// How long random faults are injected after a scripted [`Situation`].
 const RANDOM_FAULT_DURATION: Time = Time::from_secs(5);
-const FIRST_START_SIZES: &[u64] = &[1, 2, 3, 3, 3, 4, 5];
-const MEMBERSHIP_SIZES: &[u64] = &[3, 4, 5];
+const FIRST_START_VOTER_COUNTS: &[u64] = &[1, 2, 3, 3, 3, 4, 5];
+const MEMBERSHIP_VOTER_COUNTS: &[u64] = &[3, 4, 5];
+const BROKER_VOTER_COUNTS: &[u64] = &[1, 3, 3];
 
-const BROKER_PROFILE_SIZES: &[u64] = &[1, 3, 3];
-
-/// The selected situation does not support this number of voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("situation {} does not support {voters} voters; it needs {}", situation.name(), situation.voters())]
 pub struct ImpossibleSelection {
@@ -36,7 +34,7 @@ pub struct ImpossibleSelection {
     voters: u64,
 }
 
-/// The source of a seed's run: a built-in profile or a recipe.
+/// The source of a seed's run: a built-in profile, or a user-defined one (a recipe).
 #[derive(Clone, Debug)]
 enum RunSource {
     Profile(Profile),
@@ -46,7 +44,7 @@ enum RunSource {
 /// Generates one random run per seed, from a profile and the releases that its nodes may run.
 #[derive(Clone, Debug)]
 pub struct Exploration {
-    kind: RunSource,
+    source: RunSource,
     rules: Vec<Rules>,
     bugs: BugOverrides,
     selection: Selection,
@@ -81,14 +79,14 @@ impl Exploration {
         bugs: BugOverrides,
     ) -> Result<Self, RecipeError> {
         let plan = recipe.plan()?;
-        let kind = RunSource::Recipe(Box::new(recipe), plan);
-        Ok(Self::of(kind, releases, bugs)?)
+        let source = RunSource::Recipe(Box::new(recipe), plan);
+        Ok(Self::of(source, releases, bugs)?)
     }
 
-    fn of(kind: RunSource, releases: &[Release], bugs: BugOverrides) -> Result<Self, UnknownBug> {
+    fn of(source: RunSource, releases: &[Release], bugs: BugOverrides) -> Result<Self, UnknownBug> {
         let rules = releases.iter().map(|release| bugs.rules(*release));
         Ok(Exploration {
-            kind,
+            source,
             rules: rules.collect::<Result<_, _>>()?,
             bugs,
             selection: Selection::default(),
@@ -112,7 +110,7 @@ impl Exploration {
             return Err(ImpossibleSelection { situation, voters });
         }
         if selection.eligible_situations().is_empty()
-            && matches!(self.kind, RunSource::Profile(Profile::Quorum))
+            && matches!(self.source, RunSource::Profile(Profile::Quorum))
         {
             return Err(ImpossibleSelection {
                 situation: Situation::FirstElection,
@@ -147,21 +145,21 @@ impl Exploration {
     }
 
     fn removed_delta_bugs(&self) -> Vec<String> {
-        match self.kind {
+        match self.source {
             RunSource::Profile(Profile::Limits) => Vec::new(),
             _ => delta_bugs::to_remove(&self.rules, &self.bugs),
         }
     }
 
     fn run(&self, seed: u64) -> SeedOutcome {
-        match &self.kind {
+        match &self.source {
             RunSource::Profile(profile @ (Profile::Bootstrap | Profile::Directories)) => {
-                self.first_start(seed, *profile)
+                self.run_first_start(seed, *profile)
             }
-            RunSource::Profile(Profile::Quorum) => self.quorum(seed),
-            RunSource::Profile(Profile::Membership) => self.membership(seed),
+            RunSource::Profile(Profile::Quorum) => self.run_quorum(seed),
+            RunSource::Profile(Profile::Membership) => self.run_membership(seed),
             RunSource::Profile(profile @ (Profile::Brokers | Profile::Combined)) => {
-                let shape = self.shape(seed, BROKER_PROFILE_SIZES);
+                let shape = self.shape(seed, BROKER_VOTER_COUNTS);
                 brokers::run_seed(seed, shape, &self.rules, *profile == Profile::Combined)
             }
             RunSource::Profile(Profile::Setup) => {
@@ -196,7 +194,6 @@ impl Exploration {
         self.rerun(&[], Time::MAX, Some(schedule)).run_seed(seed)
     }
 
-    /// The bugs that were injected and removed.
     pub fn bug_overrides(&self) -> &BugOverrides {
         &self.bugs
     }
@@ -234,40 +231,40 @@ impl Exploration {
         self.rules.iter().map(|rules| rules.release)
     }
 
-    fn shape(&self, seed: u64, sizes: &[u64]) -> ClusterShape {
-        self.shape_with_quorum(seed, sizes, None)
+    fn shape(&self, seed: u64, voter_counts: &[u64]) -> ClusterShape {
+        self.shape_with_quorum(seed, voter_counts, None)
     }
 
     fn shape_with_quorum(
         &self,
         seed: u64,
-        sizes: &[u64],
+        voter_counts: &[u64],
         quorum: Option<QuorumKind>,
     ) -> ClusterShape {
         let overrides = (self.selection.quorum.or(quorum), self.selection.voters);
         let mut bugs = self.bugs.clone();
         bugs.without.extend(self.removed_delta_bugs());
-        let mut shape = ClusterShape::draw(seed, sizes, (&self.rules, &bugs), overrides);
+        let mut shape = ClusterShape::random(seed, voter_counts, (&self.rules, &bugs), overrides);
         shape.horizon = self.horizon;
         shape.world_seed = seed.wrapping_add(self.schedule.unwrap_or(0) << 32);
         shape
     }
 
     /// Staggers the starts, injects faults from the beginning, and then checks recovery.
-    fn first_start(&self, seed: u64, profile: Profile) -> SeedOutcome {
-        let mut shape = self.shape(seed, FIRST_START_SIZES);
+    fn run_first_start(&self, seed: u64, profile: Profile) -> SeedOutcome {
+        let mut shape = self.shape(seed, FIRST_START_VOTER_COUNTS);
         if profile == Profile::Directories && Rng::from_seed(seed).fork("checkpoints").chance(1, 3)
         {
             shape = shape.with_small_snapshots();
         }
         let shape = shape.with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);
-        let states = (profile == Profile::Directories)
+        let directory_states = (profile == Profile::Directories)
             .then(|| format!("; {}", directories::prepare(&mut cluster, &shape, seed)));
-        let mut starts = cluster.rng("pauses between starts");
-        cluster.start_all(|| Time::from_millis(starts.below(START_SPREAD_MS)));
-        let faults = faults(&cluster, FaultTiming::AFTER_ELECTIONS);
-        let description = format!("{shape}{}; {faults}", states.unwrap_or_default());
+        let mut start_rng = cluster.rng("pauses between starts");
+        cluster.start_all(|| Time::from_millis(start_rng.below(START_SPREAD_MS)));
+        let faults = random_faults(&cluster, FaultTiming::AFTER_ELECTIONS);
+        let description = format!("{shape}{}; {faults}", directory_states.unwrap_or_default());
         let mut rng = cluster.rng("length of the faults");
         let length = Time::from_millis(rng.range(2_000, 20_000));
         run_with_faults(&mut cluster, faults, length);
@@ -275,8 +272,8 @@ impl Exploration {
         liveness::outcome(cluster, seed, description, recovered_in)
     }
 
-    /// Brings a working quorum into one situation, injects random faults, and then checks recovery.
-    fn quorum(&self, seed: u64) -> SeedOutcome {
+    /// Brings a working quorum into a scripted [`Situation`], injects random faults, and then checks recovery.
+    fn run_quorum(&self, seed: u64) -> SeedOutcome {
         let situation = Situation::draw(seed, &self.selection.eligible_situations());
         let shape = self.shape(seed, situation.default_sizes());
         let shape = shape
@@ -285,7 +282,7 @@ impl Exploration {
             .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         let mut recovered_in = situation.run(&mut cluster);
-        let mut faults = faults(&cluster, FaultTiming::RANDOM);
+        let mut faults = random_faults(&cluster, FaultTiming::RANDOM);
         if situation == Situation::DiskLost {
             faults = faults.without_data_loss();
         }
@@ -298,8 +295,8 @@ impl Exploration {
     }
 
     /// Changes the voters of a working quorum while faults are injected, and then checks recovery.
-    fn membership(&self, seed: u64) -> SeedOutcome {
-        let shape = self.shape(seed, MEMBERSHIP_SIZES);
+    fn run_membership(&self, seed: u64) -> SeedOutcome {
+        let shape = self.shape(seed, MEMBERSHIP_VOTER_COUNTS);
         let mut rng = Rng::from_seed(seed).fork("membership");
         let shape = shape
             .with_observers(rng.range(1, 2), &self.rules)
@@ -307,7 +304,8 @@ impl Exploration {
             .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         cluster.start_all(|| Time::ZERO);
-        let faults = faults(&cluster, FaultTiming::AFTER_ELECTIONS).limit_data_loss_to_one_node();
+        let faults =
+            random_faults(&cluster, FaultTiming::AFTER_ELECTIONS).limit_data_loss_to_one_node();
         let mut description = format!("{shape}; {faults}");
         let mut recovered_in = cluster.await_controller();
         if recovered_in.is_some() {
@@ -316,7 +314,7 @@ impl Exploration {
                 description = format!("{description}; node {id} moves");
             }
             let administration =
-                Administration::draw(cluster.rng("administration"), &faults, &self.rules);
+                Administration::random(cluster.rng("administration"), &faults, &self.rules);
             let length = *rng.pick(&[15, 15, 70]).expect("the list is not empty");
             let length = Time::from_secs(length);
             let now = cluster.run.now();
@@ -349,8 +347,8 @@ impl Exploration {
     }
 }
 
-fn faults(cluster: &Cluster, timing: FaultTiming) -> Faults {
-    Faults::draw(cluster.rng("faults"), cluster.ids(), timing)
+fn random_faults(cluster: &Cluster, timing: FaultTiming) -> Faults {
+    Faults::random(cluster.rng("faults"), cluster.ids(), timing)
 }
 
 fn run_with_faults(cluster: &mut Cluster, faults: Faults, length: Time) {

@@ -40,7 +40,7 @@ pub(super) const LIFE_CYCLES: &[&[&str]] = &[
 ];
 
 /// Values at and around the limits, and arguments that are plausible but wrong.
-pub(super) const LIMITS: &[&str] = &[
+pub(super) const BOUNDARY_REQUESTS: &[&str] = &[
     r#"create-topic "{n*248|n*249|n*250||.|..|...|a b|a |A|a.b|a_b|é|-|__consumer_offsets}" partitions 1 replication-factor 1"#,
     "create-topic {a|b} partitions {0|1|2|10001} replication-factor {-2|-1|0|1|3|4|5|32767}",
     "create-topic {a|b} on {101|101 101|1|0|2147483647|101 102 on 103|101 102 103 104}",
@@ -71,7 +71,7 @@ pub(super) const LIMITS: &[&str] = &[
 ];
 
 /// Request sequences that make the active controller resign, or are expensive to simulate. A run has at most one of them.
-pub(super) const EPISODES: &[&[&str]] = &[
+pub(super) const DISRUPTIONS: &[&[&str]] = &[
     &[
         r#"create-topic c on 101 102 config min.insync.replicas "{ 2|2 }""#,
         "broker-heartbeat 101 fence",
@@ -121,8 +121,8 @@ mod tests {
     #[test]
     fn expanded_templates_round_trip_through_the_parser() {
         let mut rng = Rng::from_seed(1);
-        let groups = LIFE_CYCLES.iter().chain(EPISODES).copied();
-        for template in groups.flatten().chain(LIMITS) {
+        let groups = LIFE_CYCLES.iter().chain(DISRUPTIONS).copied();
+        for template in groups.flatten().chain(BOUNDARY_REQUESTS) {
             for _ in 0..60 {
                 let request = Command::Action(expand_template(template, &mut rng));
                 assert_eq!(parse_command(&request.to_string()), Ok(request));

@@ -1,26 +1,26 @@
-//! Profile `limits`: requests at the limits, and entities that are deleted and recreated. Nodes then read the same records one at a
-//! time, all together, and from snapshots. Some seeds also enable the `pedantic` checks.
+//! Profile `limits`: requests with boundary values, and entities that are deleted and recreated. Faults make nodes replay the same
+//! records one at a time, in bulk, and from snapshots. Some seeds also report defects that lose no data (`pedantic`).
 
 use determinism::{Rng, Time};
 use invariants::Symptom;
 use releases::Rules;
 use scenario::action::{ClientAction, NetworkAction, Nodes, ProcessAction};
 
-use super::limit_requests::{EPISODES, LIFE_CYCLES, LIMITS, expand_template};
+use super::limit_requests::{BOUNDARY_REQUESTS, DISRUPTIONS, LIFE_CYCLES, expand_template};
 use super::liveness::{self, send_and_wait};
 use super::metadata::{CLEANING_INTERVAL, register_brokers};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, SCRIPTED_BROKERS, Supervision};
 
 /// The duration of a fault, which exceeds the fetch timeout.
-const OUTAGE: Time = Time::from_secs(4);
+const FAULT_DURATION: Time = Time::from_secs(4);
 
 pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("limits");
     let has_short_logs = rng.chance(1, 4);
     // A batch of 10,000 records does not fit into a small segment.
-    let episode = rng
-        .pick(EPISODES)
+    let disruption = rng
+        .pick(DISRUPTIONS)
         .copied()
         .filter(|_| !has_short_logs && rng.chance(1, 6));
     if has_short_logs {
@@ -31,14 +31,14 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
     if rng.chance(1, 4) {
         shape = shape.pedantic().with_observers(1, rules);
     }
-    // A real controller would fence the scripted brokers between two requests.
+    // A real controller would fence the scripted brokers, which send no periodic heartbeats, between two requests.
     let shape = shape.with_settings(&[("broker.session.timeout.ms", "600000")]);
     let mut templates: Vec<&str> = LIFE_CYCLES
         .iter()
         .filter(|_| rng.chance(1, 2))
         .flat_map(|group| group.repeat(2))
         .collect();
-    templates.extend(LIMITS.iter().filter(|_| rng.chance(1, 3)));
+    templates.extend(BOUNDARY_REQUESTS.iter().filter(|_| rng.chance(1, 3)));
     templates.push(LIFE_CYCLES[0][0]);
     let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::ZERO);
@@ -48,7 +48,7 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
         templates,
         has_short_logs,
     };
-    let result = workload.run(episode);
+    let result = workload.run(disruption);
     let description = format!(
         "{shape}; {} requests judged",
         cluster.run.checked_request_count()
@@ -66,9 +66,9 @@ struct Workload<'a> {
 }
 
 impl Workload<'_> {
-    fn run(&mut self, episode: Option<&[&str]>) -> Option<()> {
+    fn run(&mut self, disruption: Option<&[&str]>) -> Option<()> {
         register_brokers(self.cluster, &mut self.rng)?;
-        if let Some(templates) = episode {
+        if let Some(templates) = disruption {
             templates
                 .iter()
                 .try_for_each(|template| self.send(template))?;
@@ -128,7 +128,7 @@ impl Workload<'_> {
                 .cluster
                 .act(ProcessAction::Stop(Nodes::single(leader), None)),
         }
-        self.cluster.run_for(OUTAGE);
+        self.cluster.run_for(FAULT_DURATION);
         self.cluster.act(NetworkAction::Heal);
         self.cluster.run_for(Time::from_secs(1));
         Some(())

@@ -46,12 +46,12 @@ impl Cluster {
     }
 }
 
-/// Ends all faults, and returns the time until the cluster has recovered. A timeout violates LIVE-1.
+/// Ends all faults, and returns the time until the cluster has recovered. A timeout returns `None` and violates LIVE-1.
 pub(super) fn check_recovery(cluster: &mut Cluster) -> Option<Time> {
     recovery(cluster, Some(CLUSTER_RECOVERS))
 }
 
-/// Ends all faults, and returns the time until the cluster has recovered. A timeout violates `invariant`.
+/// Ends all faults, and returns the time until the cluster has recovered. A timeout returns `None` and violates `invariant`.
 pub(super) fn recovery(cluster: &mut Cluster, invariant: Option<&str>) -> Option<Time> {
     cluster.director.end_faults(&cluster.run);
     let start = cluster.run.now();
@@ -65,7 +65,6 @@ pub(super) fn recovery(cluster: &mut Cluster, invariant: Option<&str>) -> Option
     Some(cluster.run.now().since(start))
 }
 
-/// Sends a request, and waits until no request is pending.
 pub(super) fn send_and_wait(
     cluster: &mut Cluster,
     request: impl Into<scenario::Action>,
@@ -82,7 +81,7 @@ pub(super) fn greater_than(offset: i64) -> Count {
 /// The time limit for catching up: three rounds of timeouts, because a node may fail to find the leader in the first two,
 /// plus the registration backoff, which is at most the age of the run.
 fn catch_up_bound(cluster: &Cluster) -> Time {
-    let round = |machine: &world::Machine| {
+    let round_ms_of = |machine: &world::Machine| {
         let quorum = &machine.config().server().quorum;
         let timeouts = [
             quorum.fetch_timeout_ms,
@@ -95,8 +94,8 @@ fn catch_up_bound(cluster: &Cluster) -> Time {
             .map(|ms| u64::from(ms.unsigned_abs()))
             .sum::<u64>()
     };
-    let round = cluster.machines().map(round).max().unwrap_or(0);
-    Time::from_millis(3 * round)
+    let round_ms = cluster.machines().map(round_ms_of).max().unwrap_or(0);
+    Time::from_millis(3 * round_ms)
         + ADMIN_TIMEOUT
         + REGISTRATION_TIMEOUT
         + cluster.run.now().min(MAX_REGISTRATION_BACKOFF)
@@ -166,8 +165,8 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
     cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_CATCH_UP))
 }
 
-/// Checks that every node catches up, and returns the outcome. A successful wait is excluded from the run, so that
-/// existing seeds keep their hashes.
+/// Checks that every node catches up, and returns the outcome. Unless this wait fails, it does not count towards the hash and the
+/// counters, so that existing seeds keep their hashes. Its commands go to `tail`.
 pub(super) fn outcome(
     mut cluster: Cluster,
     seed: u64,
@@ -198,12 +197,12 @@ fn settled_leader(cluster: &mut Cluster) -> Option<NodeId> {
 
 /// Checks that the followers of an idle quorum learn of a commit sooner than their fetches expire.
 pub(super) fn check_prompt_commit(cluster: &mut Cluster) -> Option<Time> {
-    // Older releases have no high watermark in their fetches, even if a run changes their rules.
-    let is_old = |machine: &world::Machine| {
+    // The fetch requests of older releases carry no high watermark, so followers learn of a commit only with the next data.
+    let delays_commits = |machine: &world::Machine| {
         let published = machine.rules().release.base().rules();
         published.raft.high_watermark_news == HighWatermarkPropagation::WithNextData
     };
-    if cluster.machines().any(is_old) {
+    if cluster.machines().any(delays_commits) {
         cluster.skip(Skip::Promptness);
         return Some(Time::ZERO);
     }

@@ -21,10 +21,10 @@ const NEW_PORT: u16 = 9193;
 /// Checks that without faults, a retried request eventually adds or removes a voter of a dynamic quorum. `moved_voter` is the voter with
 /// a new address.
 pub(super) fn check_voter_change(cluster: &mut Cluster, moved_voter: Option<NodeId>) {
-    let tries = LIVENESS_BOUND.as_micros() / RETRY_INTERVAL.as_micros();
+    let max_attempts = LIVENESS_BOUND.as_micros() / RETRY_INTERVAL.as_micros();
     let mut change: Option<(ClientAction, Fact)> = None;
-    for _ in 0..tries {
-        let Some((voters, dynamic)) = leader_voters(&cluster.run) else {
+    for _ in 0..max_attempts {
+        let Some((voters, is_dynamic)) = leader_voters(&cluster.run) else {
             cluster.run_for(RETRY_INTERVAL);
             continue;
         };
@@ -33,7 +33,7 @@ pub(super) fn check_voter_change(cluster: &mut Cluster, moved_voter: Option<Node
             |id: &NodeId| Some(*id) != moved_voter && voters.iter().any(|voter| voter.id == *id);
         let initial_voters = &cluster.run.spec().controllers;
         let has_no_reachable_voter = !initial_voters.iter().any(is_reachable_voter);
-        if !dynamic {
+        if !is_dynamic {
             return;
         }
         if is_leader_undiscoverable(cluster) || (moved_voter.is_some() && has_no_reachable_voter) {
@@ -57,9 +57,9 @@ pub(super) fn check_voter_change(cluster: &mut Cluster, moved_voter: Option<Node
 /// whose observers may never find a leader at a new address.
 pub(super) fn move_a_voter(cluster: &mut Cluster) -> Option<NodeId> {
     let mut rng = cluster.rng("a new address");
-    let (voters, dynamic) = leader_voters(&cluster.run)?;
-    let needs_bootstrap_servers = |machine: &Machine| asks_bootstrap_servers(machine.rules());
-    if !dynamic || cluster.machines().any(needs_bootstrap_servers) || !rng.chance(1, 3) {
+    let (voters, is_dynamic) = leader_voters(&cluster.run)?;
+    let needs_bootstrap_servers = |machine: &Machine| uses_bootstrap_servers(machine.rules());
+    if !is_dynamic || cluster.machines().any(needs_bootstrap_servers) || !rng.chance(1, 3) {
         return None;
     }
     let id = rng.pick(&voters)?.id;
@@ -73,14 +73,14 @@ fn has_new_address(id: NodeId) -> Fact {
     Fact::VoterAt(Spanned::unspanned(id), NEW_PORT)
 }
 
-/// Injects faults until the voter set contains the new address of a voter, but at most for `length`. Returns the rest of this time,
-/// or `None` if the address has not arrived.
+/// Waits until the voter set contains the new address of a voter, but at most for `length`. Returns the rest of this time, or `None`
+/// after a timeout.
 ///
 /// Other changes of the voters must wait: while the voter that moved is unreachable, they could leave a quorum without a majority.
 pub(super) fn wait_for_address(cluster: &mut Cluster, id: NodeId, length: Time) -> Option<Time> {
     let (start, condition) = (cluster.run.now(), has_new_address(id).into());
-    let has_arrived = cluster.run_until(length, |run| run.holds(&condition));
-    has_arrived.then(|| length.since(cluster.run.now().since(start)))
+    let is_updated = cluster.run_until(length, |run| run.holds(&condition));
+    is_updated.then(|| length.since(cluster.run.now().since(start)))
 }
 
 /// Checks that the voter set gets the new address of `id`. Releases up to 4.0 are skipped: their followers send the update only while no
@@ -93,7 +93,7 @@ pub(super) fn check_address_update(cluster: &mut Cluster, id: NodeId) -> Option<
     cluster.eventually(has_new_address(id), CLUSTER_RECOVERS)
 }
 
-fn asks_bootstrap_servers(rules: &Rules) -> bool {
+fn uses_bootstrap_servers(rules: &Rules) -> bool {
     rules.raft.observer_fetch_timeout == ObserverFetchTimeout::AsksBootstrapServers
 }
 
@@ -104,12 +104,12 @@ fn is_leader_undiscoverable(cluster: &Cluster) -> bool {
     let mut machines = cluster.machines();
     spec.quorum == QuorumKind::Static
         && leader.is_some_and(|id| !spec.controllers.contains(&id))
-        && machines.any(|machine| asks_bootstrap_servers(machine.rules()))
+        && machines.any(|machine| uses_bootstrap_servers(machine.rules()))
 }
 
 /// The voter change to request after the faults, and the fact that holds once it is done.
 fn next_voter_change(cluster: &Cluster, voters: &[ReplicaKey]) -> (ClientAction, Fact) {
-    // As in Kafka, a leader whose own removal was committed too late remains leader, and never counts as caught up with itself.
+    // As in Kafka, a removed voter can still be the leader. It cannot be added again, because it never counts as caught up with itself.
     let leader = cluster.run.leader();
     let mut non_voters = non_voters(&cluster.ids(), voters).into_iter();
     if let Some(id) = non_voters.find(|id| Some(*id) != leader) {

@@ -105,7 +105,7 @@ fn draw_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<Clien
     } else {
         *rng.pick(kinds)?
     };
-    Some(MetadataRequests { rng, image }.draw(kind))
+    Some(MetadataRequests { rng, image }.generate(kind))
 }
 
 /// Isolates a follower until it needs a snapshot to catch up. Then crashes the leader, so that the follower may have to serve requests.

@@ -139,12 +139,12 @@ impl Recipe {
         shape = shape.with_random_idle_interval();
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         cluster.start_all(|| Time::ZERO);
-        let mut faults = Faults::planned(cluster.rng("faults"), cluster.ids(), plan);
+        let mut faults = Faults::from_plan(cluster.rng("faults"), cluster.ids(), plan);
         if self.changes {
             // The voter set may shrink, and the voters that can lose data must stay a minority.
             faults = faults.limit_data_loss_to_one_node();
         }
-        let damage = PlannedDamage::draw(&cluster, self.disk_mishaps)
+        let damage = PlannedDamage::random(&cluster, self.disk_mishaps)
             .filter(|_| self.contract == FaultContract::WITHIN);
         let mut description = format!("{shape}; {faults}");
         if let Some(damage) = &damage {
@@ -155,14 +155,14 @@ impl Recipe {
             let now = cluster.run.now();
             if self.changes {
                 let administration =
-                    Administration::draw(cluster.rng("administration"), &faults, rules);
+                    Administration::random(cluster.rng("administration"), &faults, rules);
                 cluster.director.begin_administration(now, administration);
             }
             if let Some(damage) = &damage {
                 damage.prepare(&mut cluster);
             }
             if self.clients {
-                let clients = Clients::draw(cluster.rng("clients"));
+                let clients = Clients::random(cluster.rng("clients"));
                 cluster.director.begin_clients(now, clients);
             }
             let (min_ms, max_ms) = self.faults_for_ms;

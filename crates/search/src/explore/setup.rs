@@ -158,7 +158,7 @@ fn draw_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
 /// Creates a cluster on an older release. Bugs are injected afterwards, because one could make that release reject the configuration.
 fn cluster_on_release(shape: ClusterShape, release: Release, bugs: &BugOverrides) -> Cluster {
     let mut cluster = shape
-        .first_started_on(release)
+        .with_first_release(release)
         .cluster(Supervision::RESTART_ALL);
     bugs.declarations()
         .for_each(|declaration| cluster.declare(declaration));

@@ -64,7 +64,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
             break;
         }
         if rng.chance(1, 2) {
-            let clients = Clients::draw(cluster.rng(&format!("clients {number}")));
+            let clients = Clients::random(cluster.rng(&format!("clients {number}")));
             cluster.director.begin_clients(cluster.run.now(), clients);
         }
         cluster.run_for(Time::from_millis(rng.range(2_000, 12_000)));

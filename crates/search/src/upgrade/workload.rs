@@ -81,7 +81,7 @@ pub(super) fn random(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
     } else {
         *rng.pick(&MetadataRequests::ADMIN_KINDS)?
     };
-    Some(MetadataRequests { rng, image }.draw(kind))
+    Some(MetadataRequests { rng, image }.generate(kind))
 }
 
 /// Re-registers the scripted brokers with the leader's features. They have no process, so a roll does not upgrade them.
