@@ -13,7 +13,7 @@ use terminal::{Console, Diagnosis};
 use crate::jars_args::{self, JarsArgs, JvmGuard, PREFIX};
 use crate::output::print_line;
 
-/// Reads `jars:DIR`, the name of a release, or a rule-set file.
+/// Parses `jars:DIR`, the name of a release, or the path of a rule-set file (a release with user-defined behaviour).
 pub(crate) fn parse_release(text: &str) -> Result<Release, String> {
     if text.starts_with(PREFIX) {
         jars_args::parse_jars(text)
@@ -31,14 +31,14 @@ pub(crate) fn argument(release: Release) -> String {
 }
 
 /// The `--jars` option of `sweep`. It is separate from `SweepArgs`, whose fields are fixed for backward compatibility.
-pub(crate) fn flags() -> Vec<Arg> {
+pub(crate) fn sweep_jars_flags() -> Vec<Arg> {
     let command = JarsArgs::augment_args(Command::new("jars"));
     let flags = command.get_arguments().cloned();
     flags.map(|flag| flag.conflicts_with("kafka")).collect()
 }
 
-/// The values of [`flags`], if the command has them.
-pub(crate) fn requested(matches: &ArgMatches) -> Result<JarsArgs, clap::Error> {
+/// The values of [`sweep_jars_flags`]; empty for any other subcommand.
+pub(crate) fn sweep_jars_args(matches: &ArgMatches) -> Result<JarsArgs, clap::Error> {
     match matches.subcommand() {
         Some(("sweep", args)) => JarsArgs::from_arg_matches(args),
         _ => Ok(JarsArgs::default()),
@@ -126,7 +126,7 @@ impl Builds {
         ))
     }
 
-    /// Prints the notes about the jars on standard error.
+    /// Prints the warnings about each build on standard error.
     pub(crate) fn print_notes(&self, console: &mut Console) -> io::Result<()> {
         self.jvm_guard.print_notes(console)
     }

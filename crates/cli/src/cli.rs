@@ -96,16 +96,16 @@ pub enum CliCommand {
 impl CliCommand {
     /// Runs the subcommand. Its output goes to `console`.
     pub fn run(&self, console: &mut Console) -> Result<Exit, CommandError> {
-        let (rerun, jars) = (RerunArgs::default(), JarsArgs::default());
-        self.run_with(Secrets::Redacted, &rerun, &jars, console)
+        let (rerun_args, jars_args) = (RerunArgs::default(), JarsArgs::default());
+        self.run_with(Secrets::Redacted, &rerun_args, &jars_args, console)
     }
 
     /// Like [`Self::run`], with the options that are parsed separately to keep the public argument structs backward compatible.
     pub(crate) fn run_with(
         &self,
         secrets: Secrets,
-        rerun: &RerunArgs,
-        jars: &JarsArgs,
+        rerun_args: &RerunArgs,
+        jars_args: &JarsArgs,
         console: &mut Console,
     ) -> Result<Exit, CommandError> {
         match self {
@@ -117,11 +117,11 @@ impl CliCommand {
             CliCommand::Explore(args) => explore::run(args, console),
             CliCommand::Merge(args) => explore::merge::run(args, console),
             CliCommand::Exhaust(args) => exhaust::run(args, console),
-            CliCommand::Shrink(args) => shrink::run_with(args, secrets, rerun, console),
-            CliCommand::Sweep(args) => sweep::run_with(args, secrets, &jars.bound, console),
+            CliCommand::Shrink(args) => shrink::run_with(args, secrets, rerun_args, console),
+            CliCommand::Sweep(args) => sweep::run_with(args, secrets, &jars_args.bound, console),
             CliCommand::Replay(args) => replay::run_with(args, secrets, console),
             CliCommand::Migrate(args) => migrate::run(args, console),
-            CliCommand::Step(_) if rerun.jars().is_some() => {
+            CliCommand::Step(_) if rerun_args.jars().is_some() => {
                 let error = Diagnosis::new(
                     "step goes back to copies of the cluster, and a real node cannot be copied",
                 );
@@ -129,7 +129,7 @@ impl CliCommand {
                     .advice("`kraftsim run --report FILE` shows every event of a run on jars")
                     .into())
             }
-            CliCommand::Step(args) => step::run_with(args, secrets, rerun, console),
+            CliCommand::Step(args) => step::run_with(args, secrets, rerun_args, console),
             CliCommand::Playground(args) => playground::run(args, console),
             CliCommand::Drive(args) => drive::run(args, console),
             CliCommand::Live(args) => live::run(args, console),
@@ -150,7 +150,7 @@ impl CliCommand {
     }
 }
 
-/// The commands that this build can run, for man pages and completions.
+/// The subcommands that this `kraftsim` binary can run, for man pages and completions.
 fn visible_commands() -> clap::Command {
     help::without_hidden(&help::for_this_build(Cli::command()))
 }

@@ -59,7 +59,7 @@ where
             cli::Cli::from_arg_matches(&matches)?,
             secrets_arg::requested(&matches),
             crate::command::rerun_args::RerunArgs::requested(&matches)?,
-            crate::builds::requested(&matches)?,
+            crate::builds::sweep_jars_args(&matches)?,
         ))
     };
     match matches.and_then(parse) {

@@ -42,7 +42,7 @@ pub struct BenchArgs {
     pub output: OutputArgs,
 }
 
-/// A benchmark: a fixed simulator workload, or a built-in profile of `explore`.
+/// A benchmark: a fixed simulator workload, or a built-in profile (a mix of random faults) of `explore`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Benchmark {
     Fixed(Workload),
@@ -87,7 +87,7 @@ impl Benchmark {
         matches!(self, Benchmark::Fixed(workload) if workload != Workload::Rig)
     }
 
-    /// Runs the seeds 1 to `runs`.
+    /// Runs the seeds 1 to `runs`, and passes the metrics of each run to `on_run`.
     fn run(self, runs: u64, voters: u64, mut on_run: impl FnMut(&RunMetrics)) {
         match self {
             Benchmark::Fixed(workload) => {
@@ -133,11 +133,11 @@ fn upgrade_campaign() -> Campaign {
 
 fn all_profiles_campaign() -> Campaign {
     let (mix, releases) = (ProfileKind::mix(), [Release::V4_4_0]);
-    let profiles = mix.iter().map(|(profile, slots)| {
+    let profiles = mix.iter().map(|(profile, weight)| {
         let exploration =
             super::explore::exploration_of(profile, &releases, BugOverrides::default())
                 .expect("the profile comes with the program");
-        (profile.name(), exploration, *slots)
+        (profile.name(), exploration, *weight)
     });
     Campaign::from_profiles(profiles.collect(), false)
 }
@@ -164,7 +164,7 @@ struct Measurement {
     events: u64,
     messages: u64,
     simulated_us: u64,
-    /// The median of all measurements.
+    /// The median of the repetitions.
     cpu_us: u64,
     #[serde(rename = "least_cpu_us")]
     min_cpu_us: u64,
@@ -204,7 +204,7 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
 }
 
 fn measure((benchmark, voters): (Benchmark, u64), runs: u64, repetitions: u64) -> Measurement {
-    process::reset_peak();
+    process::reset_peak_rss();
     let mut cpu_us = Vec::new();
     let (mut sum, mut digest) = (RunMetrics::default(), Digest::new());
     for _ in 0..repetitions {
@@ -229,7 +229,7 @@ fn measure((benchmark, voters): (Benchmark, u64), runs: u64, repetitions: u64) -
         cpu_us: cpu_us[cpu_us.len() / 2],
         min_cpu_us: cpu_us[0],
         max_cpu_us: cpu_us[cpu_us.len() - 1],
-        peak_rss_bytes: process::peak_bytes(),
+        peak_rss_bytes: process::peak_rss_bytes(),
         hash: format!("{:016x}", digest.value()),
     }
 }
@@ -237,13 +237,13 @@ fn measure((benchmark, voters): (Benchmark, u64), runs: u64, repetitions: u64) -
 fn format_measurement(benchmark: Benchmark, measurement: &Measurement) -> String {
     let median = measurement.cpu_us;
     let (fastest, slowest) = (measurement.min_cpu_us, measurement.max_cpu_us);
-    let cpu = median.max(1);
+    let nonzero_cpu_us = median.max(1);
     let spread = if fastest == slowest {
         String::new()
     } else {
         format!(" ({} to {})", fastest / 1_000, slowest / 1_000)
     };
-    let peak = measurement
+    let peak_mib = measurement
         .peak_rss_bytes
         .map_or_else(|| "?".to_owned(), |bytes| (bytes >> 20).to_string());
     let voters = match measurement.voters {
@@ -258,10 +258,10 @@ fn format_measurement(benchmark: Benchmark, measurement: &Measurement) -> String
         measurement.events,
         measurement.messages,
         median / 1_000,
-        peak,
-        measurement.runs * 1_000_000 / cpu,
-        measurement.events * 1_000_000 / cpu,
-        measurement.simulated_us / cpu,
+        peak_mib,
+        measurement.runs * 1_000_000 / nonzero_cpu_us,
+        measurement.events * 1_000_000 / nonzero_cpu_us,
+        measurement.simulated_us / nonzero_cpu_us,
         measurement.hash
     )
 }

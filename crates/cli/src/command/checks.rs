@@ -49,8 +49,7 @@ pub(crate) fn document(checks: &Checks) -> Document {
     results.map(|(id, result)| (id, result.into())).collect()
 }
 
-/// Maps the prefix of an invariant id to its category.
-const CATEGORIES: [(&str, &str); 15] = [
+const CATEGORY_BY_ID_PREFIX: [(&str, &str); 15] = [
     ("BOOT-", "bootstrap records"),
     ("BRK-", "brokers"),
     ("CB-", "listener callbacks"),
@@ -68,8 +67,8 @@ const CATEGORIES: [(&str, &str); 15] = [
     ("TXN-", "transactions"),
 ];
 
-/// Lists the gaps: the categories whose invariants were skipped, entirely or in part. `option` is the flag that prints details.
-pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
+/// Lines that name the categories whose invariants were skipped, entirely or in part, and refer the user to `details_flag`.
+pub(crate) fn gaps(checks: &Checks, details_flag: &str) -> Vec<String> {
     let results = checks.results();
     let is_unchecked = |result: &CheckResult| matches!(result, CheckResult::NotChecked(_));
     let has_gap = |result: &CheckResult| match result {
@@ -77,7 +76,7 @@ pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
         other => is_unchecked(other),
     };
     let (mut unchecked, mut partial) = (Vec::new(), Vec::new());
-    for (prefix, category) in CATEGORIES {
+    for (prefix, category) in CATEGORY_BY_ID_PREFIX {
         let mut members = results.iter().filter(|(id, _)| id.starts_with(prefix));
         if members.clone().all(|(_, result)| is_unchecked(result)) {
             unchecked.push(category);
@@ -91,7 +90,7 @@ pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
         .map(|(heading, categories)| format!("{heading}: {}", categories.join(", ")))
         .collect();
     if let Some(last) = lines.last_mut() {
-        *last = format!("{last} (see {option})");
+        *last = format!("{last} (see {details_flag})");
     }
     let needs_strict = CheckResult::NotChecked(NotChecked::NotStrict);
     if results.values().any(|result| *result == needs_strict) {
@@ -100,7 +99,7 @@ pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
     lines
 }
 
-/// Prints the [`gaps`] for a command without `--verbose`.
+/// Prints the [`gaps`] for a command that has no `--verbose` option, and therefore refers to `--json`.
 pub(crate) fn print_gaps(console: &mut Console, checks: &Checks) -> io::Result<()> {
     gaps(checks, "--json")
         .iter()
@@ -115,19 +114,19 @@ mod tests {
 
     #[test]
     fn unchecked_invariants_are_reported_by_category() {
-        let describe_gaps = |remarks: &Remarks| gaps(&Checks::of(remarks), "--json").join("; ");
-        let mut remarks = Remarks::default();
-        remarks.checked = Invariants::catalogue().iter().map(|(id, ..)| *id).collect();
-        assert_eq!(describe_gaps(&remarks), "");
-        for id in &remarks.checked {
-            let mut incomplete = remarks.clone();
+        let describe_gaps = |check_log: &Remarks| gaps(&Checks::of(check_log), "--json").join("; ");
+        let mut check_log = Remarks::default();
+        check_log.checked = Invariants::catalogue().iter().map(|(id, ..)| *id).collect();
+        assert_eq!(describe_gaps(&check_log), "");
+        for id in &check_log.checked {
+            let mut incomplete = check_log.clone();
             incomplete.checked.remove(id);
             assert!(describe_gaps(&incomplete).contains("checked: "), "{id}");
         }
-        remarks.checked.remove("Q-1");
-        remarks.skipped.insert(Skip::ExactEffect);
+        check_log.checked.remove("Q-1");
+        check_log.skipped.insert(Skip::ExactEffect);
         assert_eq!(
-            describe_gaps(&remarks),
+            describe_gaps(&check_log),
             "not checked: voter changes; partly checked: admin requests (see --json)"
         );
     }

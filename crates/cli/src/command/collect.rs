@@ -37,10 +37,10 @@ pub struct CollectArgs {
 /// Runs the command. `console.out` must pass binary data unchanged.
 pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let collector = Collector::new(&args.config)?;
-    let mut last_reported = 0;
+    let mut last_reported_count = 0;
     let mut progress = |done: usize, total: usize| {
-        if done >= last_reported + PROGRESS_INTERVAL {
-            last_reported = done;
+        if done >= last_reported_count + PROGRESS_INTERVAL {
+            last_reported_count = done;
             // A closed standard error must not stop the collection.
             let _ = writeln!(console.err, "read {done} of {total} partition folders");
         }
@@ -69,7 +69,7 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
     } else {
         collector.write(console.out, &mut progress)?
     };
-    print(&report, console.err)?;
+    print_summary(&report, console.err)?;
     Ok(Exit::SUCCESS)
 }
 
@@ -89,7 +89,7 @@ fn check_outside_log_dirs(path: &Path, dirs: &[String]) -> Result<(), Diagnosis>
     Ok(())
 }
 
-fn print(report: &Report, err: &mut dyn Write) -> io::Result<()> {
+fn print_summary(report: &Report, err: &mut dyn Write) -> io::Result<()> {
     let state = if report.collection.was_running {
         "running"
     } else {
@@ -106,8 +106,8 @@ fn print(report: &Report, err: &mut dyn Write) -> io::Result<()> {
             "warning: {dir} does not exist, and is recorded as lost; if it is not, collect in the container and the working directory of the server"
         )?;
     }
-    for unknown in report.unknown.iter().take(MAX_LISTED) {
-        writeln!(err, "warning: recorded as unknown: {unknown}")?;
+    for unreadable in report.unknown.iter().take(MAX_LISTED) {
+        writeln!(err, "warning: recorded as unknown: {unreadable}")?;
     }
     if let more @ 1.. = report.unknown.len().saturating_sub(MAX_LISTED) {
         writeln!(err, "warning: recorded as unknown: {more} more")?;

@@ -11,7 +11,7 @@ pub struct CompletionsArgs {
     pub shell: Shell,
 }
 
-/// Prints the script for a command line.
+/// Prints the completion script for `root`, the top-level clap command.
 pub fn run(
     args: &CompletionsArgs,
     root: &mut clap::Command,

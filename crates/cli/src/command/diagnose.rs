@@ -52,7 +52,7 @@ pub struct DiagnoseArgs {
 /// Runs the command.
 pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let cluster = LoadedCluster::without_steps(&args.copies, console)?;
-    let (inputs, _log) = (&cluster.inputs, args.log.begin());
+    let (inputs, _log_guard) = (&cluster.inputs, args.log.begin());
     let runner = Runner::new(inputs.inventory(), args.copies.jobs)?;
     let Some(runs) = runner.run_seeds(inputs.plans(), &args.copies, None) else {
         runner.finish();
@@ -65,7 +65,8 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
         &runner,
     );
     diagnosis.verdict.notes.extend(runs.note());
-    if runner.finish() {
+    let was_interrupted = runner.finish();
+    if was_interrupted {
         diagnosis.verdict.add([ProblemKind::Interrupted.into()]);
         // The search is incomplete and may have missed the safest procedure, so recommend none.
         diagnosis.procedures.clear();

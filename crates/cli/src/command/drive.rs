@@ -29,9 +29,9 @@ pub struct DriveArgs {
 
 /// Runs the command.
 pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let _log = args.log.begin();
+    let _log_guard = args.log.begin();
     let mut session = ScheduleSession::new(args.kafka.rules());
-    let (mut bad_count, mut errors) = (0, Vec::new());
+    let (mut error_count, mut errors) = (0, Vec::new());
     for (number, line) in (1_u64..).zip(ScheduleLines::new(io::stdin().lock(), MAX_LINE_BYTES)) {
         let line =
             line.map_err(|error| Diagnosis::new(format!("cannot read the schedule: {error}")))?;
@@ -40,18 +40,18 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
             console.out.flush()?;
         }
         if let Some(reason) = session.bad_input() {
-            bad_count += 1;
-            errors.extend((bad_count <= MAX_LISTED).then(|| format!("line {number}: {reason}")));
+            error_count += 1;
+            errors.extend((error_count <= MAX_LISTED).then(|| format!("line {number}: {reason}")));
         }
     }
     for violation in session.violations() {
         writeln!(console.err, "{violation}")?;
     }
-    if bad_count == 0 {
+    if error_count == 0 {
         return Ok(Exit::SUCCESS);
     }
     let error = Diagnosis::new(format!(
-        "the schedule has no valid command in {bad_count} of its lines"
+        "the schedule has no valid command in {error_count} of its lines"
     ))
     .expected(
         "one JSON command per line in UTF-8, beginning with `init`; oracle/README.md lists them",

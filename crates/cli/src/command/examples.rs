@@ -16,10 +16,10 @@ use super::run::{RunArgs, run_sources};
 use crate::output::strings;
 use crate::output_args::{OutputArgs, OutputFormat};
 
-/// A bundled file: its relative path and its content.
-type File = (&'static str, &'static [u8]);
+/// The relative path and the content of a file.
+type EmbeddedFile = (&'static str, &'static [u8]);
 
-const SAMPLE_CLUSTER: &str = "upgrades";
+const SAMPLE_DIR: &str = "upgrades";
 
 /// Arguments of `kraftsim examples`.
 #[derive(Clone, Debug, Args)]
@@ -76,7 +76,7 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
             if files.iter().any(|(name, _)| is_scenario(name)) {
                 writeln!(console.out, "  kraftsim run {}", shell::path(dir))?;
             }
-            if files.iter().any(|(name, _)| folder(name) == SAMPLE_CLUSTER) {
+            if files.iter().any(|(name, _)| top_dir(name) == SAMPLE_DIR) {
                 let caveat = if std::path::absolute(dir)
                     .is_ok_and(|root| root.to_string_lossy().contains(','))
                 {
@@ -104,12 +104,12 @@ fn is_path_file(name: &str) -> bool {
     Path::new(name).extension() == Some("path".as_ref())
 }
 
-fn folder(name: &str) -> &str {
+fn top_dir(name: &str) -> &str {
     name.split('/').next().unwrap_or_default()
 }
 
 /// Selects embedded files by file name (the extension is optional) or by folder. Without names, selects all files.
-fn select(names: &[String]) -> Result<Vec<File>, Diagnosis> {
+fn select(names: &[String]) -> Result<Vec<EmbeddedFile>, Diagnosis> {
     let is_match = |name: &str, file: &str| {
         !name.is_empty()
             && (Path::new(file).starts_with(name)
@@ -126,7 +126,7 @@ fn select(names: &[String]) -> Result<Vec<File>, Diagnosis> {
                     .advice("move the options after it"),
             );
         }
-        let suggestion = nearest(name, all().flat_map(|(file, _)| [folder(file), file]));
+        let suggestion = nearest(name, all().flat_map(|(file, _)| [top_dir(file), file]));
         let advice = suggestion.map_or("`kraftsim examples` lists them".to_owned(), |suggestion| {
             format!("did you mean `{suggestion}`?")
         });
@@ -140,12 +140,12 @@ fn select(names: &[String]) -> Result<Vec<File>, Diagnosis> {
 }
 
 /// Returns `files` together with the data files in the same top-level folders.
-fn with_data_files(files: &[File]) -> Vec<File> {
+fn with_data_files(files: &[EmbeddedFile]) -> Vec<EmbeddedFile> {
     let all = simulations::FILES.iter().copied();
     all.filter(|(name, _)| {
         let is_data_file = !is_scenario(name) && !is_path_file(name);
         files.iter().any(|(selected_name, _)| {
-            selected_name == name || (is_data_file && folder(selected_name) == folder(name))
+            selected_name == name || (is_data_file && top_dir(selected_name) == top_dir(name))
         })
     })
     .collect()
@@ -182,7 +182,7 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
         files::json::print(console, &Document { examples })?;
         return Ok(Exit::SUCCESS);
     }
-    for group in files.chunk_by(|file, other| folder(file.0) == folder(other.0)) {
+    for group in files.chunk_by(|file, other| top_dir(file.0) == top_dir(other.0)) {
         let width = group.iter().map(|(name, _)| name.len()).fold(0, usize::max);
         for (name, content) in group {
             writeln!(console.out, "{name:width$}  {}", title(content))?;
@@ -192,7 +192,7 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
     writeln!(
         console.out,
         "run a folder or a scenario: kraftsim examples run kip-1170\n\
-         write all, with the sample cluster in {SAMPLE_CLUSTER}/three-controllers: kraftsim examples write DIR"
+         write all, with the sample cluster in {SAMPLE_DIR}/three-controllers: kraftsim examples write DIR"
     )?;
     Ok(Exit::SUCCESS)
 }
@@ -201,13 +201,13 @@ fn write_error(error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the examples cannot be written: {error}"))
 }
 
-fn write(dir: &Path, files: &[File]) -> Result<(), Diagnosis> {
+fn write(dir: &Path, files: &[EmbeddedFile]) -> Result<(), Diagnosis> {
     const OPTION: &str = "examples write";
-    NewFolder::for_option(dir, OPTION, |new| {
+    NewFolder::for_option(dir, OPTION, |out| {
         let root = std::path::absolute(dir).map_err(|error| write_error(&error))?;
         files.iter().try_for_each(|(name, content)| {
             let config = relocated_config(name, content, &root);
-            new.file(name, config.as_deref().unwrap_or(content))
+            out.file(name, config.as_deref().unwrap_or(content))
                 .map_err(|error| error.to_diagnosis(OPTION))
         })
     })
@@ -229,10 +229,10 @@ fn relocated_config(name: &str, content: &'static [u8], root: &Path) -> Option<b
 
 /// Runs embedded scenarios from a temporary folder, because they load files by relative path.
 fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let write_first = "write it out first: kraftsim examples write DIR";
+    let extract_advice = "write it out first: kraftsim examples write DIR";
     if args.bless {
         return Err(Diagnosis::new("--bless cannot change a shipped scenario")
-            .advice(write_first)
+            .advice(extract_advice)
             .into());
     }
     let names = strings(args.paths.iter().map(|path| path.display()));
@@ -242,7 +242,7 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
             .any(|(file, _)| is_scenario(file))
         {
             let advice = format!(
-                "{write_first}; then: kraftsim rehearse --path DIR/{SAMPLE_CLUSTER}/to-4.4.path"
+                "{extract_advice}; then: kraftsim rehearse --path DIR/{SAMPLE_DIR}/to-4.4.path"
             );
             return Err(Diagnosis::new("this example has no scenario")
                 .found(name)
@@ -266,7 +266,7 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
     if exit == Exit::Failed {
         writeln!(
             console.err,
-            "the temporary copy is removed; to repeat a scenario, {write_first}"
+            "the temporary copy is removed; to repeat a scenario, {extract_advice}"
         )?;
     }
     Ok(exit)

@@ -20,7 +20,7 @@ use search::exhaust::{Bounds, Counterexample, ExhaustiveSearch, Reductions, Star
 use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar, until_interrupted};
 
 use self::render::{Limit, Outcome};
-use super::bench::process::peak_bytes;
+use super::bench::process::peak_rss_bytes;
 use super::outcomes;
 use super::run::render::print_search_warnings;
 use super::run::report::{RunReport, reproducer, with_text};
@@ -124,12 +124,12 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let source = scenarios::find_one(&args.scenario)?;
     let (jobs, started_at) = (Jobs::new(args.jobs)?, Instant::now());
     let options = args.quirks.options(args.kafka)?;
-    let (scenario, loaded) = match with_files(&source) {
-        Ok(inputs) => inputs,
+    let (scenario, inputs) = match with_files(&source) {
+        Ok(parsed) => parsed,
         Err(problem) => return reject(console, &problem),
     };
     let search_with = |options: &Options| {
-        until_interrupted(|| ExhaustiveSearch::of(&scenario, options, &loaded, args.bounds()))
+        until_interrupted(|| ExhaustiveSearch::of(&scenario, options, &inputs, args.bounds()))
     };
     let mut search = match search_with(&options) {
         None => return Ok(Exit::Interrupted),
@@ -176,7 +176,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .write
         .as_ref()
         .zip(failing_text)
-        .map(|(file, text)| write(file, (&source, &text), &options, &loaded));
+        .map(|(file, text)| write_scenario(file, (&source, &text), &options, &inputs));
     let file = args
         .write
         .as_deref()
@@ -209,27 +209,27 @@ fn command_to_run(file: &Path, options: &Options) -> String {
     format!("kraftsim run {file}{}", outcomes::flags(options))
 }
 
-/// The changed rules that do not affect the search. `without(id)` builds the same search with that change reverted.
+/// The ids of the rule changes that do not affect the search. `search_without(id)` builds the same search with that change reverted.
 fn unused_rules(
     args: &ExhaustArgs,
     (search, outcome): (&ExhaustiveSearch, &Outcome),
     changes: Vec<releases::RuleChange>,
     jobs: &Jobs,
-    without: impl Fn(&str) -> Option<ExhaustiveSearch>,
+    search_without: impl Fn(&str) -> Option<ExhaustiveSearch>,
 ) -> Vec<String> {
     outcomes::unused_rules(changes, |id| {
-        let Some(mut base) = without(id).filter(|_| outcome.limit.is_none()) else {
+        let Some(mut reverted) = search_without(id).filter(|_| outcome.limit.is_none()) else {
             return true;
         };
-        base.reductions = search.reductions;
+        reverted.reductions = search.reductions;
         // Compare the fault-free paths first: they are cheap, and usually differ already.
         let hash = |search, depth| {
             search_by_depth(args, search, jobs, Instant::now(), depth)
                 .results
                 .hash
         };
-        hash(&base, 0) != hash(search, 0)
-            || hash(&base, args.bounds().depth()) != outcome.results.hash
+        hash(&reverted, 0) != hash(search, 0)
+            || hash(&reverted, args.bounds().depth()) != outcome.results.hash
     })
 }
 
@@ -251,19 +251,19 @@ fn failing_scenario(
 }
 
 /// Writes a failing path as a scenario. Changed rules are written into the file, so that it runs without `--rule`.
-fn write(
+fn write_scenario(
     file: &Path,
     (source, text): (&ScenarioText, &str),
     options: &Options,
-    loaded: &search::InputFiles,
+    inputs: &search::InputFiles,
 ) -> Result<(), Diagnosis> {
-    let has_rules = !outcomes::changed_rules(options.release, &options.quirks).is_empty();
+    let has_changed_rules = !outcomes::changed_rules(options.release, &options.quirks).is_empty();
     let text = match scenario::parse(text) {
-        Ok(parsed) if has_rules => {
+        Ok(parsed) if has_changed_rules => {
             let changed = viewer::with_options(&parsed, options);
-            reproducer(&changed, &changed.to_string(), &Options::default(), loaded)
+            reproducer(&changed, &changed.to_string(), &Options::default(), inputs)
         }
-        Ok(parsed) => reproducer(&parsed, text, options, loaded),
+        Ok(parsed) => reproducer(&parsed, text, options, inputs),
         Err(_) => scenario::with_version_line(text),
     };
     scenarios::write_new(
@@ -281,16 +281,16 @@ fn search_by_depth(
     started_at: Instant,
     max_depth: u32,
 ) -> Outcome {
-    let limit = OnceLock::new();
+    let (time_limit, reached_limit) = (args.length, OnceLock::new());
     let must_stop = || {
         let reached = if jobs.interrupted() {
             Some(Limit::Signal)
         } else {
-            (started_at.elapsed() > args.length).then_some(Limit::Time)
+            (started_at.elapsed() > time_limit).then_some(Limit::Time)
         };
         reached
-            .map(|reached| limit.get_or_init(|| reached))
-            .or(limit.get())
+            .map(|reached| reached_limit.get_or_init(|| reached))
+            .or(reached_limit.get())
             .is_some()
     };
     let mut outcome = Outcome::default();
@@ -306,8 +306,8 @@ fn search_by_depth(
             |task_result| {
                 progress.inc(1);
                 outcome.results.merge(task_result);
-                if peak_bytes().is_some_and(|bytes| bytes >> 20 >= args.max_memory) {
-                    limit.get_or_init(|| Limit::Memory);
+                if peak_rss_bytes().is_some_and(|bytes| bytes >> 20 >= args.max_memory) {
+                    reached_limit.get_or_init(|| Limit::Memory);
                 }
                 // Tasks are ordered by the time of their first fault, so the first counterexample is the earliest.
                 if outcome.results.counterexample.is_some() {
@@ -322,7 +322,7 @@ fn search_by_depth(
             break;
         }
         if completed < search.tasks() as u64 || outcome.results.is_incomplete {
-            outcome.limit = Some(limit.get().copied().unwrap_or(Limit::Signal));
+            outcome.limit = Some(reached_limit.get().copied().unwrap_or(Limit::Signal));
             break;
         }
         outcome.complete_depth = Some(depth);

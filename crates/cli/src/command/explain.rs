@@ -48,10 +48,12 @@ enum Topic {
     /// An optional introduction, and the rules that differ.
     Comparison(Option<&'static str>, compare::Comparison),
     KnownBug(&'static KnownBug),
+    /// An artificial bug that no release has.
     Mutant(Mutant),
     /// The name and the description of a known Kafka failure for which the model has no fix.
     Finding(&'static str, &'static str),
     Ticket(tickets::Ticket),
+    /// A reason for which an invariant check can be skipped.
     Skip(Skip),
     Invariants(Vec<InvariantEntry>),
     Errors(errors::Explanation),
@@ -257,19 +259,20 @@ fn print_everything(console: &mut Console) -> io::Result<()> {
 fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
     let rules = release.rules();
     print_line(console, Tone::Strong, &release.title())?;
-    let table = rules.features;
+    let features = rules.features;
     let name = |version| markdown::version_name(&rules, version);
     writeln!(
         console.out,
         "metadata.version {} to {}, {} at most for production",
-        name(table.minimum_supported),
-        name(table.latest_testing),
-        name(table.latest_production)
+        name(features.minimum_supported),
+        name(features.latest_testing),
+        name(features.latest_production)
     )?;
     let mut component = "";
     for row in rules.rows() {
-        if row.room != component {
-            component = row.room;
+        let row_component = row.room;
+        if row_component != component {
+            component = row_component;
             writeln!(console.out, "\n{}", console.paint(Tone::Strong, component))?;
         }
         writeln!(console.out, "  {}", row.question)?;

@@ -80,7 +80,8 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         let message = "--voters, --quorum and --rules are not for --profile upgrade";
         return Err(Diagnosis::new(message).advice("each path generates its own cluster"));
     }
-    if args.beyond && !is_upgrade {
+    let allows_unsupported_steps = args.beyond;
+    if allows_unsupported_steps && !is_upgrade {
         return Err(Diagnosis::new("--unsupported is for --profile upgrade"));
     }
     if args.brokers && !args.runs_upgrade_paths() {
@@ -105,10 +106,11 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     jars::check(args)?;
     let args = &args.resolve_releases()?;
     let jvm_guard = crate::jars_args::JvmGuard::new(args.jars().into_iter().chain(args.baseline));
-    let mut runner = Runner::new(args.jobs, args.length)?;
+    let time_limit = args.length;
+    let mut runner = Runner::new(args.jobs, time_limit)?;
     runner.on_slow_seed = render::warn_slow_seed;
     if args.writes_failures() || args.baseline.is_some() && args.shard.is_none() {
-        runner.shrink_reserve = args.length.unwrap_or_default() / 4;
+        runner.shrink_reserve = time_limit.unwrap_or_default() / 4;
     }
     runner.until_saturated = args.counting.until_saturated;
     if args.table {
@@ -123,8 +125,8 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
             "warning: the selected releases already have {bug}, so --with does not change their behaviour"
         )?;
     }
-    if let (Some(part), Some(out)) = (args.shard, &args.out) {
-        return shard::run(args, &campaign, &runner, (part, out), console);
+    if let (Some(shard), Some(out)) = (args.shard, &args.out) {
+        return self::shard::run(args, &campaign, &runner, (shard, out), console);
     }
     if args.counting.rules
         && let Some(path) = &args.counting.coverage
@@ -165,10 +167,10 @@ fn explore(
 ) -> Result<Exit, CommandError> {
     let seeds = ledger.remaining(args.seeds);
     let failed_earlier = ledger.previously_failed(args.seeds);
-    print_resumed(console, args, &seeds, &failed_earlier)?;
-    let earlier_exit = Exit::failed_if(failed_earlier.len() as u64);
+    print_earlier_results(console, args, &seeds, &failed_earlier)?;
+    let resumed_exit = Exit::failed_if(failed_earlier.len() as u64);
     if seeds.is_empty() && args.output.format() == OutputFormat::Text {
-        return Ok(earlier_exit);
+        return Ok(resumed_exit);
     }
     let progress = render::progress(runner, seeds.iter().map(|range| range.count()).sum());
     let (mut summary, stop_reason) = runner.run(campaign, &seeds, |result, summary_so_far| {
@@ -185,14 +187,13 @@ fn explore(
     report::conclude(args, campaign, runner, ledger, result, console)
 }
 
-/// Prints the results of earlier `--resume` runs. `seeds` are the seeds that have not run yet.
-fn print_resumed(
+fn print_earlier_results(
     console: &mut Console,
     args: &ExploreArgs,
-    seeds: &[Seeds],
+    remaining_seeds: &[Seeds],
     failed_earlier: &[Seeds],
 ) -> std::io::Result<()> {
-    if seeds.is_empty() {
+    if remaining_seeds.is_empty() {
         let message = "earlier runs with --resume ran all of these seeds; --seeds names more";
         writeln!(console.err, "{message}")?;
     }

@@ -22,11 +22,11 @@ pub struct FeatureDependenciesArgs {
     pub output: OutputArgs,
 }
 
-/// Runs the command. Like kafka-storage, it prints the features that precede an unknown one.
+/// Runs the command. Like kafka-storage, it stops at the first unknown feature, after printing the earlier ones.
 pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let rules = args.release.rules()?;
     let mut results = Vec::new();
-    let status = args.features.iter().try_for_each(|feature| {
+    let lookup_result = args.features.iter().try_for_each(|feature| {
         feature_dependencies(&rules, feature).map(|dependencies| results.push(dependencies))
     });
     match args.output.format() {
@@ -38,7 +38,7 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
             .iter()
             .try_for_each(|dependencies| print(dependencies, console))?,
     }
-    match status {
+    match lookup_result {
         Err(reason) => {
             console.out.flush()?;
             writeln!(console.err, "{reason}")?;
@@ -55,8 +55,8 @@ fn print(feature: &FeatureDependencies, console: &mut Console) -> Result<(), Com
         return Ok(());
     }
     writeln!(console.out, "{name} requires:")?;
-    for (needed, level, metadata_version) in &feature.dependencies {
-        let requirement = describe_level(needed, *level, *metadata_version);
+    for (required_feature, level, metadata_version) in &feature.dependencies {
+        let requirement = describe_level(required_feature, *level, *metadata_version);
         writeln!(console.out, "    {requirement}")?;
     }
     Ok(())

@@ -140,30 +140,30 @@ impl FormatArgs {
     }
 
     /// The source of directory ids and timestamps: the values from the command line, with the system as a fallback.
-    fn id_source(&self) -> PresetValues<SystemEntropy> {
-        let mut id_source = PresetValues::with_fallback(SystemEntropy);
+    fn value_source(&self) -> PresetValues<SystemEntropy> {
+        let mut value_source = PresetValues::with_fallback(SystemEntropy);
         for DirectoryId { path, id } in &self.directory_ids {
             match path {
-                Some(path) => id_source.set_directory_id(path, *id),
-                None => id_source.push_directory_id(*id),
+                Some(path) => value_source.set_directory_id(path, *id),
+                None => value_source.push_directory_id(*id),
             }
         }
         for timestamp_ms in &self.timestamps_ms {
-            id_source.push_timestamp(*timestamp_ms);
+            value_source.push_timestamp(*timestamp_ms);
         }
-        id_source
+        value_source
     }
 }
 
 /// Normalizes a `format` command line for clap, accepting every spelling that kafka-storage does. Other commands are returned
-/// unchanged. The error is the tool's usage message, which gives exit status 1.
-pub fn normalize_args(line: Vec<OsString>) -> Result<Vec<OsString>, String> {
-    if line.get(1).is_none_or(|command| command != "format") {
-        return Ok(line);
+/// unchanged. The error is kafka-storage's usage message, for which the caller exits with status 1.
+pub fn normalize_args(argv: Vec<OsString>) -> Result<Vec<OsString>, String> {
+    if argv.get(1).is_none_or(|command| command != "format") {
+        return Ok(argv);
     }
-    let mut line = line.into_iter();
-    let mut normalized: Vec<OsString> = line.by_ref().take(2).collect();
-    let input = line.map(|argument| argument.to_string_lossy().into_owned());
+    let mut argv = argv.into_iter();
+    let mut normalized: Vec<OsString> = argv.by_ref().take(2).collect();
+    let input = argv.map(|argument| argument.to_string_lossy().into_owned());
     let arguments = arguments::normalize(input.collect())?;
     normalized.extend(arguments.into_iter().map(OsString::from));
     Ok(normalized)
@@ -180,8 +180,8 @@ pub fn run(args: &FormatArgs, console: &mut Console) -> Result<Exit, CommandErro
         }
     };
     let mut disk = StdDisk::new();
-    let mut id_source = args.id_source();
-    match format(&rules, &config, &args.request(), &mut disk, &mut id_source)? {
+    let mut values = args.value_source();
+    match format(&rules, &config, &args.request(), &mut disk, &mut values)? {
         Ok(plan) => print(args, &rules, &plan, &mut disk, console),
         Err(error) => print_refusal(args, console, &error.to_string()),
     }
@@ -194,13 +194,13 @@ fn format(
     config: &ServerConfig,
     request: &FormatRequest,
     disk: &mut StdDisk,
-    id_source: &mut PresetValues<impl ValueSource>,
+    value_source: &mut PresetValues<impl ValueSource>,
 ) -> Result<Result<FormatPlan, FormatError>, CommandError> {
-    let plan = match plan(rules, config, request, disk, id_source) {
+    let plan = match plan(rules, config, request, disk, value_source) {
         Ok(plan) => plan,
         Err(error) => return Ok(Err(error)),
     };
-    if let Some((path, id)) = id_source.unused_ids().next() {
+    if let Some((path, id)) = value_source.unused_ids().next() {
         let input = path.map_or_else(|| id.to_string(), |path| format!("{path}={id}"));
         let paths = join(plan.directories.iter().map(|dir| &dir.path), ", ");
         return Err(
@@ -214,7 +214,7 @@ fn format(
         );
     }
     Ok(plan
-        .write(disk, id_source)
+        .write(disk, value_source)
         .map(|()| plan)
         .map_err(FormatError::from))
 }

@@ -54,7 +54,7 @@ pub enum SweepKind {
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 #[command(arg = crate::secrets_arg::flag("Keep passwords and SCRAM keys in the HTML report, which gets mode 0600 then"))]
-#[command(args = crate::builds::flags())]
+#[command(args = crate::builds::sweep_jars_flags())]
 pub struct SweepArgs {
     /// The scenario that each run begins with
     #[arg(value_name = "FILE")]

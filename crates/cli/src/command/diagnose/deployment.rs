@@ -7,17 +7,17 @@ use rehearse::recovery::{Deployment, Setting, Syntax};
 pub(super) struct NodeFiles<'a>(pub(super) &'a [InputNode]);
 
 impl NodeFiles<'_> {
-    fn input(&self, node: NodeId) -> Option<&InputNode> {
+    fn input_node(&self, node: NodeId) -> Option<&InputNode> {
         self.0.iter().find(|input| input.node() == node)
     }
 }
 
 impl Deployment for NodeFiles<'_> {
     fn setting(&self, node: NodeId, key: &str) -> Option<Setting> {
-        let setting = self.input(node)?.setting(key);
+        let setting = self.input_node(node)?.setting(key);
         let syntax = if !setting.is_property() {
             Syntax::Other
-        } else if self.input(node)?.has_continuations(&setting) {
+        } else if self.input_node(node)?.has_continuations(&setting) {
             Syntax::PropertiesWithContinuations
         } else {
             Syntax::Properties
@@ -31,7 +31,7 @@ impl Deployment for NodeFiles<'_> {
     }
 
     fn host_path(&self, node: NodeId, path: &str) -> String {
-        self.input(node)
+        self.input_node(node)
             .map_or_else(|| path.to_owned(), |input| input.host_path(path))
     }
 }

@@ -26,10 +26,10 @@ const WHERE_TO_RUN: &str = "# Run commands as Kafka's user, in a folder on persi
 
 pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool) -> io::Result<()> {
     let verdict = &diagnosis.verdict;
-    let truncate = |mut lines: Vec<SummaryLine>, limit: usize, text: &str| {
+    let truncate = |mut lines: Vec<SummaryLine>, limit: usize, noun: &str| {
         if !verbose && lines.len() > limit {
             let omitted = lines.split_off(limit - 1).len();
-            let more = format!("{omitted} more {text} with --verbose");
+            let more = format!("{omitted} more {noun} with --verbose");
             lines.push(line(Tone::Faint, more));
         }
         lines
@@ -53,14 +53,14 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
     let unchecked = summary::not_checked(verdict);
     let unchecked = unchecked.chunks(if verbose { 1 } else { unchecked.len().max(1) });
     lines.extend(
-        unchecked.map(|all| line(Tone::Faint, format!("  not checked: {}", all.join("; ")))),
+        unchecked.map(|gaps| line(Tone::Faint, format!("  not checked: {}", gaps.join("; ")))),
     );
     if verdict.status() >= Status::Unhealthy
         || !diagnosis.procedures.is_empty()
         || !diagnosis.unread_replicas.is_empty()
     {
-        let free_lines = MAX_LINES.saturating_sub(lines.len() + 1);
-        lines.extend(advice(diagnosis, verbose, free_lines));
+        let line_budget = MAX_LINES.saturating_sub(lines.len() + 1);
+        lines.extend(advice(diagnosis, verbose, line_budget));
     }
     lines
         .iter()
@@ -69,7 +69,8 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
         print_nodes(console, diagnosis)?;
         tool_outputs::print(console, diagnosis.tools())?;
     }
-    if diagnosis.now.runs > 1 {
+    let unrepaired_trial = &diagnosis.now;
+    if unrepaired_trial.runs > 1 {
         print_line(console, Tone::Faint, COUNTS_NOTE)?;
     }
     Ok(())
@@ -90,19 +91,19 @@ fn causes(diagnosis: &Diagnosis, verbose: bool) -> Vec<SummaryLine> {
 
 /// Formats the problems that [`causes`] does not already report.
 fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
-    let is_explained = !diagnosis.findings.is_empty();
+    let has_findings = !diagnosis.findings.is_empty();
     let has_damage = has_cause(diagnosis, Cause::DamagedFile);
     let mut problems: Vec<_> = diagnosis.verdict.problems.iter().collect();
     // The runs differ in which partitions are unavailable, and one list is enough.
-    let is_partitions = |kind: &ProblemKind| matches!(kind, ProblemKind::Partitions(_));
-    problems.dedup_by(|a, b| is_partitions(&a.kind) && is_partitions(&b.kind));
+    let is_about_partitions = |kind: &ProblemKind| matches!(kind, ProblemKind::Partitions(_));
+    problems.dedup_by(|a, b| is_about_partitions(&a.kind) && is_about_partitions(&b.kind));
     let lines = problems
         .into_iter()
         .flat_map(|problem| match &problem.kind {
             ProblemKind::Fault(_) | ProblemKind::Irregularity(_) | ProblemKind::EntryPoint(..) => {
                 Vec::new()
             }
-            ProblemKind::Violation(_) | ProblemKind::BrokersDown(_) if is_explained => Vec::new(),
+            ProblemKind::Violation(_) | ProblemKind::BrokersDown(_) if has_findings => Vec::new(),
             ProblemKind::Violation(violation) => {
                 vec![line(Tone::Bad, visible(&violation.message()))]
             }
@@ -114,8 +115,8 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
     lines.collect()
 }
 
-/// Lists the recovery procedures, or the backup commands if there is none. `free_lines` is the unused part of [`MAX_LINES`].
-fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<SummaryLine> {
+/// Lists the recovery procedures, or the backup commands if there is none. `line_budget` is the unused part of [`MAX_LINES`].
+fn advice(diagnosis: &Diagnosis, verbose: bool, line_budget: usize) -> Vec<SummaryLine> {
     let (procedures, mut lines) = (&diagnosis.procedures, vec![line(Tone::Faint, "")]);
     if diagnosis.verdict.has(
         |kind| matches!(kind, ProblemKind::Fault(finding) if finding.cause == Cause::UnsafeRestart),
@@ -132,7 +133,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
         lines.push(line(Tone::Strong, no_procedure_message(diagnosis)));
         let backup = script_lines(&diagnosis.backup);
         let heading = "back up all nodes before any start or change:";
-        if verbose || lines.len() + 1 + backup.len() <= free_lines {
+        if verbose || lines.len() + 1 + backup.len() <= line_budget {
             lines.push(line(Tone::Strong, heading));
             lines.extend(backup);
         } else {
@@ -158,8 +159,8 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
             lines.extend(script_lines(&procedure.commands));
         }
     }
-    if let Some(request) = missing_logs_message(diagnosis) {
-        let warning = format!("another procedure is withheld: {request}");
+    if let Some(instruction) = missing_logs_message(diagnosis) {
+        let warning = format!("another procedure is withheld: {instruction}");
         lines.push(line(Tone::Warning, warning));
     }
     if !verbose {
@@ -172,7 +173,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
     lines
 }
 
-/// A message that requests the replica logs that a recovery procedure needs; `None` if no log is missing.
+/// Instructions for collecting the replica logs that a recovery procedure needs; `None` if no log is missing.
 fn missing_logs_message(diagnosis: &Diagnosis) -> Option<String> {
     let missing_logs = &diagnosis.unread_replicas;
     let partitions: BTreeSet<&String> = missing_logs.values().flatten().collect();
@@ -189,8 +190,8 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
     let has_facts = |id: &records::NodeId| facts.iter().any(|facts| facts.node == *id);
     let hint = if verdict.has(|kind| matches!(kind, ProblemKind::Interrupted)) {
         return "the search for a recovery procedure was interrupted".to_owned();
-    } else if let Some(request) = missing_logs_message(diagnosis) {
-        &format!(": {request}")
+    } else if let Some(instruction) = missing_logs_message(diagnosis) {
+        &format!(": {instruction}")
     } else if has_cause(diagnosis, Cause::Configuration)
         || verdict.has(|kind| matches!(kind, ProblemKind::EntryPoint(..)))
     {
@@ -244,6 +245,7 @@ fn tone(procedure: &Procedure) -> Tone {
     }
 }
 
+/// Prints the commands of the procedure `number`, counted from 1. Number 0 prints only the backup commands.
 pub(super) fn print_procedure(
     console: &mut Console,
     diagnosis: &Diagnosis,
@@ -311,7 +313,8 @@ fn print_nodes(console: &mut Console, diagnosis: &Diagnosis) -> io::Result<()> {
     for facts in &diagnosis.facts {
         print_node(console, facts)?;
     }
-    if diagnosis.facts.len() == 1 || diagnosis.facts.iter().all(|facts| facts.log.1 == 0) {
+    let has_empty_log = |facts: &NodeFacts| matches!(facts.log, (_start_offset, 0));
+    if diagnosis.facts.len() == 1 || diagnosis.facts.iter().all(has_empty_log) {
         return Ok(());
     }
     let offsets = match diagnosis.majority_end() {

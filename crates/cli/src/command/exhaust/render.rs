@@ -1,4 +1,4 @@
-//! Prints the result of an exhaustive search as text or JSON.
+//! Prints the result of an exhaustive search as text or JSON. A path is one combination of faults.
 
 use engine::describe::{counted, visible};
 use scenario::Command;
@@ -39,7 +39,7 @@ impl Limit {
 #[derive(Default)]
 pub(super) struct Outcome {
     pub(super) rows: Vec<Row>,
-    /// The changed rules that made no difference.
+    /// The ids of the rule changes that affected no path.
     pub(super) unused_rules: Vec<String>,
     pub(super) results: SearchResult,
     /// All paths with at most this many faults have run without a violation. `None` if not even the fault-free path has.
@@ -48,7 +48,6 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    /// The number of paths on which an expectation fails.
     pub(super) fn failed_path_count(&self) -> u64 {
         let failed = self
             .results
@@ -61,14 +60,14 @@ impl Outcome {
 
 pub(super) fn rows(
     results: &SearchResult,
-    text: &str,
+    scenario_text: &str,
     repeat_command: impl Fn(&[Command]) -> String,
 ) -> Vec<Row> {
     let rows = results.outcomes.iter().map(|(state, (count, commands))| {
         let failures = state
             .failed_lines
             .iter()
-            .map(|(start, end)| format!("fails `{}`", &text[*start..*end]));
+            .map(|(start, end)| format!("fails `{}`", &scenario_text[*start..*end]));
         Row {
             outcome: state.outcome.clone(),
             count: *count,
@@ -150,7 +149,6 @@ fn document<'a>(
 ) -> Document<'a> {
     let results = &outcome.results;
     let counterexample = &results.counterexample;
-
     Document {
         file: name,
         result: match (counterexample, outcome.limit) {

@@ -10,7 +10,7 @@ use terminal::console::Tone;
 
 use crate::output::join;
 
-/// The rules that affect activation, in addition to those of the `bootstrap` component.
+/// The rules that affect controller activation, in addition to those of the `bootstrap` component (see `RuleRow::room`).
 const ACTIVATION_RULES: [&str; 8] = [
     "storage.bootstrap_file",
     "listener.zero_checkpoint",
@@ -34,11 +34,11 @@ pub(super) fn affects_activation(row: &RuleRow) -> bool {
 }
 
 pub(super) struct Comparison {
-    names: Vec<&'static str>,
+    release_names: Vec<&'static str>,
     /// For each rule that differs, its row in each release.
     rows: Vec<Vec<RuleRow>>,
     /// The differences in supported versions and known bugs: a label, and the value in each release.
-    others: Vec<(String, Vec<String>)>,
+    other_diffs: Vec<(String, Vec<String>)>,
 }
 
 #[derive(Serialize)]
@@ -59,7 +59,8 @@ struct OtherDifference<'a> {
 struct Document<'a> {
     releases: Vec<&'static str>,
     rules: Vec<RuleDifference>,
-    others: Vec<OtherDifference<'a>>,
+    #[serde(rename = "others")]
+    other_diffs: Vec<OtherDifference<'a>>,
 }
 
 impl Comparison {
@@ -86,20 +87,20 @@ impl Comparison {
             });
             (format!("known bug {}", bug.id), values)
         });
-        let others = [("metadata.version".to_owned(), versions)]
+        let other_diffs = [("metadata.version".to_owned(), versions)]
             .into_iter()
             .chain(bugs);
-        let others = others.filter(|(_, values)| differ(values)).collect();
+        let other_diffs = other_diffs.filter(|(_, values)| differ(values)).collect();
         Comparison {
-            names: rules.iter().map(|rules| rules.release.name()).collect(),
+            release_names: rules.iter().map(|rules| rules.release.name()).collect(),
             rows,
-            others,
+            other_diffs,
         }
     }
 
     pub(super) fn of_kip_1170() -> Self {
-        let mut shipped = simulations::FILES.iter();
-        let text = shipped
+        let mut embedded_files = simulations::FILES.iter();
+        let text = embedded_files
             .find(|(name, _)| *name == "kip-1170/final.toml")
             .map(|(_, content)| String::from_utf8_lossy(content));
         let final_kip = scenario::rule_file::parse_rule_set(&text.unwrap_or_default())
@@ -111,13 +112,13 @@ impl Comparison {
             final_kip,
         ]);
         comparison.rows.retain(|row| affects_activation(&row[0]));
-        comparison.others.clear();
+        comparison.other_diffs.clear();
         comparison
     }
 
     pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
-        let names = &self.names;
-        if self.rows.is_empty() && self.others.is_empty() {
+        let names = &self.release_names;
+        if self.rows.is_empty() && self.other_diffs.is_empty() {
             return writeln!(
                 console.out,
                 "no rule differs between {}",
@@ -135,7 +136,7 @@ impl Comparison {
                 writeln!(console.out, "    {}", behaviour.sentence)?;
             }
         }
-        for (label, values) in &self.others {
+        for (label, values) in &self.other_diffs {
             let columns = zip(names, values).map(|(name, value)| format!("{name}: {value}"));
             let heading = console.paint(Tone::Strong, label);
             writeln!(console.out, "{heading}\n  {}", join(columns, "; "))?;
@@ -149,14 +150,14 @@ impl Comparison {
             question: row[0].question,
             behaviours: row.iter().map(|rule| rule.behaviour.name).collect(),
         });
-        let others = self
-            .others
+        let other_diffs = self
+            .other_diffs
             .iter()
             .map(|(label, values)| OtherDifference { label, values });
         Document {
-            releases: self.names.clone(),
+            releases: self.release_names.clone(),
             rules: rules.collect(),
-            others: others.collect(),
+            other_diffs: other_diffs.collect(),
         }
     }
 }

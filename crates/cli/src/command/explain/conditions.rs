@@ -14,6 +14,7 @@ A group of nodes can follow `any of` or `all of`, as in `never fenced any of bro
 /// The `(syntax, meaning)` of each condition that matches a query.
 pub(super) struct Explanation(Vec<(&'static str, &'static str)>);
 
+/// The keywords that begin a condition: the first word of `syntax`, in which `|` separates alternatives.
 fn names(syntax: &str) -> impl Iterator<Item = &str> {
     syntax.split(' ').take(1).flat_map(|word| word.split('|'))
 }

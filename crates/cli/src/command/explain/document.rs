@@ -76,7 +76,8 @@ struct BugDocument {
     known_bug: &'static str,
     summary: &'static str,
     affects: Vec<&'static str>,
-    decides: &'static str,
+    #[serde(rename = "decides")]
+    overridden_rule: &'static str,
     source: &'static str,
     scenario: Option<&'static str>,
 }
@@ -87,7 +88,7 @@ pub(super) fn known_bug(bug: &KnownBug) -> impl Serialize {
         known_bug: bug.id,
         summary: bug.summary,
         affects: bug.affects.iter().map(|release| release.name()).collect(),
-        decides: bug.field,
+        overridden_rule: bug.field,
         source: bug.source,
         scenario: bug.scenario,
     }
@@ -141,7 +142,6 @@ pub(super) fn rules(rows: &[RuleRow]) -> impl Serialize {
     List::Rules(rules.collect())
 }
 
-/// The names of the releases in which a rule has this behaviour.
 pub(super) fn releases_with(rule: &RuleRow, behaviour: &Behaviour) -> Vec<&'static str> {
     let is_match =
         |row: &RuleRow| row.full_name() == rule.full_name() && row.behaviour.name == behaviour.name;
@@ -152,7 +152,7 @@ pub(super) fn releases_with(rule: &RuleRow, behaviour: &Behaviour) -> Vec<&'stat
         .collect()
 }
 
-/// The name of an item that has only a summary. The variant determines the JSON key.
+/// The name of a skipped check, a Kafka failure without a modelled fix, or an artificial bug. The variant is the JSON key.
 #[derive(Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Name {

@@ -11,29 +11,29 @@ use terminal::console::Tone;
 /// The errors that match a query. `cause` is set if the query is the name of a cause that `diagnose` reports.
 pub(super) struct Explanation {
     cause: Option<Cause>,
-    symptoms: Vec<&'static Symptom>,
+    errors: Vec<&'static Symptom>,
 }
 
 pub(super) fn names() -> impl Iterator<Item = &'static str> {
-    Symptom::all().iter().map(|symptom| symptom.names[0])
+    Symptom::all().iter().map(|error| error.names[0])
 }
 
 /// Finds errors by name, error code, cause, or a log line that contains the name. Returns `None` if nothing matches.
 pub(super) fn find(text: &str) -> Option<Explanation> {
     let code = text.strip_prefix("errorCode=").unwrap_or(text).parse().ok();
-    let is_match = |symptom: &&Symptom| {
+    let is_match = |error: &&Symptom| {
         text == "errors"
-            || code.is_some() && symptom.code == code
-            || symptom
+            || code.is_some() && error.code == code
+            || error
                 .names
                 .iter()
                 .any(|name| name.eq_ignore_ascii_case(text))
-            || symptom.causes.contains(&text)
-            || symptom.name_in(text).is_some()
+            || error.causes.contains(&text)
+            || error.name_in(text).is_some()
     };
-    let symptoms: Vec<_> = Symptom::all().iter().filter(is_match).collect();
+    let errors: Vec<_> = Symptom::all().iter().filter(is_match).collect();
     let cause = Cause::all().find(|cause| cause.name() == text);
-    (cause.is_some() || !symptoms.is_empty()).then_some(Explanation { cause, symptoms })
+    (cause.is_some() || !errors.is_empty()).then_some(Explanation { cause, errors })
 }
 
 #[derive(Serialize)]
@@ -64,18 +64,18 @@ impl Explanation {
             let name = console.paint(Tone::Strong, cause.name());
             writeln!(console.out, "{name}: {}", cause.description())?;
         }
-        for symptom in &self.symptoms {
-            let code = symptom.code.map(|code| format!(" (error code {code})"));
-            let name = console.paint(Tone::Strong, symptom.names[0]);
+        for error in &self.errors {
+            let code = error.code.map(|code| format!(" (error code {code})"));
+            let name = console.paint(Tone::Strong, error.names[0]);
             writeln!(
                 console.out,
                 "{name}{}\n  {}",
                 code.unwrap_or_default(),
-                symptom.meaning
+                error.meaning
             )?;
             for (label, names) in [
-                ("also logged as", &symptom.names[1..]),
-                ("causes", symptom.causes),
+                ("also logged as", &error.names[1..]),
+                ("causes", error.causes),
             ] {
                 if !names.is_empty() {
                     writeln!(console.out, "  {label}: {}", names.join(", "))?;
@@ -89,12 +89,12 @@ impl Explanation {
     }
 
     pub(super) fn document(&self) -> impl Serialize {
-        let errors = self.symptoms.iter().map(|symptom| ErrorDocument {
-            error: symptom.names[0],
-            code: symptom.code,
-            aliases: &symptom.names[1..],
-            meaning: symptom.meaning,
-            causes: symptom.causes,
+        let errors = self.errors.iter().map(|error| ErrorDocument {
+            error: error.names[0],
+            code: error.code,
+            aliases: &error.names[1..],
+            meaning: error.meaning,
+            causes: error.causes,
         });
         let cause = self.cause.map(|cause| CauseDocument {
             name: cause.name(),
@@ -113,8 +113,8 @@ mod tests {
 
     #[test]
     fn every_cause_has_an_error_unless_kafka_reports_none() {
-        let has_no_symptom = |cause: &Cause| find(cause.name()).unwrap().symptoms.is_empty();
-        let silent_causes: Vec<_> = Cause::all().filter(has_no_symptom).collect();
+        let has_no_error = |cause: &Cause| find(cause.name()).unwrap().errors.is_empty();
+        let silent_causes: Vec<_> = Cause::all().filter(has_no_error).collect();
         assert_eq!(
             silent_causes,
             [

@@ -33,26 +33,27 @@ fn write_page(page: &mut String) -> fmt::Result {
         "\n## Release lines\n\n| line | releases | minimum metadata.version | latest production | latest testing |"
     )?;
     writeln!(page, "|---|---|---|---|---|")?;
-    for rule_set in RuleSet::ALL {
-        let rules = rules_without_bugs(rule_set);
-        let table = rules.features;
+    for release_line in RuleSet::ALL {
+        let rules = rules_without_bugs(release_line);
+        let features = rules.features;
         let name = |version| version_name(&rules, version);
         writeln!(
             page,
-            "| {rule_set} | {} | {} | {} | {} |",
-            release_names(rule_set).join(", "),
-            name(table.minimum_supported),
-            name(table.latest_production),
-            name(table.latest_testing)
+            "| {release_line} | {} | {} | {} | {} |",
+            release_names(release_line).join(", "),
+            name(features.minimum_supported),
+            name(features.latest_production),
+            name(features.latest_testing)
         )?;
     }
-    let columns = RuleSet::ALL.map(|rule_set| rules_without_bugs(rule_set).rows());
+    let columns = RuleSet::ALL.map(|release_line| rules_without_bugs(release_line).rows());
     write_overview(page, &columns)?;
     let mut component = "";
     for (at, row) in columns[0].iter().enumerate() {
-        if row.room != component {
-            component = row.room;
-            writeln!(page, "\n## Rules of {}", title(component))?;
+        let row_component = row.room;
+        if row_component != component {
+            component = row_component;
+            writeln!(page, "\n## Rules of {}", component_title(component))?;
         }
         let active_behaviours: Vec<&'static str> =
             columns.iter().map(|rows| rows[at].behaviour.name).collect();
@@ -104,17 +105,17 @@ fn write_rule(page: &mut String, row: &RuleRow, active_behaviours: &[&str]) -> f
             .iter()
             .zip(active_behaviours)
             .filter(|(_, name)| **name == behaviour.name)
-            .map(|(rule_set, _)| rule_set.name())
+            .map(|(release_line, _)| release_line.name())
             .collect();
         let bugs = KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name());
         let bug_ids: Vec<&str> = bugs
             .filter(|bug| behaviour_set_by(bug.id, row) == behaviour.name)
             .map(|bug| bug.id)
             .collect();
-        let release_lines = [release_lines, bug_ids].concat().join(", ");
+        let lines_and_bugs = [release_lines, bug_ids].concat().join(", ");
         writeln!(
             page,
-            "| {} | {release_lines} | {} |",
+            "| {} | {lines_and_bugs} | {} |",
             behaviour.name, behaviour.sentence
         )?;
     }
@@ -151,11 +152,11 @@ fn behaviour_set_by(bug: &str, row: &RuleRow) -> &'static str {
 }
 
 /// The rules of a release line, such as 4.0.x, without any known bug.
-fn rules_without_bugs(rule_set: RuleSet) -> Rules {
+fn rules_without_bugs(release_line: RuleSet) -> Rules {
     let newest = Release::ALL
         .into_iter()
         .filter(|release| PATCHES.iter().all(|patch| patch.release != *release))
-        .rfind(|release| release.rule_set() == rule_set);
+        .rfind(|release| release.rule_set() == release_line);
     let mut rules = newest.expect("every line has a release").rules();
     let bugs: Vec<&str> = rules.active_bugs().map(|bug| bug.id).collect();
     for bug in bugs {
@@ -164,15 +165,15 @@ fn rules_without_bugs(rule_set: RuleSet) -> Rules {
     rules
 }
 
-fn release_names(rule_set: RuleSet) -> Vec<&'static str> {
+fn release_names(release_line: RuleSet) -> Vec<&'static str> {
     Release::ALL
         .into_iter()
-        .filter(|release| release.rule_set() == rule_set)
+        .filter(|release| release.rule_set() == release_line)
         .map(Release::name)
         .collect()
 }
 
-fn title(component: &str) -> &str {
+fn component_title(component: &str) -> &str {
     match component {
         "config" => "the configuration",
         "storage" => "the storage tool",

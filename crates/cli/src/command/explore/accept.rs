@@ -15,23 +15,24 @@ pub(super) fn is_signature(name: &str) -> bool {
             .any(|(known, ..)| *known == id)
     };
     name.split_once('/')
-        .is_some_and(|(id, rest)| is_invariant(id) && !rest.is_empty())
+        .is_some_and(|(id, detail)| is_invariant(id) && !detail.is_empty())
         && name
             .chars()
             .all(|c| c.is_ascii_alphanumeric() || "/-._".contains(c))
 }
 
-/// Parses a value of `--accept` to its canonical spelling: a signature, a known bug, a finding, `all` or `none`.
+/// Parses a value of `--accept` to its canonical spelling: a signature, a known bug, a finding (a Kafka failure for which the model
+/// has no fix), `all` or `none`.
 pub(super) fn parse_cause(text: &str) -> Result<&'static str, String> {
     let finding_names = || findings().map(|(name, _)| name);
-    let mut others = finding_names()
+    let mut other_names = finding_names()
         .chain(invariants::bugs_of_real_nodes())
         .chain([ALL, NONE]);
     let text = text.trim();
     if is_signature(text) {
         return Ok(text.to_owned().leak());
     }
-    let exact_match = others.find(|name| name.eq_ignore_ascii_case(text));
+    let exact_match = other_names.find(|name| name.eq_ignore_ascii_case(text));
     exact_match
         .or(KnownBug::named(text).ok().map(|bug| bug.id))
         .ok_or_else(|| {
@@ -44,7 +45,7 @@ pub(super) fn parse_cause(text: &str) -> Result<&'static str, String> {
         })
 }
 
-/// The policy for the values of `--accept`; `None` if there are none.
+/// The causes that the values of `--accept` select; `None` if the option is not given.
 pub(super) fn policy(names: &[&str]) -> Result<Option<AcceptedBugs>, terminal::Diagnosis> {
     Ok(Some(match names {
         [] => return Ok(None),

@@ -214,7 +214,7 @@ impl ExploreArgs {
         }
     }
 
-    /// Whether an option needs the run of a single seed.
+    /// Whether an option is set that applies to only one seed, such as `--write` or `--trace`.
     pub(super) fn shows_one_seed(&self) -> bool {
         self.write.is_some()
             || (self.report.is_some() && self.seeds.count() == 1)
@@ -230,7 +230,6 @@ impl ExploreArgs {
             .filter(|_| !self.shows_one_seed() || self.upgrade.sources_and_targets().is_some())
     }
 
-    /// Whether distinct failures are written to folders.
     pub(super) fn writes_failures(&self) -> bool {
         !self.no_failures
             && !self.table
@@ -259,7 +258,7 @@ impl ExploreArgs {
         }
     }
 
-    /// A copy with its releases resolved: fault profiles default to the newest release, `--rule` is applied, and each set of
+    /// A copy with its releases resolved: profiles other than `upgrade` default to the newest release, `--rule` is applied, and each set of
     /// jars gets a distinct name.
     pub(super) fn resolve_releases(&self) -> Result<Self, terminal::Diagnosis> {
         let mut args = self.clone();
@@ -312,7 +311,6 @@ impl ExploreArgs {
         self.kafka.iter().flat_map(|set| set.0.clone()).collect()
     }
 
-    /// The releases in the syntax of `--kafka`.
     pub(super) fn kafka_argument(&self) -> String {
         join(&self.kafka, ",")
     }
@@ -326,11 +324,12 @@ impl ExploreArgs {
     pub(super) fn resume_key(&self) -> String {
         let rules = self.counting.rules.then(|| "--rules".to_owned());
         let options = self.command(&self.kafka_argument(), &self.selection(), rules, "--beyond");
-        let mut content = Digest::new();
-        content.write_bytes(self.profile.stored_identity().as_bytes());
-        format!("{options} # profile {:016x}", content.value())
+        let mut profile_digest = Digest::new();
+        profile_digest.write_bytes(self.profile.stored_identity().as_bytes());
+        format!("{options} # profile {:016x}", profile_digest.value())
     }
 
+    /// The shell command that reruns `seed` with the same options.
     pub(super) fn repeat_command(&self, seed: u64) -> String {
         self.repeat_command_on(&self.kafka_argument(), &self.selection(), seed)
     }

@@ -15,7 +15,7 @@ use crate::command::run::{self, html, keep};
 
 pub(super) const NOT_REPRODUCED_NOTE: &str = "# `explore` failed with a check that this scenario does not contain, so `run` does not repeat the failure.\n";
 
-/// Runs a seed once more, as a scenario, and writes the requested files.
+/// Runs a seed once more, as a scenario, and writes the files that `--write`, `--report` and `--keep` request.
 pub(super) fn report(
     args: &ExploreArgs,
     replay: &Replay,
@@ -68,15 +68,14 @@ pub(super) fn save_html(
     Ok(())
 }
 
-/// Runs the scenario of a seed, and finds the causes of its violations.
 pub(super) fn run_as_scenario(args: &ExploreArgs, replay: &Replay) -> Result<RunReport, Diagnosis> {
     let mut report = run_without_causes(args, replay)?;
-    let load = files::loader::Loader::for_scenario(&report.source.path);
-    run::find_causes(&mut report, load);
+    let loader = files::loader::Loader::for_scenario(&report.source.path);
+    run::find_causes(&mut report, loader);
     Ok(report)
 }
 
-/// Like [`run_as_scenario`], but without the reruns that explain a violation.
+/// Like [`run_as_scenario`], but without the reruns that find the causes of each violation.
 pub(super) fn run_without_causes(
     args: &ExploreArgs,
     replay: &Replay,
@@ -108,10 +107,10 @@ pub(super) fn run_without_causes(
             ..Options::default()
         },
     };
-    let _log = args.log.begin();
+    let _log_guard = args.log.begin();
     let report = run::report_without_causes(source, &args.jars(), &options)
         .map_err(|_| replay_error(replay, "it cannot be read again").found(text))?;
-    // A seed's run stops when a real node hangs, but its scenario continues, so the hashes may differ.
+    // A seed's run stops when a node on real Kafka jars hangs, but its scenario continues, so the hashes may differ.
     let is_hang = |violation: &invariants::Violation| {
         violation.breach.exit_reason() == Some(node::ExitReason::EndlessLoop)
     };

@@ -23,7 +23,7 @@ impl ExploreArgs {
             .filter(|release| release.runs_on_jars())
     }
 
-    /// Builds the gate, which checks the patched build for regressions against the baseline; `None` without `--baseline`.
+    /// Builds the regression gate, which compares the patched build's failures with the baseline's; `None` without `--baseline`.
     pub(super) fn gate(&self) -> Result<Option<Gate>, Diagnosis> {
         let Some(baseline) = self.baseline else {
             return Ok(None);
@@ -37,8 +37,8 @@ impl ExploreArgs {
             .patched_releases()
             .for_each(|release| *release = baseline);
         let baseline_args = baseline_args.resolve_releases()?;
-        let bind = |name, jars| {
-            Jars::for_release(jars)
+        let bind = |name, build| {
+            Jars::for_release(build)
                 .expect("the option's parser has opened them")
                 .bind(name)
         };
@@ -76,8 +76,8 @@ impl ExploreArgs {
     }
 }
 
-/// The cache file for these options, which include the digests of the jars; `None` if there is no cache. The key covers this
-/// executable, because two builds can have the same version.
+/// The file that caches the baseline's results for `options`, which include the digests of the jars; `None` if there is no cache.
+/// The key covers this executable, because two `kraftsim` binaries with the same version can behave differently.
 fn cache_path(options: &str) -> Option<PathBuf> {
     let mut digest = Digest::new();
     digest.write_bytes(options.as_bytes());

@@ -39,10 +39,11 @@ impl ExploreArgs {
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
         let injected = self.quirks.injected_bugs().iter().copied();
-        let has_delta_bugs =
+        // Elsewhere, the bugs in `DELTA_BUGS` are disabled by default, so `--with` does have an effect.
+        let enables_delta_bugs =
             self.runs_upgrade_paths() || self.profile == ProfileKind::Faults(Profile::Limits);
         injected
-            .filter(|id| has_delta_bugs || !search::DELTA_BUGS.contains(id))
+            .filter(|id| enables_delta_bugs || !search::DELTA_BUGS.contains(id))
             .filter(|id| KnownBug::named(id).is_ok_and(is_in_all))
             .collect()
     }
@@ -74,11 +75,11 @@ impl ExploreArgs {
                 } else {
                     Scope::Supported
                 };
-                let paths = Campaign::from_upgrade_profile(releases.to_vec(), scope, overrides);
+                let campaign = Campaign::from_upgrade_profile(releases.to_vec(), scope, overrides);
                 Ok(if self.brokers {
-                    paths.with_brokers()
+                    campaign.with_brokers()
                 } else {
-                    paths
+                    campaign
                 })
             }
             kind @ (ProfileKind::All | ProfileKind::Full) => {
@@ -177,7 +178,7 @@ pub(crate) fn exploration_of(
     exploration.map_err(Diagnosis::new)
 }
 
-/// Refuses runs that need KIP-853 on a release that lacks it.
+/// Fails if the runs need a dynamic quorum (KIP-853) and a release does not support it.
 fn check_quorum_kind(
     profile: &ProfileKind,
     releases: &[Release],

@@ -6,8 +6,7 @@ use engine::describe::{counted, visible};
 use super::accept::is_signature;
 use super::arguments::ExploreArgs;
 
-/// The number of classes that are listed without `--verbose`.
-const MAX_CLASSES: usize = 10;
+const MAX_LISTED_CLASSES: usize = 10;
 
 pub(super) fn describe_likely_causes(causes: &[String]) -> Option<String> {
     (!causes.is_empty()).then(|| format!("probably {}", causes.join(" or ")))
@@ -52,7 +51,7 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
         failure.result == Change::Consequence && failure.follows.as_ref().is_some_and(has_own_entry)
     };
     for failure in failures().filter(|failure| !is_listed_under_cause(failure)) {
-        lines.extend(entry(args, failure));
+        lines.extend(failure_lines(args, failure));
         let consequences = failures().filter(|other| {
             is_listed_under_cause(other) && other.follows.as_ref() == Some(&failure.signature)
         });
@@ -62,11 +61,11 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
                 .then(|| format!("  followed by {}", consequences.join(", "))),
         );
     }
-    let unused = args
+    let unmatched_signatures = args
         .accept
         .iter()
         .filter(|name| is_signature(name) && summary.excused.times(&(**name).to_owned()) == 0);
-    lines.extend(unused.map(|name| format!("accepted, but in no seed: {name}")));
+    lines.extend(unmatched_signatures.map(|name| format!("accepted, but in no seed: {name}")));
     if args.baseline.is_some() {
         let (changed, unloaded) = (summary.changed_classes.len(), unloaded_classes(summary));
         lines.push(format!(
@@ -77,7 +76,7 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
         let limit = if args.verbose {
             unloaded.len()
         } else {
-            MAX_CLASSES
+            MAX_LISTED_CLASSES
         };
         for class in unloaded.iter().take(limit) {
             lines.push(format!("  not loaded: {}", visible(class)));
@@ -89,10 +88,8 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
     lines
 }
 
-fn entry(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
-    let ComparedFailure {
-        signature, search, ..
-    } = failure;
+fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
+    let (signature, reruns) = (&failure.signature, &failure.search);
     let result = match failure.result {
         Change::Introduced if failure.baseline_seeds > 0 => "introduced, more frequent",
         Change::Introduced => "introduced",
@@ -110,13 +107,14 @@ fn entry(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
         "{result}: {signature}, {seeds}, baseline {}, such as {}{cause}",
         failure.baseline_seeds, failure.example_seed
     )];
-    if search.runs > 0 && (args.verbose || failure.result != Change::Shared) {
-        let mut failed_counts = [search.failed, search.failed_on_other_build];
+    if reruns.runs > 0 && (args.verbose || failure.result != Change::Shared) {
+        let mut failed_counts = [reruns.failed, reruns.failed_on_other_build];
+        // The order is `[patched, baseline]`, so swap the counts of a failure that only the baseline has.
         failed_counts.rotate_left(usize::from(failure.seeds == 0));
         lines.push(format!(
             "  in {} of {} with other delays, baseline {}",
             failed_counts[0],
-            counted(search.runs, "rerun"),
+            counted(reruns.runs, "rerun"),
             failed_counts[1]
         ));
     }

@@ -12,18 +12,17 @@ use terminal::console::Tone;
 
 use crate::output::{join, print_line};
 
-/// Unreached coverage points are not reported for smaller campaigns.
-const MIN_SEEDS_TO_REPORT: u64 = 100;
+const MIN_SEEDS_TO_REPORT_UNREACHED: u64 = 100;
 /// The maximum number of unreached points that are listed without a coverage file.
 const MAX_LISTED: usize = 4;
 
 /// Describes whether more seeds are likely to increase the coverage.
 pub(super) fn saturation(summary: &Summary) -> String {
-    let last = summary.seeds_until_last_new();
+    let last_new_at = summary.seeds_until_last_new();
     if summary.is_saturated() {
         "saturated: the second half of these seeds reached nothing new".to_owned()
-    } else if 2 * last > summary.seed_count() {
-        format!("not saturated: number {last} of these seeds still reached something new")
+    } else if 2 * last_new_at > summary.seed_count() {
+        format!("not saturated: number {last_new_at} of these seeds still reached something new")
     } else {
         format!("not saturated: this takes at least {MIN_SEEDS} seeds")
     }
@@ -43,16 +42,16 @@ pub(super) struct Document<'a> {
 }
 
 pub(super) fn document<'a>(summary: &'a Summary, goals: &BTreeSet<CoveragePoint>) -> Document<'a> {
-    let mut kinds: BTreeMap<&str, BTreeMap<&str, u64>> = BTreeMap::new();
+    let mut counts_by_kind: BTreeMap<&str, BTreeMap<&str, u64>> = BTreeMap::new();
     for (point, count) in summary.coverage.iter() {
-        kinds
+        counts_by_kind
             .entry(&point.kind)
             .or_default()
             .insert(&point.what, count.times);
     }
     let unreached = unreached(summary, goals).into_iter();
     Document {
-        reached: kinds,
+        reached: counts_by_kind,
         not_reached: unreached
             .map(|point| format!("{}: {}", point.kind, point.what))
             .collect(),
@@ -64,10 +63,10 @@ pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -
     let Some(file) = ledger.coverage() else {
         return print_unreached(console, summary, ledger.coverage_targets());
     };
-    let absent = file
+    let missed = file
         .iter()
         .filter(|(point, _)| summary.coverage.times(point) == 0);
-    let (earlier, never): (Vec<_>, Vec<_>) = absent.partition(|(_, seeds)| *seeds > 0);
+    let (earlier, never): (Vec<_>, Vec<_>) = missed.partition(|(_, seeds)| *seeds > 0);
     for (heading, points) in [
         ("reached by earlier runs only", earlier),
         ("never reached", never),
@@ -86,7 +85,7 @@ fn print_unreached(
     goals: &BTreeSet<CoveragePoint>,
 ) -> io::Result<()> {
     let unreached = unreached(summary, goals);
-    if unreached.is_empty() || summary.seed_count() < MIN_SEEDS_TO_REPORT {
+    if unreached.is_empty() || summary.seed_count() < MIN_SEEDS_TO_REPORT_UNREACHED {
         return Ok(());
     }
     let labels = unreached.iter().take(MAX_LISTED);

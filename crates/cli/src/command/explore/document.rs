@@ -10,7 +10,8 @@ use super::arguments::ExploreArgs;
 
 #[derive(Serialize)]
 struct Recovery {
-    us: u64,
+    #[serde(rename = "us")]
+    duration_us: u64,
     seed: u64,
 }
 
@@ -24,7 +25,8 @@ pub(super) struct Document<'a> {
     with: &'a [&'static str],
     without: &'a [&'static str],
     seeds: Seeds,
-    ran: u64,
+    #[serde(rename = "ran")]
+    seed_count: u64,
     interrupted: bool,
     #[serde(rename = "ended")]
     stop_reason: StopReason,
@@ -63,7 +65,7 @@ pub(super) fn document<'a>(
         with: args.quirks.injected_bugs(),
         without: args.quirks.fixed_bugs(),
         seeds: args.seeds,
-        ran: summary.seed_count(),
+        seed_count: summary.seed_count(),
         interrupted: stop_reason == StopReason::Interrupted,
         stop_reason,
         legacy_passed_count: summary.seed_count() - summary.failed,
@@ -72,15 +74,14 @@ pub(super) fn document<'a>(
         unexplained_count: summary.new,
         new_only: args.new_only,
         accepted_count: summary.hidden,
-        violations: by_invariant(summary),
+        violations: seeds_by_invariant(summary),
         events: summary.events,
         messages: summary.messages,
         faults: summary.faults,
         simulated_us: summary.simulated_us,
-        slowest_recovery: summary.slowest.map(|(duration_us, seed)| Recovery {
-            us: duration_us,
-            seed,
-        }),
+        slowest_recovery: summary
+            .slowest
+            .map(|(duration_us, seed)| Recovery { duration_us, seed }),
         hash: format!("{:016x}", summary.hash()),
         failures: failures.collect(),
     }
@@ -108,8 +109,7 @@ fn failure<'a>(args: &ExploreArgs, result: &'a SeedResult) -> FailedSeed<'a> {
     }
 }
 
-/// The number of seeds in which each invariant was violated.
-pub(super) fn by_invariant(summary: &Summary) -> BTreeMap<&str, u64> {
+pub(super) fn seeds_by_invariant(summary: &Summary) -> BTreeMap<&str, u64> {
     summary
         .by_invariant
         .iter()

@@ -22,7 +22,7 @@ use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
 use crate::command::shrink::{Shrinker, report_of};
 
-const SUMMARY_NAME: &str = "failure.json";
+const SUMMARY_FILE: &str = "failure.json";
 pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
 
 pub(super) struct FailureFolder {
@@ -55,29 +55,29 @@ pub(super) fn write_all(
     let groups = summary.groups();
     let count = groups.len();
     for (at, group) in groups.into_iter().enumerate() {
-        let distinct = group.worst;
+        let failure = group.worst;
         let (mut folder, mut written) = (None, None);
         // Check the deadline first, because writing a failure needs several reruns.
-        let is_out_of_time = runner.deadline.is_some_and(|until| Instant::now() >= until)
-            && folders.iter().any(|failure| failure.written.is_some());
+        let is_out_of_time = runner.deadline.is_some_and(|end| Instant::now() >= end)
+            && folders.iter().any(|folder| folder.written.is_some());
         if args.writes_failures() && !is_out_of_time {
-            let (name, exists) = folder_for(args, distinct, &folders)?;
+            let (name, exists) = folder_for(args, failure, &folders)?;
             if !exists {
                 let message = format!(
                     "failure {} of {count}, {}: looking for a shorter scenario",
                     at + 1,
-                    distinct.violation.id
+                    failure.violation.id
                 );
-                let shrinker = shrinker_for(args, runner, distinct, message, count - at);
-                written = Some(write(args, campaign, distinct, &name, &shrinker)?);
+                let shrinker = shrinker_for(args, runner, failure, message, count - at);
+                written = Some(write(args, campaign, failure, &name, &shrinker)?);
             }
             folder = Some(args.failures.join(name));
         }
-        let earlier_folders = group.failures.iter().map(|failure| {
-            if folder.is_none() || *failure == distinct {
+        let earlier_folders = group.failures.iter().map(|member| {
+            if folder.is_none() || *member == failure {
                 return None;
             }
-            let (name, exists) = folder_for(args, failure, &folders).ok()?;
+            let (name, exists) = folder_for(args, member, &folders).ok()?;
             exists.then(|| args.failures.join(name))
         });
         let earlier_folders = earlier_folders.collect();
@@ -95,36 +95,36 @@ pub(super) fn write_all(
 fn shrinker_for<'a>(
     args: &ExploreArgs,
     runner: &'a Runner,
-    distinct: &DistinctFailure,
+    failure: &DistinctFailure,
     message: String,
     remaining: usize,
 ) -> Shrinker<'a> {
     let now = Instant::now();
     let deadline_for =
-        |until: Instant| now + until.saturating_duration_since(now) / remaining as u32;
+        |deadline: Instant| now + deadline.saturating_duration_since(now) / remaining as u32;
     // An injected bug gets the full budget, because users inject a bug to get its shortest reproducer.
-    let causes = &distinct.violation.known_bugs;
+    let causes = &failure.violation.known_bugs;
     let injected_bugs = args.quirks.injected_bugs();
     let is_injected = causes.iter().any(|id| injected_bugs.contains(&id.as_str()));
-    let effort = args.shrink_budget(args.has_jars() || !causes.is_empty() && !is_injected);
+    let budget = args.shrink_budget(args.has_jars() || !causes.is_empty() && !is_injected);
     // A hang is not shrunk, because every attempt would wait for the JVM watchdog.
     let is_hang = args.has_jars()
-        && distinct.violation.exit == Some(node::ExitReason::EndlessLoop.stored_name());
+        && failure.violation.exit == Some(node::ExitReason::EndlessLoop.stored_name());
     Shrinker {
         jobs: &runner.jobs,
-        max_events: if is_hang { 0 } else { effort },
+        max_events: if is_hang { 0 } else { budget },
         deadline: runner.deadline.map(deadline_for),
         message,
     }
 }
 
-/// The name of a failure's folder, and whether an earlier run wrote it. The folder of a known bug is never reused for a new failure.
+/// The name of a failure's folder, and whether an earlier run wrote it. A folder is reused only for the same failure and cause.
 fn folder_for(
     args: &ExploreArgs,
-    distinct: &DistinctFailure,
+    failure: &DistinctFailure,
     folders: &[FailureFolder],
 ) -> Result<(String, bool), Diagnosis> {
-    let (violation, seed) = (&distinct.violation, distinct.earliest);
+    let (violation, seed) = (&failure.violation, failure.earliest);
     // Finds the first folder name that is unused, or that already holds the same failure.
     let find_name = |stem: String| {
         let names = [stem.clone(), format!("{stem}-{seed}")].into_iter();
@@ -134,7 +134,7 @@ fn folder_for(
                 return Ok((name, false));
             }
             let is_taken = |other: &FailureFolder| other.folder.as_ref() == Some(&folder);
-            if !folders.iter().any(is_taken) && contains_failure(&folder, distinct)? {
+            if !folders.iter().any(is_taken) && contains_failure(&folder, failure)? {
                 return Ok((name, true));
             }
         }
@@ -143,13 +143,12 @@ fn folder_for(
     };
     match find_name(crate::compat::long_folder_name(violation))? {
         (_, false) => find_name(folder_name(violation)),
-        stored => Ok(stored),
+        existing => Ok(existing),
     }
 }
 
-/// Whether a folder has this failure, with the same cause.
-fn contains_failure(folder: &Path, distinct: &DistinctFailure) -> Result<bool, Diagnosis> {
-    let file = folder.join(SUMMARY_NAME);
+fn contains_failure(folder: &Path, failure: &DistinctFailure) -> Result<bool, Diagnosis> {
+    let file = folder.join(SUMMARY_FILE);
     let bytes = disk::regular::read(&file, MAX_CONFIG_BYTES).unwrap_or_default();
     let Ok(stored) = serde_json::from_slice::<Value>(&bytes) else {
         return Ok(false);
@@ -157,11 +156,11 @@ fn contains_failure(folder: &Path, distinct: &DistinctFailure) -> Result<bool, D
     format_version::check_json(&stored).map_err(|newer| newer.at(&file))?;
     let symptom = stored["violation"]["symptom"].as_str();
     Ok(folder.join(SHRUNK_NAME).is_file()
-        && stored["known_bugs"] == Value::from(&distinct.violation.known_bugs[..])
+        && stored["known_bugs"] == Value::from(&failure.violation.known_bugs[..])
         && stored["signature"]
             .as_str()
-            .is_none_or(|stored| stored == distinct.violation.signature)
-        && symptom.is_none_or(|name| name == distinct.violation.symptom))
+            .is_none_or(|stored| stored == failure.violation.signature)
+        && symptom.is_none_or(|name| name == failure.violation.symptom))
 }
 
 /// Names a folder after the invariant and the last word of the exit reason or symptom, such as `EXIT-1-LevelTooOld`.
@@ -176,32 +175,31 @@ fn folder_name(violation: &ViolationRecord) -> String {
 fn shrink_failure(
     args: &ExploreArgs,
     campaign: &Campaign,
-    distinct: &DistinctFailure,
+    failure: &DistinctFailure,
     shrinker: &Shrinker<'_>,
 ) -> Result<(RunReport, ShrunkScenario, RunReport), Diagnosis> {
-    let replay = &campaign.replay(distinct.earliest);
+    let replay = &campaign.replay(failure.earliest);
     let names = KNOWN_BUGS
         .iter()
         .map(|bug| bug.id)
         .chain(findings().map(|(name, _)| name));
     let bugs: Vec<&str> = names
-        .filter(|name| distinct.violation.known_bugs.iter().any(|bug| bug == name))
+        .filter(|name| failure.violation.known_bugs.iter().any(|bug| bug == name))
         .collect();
     let original = as_scenario::run_without_causes(args, replay)?;
     let violation = replay.violations.iter().find(|violation| {
         let exit_reason = violation.breach.exit_reason();
-        violation.id == distinct.violation.id
-            && exit_reason.map(node::ExitReason::stored_name) == distinct.violation.exit
-            && (!args.has_jars()
-                || invariants::signature(violation) == distinct.violation.signature)
+        violation.id == failure.violation.id
+            && exit_reason.map(node::ExitReason::stored_name) == failure.violation.exit
+            && (!args.has_jars() || invariants::signature(violation) == failure.violation.signature)
     });
     let shrunk = violation.and_then(|violation| {
-        let end = if args.has_jars() {
+        let stop_at = if args.has_jars() {
             engine::TrialEnd::at_signature(violation)
         } else {
             engine::TrialEnd::at(violation)
         };
-        let shrunk = shrinker.run(&replay.scenario, &InputFiles::new(), (end, &bugs));
+        let shrunk = shrinker.run(&replay.scenario, &InputFiles::new(), (stop_at, &bugs));
         shrunk.ok()
     });
     let shrunk = shrunk.flatten().ok_or_else(|| {
@@ -228,18 +226,18 @@ pub(super) fn runs_to_show(
             .collect();
     }
     // `write_all` returns the folders in the order of `summary.groups()`.
-    let mut cached_runs = folders.into_iter().map(|failure| failure.written?.run);
+    let mut cached_runs = folders.into_iter().map(|folder| folder.written?.run);
     let groups = summary.groups();
     let runs = groups.iter().enumerate().map(|(at, group)| {
-        let (distinct, remaining) = (group.worst, groups.len() - at);
-        let (id, seed) = (&distinct.violation.id, distinct.earliest);
+        let (failure, remaining) = (group.worst, groups.len() - at);
+        let (id, seed) = (&failure.violation.id, failure.earliest);
         let message = format!("{id}: looking for a shorter scenario");
-        let shrinker = shrinker_for(args, runner, distinct, message, remaining);
+        let shrinker = shrinker_for(args, runner, failure, message, remaining);
         let mut run = match cached_runs.next().flatten() {
             Some(run) => run,
-            None => shrink_failure(args, campaign, distinct, &shrinker)?.2,
+            None => shrink_failure(args, campaign, failure, &shrinker)?.2,
         };
-        let count = counted(distinct.count, "seed");
+        let count = counted(failure.count, "seed");
         run.outcome.title = Some(format!(
             "{id} is violated in {count}, for example seed {seed}"
         ));
@@ -252,14 +250,14 @@ pub(super) fn runs_to_show(
 fn write(
     args: &ExploreArgs,
     campaign: &Campaign,
-    distinct: &DistinctFailure,
+    failure: &DistinctFailure,
     name: &str,
     shrinker: &Shrinker<'_>,
 ) -> Result<WrittenFailure, Diagnosis> {
-    let (original, shrunk, mut report) = shrink_failure(args, campaign, distinct, shrinker)?;
+    let (original, shrunk, mut report) = shrink_failure(args, campaign, failure, shrinker)?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
     let is_interrupted = shrinker.should_stop();
-    let summary = document(args, distinct, &shrunk);
+    let summary = document(args, failure, &shrunk);
     write_folder(&args.failures, name, (&original, &report), &summary)?;
     Ok(WrittenFailure {
         command_count: shrunk.commands as u64,
@@ -282,13 +280,13 @@ pub(super) fn write_folder(
         }
         folder.file("original.scenario", text_of(original).as_bytes())?;
         folder.file(SHRUNK_NAME, text_of(shrunk).as_bytes())?;
-        folder.file("events.txt", events(shrunk).as_bytes())?;
+        folder.file("events.txt", causal_events_text(shrunk).as_bytes())?;
         let html_options = HtmlOptions::new(terminal::Exit::Failed, Vec::new());
         folder.file(
             REPORT_FILE,
             &html_options.render(std::slice::from_ref(shrunk)),
         )?;
-        folder.file(SUMMARY_NAME, format!("{summary}\n").as_bytes())
+        folder.file(SUMMARY_FILE, format!("{summary}\n").as_bytes())
     })
     .map_err(|error: files::new_folder::WriteError| {
         Diagnosis::new("a failure cannot be written")
@@ -298,7 +296,7 @@ pub(super) fn write_folder(
     })
 }
 
-/// The text of a scenario file. With real jars, the expected output is omitted, because a fixed build would not match it.
+/// The text of a scenario file. With real jars, the expected output (the `|` lines) is omitted, because a fixed build would not match it.
 fn text_of(report: &RunReport) -> String {
     let text = report.file_text();
     text.split_inclusive('\n')
@@ -306,13 +304,12 @@ fn text_of(report: &RunReport) -> String {
         .collect()
 }
 
-/// A line for each event that led to the violation.
-fn events(shrunk: &RunReport) -> String {
+fn causal_events_text(shrunk: &RunReport) -> String {
     let lines = shrunk.cause_lines().into_iter();
     lines.map(|line| line + "\n").collect()
 }
 
-/// The content of `failure.json`. Only upgrade paths set `steps`; only fault runs on real jars set the last two fields.
+/// The content of `failure.json`. Only upgrade paths set `steps`; only fault runs on real jars set `signature` and `likely_causes`.
 #[derive(Serialize)]
 pub(super) struct FailureFile {
     pub(super) version: u64,
@@ -336,31 +333,25 @@ pub(super) struct FailureFile {
     pub(super) likely_causes: Option<Vec<String>>,
 }
 
-fn document(
-    args: &ExploreArgs,
-    distinct: &DistinctFailure,
-    shrunk: &ShrunkScenario,
-) -> FailureFile {
+fn document(args: &ExploreArgs, failure: &DistinctFailure, shrunk: &ShrunkScenario) -> FailureFile {
     let repeat_command = |seed: &u64| args.repeat_command(*seed);
     FailureFile {
         version: format_version::CURRENT,
         violation: Some(files::json::violation(&shrunk.violation)),
-        known_bugs: distinct.violation.known_bugs.clone(),
+        known_bugs: failure.violation.known_bugs.clone(),
         profile: args.profile.name().to_owned(),
         kafka: args.kafka_argument(),
-        failing_seeds: distinct.count,
-        seeds: distinct.seeds.clone(),
-        original_seed: distinct.earliest,
+        failing_seeds: failure.count,
+        seeds: failure.seeds.clone(),
+        original_seed: failure.earliest,
         commands_before: shrunk.commands_before,
         commands: shrunk.commands,
         steps: None,
-        repeat_commands: distinct.seeds.iter().map(repeat_command).collect(),
-        signature: args
-            .has_jars()
-            .then(|| distinct.violation.signature.clone()),
+        repeat_commands: failure.seeds.iter().map(repeat_command).collect(),
+        signature: args.has_jars().then(|| failure.violation.signature.clone()),
         likely_causes: args
             .has_jars()
-            .then(|| distinct.violation.likely_causes.clone()),
+            .then(|| failure.violation.likely_causes.clone()),
     }
 }
 

@@ -23,8 +23,8 @@ impl ExploreArgs {
     pub(super) fn jars(&self) -> Vec<Release> {
         let lists = self.upgrade.from.iter().chain(&self.upgrade.to);
         let path_releases = lists.flat_map(|list| list.0.clone());
-        let all = self.kafka_releases().into_iter().chain(path_releases);
-        all.filter(|release| release.runs_on_jars()).collect()
+        let releases = self.kafka_releases().into_iter().chain(path_releases);
+        releases.filter(|release| release.runs_on_jars()).collect()
     }
 
     pub(super) fn has_jars(&self) -> bool {
@@ -36,7 +36,7 @@ impl ExploreArgs {
         jars_args::check_drivers(self.jars().into_iter().chain(self.baseline))
     }
 
-    /// Describes the cause of a failure, from its confirmed `causes` and its `likely` ones.
+    /// Describes the cause of a failure, from its confirmed `causes` and its `likely` ones. "Introduced" means absent on the baseline.
     pub(super) fn describe_causes(&self, causes: &[String], likely: &[String]) -> String {
         match (self.baseline, comparison::describe_likely_causes(likely)) {
             (Some(_), None) => "introduced".to_owned(),
@@ -114,7 +114,7 @@ fn seeds_with_real_nodes(summary: &Summary) -> u64 {
     summary.skipped.times(&Skip::RealNode.name().to_owned())
 }
 
-/// Fails if the campaign passed without ever starting a real node, because the jars were then not tested.
+/// Fails if the campaign passed without ever starting a real node (one that runs the jars), because the jars were then not tested.
 pub(super) fn check_used(args: &ExploreArgs, summary: &Summary) -> Result<(), Diagnosis> {
     if args.has_jars()
         && summary.seed_count() > 0

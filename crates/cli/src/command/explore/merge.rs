@@ -108,18 +108,18 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     let campaign = args.campaign(&releases, &args.selection())?;
     let mut runner = Runner::new(merge.jobs, None)?;
     runner.gate = args.gate()?;
-    let same_build = runner.jobs.map(files.iter().collect(), |(_, file)| {
+    let build_matches = runner.jobs.map(files.iter().collect(), |(_, file)| {
         file.matches_current_build(&campaign)
     });
     if runner.jobs.interrupted() {
         return Ok(Exit::Interrupted);
     }
     args.check_jars()?;
-    let foreign = files
+    let files_of_other_builds = files
         .iter()
-        .zip(same_build)
+        .zip(build_matches)
         .filter(|(_, is_same)| *is_same != Some(true));
-    let problems: Vec<_> = foreign
+    let problems: Vec<_> = files_of_other_builds
         .map(|((path, _), _)| {
             ShardProblem::Foreign(path.clone(), "runs of another build".to_owned())
         })

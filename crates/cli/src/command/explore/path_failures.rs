@@ -14,7 +14,7 @@ use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_cause
 use super::failures::{FailureFile, SHRUNK_NAME, write_folder};
 use crate::command::run::report::RunStatus;
 
-/// A group of upgrade paths with the same failure. The JSON keys match those of the fault profiles, but `place` is always empty.
+/// A group of upgrade paths with the same failure. The JSON keys match `failures::Entry`, but `normalized_message` is always empty.
 #[derive(Serialize)]
 pub(super) struct FailedPath {
     id: String,
@@ -25,10 +25,11 @@ pub(super) struct FailedPath {
     symptom: Option<String>,
     first_seeds: [u64; 1],
     folder: Option<String>,
+    /// Whether an earlier run had already written `folder`.
     existed: bool,
     commands: Option<usize>,
     known_bugs: Vec<String>,
-    /// The likely causes, if the failure occurred on real jars.
+    /// Empty unless the failure occurred on real Kafka jars.
     #[serde(rename = "probably", skip_serializing_if = "Vec::is_empty")]
     likely_causes: Vec<String>,
     steps: Vec<String>,
@@ -76,11 +77,11 @@ pub(super) fn shrink_all(
     let paths = groups.into_iter().zip(remaining).map(
         |((failure, causes, seed_count, seed), remaining): ((Option<&PathFailure>, _, _, _), _)| {
             let now = Instant::now();
-            let until = runner
+            let deadline = runner
                 .deadline
-                .map(|until| now + until.saturating_duration_since(now) / remaining);
+                .map(|deadline| now + deadline.saturating_duration_since(now) / remaining);
             let should_stop =
-                || runner.jobs.interrupted() || until.is_some_and(|until| Instant::now() >= until);
+                || runner.jobs.interrupted() || deadline.is_some_and(|end| Instant::now() >= end);
             let signature = failure.and_then(|failure| failure.signature.as_deref());
             let replay = campaign.shrink_path((seed, signature), budget, &should_stop);
             FailedPath {
@@ -156,13 +157,13 @@ impl FailedPath {
         Ok(())
     }
 
-    /// A heading, the path, and the commands that repeat it.
+    /// A heading, the steps of the upgrade path, and the shell commands that reproduce it.
     pub(super) fn lines(&self, args: &ExploreArgs) -> Vec<String> {
-        let name = self
+        let topic = self
             .known_bugs
             .first()
             .or(self.symptom.as_ref().and(Some(&self.id)));
-        let explain = name
+        let explain = topic
             .map(|name| format!(" (kraftsim explain {name})"))
             .unwrap_or_default();
         let mut lines = vec![format!(

@@ -11,9 +11,9 @@ use crate::jars_args::PREFIX;
 pub struct ReleaseSet(pub Vec<Release>);
 
 impl ReleaseSet {
-    /// The latest patch of each minor release from 3.9 on, the KIP-1170 draft, and a mixed-version cluster.
+    /// The latest patch of each minor release from 3.9 on, a release that models the KIP-1170 draft, and a mixed-version cluster.
     pub(super) fn table_defaults() -> Vec<ReleaseSet> {
-        let single = [
+        let uniform = [
             Release::V3_9_2,
             Release::V4_0_2,
             Release::V4_1_2,
@@ -23,8 +23,8 @@ impl ReleaseSet {
             Release::Kip1170,
         ];
         let mixed = ReleaseSet(vec![Release::V4_3_1, Release::V4_4_0]);
-        let single = single.into_iter().map(|release| ReleaseSet(vec![release]));
-        single.chain([mixed]).collect()
+        let uniform = uniform.into_iter().map(|release| ReleaseSet(vec![release]));
+        uniform.chain([mixed]).collect()
     }
 }
 
@@ -45,7 +45,6 @@ impl FromStr for ReleaseSet {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let names = text.split(',').map(str::trim);
-
         let releases = names.map(crate::builds::parse_release);
         releases.collect::<Result<_, _>>().map(ReleaseSet)
     }

@@ -1,4 +1,4 @@
-//! Prints the progress of a campaign, and the result of a fault campaign as text.
+//! Prints the progress of a campaign (one randomized simulation per seed), and the result of a fault campaign as text.
 
 use std::io;
 
@@ -11,11 +11,10 @@ use terminal::{Console, progress_bar};
 
 use super::arguments::ExploreArgs;
 use super::coverage::saturation;
-use super::document::by_invariant;
+use super::document::seeds_by_invariant;
 use crate::output::print_line;
 
-/// The maximum number of failing seeds that are printed in full.
-const MAX_PRINTED: usize = 10;
+const MAX_PRINTED_FAILURES: usize = 10;
 
 /// Creates the progress bar. If the campaign can stop early, only the number of completed seeds is shown.
 pub(super) fn progress(runner: &Runner, seed_count: u64) -> ProgressBar {
@@ -49,7 +48,7 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
         return Vec::new();
     }
     let prefix = format!("found with seed {}", result.seed);
-    let is_new = |violation: &&ViolationRecord| {
+    let is_first_occurrence = |violation: &&ViolationRecord| {
         result.path.is_none()
             && !summary_so_far.contains_failure(violation)
             && (args.verbose
@@ -58,7 +57,7 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
     let mut lines: Vec<String> = result
         .violations
         .iter()
-        .filter(is_new)
+        .filter(is_first_occurrence)
         .map(|violation| {
             format!(
                 "{prefix} ({}): {violation}",
@@ -67,11 +66,11 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
         })
         .collect();
     if let Some(path) = &result.path {
-        let first_seen = path
+        let first_occurrences = path
             .new_failure
             .iter()
             .filter(|failure| summary_so_far.new_paths.times(failure) == 0);
-        lines.extend(first_seen.map(|failure| {
+        lines.extend(first_occurrences.map(|failure| {
             format!(
                 "{prefix} ({}): {}",
                 super::comparison::describe_likely_causes(&failure.likely_causes)
@@ -98,7 +97,7 @@ pub(super) fn report_seed(
 ) {
     advance(progress, result, summary_so_far);
     for line in new_failures(args, result, summary_so_far) {
-        // If the stream stays broken, printing the summary fails.
+        // A write error is ignored here; if it persists, it is reported with the summary.
         let _ = progress.suspend(|| writeln!(console.err, "{line}").and(console.err.flush()));
     }
 }
@@ -108,7 +107,7 @@ pub(super) fn print_failures(
     args: &ExploreArgs,
     summary: &Summary,
 ) -> io::Result<()> {
-    for result in summary.failures.iter().take(MAX_PRINTED) {
+    for result in summary.failures.iter().take(MAX_PRINTED_FAILURES) {
         let label = console.paint(Tone::Bad, &format!("seed {}", result.seed));
         for violation in &result.violations {
             writeln!(console.out, "{label}: {violation}")?;
@@ -127,7 +126,7 @@ pub(super) fn print_failures(
         let command = args.repeat_command(result.seed);
         writeln!(console.out, "  again: {command}\n")?;
     }
-    let more = summary.failures.iter().skip(MAX_PRINTED);
+    let more = summary.failures.iter().skip(MAX_PRINTED_FAILURES);
     let more: Vec<String> = more.map(|result| result.seed.to_string()).collect();
     if !more.is_empty() {
         writeln!(console.out, "… and of seeds {}\n", more.join(" "))?;
@@ -153,7 +152,7 @@ pub(super) fn print_verdict(
     summary: &Summary,
     stop_reason: StopReason,
 ) -> io::Result<()> {
-    let failed = summary.failed;
+    let (failed, accepted_count) = (summary.failed, summary.hidden);
     let verdict = if summary.seed_count() == 0 {
         "nothing was checked".to_owned()
     } else if failed == 0 && args.baseline.is_some() {
@@ -165,12 +164,12 @@ pub(super) fn print_verdict(
         console.paint(tone, &super::comparison::headline(summary))
     } else if failed == 0 && args.new_only {
         console.paint(Tone::Good, "no new failure")
-    } else if failed == 0 && summary.hidden > 0 {
+    } else if failed == 0 && accepted_count > 0 {
         console.paint(Tone::Good, "no failure that is not accepted")
     } else if failed == 0 {
         console.paint(Tone::Good, "all passed")
     } else {
-        let counts = by_invariant(summary).into_iter();
+        let counts = seeds_by_invariant(summary).into_iter();
         let counts: Vec<String> = counts.map(|(id, count)| format!("{id}: {count}")).collect();
         let suffix = match args.baseline {
             Some(_) => ", unlike the baseline".to_owned(),

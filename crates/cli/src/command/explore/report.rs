@@ -1,4 +1,4 @@
-//! Concludes a campaign, on one machine or after a merge: writes its failures and prints its result.
+//! Concludes a campaign (one randomized simulation per seed), run here or merged from shards: writes its failures, prints its result.
 
 use std::collections::BTreeMap;
 
@@ -48,10 +48,10 @@ pub(super) fn conclude(
         .try_for_each(|path| path.write(args, campaign))
         .and_then(|()| failures::write_all(args, campaign, summary, runner));
     args.check_jars()?;
-    let is_written = |all: &Vec<FailureFolder>| {
-        !args.writes_failures() || all.iter().all(FailureFolder::has_folder)
+    let are_all_written = |folders: &Vec<FailureFolder>| {
+        !args.writes_failures() || folders.iter().all(FailureFolder::has_folder)
     };
-    let ledger_saved = ledger.finish(folders.as_ref().is_ok_and(is_written));
+    let ledger_result = ledger.finish(folders.as_ref().is_ok_and(are_all_written));
     let failures = folders.as_deref().unwrap_or_default();
     print(
         args,
@@ -62,7 +62,7 @@ pub(super) fn conclude(
         console,
     )?;
     let folders = folders?;
-    ledger_saved?;
+    ledger_result?;
     let exit = exit_status(summary, stop_reason, earlier_failures);
     if let Some(path) = args.campaign_report() {
         let mut html_options = run::html::HtmlOptions::new(exit, Vec::new());
@@ -128,15 +128,16 @@ fn print(
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let is_text = args.output.format() == OutputFormat::Text;
-    let is_shown = args.seeds.count() == 1 && (is_text || args.shows_one_seed());
+    let prints_single_run = args.seeds.count() == 1 && (is_text || args.shows_one_seed());
     let single_run = summary
         .last_seed()
-        .filter(|_| is_shown)
+        .filter(|_| prints_single_run)
         .map(|seed| campaign.replay(seed));
     let exit = exit_status(summary, stop_reason, earlier_failures);
     let report = single_run.as_ref().filter(|_| args.shows_one_seed());
+    let command_line = &console.typed;
     let report = report
-        .map(|replay| as_scenario::report(args, replay, exit, &console.typed))
+        .map(|replay| as_scenario::report(args, replay, exit, command_line))
         .transpose()?;
     let traced_run = report.as_ref().filter(|_| args.trace.is_on());
     let unused_rules = super::rule_sets::report(args, summary, console)?;

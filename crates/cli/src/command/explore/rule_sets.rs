@@ -10,10 +10,10 @@ use terminal::{CommandError, Console};
 use super::arguments::ExploreArgs;
 use crate::command::outcomes;
 
-/// At most this many seeds run again without each changed rule.
+/// At most this many seeds are rerun with a rule change reverted, to test whether the change has an effect.
 const MAX_COMPARED_SEEDS: u64 = 200;
 
-/// Warns of lost bootstrap records, and returns the changed rules that made no difference.
+/// Warns of lost bootstrap records, and of rule changes that have no effect. Returns the ids of those changes.
 pub(super) fn report(
     args: &ExploreArgs,
     summary: &Summary,
@@ -37,24 +37,25 @@ pub(super) fn report(
     let seed_count = summary.seed_count().min(MAX_COMPARED_SEEDS);
     let ids = outcomes::unused_rules(changes, |id| {
         let mut reverted = args.clone();
-        reverted.quirks.mended.push(id);
-        reverted.quirks.planted.retain(|injected| *injected != id);
+        let (fixed_ids, injected_ids) = (&mut reverted.quirks.mended, &mut reverted.quirks.planted);
+        fixed_ids.push(id);
+        injected_ids.retain(|injected| *injected != id);
         reverted
             .campaign(&releases, &args.selection())
             .ok()
-            .is_none_or(|base| differs(summary, &base))
+            .is_none_or(|reverted_campaign| runs_differ(summary, &reverted_campaign))
     });
     let runs = format!("each of the first {} is", counted(seed_count, "seed"));
     outcomes::warn_unused_rules(console, &ids, &runs)?;
     Ok(ids)
 }
 
-/// Whether the first seeds of `summary` run differently in `base`. Hashes are comparable because reverting a rule does not
-/// rename the release. Coverage is compared too, since hashes omit the files and the source of the bootstrap records.
-fn differs(summary: &Summary, base: &Campaign) -> bool {
+/// Whether the first seeds of `summary` run differently in `reverted_campaign`. Hashes are comparable because reverting a rule does
+/// not rename the release. Coverage is compared too, since hashes omit the files and the source of the bootstrap records.
+fn runs_differ(summary: &Summary, reverted_campaign: &Campaign) -> bool {
     let mut rerun_summary = Summary::default();
     for (seed, hash) in summary.hashes().take(MAX_COMPARED_SEEDS as usize) {
-        let result = base.run_seed(seed, &[]);
+        let result = reverted_campaign.run_seed(seed, &[]);
         if result.hash != hash {
             return true;
         }
@@ -63,7 +64,7 @@ fn differs(summary: &Summary, base: &Campaign) -> bool {
             .expect("a summary has each seed once");
     }
     // Rule coverage (`--rules`) is collected only by the original runs, so ignore it.
-    let rules = base.rules().into_iter();
+    let rules = reverted_campaign.rules().into_iter();
     let ignored: BTreeSet<_> = rules.map(|rule| CoverageEvent::from(rule).kind).collect();
     let is_complete = rerun_summary.seed_count() == summary.seed_count();
     let [original, rerun] = [summary, &rerun_summary].map(|runs| {

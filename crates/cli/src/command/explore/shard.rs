@@ -15,7 +15,6 @@ use super::stored_options::options;
 /// How often the file is saved. A killed shard loses at most this much work.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Opens the shard's result file to resume it, or creates the file.
 fn open_or_create(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -34,14 +33,14 @@ fn open_or_create(
         return Err(Diagnosis::new(message)
             .advice("name the seeds of the whole campaign, such as --seeds 1..100001"));
     }
-    let requested = ShardFile::new(shard, args.seeds, options(args)?);
+    let new_file = ShardFile::new(shard, args.seeds, options(args)?);
     if path.symlink_metadata().is_err() {
-        return requested.write(path).map(|()| requested);
+        return new_file.write(path).map(|()| new_file);
     }
     let advice = "name another file with --out; this one was not changed";
     let existing = ShardFile::read(path).map_err(|unreadable| unreadable.advice(advice))?;
     let difference = existing
-        .difference(&requested)
+        .difference(&new_file)
         .or_else(|| (existing.shard != shard).then(|| format!("shard {}", existing.shard)));
     match difference.or_else(|| {
         (!existing.matches_current_build(campaign)).then(|| "runs of another build".to_owned())
@@ -79,11 +78,11 @@ pub(super) fn run(
     }
     let progress = render::progress(runner, remaining.iter().map(|seeds| seeds.count()).sum());
     let mut last_write = Instant::now();
-    let (summary, _) = runner.run(campaign, &remaining, |result, so_far| {
-        render::report_seed(console, args, &progress, result, so_far);
+    let (summary, _) = runner.run(campaign, &remaining, |result, summary_so_far| {
+        render::report_seed(console, args, &progress, result, summary_so_far);
         if last_write.elapsed() >= WRITE_INTERVAL {
             // If the error persists, the final write reports it.
-            let _ = save(so_far);
+            let _ = save(summary_so_far);
             last_write = Instant::now();
         }
     });
@@ -99,10 +98,10 @@ pub(super) fn run(
         Some(_) => "which `kraftsim merge` compares with the baseline".to_owned(),
         None => format!("{failed} failed, {} with no known cause", file.summary.new),
     };
-    let (ran, path) = (file.summary.seed_count(), path.display().to_string());
+    let (seed_count, path) = (file.summary.seed_count(), path.display().to_string());
     writeln!(
         console.out,
-        "shard {shard}: {ran} of {} seeds ran ({range}), {result}; {state}: {}",
+        "shard {shard}: {seed_count} of {} seeds ran ({range}), {result}; {state}: {}",
         range.count(),
         visible(&path)
     )?;

@@ -31,7 +31,7 @@ const VALUE_OPTIONS: [&str; 10] = [
     "without",
 ];
 
-/// The options in a shard file. The last four keys are omitted if unset, to match files from older versions.
+/// The options in a shard file. `accept`, `from`, `to` and `baseline` are omitted if unset, to match files from older versions.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct StoredOptions<'a> {
@@ -57,16 +57,14 @@ struct StoredOptions<'a> {
     baseline: Option<Vec<String>>,
 }
 
-/// Serializes the options that determine a seed's run. The text of a profile file is included, so that a merge does not need the
-/// file.
+/// Serializes the options that determine a seed's run. They include the text of a profile file, which a merge may not have.
 pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     let name = args.profile.name();
-    let is_file = ProfileKind::names().all(|known| known != name);
-    let text = is_file
+    let is_profile_file = ProfileKind::names().all(|known| known != name);
+    let text = is_profile_file
         .then(|| files::text_file::read(Path::new(name), MAX_CONFIG_BYTES))
         .transpose()
         .map_err(|reason| Diagnosis::new(reason).at(name))?;
-
     let (mut kafka, mut from, mut to) = (Vec::new(), None, None);
     match args.upgrade.sources_and_targets() {
         Some((sources, targets)) if args.has_jars() => {
@@ -114,7 +112,7 @@ pub(super) fn arguments(file: &ShardFile, builds: &[Release]) -> Result<ExploreA
     let values = VALUE_OPTIONS.iter().flat_map(|key| {
         let values = options[key].as_array().into_iter().flatten();
         values.map(move |value| {
-            let value = with_paths(key, value.as_str().unwrap_or_default(), builds)?;
+            let value = digests_to_paths(key, value.as_str().unwrap_or_default(), builds)?;
             Ok(format!("--{key}={value}"))
         })
     });
@@ -140,6 +138,7 @@ pub(super) fn jars_read_error(jars: &Jars, error: &DriverError) -> Diagnosis {
         .found(error.to_string())
 }
 
+/// A single option value: the comma-separated release names, with a digest in place of each class path.
 fn stored_names<'a>(
     releases: impl IntoIterator<Item = &'a Release>,
 ) -> Result<Vec<String>, Diagnosis> {
@@ -158,7 +157,7 @@ fn stored_names<'a>(
 }
 
 /// Replaces each jar digest in an option's value with the path of the matching build in `builds`.
-fn with_paths(key: &str, value: &str, builds: &[Release]) -> Result<String, String> {
+fn digests_to_paths(key: &str, value: &str, builds: &[Release]) -> Result<String, String> {
     let names = value.split(',').map(str::trim).map(|name| {
         let Some(digest) = name
             .strip_prefix(PREFIX)

@@ -15,15 +15,14 @@ use terminal::console::Tone;
 use terminal::{CommandError, Console, Exit};
 
 use super::arguments::ExploreArgs;
-use super::document::by_invariant;
+use super::document::seeds_by_invariant;
 use super::release_set::ReleaseSet;
 use super::render;
 use crate::output::{join, print_line};
 use crate::output_args::OutputFormat;
 
 const DEFAULT_VOTER_COUNTS: [u64; 2] = [3, 5];
-/// The maximum number of failing seeds that are listed per cell.
-const MAX_LISTED: usize = 3;
+const MAX_FAILURES_PER_CELL: usize = 3;
 
 /// One cell of the table: a release set, a quorum size and kind, and a fault situation.
 struct Cell {
@@ -42,7 +41,6 @@ struct Row {
     elapsed: Duration,
 }
 
-/// Runs every cell, and prints each when it is done.
 pub(super) fn run(
     args: &ExploreArgs,
     runner: &Runner,
@@ -61,8 +59,8 @@ pub(super) fn run(
             break;
         }
         let started_at = Instant::now();
-        let (summary, stop_reason) = runner.run(&cell.campaign, &[args.seeds], |result, before| {
-            render::advance(&progress, result, before);
+        let (summary, stop_reason) = runner.run(&cell.campaign, &[args.seeds], |result, so_far| {
+            render::advance(&progress, result, so_far);
         });
         let row = Row {
             cell,
@@ -133,10 +131,10 @@ fn pairs(voters: &[u64], quorums: &[QuorumKind]) -> Vec<(u64, QuorumKind)> {
 }
 
 struct Total {
-    cells: usize,
-    /// The number of cells in the table, including those that Ctrl-C or `--for` skipped.
+    cell_count: usize,
+    /// Includes the cells that Ctrl-C or `--for` skipped.
     planned: usize,
-    ran: u64,
+    seed_count: u64,
     failed: u64,
     events: u64,
     simulated_us: u64,
@@ -148,9 +146,9 @@ impl Total {
     fn new(rows: &[Row], planned: usize, elapsed: Duration) -> Self {
         let sum = |field: fn(&Summary) -> u64| rows.iter().map(|row| field(&row.summary)).sum();
         Total {
-            cells: rows.len(),
+            cell_count: rows.len(),
             planned,
-            ran: sum(Summary::seed_count),
+            seed_count: sum(Summary::seed_count),
             failed: sum(|summary| summary.failed),
             events: sum(|summary| summary.events),
             simulated_us: sum(|summary| summary.simulated_us),
@@ -167,17 +165,21 @@ impl Total {
             (0, true) => console.paint(Tone::Warning, "interrupted; the seeds that ran passed"),
             (failed, _) => console.paint(Tone::Bad, &format!("{failed} failed")),
         };
-        let cells = match self.planned - self.cells {
-            0 => counted(self.cells as u64, "cell"),
-            _ => format!("{} of {}", self.cells, counted(self.planned as u64, "cell")),
+        let cells = match self.planned - self.cell_count {
+            0 => counted(self.cell_count as u64, "cell"),
+            _ => format!(
+                "{} of {}",
+                self.cell_count,
+                counted(self.planned as u64, "cell")
+            ),
         };
         writeln!(
             console.out,
             "\n{cells}, {}: {verdict}; {}, {}, {}",
-            counted(self.ran, "seed"),
+            counted(self.seed_count, "seed"),
             counted(self.events, "event"),
             counted(self.simulated_us / 3_600_000_000, "simulated hour"),
-            seconds(self.elapsed)
+            format_seconds(self.elapsed)
         )
     }
 }
@@ -207,10 +209,10 @@ fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result
         cell.situation.name(),
         summary.seed_count(),
         summary.events,
-        seconds(elapsed)
+        format_seconds(elapsed)
     )?;
-    for outcome in summary.failures.iter().take(MAX_LISTED) {
-        let ids = outcome.violations.iter().map(|violation| {
+    for result in summary.failures.iter().take(MAX_FAILURES_PER_CELL) {
+        let ids = result.violations.iter().map(|violation| {
             let causes = describe_causes(&violation.known_bugs);
             format!("{} ({causes})", violation.id)
         });
@@ -218,16 +220,16 @@ fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result
             console.out,
             "    {}: {}",
             join(ids, ", "),
-            args.repeat_command_on(&cell.releases.to_string(), &cell.selection, outcome.seed)
+            args.repeat_command_on(&cell.releases.to_string(), &cell.selection, result.seed)
         )?;
     }
-    if let more @ 1.. = summary.failed.saturating_sub(MAX_LISTED as u64) {
+    if let more @ 1.. = summary.failed.saturating_sub(MAX_FAILURES_PER_CELL as u64) {
         writeln!(console.out, "    and {more} more")?;
     }
     console.out.flush()
 }
 
-fn seconds(elapsed: Duration) -> String {
+fn format_seconds(elapsed: Duration) -> String {
     format!("{}.{} s", elapsed.as_secs(), elapsed.subsec_millis() / 100)
 }
 
@@ -270,12 +272,12 @@ struct Document<'a> {
 fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
     let cells = rows.iter().map(|row| {
         let (cell, summary, elapsed) = (&row.cell, &row.summary, row.elapsed);
-        let failing = summary.failures.iter().map(|outcome| {
-            let ids = outcome.violations.iter().map(|record| record.id.as_str());
+        let failing = summary.failures.iter().map(|result| {
+            let ids = result.violations.iter().map(|record| record.id.as_str());
             let command =
-                args.repeat_command_on(&cell.releases.to_string(), &cell.selection, outcome.seed);
+                args.repeat_command_on(&cell.releases.to_string(), &cell.selection, result.seed);
             FailedSeed {
-                seed: outcome.seed,
+                seed: result.seed,
                 violations: ids.collect(),
                 command,
             }
@@ -287,7 +289,7 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
             situation: cell.situation.name(),
             ran: summary.seed_count(),
             failed: summary.failed,
-            violations: by_invariant(summary),
+            violations: seeds_by_invariant(summary),
             events: summary.events,
             simulated_us: summary.simulated_us,
             hash: format!("{:016x}", summary.hash()),
@@ -299,7 +301,7 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
         profile: args.profile.name().to_owned(),
         seeds: args.seeds,
         cells: cells.collect(),
-        ran: total.ran,
+        ran: total.seed_count,
         failed: total.failed,
         events: total.events,
         simulated_us: total.simulated_us,

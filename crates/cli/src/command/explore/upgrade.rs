@@ -1,4 +1,4 @@
-//! Prints the result of a campaign of upgrade paths as text, as JSON, or as the banner of an HTML report.
+//! Prints the result of a campaign of upgrade paths (one random upgrade sequence per seed) as text, JSON, or an HTML banner.
 
 mod grid;
 
@@ -27,7 +27,7 @@ const OUTCOME_LABELS: [(PathOutcome, &str); 4] = [
     (PathOutcome::Unknown, "for no known cause"),
 ];
 
-fn table(summary: &Summary) -> Table {
+fn outcome_table(summary: &Summary) -> Table {
     let rows = std::iter::once(None).chain(UnsupportedOperation::ALL.map(Some));
     let cells = rows.flat_map(|unsupported| {
         OutcomeKind::ALL.map(|kind| {
@@ -41,7 +41,7 @@ fn table(summary: &Summary) -> Table {
     cells.filter(|(_, _, count)| *count > 0).collect()
 }
 
-/// Prints the transitions that the paths covered, and the known causes that they hit.
+/// Prints the combinations of releases, step and fault that the paths covered, and the known causes that they hit.
 pub(super) fn print_tables(
     console: &mut Console,
     args: &ExploreArgs,
@@ -58,7 +58,7 @@ pub(super) fn print_tables(
         grid::print(console, &summary.transitions)?;
     }
     if args.beyond {
-        writeln!(console.out, "{}", table(summary))?;
+        writeln!(console.out, "{}", outcome_table(summary))?;
     }
     for (cause, count) in summary.causes.iter().filter(|_| !args.new_only) {
         writeln!(
@@ -223,12 +223,13 @@ struct Upgrade {
     table: UpgradeTable,
 }
 
-/// Path counts by result. `as_asked` is the older name of `as_requested`; `stated` counts the other expected outcomes.
+/// Path counts by result. `as_asked` is the older name of `as_requested`.
 #[derive(Serialize)]
 struct ResultCounts {
     as_asked: u64,
     as_requested: u64,
-    stated: u64,
+    #[serde(rename = "stated")]
+    other_expected: u64,
     known_cause: u64,
 }
 
@@ -245,7 +246,8 @@ struct Tables<'a> {
 pub(super) struct Document<'a> {
     profile: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
-    beyond: Option<bool>,
+    #[serde(rename = "beyond")]
+    allows_unsupported: Option<bool>,
     with: &'a [&'static str],
     without: &'a [&'static str],
     seeds: Seeds,
@@ -256,7 +258,8 @@ pub(super) struct Document<'a> {
     #[serde(flatten)]
     result_counts: Option<ResultCounts>,
     failed: u64,
-    new: u64,
+    #[serde(rename = "new")]
+    unexplained_count: u64,
     #[serde(flatten)]
     tables: Option<Tables<'a>>,
     hash: String,
@@ -271,7 +274,7 @@ pub(super) fn document<'a>(
     summary: &'a Summary,
     stop_reason: StopReason,
 ) -> Document<'a> {
-    let table = table(summary);
+    let table = outcome_table(summary);
     let outcomes = table
         .cells()
         .map(|(unsupported, kind, count)| OutcomeCount {
@@ -308,11 +311,11 @@ pub(super) fn document<'a>(
             to: names(to),
             table: UpgradeTable::new(summary),
         });
-    let is_profile = upgrade.is_none();
+    let is_upgrade_profile = upgrade.is_none();
     let result_counts = ResultCounts {
         as_asked: summary.ends.times(&PathOutcome::Completed),
         as_requested: summary.ends.times(&PathOutcome::Completed),
-        stated: summary.ends.times(&PathOutcome::Documented),
+        other_expected: summary.ends.times(&PathOutcome::Documented),
         known_cause: summary.ends.times(&PathOutcome::KnownCause),
     };
     let tables = Tables {
@@ -323,17 +326,17 @@ pub(super) fn document<'a>(
     };
     Document {
         profile: args.profile.name(),
-        beyond: is_profile.then_some(args.beyond),
+        allows_unsupported: is_upgrade_profile.then_some(args.beyond),
         with: args.quirks.injected_bugs(),
         without: args.quirks.fixed_bugs(),
         seeds: args.seeds,
         ran: summary.seed_count(),
         interrupted: stop_reason == StopReason::Interrupted,
         stop_reason,
-        result_counts: is_profile.then_some(result_counts),
+        result_counts: is_upgrade_profile.then_some(result_counts),
         failed: summary.failed,
-        new: summary.new,
-        tables: is_profile.then_some(tables),
+        unexplained_count: summary.new,
+        tables: is_upgrade_profile.then_some(tables),
         hash: format!("{:016x}", summary.hash()),
         failures: failures.collect(),
         faults: FaultCounts::new(summary),

@@ -1,4 +1,4 @@
-//! `--from` and `--to`, which select the generator of upgrade paths.
+//! `--from` and `--to`, which make `explore` generate random upgrades between these releases.
 
 use std::fmt;
 
@@ -24,7 +24,7 @@ pub(super) struct UpgradeArgs {
 }
 
 impl UpgradeArgs {
-    /// A note for each requested release that is in no supported upgrade pair.
+    /// A note for each requested release that is not tested, because no supported upgrade starts or ends on it.
     pub(super) fn untested_notes(&self, quorum: Option<QuorumKind>) -> Vec<String> {
         let Some((from, to)) = self.sources_and_targets() else {
             return Vec::new();

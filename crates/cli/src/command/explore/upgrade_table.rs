@@ -12,7 +12,7 @@ const WRAP_WIDTH: usize = 110;
 #[derive(Serialize)]
 pub(super) struct UpgradeTable {
     pub(super) passed_count: u64,
-    /// The number of paths whose failures all have accepted causes.
+    /// The number of upgrade paths whose failures all have accepted causes.
     pub(super) hazard_count: u64,
     hazards: Vec<HazardRow>,
     rollbacks: Vec<RollbackRow>,
@@ -35,13 +35,15 @@ struct HazardRow {
 struct RollbackRow {
     #[serde(skip)]
     stage: Stage,
-    after: &'static str,
+    #[serde(rename = "after")]
+    stage_name: &'static str,
     passed: u64,
     known_hazard: u64,
     failed: u64,
     unsupported: u64,
 }
 
+/// How many of the scheduled faults were triggered, and how many never were.
 #[derive(Serialize)]
 pub(super) struct FaultCounts {
     fired: u64,
@@ -70,7 +72,7 @@ impl RollbackRow {
         };
         RollbackRow {
             stage,
-            after: stage.name(),
+            stage_name: stage.name(),
             passed: count(Some(Outcome::Passed)),
             known_hazard: count(Some(Outcome::KnownHazard)),
             failed: count(Some(Outcome::Failed)),
@@ -129,7 +131,7 @@ impl UpgradeTable {
             passed_count,
             hazard_count: summary.seed_count() - passed_count - summary.failed,
             hazards,
-            last_reversible_step: reversible_rows.last().map(|row| row.after),
+            last_reversible_step: reversible_rows.last().map(|row| row.stage_name),
             rollbacks,
             made_dynamic: summary.path_events.times(&PathEvent::MadeDynamic),
         }
@@ -168,10 +170,10 @@ impl UpgradeTable {
                 row.unsupported
             )
         }));
-        let last = match self
+        let step = match self
             .rollbacks
             .iter()
-            .find(|row| Some(row.after) == self.last_reversible_step)
+            .find(|row| Some(row.stage_name) == self.last_reversible_step)
         {
             Some(row) if row.known_hazard > 0 => {
                 format!("{}, apart from the known hazards", row.label())
@@ -182,7 +184,7 @@ impl UpgradeTable {
             }
             None => "unknown, because too few early rollbacks passed; run more seeds".to_owned(),
         };
-        lines.push(format!("last step that can be rolled back: {last}"));
+        lines.push(format!("last step that can be rolled back: {step}"));
         let untested_rows = self
             .rollbacks
             .iter()

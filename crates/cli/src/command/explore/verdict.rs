@@ -16,7 +16,7 @@ use crate::output::{join, print_line, strings};
 /// Without `--verbose`, no further entry is printed after this many lines.
 const MAX_LINES: usize = 20;
 
-/// A failure without a known cause, with its consequences, or all failures with the same known causes.
+/// One group of failures: either an unexplained failure and its consequences, or all failures that share the same known causes.
 struct Entry<'a> {
     invariant_ids: Vec<&'a str>,
     seed_count: u64,
@@ -39,7 +39,7 @@ impl Entry<'_> {
         }
         let explain = strings(topics.iter().map(|name| format!("kraftsim explain {name}")));
         let explain = (!explain.is_empty()).then(|| format!(" ({})", explain.join("; ")));
-        let first = format!(
+        let first_line = format!(
             "{}: {}{}",
             console.paint(Tone::Bad, &heading),
             args.describe_causes(self.causes, self.likely_causes),
@@ -51,7 +51,7 @@ impl Entry<'_> {
             .into_iter()
             .chain(worst)
             .chain([self.rerun_command.clone()]);
-        std::iter::once(first)
+        std::iter::once(first_line)
             .chain(rest.map(|line| format!("  {line}")))
             .collect()
     }
@@ -92,13 +92,13 @@ pub(super) fn print(
     folders: &[FailureFolder],
 ) -> io::Result<()> {
     let mut entries = entries(args, summary, folders).into_iter();
-    let mut printed = 0;
-    while (args.verbose || printed < MAX_LINES)
+    let mut printed_lines = 0;
+    while (args.verbose || printed_lines < MAX_LINES)
         && let Some(entry) = entries.next()
     {
         for line in entry.lines(console, args) {
             writeln!(console.out, "{line}")?;
-            printed += 1;
+            printed_lines += 1;
         }
     }
     let rest: Vec<Entry<'_>> = entries.collect();
@@ -118,7 +118,6 @@ pub(super) fn print(
         .try_for_each(|line| print_line(console, Tone::Faint, line))
 }
 
-/// The lines about accepted failures, and about what was not checked.
 fn caveats(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
     let line = |heading: &str, counts: &Counts<String>| {
         let parts: Vec<String> = counts

@@ -1,4 +1,4 @@
-//! Prints the coverage of upgrade paths as two tables: by pair of releases, and by fault and step.
+//! Prints the coverage of random upgrade sequences ("paths") as two tables: by pair of releases, and by fault and upgrade step.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -49,7 +49,6 @@ fn print_by_release(console: &mut Console, coverage: &Counts<Transition>) -> io:
     writeln!(console.out)
 }
 
-/// Prints the number of paths for each fault and step.
 fn print_by_fault(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
     let mut counts: BTreeMap<(Option<&str>, &str), u64> = BTreeMap::new();
     for (transition, count) in coverage.iter() {
