@@ -7,7 +7,6 @@ use std::fmt;
 pub struct Float64(u64);
 
 impl Float64 {
-    /// The number with these bits.
     pub const fn from_bits(bits: u64) -> Self {
         Self(bits)
     }

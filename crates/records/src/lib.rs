@@ -12,8 +12,7 @@
 //! * [`control`]: the records that raft itself writes.
 //! * [`visit`]: the fields of any record, one after the other, with Kafka's names.
 //! * [`feature`]: `metadata.version` and the other features, for each release line.
-//! * [`wire`]: the encodings, and the macro that describes the structs of `metadata` and `control` and the RPCs of
-//!   `raft`.
+//! * [`wire`]: the encodings, and the macro that generates the structs of `metadata` and `control` and the RPCs of `raft`.
 //!
 //! ```
 //! use records::metadata::{FeatureLevelRecord, MetadataRecord, VersionedRecord};
@@ -24,8 +23,8 @@
 //! VersionedRecord::new(0, record).encode(&mut bytes)?;
 //! assert_eq!(bytes, b"\x01\x0c\x00\x11metadata.version\x00\x15\x00");
 //!
-//! let read = VersionedRecord::decode(&bytes)?;
-//! assert_eq!(read.record.type_name(), "FEATURE_LEVEL_RECORD");
+//! let decoded = VersionedRecord::decode(&bytes)?;
+//! assert_eq!(decoded.record.type_name(), "FEATURE_LEVEL_RECORD");
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 

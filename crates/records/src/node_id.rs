@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// `node.id` of a controller or broker. On the wire, a negative id means "none"; this type does not represent it.
+/// `node.id` of a controller or broker. On the wire, a negative id means "none"; use `Option<NodeId>` for that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct NodeId(pub i32);
 

@@ -15,7 +15,6 @@ pub struct ReplicaKey {
 }
 
 impl ReplicaKey {
-    /// A replica without a directory id.
     pub const fn of_node(id: NodeId) -> Self {
         Self {
             id,
@@ -31,7 +30,7 @@ impl ReplicaKey {
         }
     }
 
-    /// Returns the same value as `ReplicaKey.hashCode()`. This value decides the iteration order of Kafka's hash
+    /// Returns the same value as Kafka's `ReplicaKey.hashCode()`. This value decides the iteration order of Kafka's hash
     /// tables of replicas.
     pub fn hash_code(&self) -> i32 {
         let directory = self.directory_id.map_or(0, |id| id.hash_code());

@@ -59,12 +59,12 @@ impl Uuid {
         bytes[6] = (bytes[6] & 0x0f) | 0x40;
         bytes[8] = (bytes[8] & 0x3f) | 0x80;
         let uuid = Self(bytes);
+        // The first six bits are the first base64 digit, and digit 62 is `-`.
         let starts_with_dash = bytes[0] >> 2 == 62;
         (!starts_with_dash && !uuid.is_reserved()).then_some(uuid)
     }
 
-    /// Returns the same value as `Uuid.hashCode()`. This value decides the iteration order of Kafka's hash tables of
-    /// ids.
+    /// Returns the same value as Kafka's `Uuid.hashCode()`, which decides the iteration order of its hash tables of ids.
     pub fn hash_code(&self) -> i32 {
         determinism::java::hash_uuid(&self.0)
     }
@@ -116,7 +116,7 @@ pub enum ParseUuidError {
     #[error("`{text}` decodes to {found} bytes, expected the 16 of a base64 UUID")]
     WrongLength {
         text: String,
-        /// Number of encoded bytes.
+        /// Number of bytes that the text decodes to.
         found: usize,
     },
 }
@@ -220,13 +220,13 @@ mod tests {
 
     #[test]
     fn the_first_hundred_ids_are_reserved() {
-        let low = |low: u8| {
+        let id = |last_byte: u8| {
             let mut bytes = [0; 16];
-            bytes[15] = low;
+            bytes[15] = last_byte;
             Uuid::from_bytes(bytes)
         };
-        assert!(low(0).is_reserved() && low(99).is_reserved());
-        assert!(!low(100).is_reserved());
+        assert!(id(0).is_reserved() && id(99).is_reserved());
+        assert!(!id(100).is_reserved());
         assert!(
             !Uuid::from_bytes([0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1]).is_reserved()
         );
@@ -234,8 +234,8 @@ mod tests {
 
     #[test]
     fn order_is_that_of_signed_halves() {
-        let high_bit = Uuid::from_bytes([0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
-        let low_bit = Uuid::from_bytes([0, 0, 0, 0, 0, 0, 0, 0, 0x80, 0, 0, 0, 0, 0, 0, 0]);
-        assert!(high_bit < low_bit && low_bit < Uuid::ZERO);
+        let negative_high = Uuid::from_bytes([0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
+        let negative_low = Uuid::from_bytes([0, 0, 0, 0, 0, 0, 0, 0, 0x80, 0, 0, 0, 0, 0, 0, 0]);
+        assert!(negative_high < negative_low && negative_low < Uuid::ZERO);
     }
 }

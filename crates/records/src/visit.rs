@@ -2,10 +2,9 @@
 
 use crate::Uuid;
 
-/// Whether a field may be shown.
+/// Whether a field's value may be printed or must be redacted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Secrecy {
-    /// The field may be shown to everyone.
     #[default]
     Public,
     /// The field contains a credential, or a configuration value that may be a credential. Reports show `(redacted)`.
@@ -24,7 +23,6 @@ pub trait Visitor {
     fn end_struct(&mut self);
     /// Announces the field to which the next value belongs.
     fn field(&mut self, name: &'static str, secrecy: Secrecy);
-    /// Begins an array of `len` values.
     fn begin_array(&mut self, len: usize);
     fn end_array(&mut self);
     /// A nullable value that is null.

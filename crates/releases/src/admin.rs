@@ -1,4 +1,4 @@
-//! Differences between releases in the requests about ACLs, credentials, quotas and new partitions.
+//! Differences between releases in how the controller handles admin requests for ACLs, topics and partitions.
 
 use records::feature::ReleaseLine;
 
@@ -7,7 +7,7 @@ pub use crate::rpc::controller_api_versions;
 use crate::rule::value_at;
 
 /// How a release creates partitions and ACLs, and deletes ACLs (`metadata/…/controller/AclControlManager.java` and
-/// `ReplicationControlManager.java` of each branch).
+/// `ReplicationControlManager.java` of each Kafka branch).
 #[expect(
     clippy::struct_excessive_bools,
     reason = "each flag reflects an independent change in Kafka"
@@ -17,11 +17,11 @@ use crate::rule::value_at;
 pub struct AdminRules {
     /// The highest code of an `AclOperation`. Higher codes are read as unknown.
     pub highest_operation: i8,
-    /// Whether a principal without a colon is refused (KAFKA-18051).
+    /// Whether an ACL principal without a colon is refused (KAFKA-18051).
     pub checks_principal: bool,
-    /// Whether the host is checked: it must not be empty, and with a slash it must be a CIDR block.
+    /// Whether an ACL's host is validated: it must not be empty, and with a slash it must be a CIDR block.
     pub checks_host: bool,
-    /// Whether new ACLs enter the controller's tables before their records are replayed (KAFKA-19347).
+    /// Whether new ACLs enter the controller's in-memory state before their records are replayed (KAFKA-19347).
     pub inserts_before_replay: bool,
     /// Whether a deletion of more ACLs than fit into a batch is refused. If not, the controller resigns (KAFKA-19411).
     pub refuses_large_deletion: bool,
@@ -29,7 +29,7 @@ pub struct AdminRules {
     pub limits_new_topics: bool,
     /// Whether `CreatePartitions` limits the number of new partitions too, as in 4.3.2 and 4.4.0.
     pub limits_new_partitions: bool,
-    /// Whether a random id avoids all dashes, not only a leading dash (`clients/…/common/Uuid.java`).
+    /// Whether a random `Uuid` is regenerated if its text has a dash anywhere, not only at the start (`clients/…/common/Uuid.java`).
     pub ids_have_no_dash: bool,
 }
 

@@ -1,5 +1,5 @@
-//! Rules for the source of a node's bootstrap records: the legacy file (`bootstrap.checkpoint`) or the zero checkpoint (the
-//! snapshot at offset 0).
+//! Rules (behaviours that vary by release) for the source of a node's bootstrap records: the legacy file (`bootstrap.checkpoint`) or
+//! the zero checkpoint (the snapshot at offset 0). An activation is Kafka's step of becoming the active controller.
 
 use crate::rule::{behaviours, rules};
 

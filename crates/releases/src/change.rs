@@ -13,15 +13,15 @@ pub struct RuleChange {
 }
 
 impl RuleChange {
-    /// The displayed text of the change, which [`crate::Rules::with`] and [`crate::Rules::without`] accept like the id of a known bug.
+    /// The `Display` text as an interned string. [`crate::Rules::with`] and [`crate::Rules::without`] accept it in place of a bug id.
     pub fn id(self) -> &'static str {
         static IDS: crate::interner::Interner<String> = crate::interner::Interner::new();
         IDS.intern(self.to_string())
     }
 
-    /// Whether the change overrides `field`, a rule name of the form `component.name`.
-    pub(crate) fn targets(self, field: &str) -> bool {
-        field.split_once('.') == Some((self.room, self.name))
+    /// Whether the change overrides the rule `full_name`, given as `component.name`.
+    pub(crate) fn targets(self, full_name: &str) -> bool {
+        full_name.split_once('.') == Some((self.room, self.name))
     }
 
     pub(crate) fn targets_same_rule(self, other: RuleChange) -> bool {

@@ -1,6 +1,6 @@
 //! Lists the plug-in classes that ship with each Kafka release.
 //!
-//! `data/classes.tsv` was read from the jars of the releases (`oracle/kafka-oracle classes`).
+//! `data/classes.tsv` is generated from the jars of the releases by the command `oracle/kafka-oracle classes`.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -40,7 +40,7 @@ const REPLACEMENTS: [(&str, &str); 5] = [
     ),
 ];
 
-/// The releases that contain a plug-in class of Kafka, oldest first; `None` for any other class.
+/// The simulated releases that ship `class`, oldest first; `None` if it is not a known plug-in class of Kafka.
 pub fn releases_with(class: &str) -> Option<&'static [Release]> {
     static TABLE: OnceLock<BTreeMap<&str, Vec<Release>>> = OnceLock::new();
     let table = TABLE.get_or_init(|| {
@@ -63,7 +63,7 @@ pub fn replacement(class: &str) -> Option<&'static str> {
 
 /// The release that removed `class`; `None` if no simulated release up to `release` removed it.
 pub fn removed_in(class: &str, release: Release) -> Option<Release> {
-    let last = releases_with(class)?.last()?;
-    let next = Release::ALL.into_iter().find(|next| next > last);
+    let last_with_class = releases_with(class)?.last()?;
+    let next = Release::ALL.into_iter().find(|next| next > last_with_class);
     next.filter(|next| *next <= release)
 }

@@ -43,7 +43,7 @@ pub enum FixedReplicationFactor {
 /// The `toString` format of the controller's reply objects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplyText {
-    /// `Name(field=value)`, for a class.
+    /// `Name(field=value)`, for an ordinary Java class.
     Class,
     /// `Name[field=value]`, for a Java record.
     Record,
@@ -58,7 +58,6 @@ pub enum FeatureTableFormat {
 }
 
 impl ClientFormats {
-    /// Returns the formats of a release line.
     pub fn of(line: ReleaseLine) -> ClientFormats {
         ClientFormats {
             highest_error_code: value_at(

@@ -7,6 +7,7 @@ use crate::storage::BootstrapFile;
 use crate::{RuleChange, RuleError, Rules};
 
 /// Rows of `(dependents, prerequisites, reason)`. Each dependent behaviour requires one of the prerequisites.
+/// The first two columns have the syntax `component.rule=Behaviour|Behaviour|…`.
 const DEPENDENCY_TABLE: &[(&str, &str, &str)] = &[
     (
         "config.quorum_addresses=StaticVoters",
@@ -72,14 +73,14 @@ fn parse_changes(text: &str) -> Vec<RuleChange> {
 }
 
 impl RuleChange {
-    /// Whether one of the two behaviours cannot run without the other.
+    /// Whether `DEPENDENCY_TABLE` lists either change as a prerequisite of the other.
     pub fn is_coupled_with(self, other: RuleChange) -> bool {
-        let needs = |dependent, other| {
+        let depends_on = |dependent, prerequisite| {
             DEPENDENCIES.iter().any(|row| {
-                row.dependents.contains(&dependent) && row.prerequisites.contains(&other)
+                row.dependents.contains(&dependent) && row.prerequisites.contains(&prerequisite)
             })
         };
-        needs(self, other) || needs(other, self)
+        depends_on(self, other) || depends_on(other, self)
     }
 }
 
@@ -103,6 +104,7 @@ impl Rules {
             {
                 let mut choices: Vec<String> =
                     prerequisites.iter().map(ToString::to_string).collect();
+                // `room` is the rule's component.
                 choices.push(format!(
                     "another behaviour of {}.{}",
                     unmet.room, unmet.name
@@ -126,11 +128,11 @@ impl Rules {
             &mut self.storage.bootstrap_file,
             &mut self.bootstrap.legacy_file_deletion,
         );
-        let changed = (
+        let (file_changed, deletion_changed) = (
             *file != before.storage.bootstrap_file,
             *deletion != before.bootstrap.legacy_file_deletion,
         );
-        match (changed, *file, *deletion) {
+        match ((file_changed, deletion_changed), *file, *deletion) {
             ((_, true), ZeroCheckpoint, Formatter) => *file = ZeroCheckpointAndLegacyDeleted,
             ((false, true), ZeroCheckpointAndLegacyDeleted, Nobody) => *file = ZeroCheckpoint,
             ((true, false), ZeroCheckpointAndLegacyDeleted, Nobody) => *deletion = Formatter,

@@ -2,7 +2,7 @@
 //! between two keys.
 //!
 //! `data/definitions.tsv` is generated from Kafka's jars (`cargo xtask release`). `data/relations.tsv` comes
-//! from `KafkaConfig`, `GroupCoordinatorConfig` and `ShareGroupConfig` of each branch.
+//! from `KafkaConfig`, `GroupCoordinatorConfig` and `ShareGroupConfig` of each Kafka branch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
@@ -18,9 +18,10 @@ pub struct Definitions {
     rows: Vec<Definition>,
     /// Sorted `(key length, key, row index)` entries. The length comes first to avoid most string comparisons.
     by_key: Vec<(usize, &'static str, usize)>,
+    /// Indexes into `rows` of the keys that have no default.
     required: Vec<usize>,
     relations: Vec<Relation>,
-    /// The positions of the relations that contain a key on either side.
+    /// For each key, the indexes into `relations` of those that mention it on either side.
     relations_by_key: BTreeMap<&'static str, Vec<usize>>,
 }
 
@@ -31,7 +32,6 @@ pub(crate) const DEFINITIONS: &str = include_str!("../data/definitions.tsv");
 pub struct Definition {
     pub key: &'static str,
     pub kind: ValueKind,
-    /// The value if the key is missing.
     pub default: Default,
     pub valid: Validator,
 }
@@ -55,11 +55,11 @@ pub enum ValueKind {
     Class,
 }
 
-/// The value of a key that is missing in the file.
+/// The default of a key, which applies if the file does not set it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Default {
     Required,
-    /// There is no value.
+    /// The key is optional, and its value is null.
     Absent,
     Value(&'static str),
 }
@@ -75,7 +75,6 @@ pub enum Validator {
         max: i64,
         also: Option<i64>,
     },
-    /// Decimal numbers in a range.
     Decimal {
         min: f64,
         max: f64,
@@ -98,7 +97,7 @@ pub enum Validator {
     Voters,
     /// `HOST:PORT,…`
     Servers,
-    /// The name of a metadata.version, including those before `KRaft`.
+    /// The name of a metadata.version, including the versions that predate `KRaft`.
     MetadataVersion,
 }
 
@@ -125,7 +124,7 @@ pub enum Comparison {
 }
 
 impl Comparison {
-    /// The relation in words, such as `at least`.
+    /// The operator in words, such as `at least`.
     pub fn description(self) -> &'static str {
         match self {
             Comparison::AtLeast => "at least",
@@ -138,7 +137,7 @@ impl Comparison {
 }
 
 impl Definitions {
-    /// The definitions of `release`. The KIP-1170 draft has the same definitions as 4.4.0.
+    /// The definitions of `release`. `Release::Kip1170`, a draft of that KIP, has the same definitions as 4.4.0.
     pub fn of(release: Release) -> &'static Definitions {
         static TABLES: [OnceLock<Definitions>; Release::ALL.len()] =
             [const { OnceLock::new() }; Release::ALL.len()];
@@ -162,7 +161,7 @@ impl Definitions {
         required.map(|index| (*index, &self.rows[*index]))
     }
 
-    /// The relations that must hold if one of `keys` is in the file, in the order in which Kafka checks them.
+    /// The relations that must hold for any of `keys`, in the order in which Kafka checks them.
     pub fn relations<'k>(&self, keys: impl Iterator<Item = &'k str>) -> Vec<&Relation> {
         let indexes = keys.filter_map(|key| self.relations_by_key.get(key));
         let indexes: BTreeSet<usize> = indexes.flatten().copied().collect();
@@ -207,7 +206,7 @@ impl Definitions {
 fn index_of(by_key: &[(usize, &str, usize)], key: &str) -> Option<usize> {
     let position =
         by_key.binary_search_by_key(&(key.len(), key), |(length, key, _)| (*length, key));
-    position.ok().map(|at| by_key[at].2)
+    position.ok().map(|position| by_key[position].2)
 }
 
 /// The rows of a TSV table that apply to `release`, without their last column, which is the release range `SINCE..UNTIL`.
@@ -216,7 +215,7 @@ pub(crate) fn rows(
     release: Release,
 ) -> impl Iterator<Item = Vec<&'static str>> {
     let release = release.published();
-    let contains_release = move |range: &str| {
+    let covers_release = move |range: &str| {
         let (since, until) = range.split_once("..").unwrap_or(("", ""));
         let parse_release = |name: &str| name.parse::<Release>().expect("a table names releases");
         (since.is_empty() || parse_release(since) <= release)
@@ -224,7 +223,7 @@ pub(crate) fn rows(
     };
     table.lines().skip(1).filter_map(move |line| {
         let (columns, range) = line.rsplit_once('\t').expect("a table has columns");
-        contains_release(range).then(|| columns.split('\t').collect())
+        covers_release(range).then(|| columns.split('\t').collect())
     })
 }
 

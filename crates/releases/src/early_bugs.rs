@@ -11,11 +11,12 @@ impl KnownBug {
 }
 
 /// Declares a bug that disables one of the [`crate::safeguards`]: a step or check that Kafka's fix added.
+/// The scenario that reproduces it is in `simulations/museum`, the collection of scenarios for known bugs.
 macro_rules! missing_safeguard {
     ($id:literal, $safeguard:ident, $summary:literal, $source:literal) => {
         missing_safeguard!($id, $safeguard, $summary, $source, "")
     };
-    // `$suffix` is appended to the scenario's file name. A The suffix `-planted` marks the scenario that injects the bug.
+    // `$suffix` is appended to the scenario's file name. `-planted` marks a scenario that injects the bug into a release without it.
     ($id:literal, $safeguard:ident, $summary:literal, $source:literal, $suffix:literal) => {
         KnownBug {
             id: $id,

@@ -1,4 +1,4 @@
-//! Bugs that kraftsim found in Kafka. They have names instead of numbers, and `docs/findings` describes them.
+//! Bugs that kraftsim found in Kafka. Their ids are names instead of JIRA numbers, and `docs/findings` describes them.
 
 use crate::controller::{CheckpointState, OpenTransactionRecords, TransactionAfterLeadership};
 use crate::loader::AbortedRecords;

@@ -1,4 +1,4 @@
-//! The names of configurations in all releases, and whether their values may be shown.
+//! The config keys of all releases, and whether their values may be printed.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -37,8 +37,8 @@ pub fn known_keys() -> impl Iterator<Item = &'static str> {
 }
 
 /// Splits a key that applies only to one listener, or to one SASL mechanism of a listener, into its prefix and the
-/// actual key: `listener.name.NAME.[MECHANISM.]KEY` (`4.4:core/…/server/DynamicBrokerConfig.scala`,
-/// `ListenerConfigRegex`).
+/// actual key; the prefix is empty for any other key. The syntax is `listener.name.NAME.[MECHANISM.]KEY`
+/// (`ListenerConfigRegex` in `4.4:core/…/server/DynamicBrokerConfig.scala`).
 pub fn split_listener_prefix(key: &str) -> (&str, &str) {
     let rest = key.strip_prefix("listener.name.");
     let Some((_, rest)) = rest.and_then(|rest| rest.split_once('.')) else {
@@ -80,8 +80,8 @@ pub fn may_be_secret(key: &str) -> bool {
     !is_public
 }
 
-/// Whether a key of a properties file may be printed. If a multi-line password lacks a backslash, its next line is read as a key, so
-/// an unknown key is shown only if it looks like a key, and if the file has no secret.
+/// Whether a key of a properties file may be printed. If a multi-line password lacks a continuation backslash, its next line is
+/// parsed as a key. So an unknown key is printed only if the file has no secret and the key looks like a dotted config name.
 #[doc(hidden)]
 pub fn may_print_key(key: &str, file_has_secret: bool) -> bool {
     let is_key_char =
@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_that_are_never_passwords_may_be_shown() {
+    fn passwords_and_unknown_keys_may_be_secret_but_other_keys_are_not() {
         for key in [
             "ssl.keystore.password",
             "ssl.keystore.passwrod",

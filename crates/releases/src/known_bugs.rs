@@ -12,7 +12,7 @@ use crate::published_bugs::PUBLISHED_BUGS;
 pub use crate::rules::KnownBug;
 use crate::{Mutant, Release, RuleChange, Rules, mutant};
 
-/// All known bugs: those of the simulated releases, those that kraftsim found, and those of early releases.
+/// All known bugs: those with a JIRA ticket, those that kraftsim found, and those that Kafka fixed in 3.9.1 or earlier.
 pub const KNOWN_BUGS: &[KnownBug] = &{
     let mut all = [PUBLISHED_BUGS[0]; PUBLISHED_BUGS.len() + FOUND_BUGS.len() + EARLY_BUGS.len()];
     let (published, rest) = all.split_at_mut(PUBLISHED_BUGS.len());
@@ -41,6 +41,7 @@ impl UnknownBug {
     }
 
     fn message(&self) -> String {
+        // A name with `+` is meant as a custom release, and one with `=` as a rule change.
         if self.given.contains('+')
             && let Err(error) = self.given.parse::<Release>()
         {
@@ -74,7 +75,7 @@ const OUTSIDE_FAULT_MODEL: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNS
 const PEDANTIC_BUGS: [&str; 4] = ["KAFKA-20895", "KAFKA-20914", "KAFKA-21252", "KAFKA-21657"];
 
 impl KnownBug {
-    /// Whether the bug is reported only in a scenario that declares `pedantic`.
+    /// Whether the bug is a minor defect that loses no data. Only a scenario that declares `pedantic` reports it.
     pub fn is_pedantic(&self) -> bool {
         PEDANTIC_BUGS.contains(&self.id)
     }
@@ -117,7 +118,8 @@ impl Release {
         Rules::of(self)
     }
 
-    /// Whether the published jars have the fix of KAFKA-20247. Every modelled release has the fix, to keep saved scenarios valid.
+    /// Whether a real controller of this release retries a registration that timed out (the fix of KAFKA-20247). A simulated
+    /// controller retries in every release unless that bug is injected, because saved scenarios rely on the retry.
     #[doc(hidden)]
     pub fn retries_registration(self) -> bool {
         self.base() > Release::V4_2_0
@@ -125,7 +127,6 @@ impl Release {
 }
 
 impl Rules {
-    /// The rules of a release with its own known bugs.
     pub fn of(release: Release) -> Self {
         let bugs = KNOWN_BUGS
             .iter()
@@ -150,7 +151,7 @@ impl Rules {
         rules
     }
 
-    /// Enables or suspends a rule change. Suspending keeps the name of the release, so that runs can be compared.
+    /// Enables or disables a rule change. A disabled change is only suspended: it stays in the release's name, so runs remain comparable.
     fn with_change(&self, change: RuleChange, is_enabled: bool) -> Self {
         let mut rules = self.clone();
         rules.suspended.retain(|suspended| *suspended != change);
@@ -189,7 +190,7 @@ impl Rules {
             return Ok(self.with_change(change, is_enabled));
         }
         let mut rules = self.clone();
-        if let Some(custom) = parse_custom(name) {
+        if let Some(custom) = parse_custom_release(name) {
             if !is_enabled || custom.base() == self.release.base() {
                 for change in custom.changes() {
                     rules = rules.with_change(*change, is_enabled);
@@ -215,7 +216,7 @@ impl Rules {
         if let Ok(change) = name.parse::<RuleChange>() {
             return Ok(change.id());
         }
-        if let Some(custom) = parse_custom(name) {
+        if let Some(custom) = parse_custom_release(name) {
             return Ok(custom.name());
         }
         match Mutant::named(name) {
@@ -225,6 +226,7 @@ impl Rules {
     }
 }
 
-fn parse_custom(name: &str) -> Option<Release> {
+/// Parses a custom release, `BASE+RULE=BEHAVIOUR…`; `None` for any other text.
+fn parse_custom_release(name: &str) -> Option<Release> {
     name.contains('+').then(|| name.parse().ok())?
 }

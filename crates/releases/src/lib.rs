@@ -1,6 +1,6 @@
 //! The differences between releases as data: [`Release`] -> [`Rules`], and known bugs.
 //!
-//! Every field of [`Rules`] is a small enum of the behaviours that Kafka has had. The code that follows a rule matches on it in one place.
+//! A rule is an aspect of Kafka that varies by release: a field within [`Rules`] whose enum lists the behaviours that Kafka has had.
 //! A [`KnownBug`] sets one field to its buggy behaviour, in the releases that have the bug and in those to which it is added. No other
 //! crate compares releases.
 //!

@@ -1,6 +1,6 @@
 //! Mutants: artificial bugs, which Kafka never had. They test the invariants: a random run with one of them must fail.
 //!
-//! No release has a mutant. `--with MUTANT-…`, or `with MUTANT-…` in a scenario, injects one into every release.
+//! No release has a mutant. `--with MUTANT-…`, or `with MUTANT-…` in a scenario, injects one into all releases of that run.
 //! [`mutant!`](crate::mutant!) guards the buggy code.
 
 #[doc(hidden)]
@@ -21,7 +21,7 @@ macro_rules! mutant {
 /// The category of a mutant. `docs/generated/mutants.md` has one table for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MutantCategory {
-    /// The state in memory differs from the state on disk.
+    /// The election state in memory differs from the `quorum-state` file.
     Memory,
     /// A metadata transaction that stays open, or is aborted.
     Transactions,
@@ -35,7 +35,7 @@ pub enum MutantCategory {
     Resignation,
     /// Pre-votes, which keep a healthy leader from being disrupted.
     PreVote,
-    /// The metadata that nodes build from records.
+    /// The metadata images that nodes build from records.
     Images,
     /// Elections, replication, voter changes and bootstrap records.
     Quorum,
@@ -328,7 +328,6 @@ mutants! {
 pub struct Mutants(u128);
 
 impl Mutants {
-    /// Whether this mutant is injected.
     #[inline]
     pub fn has(self, mutant: Mutant) -> bool {
         self.0 & mutant.bit() != 0

@@ -27,6 +27,7 @@ pub enum RuleError {
         given: String,
         choices: Vec<&'static str>,
     },
+    /// Two changes set the same rule to different behaviours.
     #[error("{0} and {1} contradict each other: keep one of them")]
     Twice(RuleChange, RuleChange),
     /// The change is incompatible with the rules of `base`, unless one of `choices` is applied too.
@@ -58,7 +59,7 @@ static RULES_BY_NAME: LazyLock<BTreeMap<String, Vec<RuleRow>>> = LazyLock::new(|
 });
 
 impl RuleRow {
-    /// The name with its component, such as `controller.empty_log_test`.
+    /// The name prefixed with its component (`room`), such as `controller.empty_log_test`.
     pub fn full_name(&self) -> String {
         format!("{}.{}", self.room, self.name)
     }
@@ -137,7 +138,7 @@ impl Release {
     ///
     /// # Errors
     ///
-    /// If a rule gets two behaviours, or if the model cannot run the combination.
+    /// If a rule gets two behaviours, or if the resulting rules are incompatible with each other.
     pub fn with_rules(self, changes: &[RuleChange]) -> Result<Release, RuleError> {
         for (index, change) in changes.iter().enumerate() {
             let contradicts =
@@ -152,7 +153,7 @@ impl Release {
 }
 
 /// Reads `BASE+RULE=BEHAVIOUR+…`. `None` if the text does not begin with a release and a `+`.
-fn parse(text: &str) -> Option<Result<Release, RuleError>> {
+fn parse_custom_release(text: &str) -> Option<Result<Release, RuleError>> {
     let (base, changes) = text.split_once('+')?;
     let base = Release::built_in(base)?;
     let changes: Result<Vec<RuleChange>, _> = changes.split('+').map(str::parse).collect();
@@ -164,7 +165,7 @@ impl FromStr for Release {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         Release::built_in(text)
-            .or_else(|| parse(text)?.ok())
+            .or_else(|| parse_custom_release(text)?.ok())
             .ok_or_else(|| UnknownRelease::new(text))
     }
 }
@@ -172,7 +173,7 @@ impl FromStr for Release {
 impl UnknownRelease {
     /// The error in the rule changes, if the name has the form `RELEASE+…` with a known release.
     pub fn rule_error(&self) -> Option<RuleError> {
-        parse(&self.given)?.err()
+        parse_custom_release(&self.given)?.err()
     }
 }
 
@@ -203,7 +204,7 @@ mod tests {
     use crate::storage::BootstrapFile;
 
     fn error(text: &str) -> RuleError {
-        parse(text).unwrap().unwrap_err()
+        parse_custom_release(text).unwrap().unwrap_err()
     }
 
     #[test]
@@ -271,20 +272,20 @@ mod tests {
 
     #[test]
     fn the_deletion_rule_also_updates_the_bootstrap_file_rule() {
-        let file = |name: &str| {
+        let bootstrap_file = |name: &str| {
             let release: Release = name.parse().unwrap();
             release.rules().storage.bootstrap_file
         };
         assert_eq!(
-            file("4.4.0+legacy_file_deletion=Formatter"),
+            bootstrap_file("4.4.0+legacy_file_deletion=Formatter"),
             BootstrapFile::ZeroCheckpointAndLegacyDeleted
         );
         assert_eq!(
-            file("kip-1170+legacy_file_deletion=Nobody"),
+            bootstrap_file("kip-1170+legacy_file_deletion=Nobody"),
             BootstrapFile::ZeroCheckpoint
         );
         assert_eq!(
-            file("kip-1170+legacy_file_deletion=AfterCommit"),
+            bootstrap_file("kip-1170+legacy_file_deletion=AfterCommit"),
             BootstrapFile::ZeroCheckpointAndLegacyDeleted
         );
     }

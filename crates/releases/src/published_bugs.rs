@@ -171,7 +171,7 @@ pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
         scenario: Some("simulations/museum/KAFKA-19964.scenario"),
         apply: |rules| rules.loader.unknown_features = UnknownFeatures::CalledOldest,
     },
-    // The releases up to 4.2.0 have this bug. It is off by default, because stored scenarios rely on the retry.
+    // Kafka 4.2.0 and older have this bug. `affects` is empty because saved scenarios rely on a controller retrying its registration.
     KnownBug {
         id: "KAFKA-20247",
         affects: &[],

@@ -3,8 +3,8 @@
 use std::fmt;
 
 /// A level of the feature `metadata.version`. A number has the same meaning in every release line, except for the
-/// unstable levels up to 3.9 (see [`FeatureTable`](super::FeatureTable)). Each release line defines which levels exist, and
-/// their names.
+/// levels that are still unstable in Kafka 3.9 and older (see [`FeatureTable`](super::FeatureTable)). Each release line defines
+/// which levels exist, and their names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MetadataVersion(pub i16);
 

@@ -2,7 +2,7 @@
 //!
 //! * [`ReleaseLine`] is a minor release with its patch releases, and [`MetadataVersion`] a level of `metadata.version`.
 //! * [`FeatureTable`] describes the features of one release line. `tables` holds the data.
-//! * [`Capability`] lists the abilities that depend on metadata.version.
+//! * [`Capability`] lists the Kafka functionality that requires a minimum `metadata.version`.
 
 mod capability;
 mod feature_table;

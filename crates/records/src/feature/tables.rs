@@ -1,7 +1,7 @@
 //! The data of [`FeatureTable`], one table per Kafka release line (minor version).
 //!
-//! Source: `…:server-common/src/main/java/org/apache/kafka/server/common/{MetadataVersion,Feature,*Version}.java` of
-//! each branch. The patch releases of a line differ in only one point: in 3.9.0, 3.9.1, 4.0.0, 4.0.1 and 4.1.0, level 1
+//! Source: `server-common/src/main/java/org/apache/kafka/server/common/{MetadataVersion,Feature,*Version}.java` of
+//! each Kafka branch. The patch releases of a line differ in only one respect: in 3.9.0, 3.9.1, 4.0.0, 4.0.1 and 4.1.0, level 1
 //! of kraft.version depends on metadata.version 3.9-IV0.
 //! KAFKA-19719 removed this dependency, and enabling the known bug `KAFKA-19719` restores it.
 
@@ -14,12 +14,12 @@ use super::{
 };
 
 impl FeatureTable {
-    /// Returns the feature table of a release line.
     pub fn for_line(line: ReleaseLine) -> &'static FeatureTable {
         [&V3_7, &V3_8, &V3_9, &V4_0, &V4_1, &V4_2, &V4_3, &V4_4][line as usize]
     }
 }
 
+/// Builds the description of one `metadata.version` (MV) level.
 const fn mv(
     level: i16,
     name: &'static str,
@@ -76,7 +76,7 @@ const LEVELS: [MetadataVersionInfo; 34] = [
     mv(34, "4.5-IV0", UNCHANGED, 18, 11),
 ];
 
-/// The `N` levels that begin with `first`.
+/// `N` consecutive entries of [`LEVELS`], starting at level `first`.
 const fn levels<const N: usize>(first: i16) -> [MetadataVersionInfo; N] {
     let mut result = [LEVELS[0]; N];
     let mut index = 0;
@@ -118,34 +118,34 @@ const fn feature(
     }
 }
 
-/// Lowest level of `metadata.version` in 3.9; 4.0 raised it.
-const MINIMUM_3_9: i16 = 1;
-const MINIMUM_4_0: i16 = 7;
+/// The lowest `metadata.version` level that Kafka 3.9 supports; Kafka 4.0 raised it.
+const MIN_MV_3_9: i16 = 1;
+const MIN_MV_4_0: i16 = 7;
 
 static KRAFT_LEVELS: [FeatureLevel; 2] = [
-    level(0, "KRAFT_VERSION_0", MINIMUM_4_0),
+    level(0, "KRAFT_VERSION_0", MIN_MV_4_0),
     level(1, "KRAFT_VERSION_1", 21),
 ];
 static TRANSACTION_LEVELS: [FeatureLevel; 3] = [
-    level(0, "TV_0", MINIMUM_4_0),
+    level(0, "TV_0", MIN_MV_4_0),
     level(1, "TV_1", 24),
     level(2, "TV_2", 24),
 ];
-static GROUP_LEVELS: [FeatureLevel; 2] = [level(0, "GV_0", MINIMUM_4_0), level(1, "GV_1", 22)];
+static GROUP_LEVELS: [FeatureLevel; 2] = [level(0, "GV_0", MIN_MV_4_0), level(1, "GV_1", 22)];
 static ELR_LEVELS: [FeatureLevel; 2] = [
-    level(0, "ELRV_0", MINIMUM_4_0),
+    level(0, "ELRV_0", MIN_MV_4_0),
     FeatureLevel {
         dependencies: &[(METADATA_VERSION, 23)],
         ..level(1, "ELRV_1", 26)
     },
 ];
-static SHARE_LEVELS: [FeatureLevel; 2] = [level(0, "SV_0", MINIMUM_4_0), level(1, "SV_1", 28)];
+static SHARE_LEVELS: [FeatureLevel; 2] = [level(0, "SV_0", MIN_MV_4_0), level(1, "SV_1", 28)];
 static SHARE_LEVELS_4_4: [FeatureLevel; 3] = [
-    level(0, "SV_0", MINIMUM_4_0),
+    level(0, "SV_0", MIN_MV_4_0),
     level(1, "SV_1", 28),
     level(2, "SV_2", 31),
 ];
-static STREAMS_LEVELS: [FeatureLevel; 2] = [level(0, "SV_0", MINIMUM_4_0), level(1, "SV_1", 29)];
+static STREAMS_LEVELS: [FeatureLevel; 2] = [level(0, "SV_0", MIN_MV_4_0), level(1, "SV_1", 29)];
 
 const KRAFT: Feature = feature(KRAFT_VERSION, 1, &KRAFT_LEVELS);
 const TRANSACTION: Feature = feature(TRANSACTION_VERSION, 2, &TRANSACTION_LEVELS);
@@ -191,7 +191,7 @@ static FEATURES_3_9: [Feature; 2] = [
         KRAFT_VERSION,
         1,
         &[
-            level(0, "KRAFT_VERSION_0", MINIMUM_3_9),
+            level(0, "KRAFT_VERSION_0", MIN_MV_3_9),
             level(1, "KRAFT_VERSION_1", 21),
         ],
     ),
@@ -199,7 +199,7 @@ static FEATURES_3_9: [Feature; 2] = [
         TRANSACTION_VERSION,
         0,
         &[
-            level(0, "TV_0", MINIMUM_3_9),
+            level(0, "TV_0", MIN_MV_3_9),
             level(1, "TV_1", 22),
             level(2, "TV_2", 22),
         ],

@@ -16,7 +16,7 @@ message! {
         end_points: Vec<BrokerEndpoint> = "endPoints", since 0;
         /// The feature levels that the broker's software supports.
         features: Vec<BrokerFeature> = "features", since 0;
-        /// `broker.rack`.
+        /// The broker's `broker.rack` setting.
         rack: Option<String> = "rack", since 0, default Some(String::new());
         /// Whether the broker starts fenced.
         fenced: bool = "fenced", since 0, default true;
@@ -50,13 +50,13 @@ message! {
         broker_epoch: i64 = "brokerEpoch", since 0;
     }
 
-    /// A broker was fenced; used below metadata.version 3.3-IV2.
+    /// A broker was fenced; written only if metadata.version is older than 3.3-IV2.
     pub struct FenceBrokerRecord {
         id: i32 = "id", since 0;
         epoch: i64 = "epoch", since 0;
     }
 
-    /// A broker was unfenced; used below metadata.version 3.3-IV2.
+    /// A broker was unfenced; written only if metadata.version is older than 3.3-IV2.
     pub struct UnfenceBrokerRecord {
         id: i32 = "id", since 0;
         epoch: i64 = "epoch", since 0;

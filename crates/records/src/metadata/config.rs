@@ -11,8 +11,7 @@ message! {
         /// Name of the topic, id of the broker and so on; empty for the default of all brokers.
         resource_name: String = "resourceName", since 0;
         name: String = "name", since 0;
-        /// The new value; `None` removes the entry. A visitor hides the value unless it knows that the key does not
-        /// hold a credential.
+        /// The new value; `None` removes the entry. It is marked `secret` because some configs hold credentials.
         value: Option<String> = secret "value", since 0, default Some(String::new());
     }
 
@@ -24,7 +23,6 @@ message! {
         key: String = "key", since 0;
         /// The limit, in the unit of this quota.
         value: Float64 = "value", since 0;
-        /// Whether the quota is removed.
         remove: bool = "remove", since 0;
     }
 

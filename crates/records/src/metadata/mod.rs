@@ -1,6 +1,6 @@
 //! The records of the metadata log.
 //!
-//! * [`VersionedRecord`] is the content of a data record: a version and a [`MetadataRecord`], encoded to bytes.
+//! * [`VersionedRecord`] is the value of a non-control log record: a [`MetadataRecord`] and its schema version.
 //! * [`MetadataRecord`] and [`RecordKind`] list the types.
 //! * `controller`, `broker`, `topic`, `config`, `security` describe their fields.
 //! * `versions` lists which versions each minor release can read, and which one it writes.

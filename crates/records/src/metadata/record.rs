@@ -21,7 +21,6 @@ macro_rules! metadata_records {
             /// All kinds, ordered by API key.
             pub const ALL: &'static [RecordKind] = &[$(RecordKind::$variant),*];
 
-            /// The kind with this API key.
             pub fn from_api_key(api_key: u32) -> Option<Self> {
                 match api_key {
                     $($api_key => Some(RecordKind::$variant),)*
@@ -29,19 +28,19 @@ macro_rules! metadata_records {
                 }
             }
 
-            /// The type number in the frame.
+            /// The number that identifies the record type in the encoded bytes.
             pub const fn api_key(self) -> u32 {
                 self as u32
             }
 
-            /// The name, such as `FeatureLevelRecord`.
+            /// The name of the record's struct, such as `FeatureLevelRecord`.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(RecordKind::$variant => stringify!($record),)*
                 }
             }
 
-            /// The name, such as `FEATURE_LEVEL_RECORD`.
+            /// The name of Kafka's `MetadataRecordType` constant, such as `FEATURE_LEVEL_RECORD`.
             pub const fn type_name(self) -> &'static str {
                 match self {
                     $(RecordKind::$variant => $type_name,)*
@@ -153,12 +152,12 @@ metadata_records! {
 }
 
 impl MetadataRecord {
-    /// The type number in the frame.
+    /// The number that identifies the record type in the encoded bytes.
     pub const fn api_key(&self) -> u32 {
         self.kind().api_key()
     }
 
-    /// The metadata.version that this record sets.
+    /// The metadata.version that this record sets; `None` unless it is a `FeatureLevelRecord` for that feature.
     pub fn metadata_version(&self) -> Option<MetadataVersion> {
         match self {
             MetadataRecord::FeatureLevel(record) if record.name == METADATA_VERSION => {
@@ -168,12 +167,12 @@ impl MetadataRecord {
         }
     }
 
-    /// The name, such as `FeatureLevelRecord`.
+    /// The name of the record's struct, such as `FeatureLevelRecord`.
     pub const fn name(&self) -> &'static str {
         self.kind().name()
     }
 
-    /// The name, such as `FEATURE_LEVEL_RECORD`.
+    /// The name of Kafka's `MetadataRecordType` constant, such as `FEATURE_LEVEL_RECORD`.
     pub const fn type_name(&self) -> &'static str {
         self.kind().type_name()
     }

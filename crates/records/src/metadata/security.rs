@@ -47,13 +47,11 @@ message! {
         mechanism: i8 = "mechanism", since 0;
     }
 
-    /// A delegation token was created or renewed. The log never contains its HMAC. Every node computes it from its
-    /// own secret key.
+    /// A delegation token was created or renewed. The token's HMAC is not in the log: every node computes it from
+    /// `delegation.token.secret.key`.
     pub struct DelegationTokenRecord {
         owner: String = "owner", since 0;
-        /// The user who requested the token.
         requester: String = "requester", since 0;
-        /// The users who may renew the token.
         renewers: Vec<String> = "renewers", since 0;
         /// Time of creation, in ms.
         issue_timestamp: i64 = "issueTimestamp", since 0;

@@ -22,9 +22,7 @@ message! {
         /// Brokers that hold a replica; the preferred leader comes first.
         replicas: Vec<i32> = "replicas", since 0;
         isr: Vec<i32> = "isr", since 0;
-        /// Replicas that a reassignment removes.
         removing_replicas: Vec<i32> = "removingReplicas", since 0;
-        /// Replicas that a reassignment adds.
         adding_replicas: Vec<i32> = "addingReplicas", since 0;
         /// The leader; -1 for none.
         leader: i32 = "leader", since 0, default -1;

@@ -5,7 +5,7 @@ use crate::visit::Visitor;
 use crate::wire::{Described, FieldTrace, Layout, Path, Reader, write_uvarint};
 use crate::{DecodeError, EncodeError};
 
-/// The frame version that every release since 3.0 writes before a record.
+/// The version of the header ("frame") that precedes a record's fields. Every release since Kafka 3.0 writes 1.
 const FRAME_VERSION: u32 = 1;
 /// An initial buffer capacity, in bytes, that fits nearly all records.
 pub const RECORD_BUFFER_CAPACITY: usize = 384;
@@ -14,7 +14,7 @@ pub const RECORD_BUFFER_CAPACITY: usize = 384;
 pub trait RecordBody: Described {
     const KIND: RecordKind;
 
-    /// Appends the same bytes as [`VersionedRecord::encode`], and does not need a copy of the record.
+    /// Appends the same bytes as [`VersionedRecord::encode`], without first cloning `self` into a [`VersionedRecord`].
     fn encode_as(&self, version: i16, out: &mut Vec<u8>) -> Result<(), EncodeError> {
         write_frame(Self::KIND, version, out, |out| {
             self.write_fields(Layout::flexible(version), out)
@@ -26,7 +26,7 @@ fn write_frame(
     kind: RecordKind,
     version: i16,
     out: &mut Vec<u8>,
-    body: impl FnOnce(&mut Vec<u8>) -> Result<(), EncodeError>,
+    write_body: impl FnOnce(&mut Vec<u8>) -> Result<(), EncodeError>,
 ) -> Result<(), EncodeError> {
     let Ok(version) = u32::try_from(version) else {
         let record = kind.name();
@@ -36,7 +36,7 @@ fn write_frame(
     write_uvarint(out, FRAME_VERSION);
     write_uvarint(out, kind.api_key());
     write_uvarint(out, version);
-    body(out).inspect_err(|_| out.truncate(start))
+    write_body(out).inspect_err(|_| out.truncate(start))
 }
 
 /// A metadata record with the version of its schema: Kafka's `ApiMessageAndVersion`.
@@ -47,7 +47,6 @@ pub struct VersionedRecord {
 }
 
 impl VersionedRecord {
-    /// Combines a record with the version in which it is written.
     pub fn new(version: i16, record: impl Into<MetadataRecord>) -> Self {
         Self {
             version,
@@ -69,7 +68,7 @@ impl VersionedRecord {
         Ok(out.len())
     }
 
-    /// Reads the value of one data record. All bytes must belong to the record.
+    /// Decodes the value of one non-control log record. Trailing bytes are an error.
     ///
     /// A version above the newest known one is read like the newest, as in Kafka. Its new tagged fields are kept as
     /// unknown fields.

@@ -6,7 +6,7 @@ use crate::feature::{MetadataVersion, ReleaseLine};
 /// Each row is (record, first release line, highest schema version). An unlisted record has version 0 in all releases.
 /// A listed record is unknown to releases older than its first row.
 ///
-/// Source: `…:metadata/src/main/resources/common/metadata/*.json` of each branch.
+/// Source: `metadata/src/main/resources/common/metadata/*.json` of each Kafka branch.
 const MAX_VERSIONS: &[(RecordKind, ReleaseLine, i16)] = &[
     (RecordKind::RegisterBroker, ReleaseLine::V3_7, 3),
     (RecordKind::RegisterBroker, ReleaseLine::V4_3, 4),
@@ -37,8 +37,7 @@ struct WriteRule {
     kind: RecordKind,
     /// The first release line to which the rule applies. A later rule for the same record replaces it.
     line: ReleaseLine,
-    /// (first metadata.version, written version), ascending. If the list is empty, the record is not written any
-    /// more.
+    /// Ascending pairs of (first metadata.version level, record version written from that level on). Empty if never written.
     since: &'static [(i16, i16)],
     /// The first metadata.version at which the record is no longer written.
     until: Option<i16>,
@@ -63,7 +62,7 @@ const WRITE_RULES: &[WriteRule] = &[
     rule(RecordKind::UnregisterController, ReleaseLine::V4_4, &[(33, 0)]),
     rule(RecordKind::Topic, ReleaseLine::V3_7, &[(1, 0)]),
     rule(RecordKind::RemoveTopic, ReleaseLine::V3_7, &[(1, 0)]),
-    // Up to 3.9, version 2 begins with the first unstable level.
+    // Kafka 3.7 to 3.9 write version 2 only from their first unstable metadata.version level on.
     rule(RecordKind::Partition, ReleaseLine::V3_7, &[(1, 0), (17, 1), (20, 2)]),
     rule(RecordKind::Partition, ReleaseLine::V3_8, &[(1, 0), (17, 1), (21, 2)]),
     rule(RecordKind::Partition, ReleaseLine::V3_9, &[(1, 0), (17, 1), (22, 2)]),
@@ -108,16 +107,16 @@ pub fn record_version_for(
     kind: RecordKind,
     metadata_version: MetadataVersion,
 ) -> Option<i16> {
-    let row = WRITE_RULES
+    let rule = WRITE_RULES
         .iter()
-        .rfind(|row| row.kind == kind && row.line <= line)?;
-    if row.until.is_some_and(|until| metadata_version.0 >= until) {
+        .rfind(|rule| rule.kind == kind && rule.line <= line)?;
+    if rule.until.is_some_and(|until| metadata_version.0 >= until) {
         return None;
     }
-    let since = row
+    let entry = rule
         .since
         .iter()
         .rev()
         .find(|(since, _)| metadata_version.0 >= *since);
-    since.map(|(_, version)| *version)
+    entry.map(|(_, version)| *version)
 }

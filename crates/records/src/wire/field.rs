@@ -31,7 +31,7 @@ pub fn write_field<T: Wire>(
     tagged: &mut TaggedWriter<'_>,
 ) -> Result<(), EncodeError> {
     if !schema.is_in(layout.version) {
-        return check_omittable(value, schema, default, tagged.record(), layout.version);
+        return check_omittable(value, schema, default, tagged.struct_name(), layout.version);
     }
     match schema.tag {
         None => value.write(schema.name, layout, out),
@@ -40,7 +40,7 @@ pub fn write_field<T: Wire>(
     }
 }
 
-/// Returns an error if a version without this field cannot represent the value.
+/// Checks that a version without this field may drop `value`: the field must be ignorable, or `value` its default.
 fn check_omittable<T: Wire>(
     value: &T,
     schema: &FieldSchema,
@@ -84,11 +84,11 @@ pub fn read_field<T: Wire>(
     reader: &mut Reader<'_>,
 ) -> Result<(), DecodeError> {
     if schema.tag.is_none() && schema.is_in(layout.version) {
-        let from = reader.position();
+        let start = reader.position();
         let path = Path::Field(path, schema.name);
         *value = T::read(&path, layout, reader)?;
         if reader.is_traced() {
-            trace_field(value, schema, &path, layout, from, reader);
+            trace_field(value, schema, &path, layout, start, reader);
         }
     }
     Ok(())
@@ -101,15 +101,16 @@ fn trace_field<T: Wire>(
     schema: &FieldSchema,
     path: &Path<'_>,
     layout: Layout,
-    from: usize,
+    start: usize,
     reader: &Reader<'_>,
 ) {
-    reader.trace_field(path, from, schema.exposure.secrecy(), &|visitor| {
+    reader.trace_field(path, start, schema.exposure.secrecy(), &|visitor| {
         value.visit(layout, visitor);
     });
 }
 
-/// Reads a tagged field, which must fill `content` exactly. Returns `true` ("handled") for `read_tagged`.
+/// Reads a tagged field, which must fill `content` exactly. `position` is where its tag starts, for error messages.
+/// Always returns `true` on success, which signals to `read_tagged` that the tag is known.
 pub fn read_tagged_field<T: Wire>(
     value: &mut T,
     schema: &FieldSchema,
@@ -128,11 +129,11 @@ pub fn read_tagged_field<T: Wire>(
             found: format!("tag {}", schema.tag.unwrap_or_default()),
         });
     }
-    let from = content.position();
+    let start = content.position();
     *value = T::read(&path, layout, content)?;
     content.finish(&path)?;
     if content.is_traced() {
-        trace_field(value, schema, &path, layout, from, content);
+        trace_field(value, schema, &path, layout, start, content);
     }
     Ok(true)
 }
@@ -155,7 +156,7 @@ pub fn visit_field<T: Wire>(
     value.visit(layout, visitor);
 }
 
-/// Visits the structs inside a field, if the version has the field.
+/// Calls `callback` for each struct nested in a field, if the version has the field.
 pub fn each_struct_of_field<T: Wire>(
     value: &mut T,
     schema: &FieldSchema,

@@ -8,7 +8,7 @@ pub(super) const MAX_STRING_LEN: usize = 0x7fff;
 /// How lengths are encoded, and whether a struct has tagged fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Encoding {
-    /// Fixed-width lengths, −1 for null.
+    /// Kafka's non-flexible encoding: fixed-width lengths, −1 for null.
     Plain,
     /// Varint lengths plus one, 0 for null; tagged fields at the end of every struct (KIP-482).
     Flexible,
@@ -17,7 +17,6 @@ pub enum Encoding {
 /// Version and encoding of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Layout {
-    /// The version decides which fields exist.
     pub version: i16,
     pub encoding: Encoding,
 }
@@ -44,13 +43,12 @@ impl Layout {
     }
 }
 
-/// The path to a value inside a message. It is a stack-allocated linked list, and is converted to text only for an error
-/// or an unknown tagged field.
+/// The path to a value inside a message. It is a stack-allocated linked list, and is converted to text only on demand,
+/// for example for an error message.
 #[derive(Clone, Copy, Debug)]
 pub enum Path<'a> {
     /// The name of the message.
     Root(&'static str),
-    /// A field of a struct.
     Field(&'a Path<'a>, &'static str),
     Element(&'a Path<'a>, usize),
 }

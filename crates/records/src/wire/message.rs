@@ -15,11 +15,12 @@
 /// }
 /// ```
 ///
-/// Without `default`, a field has the default value of its type. The fields are in the order of Kafka's schema. A
-/// field that later versions do not have is declared with `since 0 until 12`. A modifier may precede the JSON
-/// name. `ignorable`: a version without the field silently drops its value. (For all other fields, such a version can
-/// represent the struct only if the field has its default value.) `secret`: the field may contain a credential.
-/// `hidden`: visitors do not see the field.
+/// The fields are in the order of Kafka's schema. The string is the field's JSON name, and `since 0 until 12` its inclusive range of
+/// versions. Without `default`, a field has the default value of its type. One modifier may precede the JSON name:
+///
+/// * `ignorable`: a version without the field silently drops its value. Otherwise, encoding a non-default value in such a version fails.
+/// * `secret`: the field may contain a credential.
+/// * `hidden`: the field is not passed to visitors.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __message {
@@ -28,7 +29,7 @@ macro_rules! __message {
         pub struct $name:ident {
             $(
                 $(#[$field_meta:meta])*
-                $field:ident: $type:ty = $($exposure:ident)? $json:literal,
+                $field:ident: $type:ty = $($modifier:ident)? $json:literal,
                     since $since:literal $(until $until:literal)? $(, default $default:expr)? $(, tag $tag:literal)?;
             )*
         }
@@ -63,9 +64,9 @@ macro_rules! __message {
                         kind: <$type as $crate::wire::Wire>::KIND,
                         since: $since,
                         until: $crate::wire::message!(@until $($until)?),
-                        ignorable: $crate::wire::message!(@ignorable $($exposure)?),
+                        ignorable: $crate::wire::message!(@ignorable $($modifier)?),
                         tag: $crate::wire::message!(@tag $($tag)?),
-                        exposure: $crate::wire::message!(@exposure $($exposure)?),
+                        exposure: $crate::wire::message!(@exposure $($modifier)?),
                         visit_default: |visitor| {
                             let default: $type =
                                 $crate::wire::message!(@default $type $(, $default)?);
@@ -81,6 +82,7 @@ macro_rules! __message {
 
             fn min_size(layout: $crate::wire::Layout) -> usize {
                 let mut schema = Self::SCHEMA.fields.iter();
+                // In the flexible encoding, the count of tagged fields takes at least one byte.
                 let mut size = usize::from(layout.encoding == $crate::wire::Encoding::Flexible);
                 $(
                     size += $crate::wire::field_size::<$type>($crate::wire::next_field(&mut schema), layout);

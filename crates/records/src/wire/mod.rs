@@ -1,5 +1,5 @@
 //! Kafka's encodings, and [`message!`](crate::wire::message), the macro that generates the codec of a message from
-//! its description.
+//! its field declarations.
 //!
 //! * `reader` reads values from a slice. It first compares every length with the number of remaining bytes.
 //! * `wire_type` defines the encoding of each Rust type.
@@ -7,7 +7,7 @@
 //! * `field` decides whether a version has a field, and whether it is tagged.
 //! * `layout` describes the encoding of a version, and paths to values inside a message.
 //! * `schema` exposes message schemas at run time.
-//! * `tagged_fields` keeps tagged fields that this version does not know.
+//! * `tagged_fields` reads and writes tagged fields, and preserves those that the schema does not define.
 //! * `trace` receives the position of each field that is read.
 //! * `message` is the macro.
 //!

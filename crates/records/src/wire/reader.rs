@@ -7,12 +7,12 @@ use super::{Encoding, FieldTrace, Path};
 use crate::error::DecodeError;
 use crate::visit::{Secrecy, Visitor};
 
-/// Reads values from the front of a slice. `base` is the position of the slice in the caller's bytes, so that errors
-/// can report absolute positions.
+/// A cursor over a byte slice. The `path` argument of its methods names the value being read, for errors and traces.
 #[derive(Debug)]
 pub struct Reader<'a> {
     bytes: &'a [u8],
     position: usize,
+    /// The offset of `bytes` in the outermost input, so that errors can report absolute positions.
     base: usize,
     /// The caller's buffer. If it is set, decoded byte strings share its memory instead of being copied.
     shared: Option<&'a Bytes>,
@@ -45,16 +45,16 @@ impl<'a> Reader<'a> {
         self.trace.is_some()
     }
 
-    /// Reports to the trace a field that spans from `from` to the current position.
+    /// Reports to the trace a field that spans from `start` to the current position.
     pub(crate) fn trace_field(
         &self,
         path: &Path<'_>,
-        from: usize,
+        start: usize,
         secrecy: Secrecy,
         visit_value: &dyn Fn(&mut dyn Visitor),
     ) {
         if let Some(trace) = self.trace {
-            trace.field(path, from..self.position(), secrecy, visit_value);
+            trace.field(path, start..self.position(), secrecy, visit_value);
         }
     }
 
@@ -79,7 +79,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Position of the next byte in the caller's bytes.
+    /// The offset of the next byte in the outermost input.
     pub fn position(&self) -> usize {
         self.base + self.position
     }
@@ -107,7 +107,6 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The next `len` bytes.
     #[inline]
     pub fn take(&mut self, path: &Path<'_>, len: u64) -> Result<&'a [u8], DecodeError> {
         self.ensure_remaining(path, len)?;
@@ -125,7 +124,6 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// The next `N` bytes.
     #[inline]
     pub fn array<const N: usize>(&mut self, path: &Path<'_>) -> Result<[u8; N], DecodeError> {
         let bytes = self.take(path, N as u64)?;
@@ -134,7 +132,7 @@ impl<'a> Reader<'a> {
             .expect("take returns exactly as many bytes as were asked for"))
     }
 
-    /// A reader for the next `len` bytes.
+    /// Consumes the next `len` bytes, and returns a reader that is limited to them.
     pub(crate) fn slice(&mut self, path: &Path<'_>, len: u64) -> Result<Reader<'a>, DecodeError> {
         let base = self.position();
         Ok(Reader {
@@ -147,9 +145,9 @@ impl<'a> Reader<'a> {
 
     /// Reads an unsigned varint that is not a schema field, and reports it to the trace.
     pub(crate) fn traced_uvarint(&mut self, path: &Path<'_>) -> Result<u32, DecodeError> {
-        let from = self.position();
+        let start = self.position();
         let value = self.uvarint(path)?;
-        self.trace_field(path, from, Secrecy::Public, &|visitor| {
+        self.trace_field(path, start, Secrecy::Public, &|visitor| {
             visitor.integer(value.into());
         });
         Ok(value)
@@ -176,7 +174,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// The length of a string; `None` for null.
+    /// Reads the length prefix of a string; `None` for null.
     pub(crate) fn string_len(
         &mut self,
         path: &Path<'_>,
@@ -190,7 +188,7 @@ impl<'a> Reader<'a> {
         checked_len(path, position, len)
     }
 
-    /// The number of elements that follow, each with at least `min_size` bytes; `None` for null.
+    /// Reads an element count; `None` for null. Fails if the remaining input cannot hold that many elements of `min_size` bytes.
     pub(crate) fn count(
         &mut self,
         path: &Path<'_>,

@@ -23,16 +23,15 @@ pub enum FieldKind {
     Array(&'static FieldKind),
     /// A value of this type, or null.
     Nullable(&'static FieldKind),
-    /// The fields of another struct.
     Struct(&'static StructSchema),
 }
 
-/// How a visitor sees a field.
+/// Whether a [`Visitor`] receives a field as public, as secret, or not at all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exposure {
     Public,
     Secret,
-    /// Hidden from visitors, because callers display the value separately. An example is the version of a control record.
+    /// Hidden from visitors, because callers print the value beside the other fields, as with the version of a control record.
     Beside,
 }
 

@@ -18,7 +18,6 @@ pub struct TaggedField {
 pub struct TaggedFields(Vec<TaggedField>);
 
 impl TaggedFields {
-    /// An empty list, without an allocation.
     pub const fn new() -> Self {
         Self(Vec::new())
     }
@@ -31,7 +30,7 @@ impl TaggedFields {
         self.0.is_empty()
     }
 
-    /// The first unknown field that cannot be written together with the fields of the schema, and the reason.
+    /// Returns a tag that prevents encoding, and why: `schema` defines it, or it is not in ascending order. `None` if all tags are valid.
     pub fn problem(&self, schema: &StructSchema) -> Option<(u32, TagProblem)> {
         let is_known = |field: &&TaggedField| schema.tagged(field.tag).is_some();
         if let Some(field) = self.0.iter().find(is_known) {
@@ -51,9 +50,9 @@ impl TaggedFields {
 /// Collects the tagged fields of one struct while its other fields are written.
 #[derive(Debug)]
 pub struct TaggedWriter<'a> {
-    record: &'static str,
+    struct_name: &'static str,
     unknown: &'a TaggedFields,
-    /// The tag of each field, with its start and end in `contents`.
+    /// The tag of each schema-defined field, with its start and end in `contents`.
     known: Vec<(u32, usize, usize)>,
     contents: Vec<u8>,
 }
@@ -72,15 +71,15 @@ impl<'a> TaggedWriter<'a> {
             });
         }
         Ok(Self {
-            record: schema.name,
+            struct_name: schema.name,
             unknown,
             known: Vec::new(),
             contents: Vec::new(),
         })
     }
 
-    pub(crate) fn record(&self) -> &'static str {
-        self.record
+    pub(crate) fn struct_name(&self) -> &'static str {
+        self.struct_name
     }
 
     /// Adds a field of the schema; `write` appends its content.
@@ -103,20 +102,20 @@ impl<'a> TaggedWriter<'a> {
         let unknown = self.unknown.as_slice();
         write_uvarint(out, (self.known.len() + unknown.len()) as u32);
         self.known.sort_unstable();
-        let mut rest = unknown.iter().peekable();
+        let mut unwritten = unknown.iter().peekable();
         for (tag, start, end) in self.known {
-            while let Some(field) = rest.next_if(|field| field.tag < tag) {
+            while let Some(field) = unwritten.next_if(|field| field.tag < tag) {
                 write_entry(out, (field.tag, &field.data));
             }
             write_entry(out, (tag, &self.contents[start..end]));
         }
-        for field in rest {
+        for field in unwritten {
             write_entry(out, (field.tag, &field.data));
         }
     }
 }
 
-/// Writes the unknown tagged fields of a struct without other tagged fields, if the encoding has them.
+/// Writes `unknown` as the tagged fields of a struct whose schema defines none. Writes nothing in the plain encoding.
 pub fn write_tagged(unknown: &TaggedFields, encoding: Encoding, out: &mut Vec<u8>) {
     if encoding == Encoding::Plain {
         return;

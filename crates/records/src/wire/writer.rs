@@ -20,7 +20,7 @@ pub(super) fn write_count(
 ) -> Result<(), EncodeError> {
     let count = i32::try_from(len).ok();
     match (encoding, count, count.and_then(|len| len.checked_add(1))) {
-        (Encoding::Flexible, _, Some(len)) => write_uvarint(out, len.cast_unsigned()),
+        (Encoding::Flexible, _, Some(plus_one)) => write_uvarint(out, plus_one.cast_unsigned()),
         (Encoding::Plain, Some(len), _) => out.extend_from_slice(&len.to_be_bytes()),
         _ => return Err(EncodeError::TooLong { field, len }),
     }

@@ -1,4 +1,4 @@
-//! Compares the feature tables with every row of the tables in `tests/facts`.
+//! Compares the feature tables with every row of the TSV files in `tests/facts`, which were extracted from Kafka's releases.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use records::feature::{
 };
 use records::metadata::{RecordKind, record_version_for};
 
-use crate::common::{Row, fact_table, line};
+use crate::common::{Row, fact_table, parse_line};
 
 fn number(row: &Row, column: &str) -> i16 {
     row[column]
@@ -26,8 +26,11 @@ fn yes_no(yes: bool) -> &'static str {
 }
 
 /// The feature table and the level of `metadata.version` to which a row refers.
-fn entry(row: &Row, level_column: &str) -> (&'static FeatureTable, &'static MetadataVersionInfo) {
-    let table = FeatureTable::for_line(line(&row["branch"]));
+fn table_and_level(
+    row: &Row,
+    level_column: &str,
+) -> (&'static FeatureTable, &'static MetadataVersionInfo) {
+    let table = FeatureTable::for_line(parse_line(&row["branch"]));
     let version = MetadataVersion(number(row, level_column));
     let info = table.metadata_version(version);
     (
@@ -45,7 +48,7 @@ fn metadata_versions_match_every_row() {
         .sum();
     assert_eq!(rows.len(), level_count);
     for row in &rows {
-        let (table, info) = entry(row, "level");
+        let (table, info) = table_and_level(row, "level");
         let version = info.version;
         assert_column(row, "metadata_version", info.name);
         assert_column(row, "release_line", info.release());
@@ -121,23 +124,23 @@ fn check_record_versions(table: &FeatureTable, version: MetadataVersion, row: &R
     }
 }
 
-/// Checks that the tables predict the records of the first activation.
+/// Checks that the feature table predicts the records that the first active controller writes to an empty log.
 fn check_activation(table: &FeatureTable, version: MetadataVersion, row: &Row) {
-    let transactions = table.supports(version, Capability::MetadataTransactions);
-    let empty_log = if transactions {
+    let has_transactions = table.supports(version, Capability::MetadataTransactions);
+    let write_mode = if has_transactions {
         "transaction"
     } else {
         "atomic batch"
     };
-    assert_eq!(empty_log, row["activation_empty_log"]);
+    assert_eq!(write_mode, row["activation_empty_log"]);
     let elr = table.feature("eligible.leader.replicas.version");
-    let min_isr = match elr {
+    let writes_min_isr = match elr {
         Some(elr) if elr.default_level(version) > 0 => "yes",
         Some(_) if table.supports(version, Capability::ElrRecords) => "if ELR level>0 given",
         _ => "no",
     };
-    assert_eq!(min_isr, row["min_isr_config_written_at_activation"]);
-    let writes_zk_state = transactions && table.line <= records::feature::ReleaseLine::V3_9;
+    assert_eq!(writes_min_isr, row["min_isr_config_written_at_activation"]);
+    let writes_zk_state = has_transactions && table.line <= records::feature::ReleaseLine::V3_9;
     assert_eq!(
         row["zk_state_record_at_activation"].starts_with("yes"),
         writes_zk_state
@@ -145,11 +148,11 @@ fn check_activation(table: &FeatureTable, version: MetadataVersion, row: &Row) {
 }
 
 #[test]
-fn limits_match_every_row() {
+fn version_limits_match_every_row() {
     let rows = fact_table("metadata_version_limits.tsv");
     assert_eq!(rows.len(), records::feature::ReleaseLine::ALL.len());
     for row in &rows {
-        let table = FeatureTable::for_line(line(&row["branch"]));
+        let table = FeatureTable::for_line(parse_line(&row["branch"]));
         for (column, version) in [
             ("latest_production", table.latest_production),
             ("latest_testing", table.latest_testing),
@@ -173,17 +176,17 @@ fn features_match_every_row() {
     let rows = fact_table("features.tsv");
     let mut levels_by_branch: BTreeMap<String, Vec<(String, i16)>> = BTreeMap::new();
     for row in &rows {
-        let table = FeatureTable::for_line(line(&row["branch"]));
+        let table = FeatureTable::for_line(parse_line(&row["branch"]));
         let feature = table
             .feature(&row["feature"])
             .expect("the line has the feature");
         let level_id = number(row, "level");
         let level = feature.level(level_id).expect("the feature has the level");
         assert_column(row, "level_name", level.name);
-        let since = table
+        let bootstrap_version = table
             .metadata_version(level.bootstrap_metadata_version)
             .expect("a level");
-        assert_column(row, "bootstrap_mv", since.name);
+        assert_column(row, "bootstrap_mv", bootstrap_version.name);
         let dependencies: Vec<String> = level
             .dependencies
             .iter()
@@ -219,7 +222,7 @@ fn features_match_every_row() {
         levels.push((row["feature"].clone(), level_id));
     }
     for (branch, expected) in levels_by_branch {
-        let features = FeatureTable::for_line(line(&branch)).features;
+        let features = FeatureTable::for_line(parse_line(&branch)).features;
         let actual: Vec<(String, i16)> = features
             .iter()
             .flat_map(|feature| {
@@ -257,7 +260,7 @@ fn check_dependency_text(table: &FeatureTable, dependencies: &[(&str, i16)], row
 fn defaults_match_every_row() {
     let rows = fact_table("feature_defaults.tsv");
     for row in &rows {
-        let (table, info) = entry(row, "mv_level");
+        let (table, info) = table_and_level(row, "mv_level");
         assert_eq!(info.name, row["metadata_version"]);
         let mut feature_names = BTreeSet::new();
         for (name, level) in table.default_levels(info.version) {
@@ -265,19 +268,18 @@ fn defaults_match_every_row() {
             feature_names.insert(name);
         }
         let columns = row.keys().filter(|name| name.ends_with(".version"));
-        for absent in columns.filter(|name| !feature_names.contains(name.as_str())) {
-            assert_eq!(row[absent], "-", "{absent} on {}", table.line);
+        for unsupported in columns.filter(|name| !feature_names.contains(name.as_str())) {
+            assert_eq!(row[unsupported], "-", "{unsupported} on {}", table.line);
         }
-        let kraft_version = table.default_levels(info.version);
-        let kraft_version =
-            kraft_version.filter(|(name, _)| *name == records::feature::KRAFT_VERSION);
+        let defaults = table.default_levels(info.version);
+        let kraft_version = defaults.filter(|(name, _)| *name == records::feature::KRAFT_VERSION);
         let levels: Vec<i16> = kraft_version.map(|(_, level)| level).collect();
         assert_eq!(levels, [number(row, "kraft.version")]);
     }
 }
 
 #[test]
-fn version_names_resolve_as_in_the_tool() {
+fn version_names_resolve_as_in_kafka() {
     use records::feature::ReleaseLine::{V3_9, V4_0, V4_1, V4_4};
     let level = |line, text| {
         FeatureTable::for_line(line)
@@ -302,11 +304,11 @@ fn version_names_resolve_as_in_the_tool() {
     assert_eq!(level(V4_1, "4.1"), Some(27));
 }
 
-/// Compares the tables with the registrations of real controllers in the recorded logs. The 4.0 case has no recording.
+/// The expected ranges are those that real controllers registered in their metadata logs, except for 4.0, of which no log was captured.
 #[test]
 fn supported_features_match_recorded_registrations() {
     let registered = |branch: &str, unstable| -> Vec<(&str, i16, i16)> {
-        let table = FeatureTable::for_line(line(branch));
+        let table = FeatureTable::for_line(parse_line(branch));
         let supported = table.supported_features(unstable);
         supported
             .into_iter()

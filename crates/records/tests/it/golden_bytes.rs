@@ -1,4 +1,4 @@
-//! Decodes bytes that real servers and tools wrote.
+//! Decodes bytes that real Kafka servers and tools wrote.
 
 use records::control::{
     ControlKind, ControlRecord, KRaftVersionFeature, KRaftVersionRecord, LeaderChangeMessage,
@@ -32,7 +32,7 @@ fn assert_control_record(key_hex: &str, value_hex: &str, record: impl Into<Contr
     assert_eq!((written_key, written_value), (key, value));
 }
 
-fn voters() -> VotersRecord {
+fn voters_record() -> VotersRecord {
     let voter = Voter {
         voter_id: 1,
         voter_directory_id: Uuid::from_bytes(
@@ -114,7 +114,7 @@ fn snapshot_control_records_match_kafkas_bytes() {
         "00000006",
         "0000 02 00000001 8b5bc1fbe357459e93bd141d1c9ec7fa 02 0b 434f4e54524f4c4c4552 \
              0a 3132372e302e302e31 4af9 00 0000 0001 00 00 00",
-        voters(),
+        voters_record(),
     );
 }
 
@@ -193,7 +193,7 @@ fn keys_that_kafka_refuses_are_refused() {
 #[test]
 fn visitors_see_kafkas_names() {
     let mut text = JsonWriter::default();
-    ControlRecord::from(voters()).accept(&mut text);
+    ControlRecord::from(voters_record()).accept(&mut text);
     assert_eq!(
         text.0,
         r#"{"voters":[{"voterId":1,"voterDirectoryId":"i1vB--NXRZ6TvRQdHJ7H-g","endpoints":[{"name":"CONTROLLER","host":"127.0.0.1","port":19193}],"kRaftVersionFeature":{"minSupportedVersion":0,"maxSupportedVersion":1}}]}"#
@@ -250,13 +250,16 @@ fn errors_include_position_and_expected_value() {
     );
     let overlong_varint = error("01 0c 00 ffffffffff");
     assert_eq!(overlong_varint.position(), 3);
-    let early_tag = error(
+    let later_tag = error(
         "01 00 00 00000001 00000000000000000000000000000000 0000000000000000 01 01 00 01 01 00 01 01",
     );
-    assert!(early_tag.to_string().contains("logDirs"), "{early_tag}");
-    let wrong_size = error("01 17 00 01 00 03 02 41 42");
+    assert!(later_tag.to_string().contains("logDirs"), "{later_tag}");
+    let wrong_tagged_field_size = error("01 17 00 01 00 03 02 41 42");
     assert!(
-        matches!(wrong_size, DecodeError::TrailingBytes { position: 8, .. }),
-        "{wrong_size}"
+        matches!(
+            wrong_tagged_field_size,
+            DecodeError::TrailingBytes { position: 8, .. }
+        ),
+        "{wrong_tagged_field_size}"
     );
 }

@@ -1,4 +1,4 @@
-//! Compares the schemas of records with every row of the tables in `tests/facts`.
+//! Compares the schemas of records with every row of the TSV files in `tests/facts`, which were extracted from Kafka's releases.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,8 @@ use records::metadata::{RecordKind, record_version_for, valid_versions};
 use records::{FieldKind, StructSchema};
 
 use crate::common::{
-    FlatField, Row, default_as_json, default_text, fact_table, flatten, json_path, kind_text, line,
+    FlatField, Row, fact_table, field_type_name, flatten, json_path, parse_line,
+    schema_default_json, table_default_json,
 };
 
 fn kind_named(name: &str) -> RecordKind {
@@ -22,7 +23,7 @@ fn check_field(record: &str, field: &FlatField, row: &Row, type_column: &str) {
     let label = format!("{record}.{}", field.path);
     let schema = field.schema;
     assert_eq!(field.path, json_path(&row["field"]), "{record}");
-    assert_eq!(kind_text(&schema.kind), row[type_column], "{label}");
+    assert_eq!(field_type_name(&schema.kind), row[type_column], "{label}");
     assert_eq!(format!("{}+", schema.since), row["versions"], "{label}");
     let nullable = matches!(schema.kind, FieldKind::Nullable(_));
     assert_eq!(
@@ -32,8 +33,8 @@ fn check_field(record: &str, field: &FlatField, row: &Row, type_column: &str) {
     );
     if row["default"] != "struct" {
         assert_eq!(
-            default_text(schema),
-            default_as_json(&row["default"]),
+            schema_default_json(schema),
+            table_default_json(&row["default"]),
             "{label}"
         );
     }
@@ -176,8 +177,8 @@ fn control_record_schemas_match_every_row() {
     }
 }
 
-/// The level with this name on `line`, or else on the newest release line that has it.
-fn level(line: ReleaseLine, name: &str) -> i16 {
+/// The `metadata.version` level with this name on `line`, or else on the newest release line that has it.
+fn level_named(line: ReleaseLine, name: &str) -> i16 {
     let lines = std::iter::once(line).chain(ReleaseLine::ALL.into_iter().rev());
     let mut levels =
         lines.filter_map(|line| FeatureTable::for_line(line).metadata_version_named(name));
@@ -193,15 +194,15 @@ fn add_expected_versions(row: &Row, expected: &mut BTreeMap<(ReleaseLine, i16, R
     let kind = kind_named(&row["record"]);
     let lines: Vec<ReleaseLine> = match row["branches"].as_str() {
         "all" => ReleaseLine::ALL.to_vec(),
-        list => list.split(',').map(line).collect(),
+        list => list.split(',').map(parse_line).collect(),
     };
     let version: i16 = row["version_written"].parse().expect("a number");
     for line in lines {
-        let from = level(line, &row["from_mv"]);
+        let from = level_named(line, &row["from_mv"]);
         let to = if row["to_mv"] == "-" {
             i16::MAX
         } else {
-            level(line, &row["to_mv"])
+            level_named(line, &row["to_mv"])
         };
         for info in FeatureTable::for_line(line).metadata_versions {
             let level = info.version.0;
@@ -232,11 +233,15 @@ fn written_versions_match_every_row() {
     for row in &rows {
         add_expected_versions(row, &mut expected);
     }
-    // The table does not cover the unstable level 4.3-IV0 of 4.2. `metadata_versions.tsv` has it.
+    // That table lacks level 4.3-IV0, which is unstable in Kafka 4.2. `metadata_versions.tsv` has it.
     for row in fact_table("metadata_versions.tsv") {
         let version = row["register_broker_rec_ver"].parse().expect("a number");
         let level = row["level"].parse().expect("a number");
-        let key = (line(&row["branch"]), level, RecordKind::RegisterBroker);
+        let key = (
+            parse_line(&row["branch"]),
+            level,
+            RecordKind::RegisterBroker,
+        );
         assert_eq!(*expected.entry(key).or_insert(version), version, "{key:?}");
     }
     for line in ReleaseLine::ALL {

@@ -1,7 +1,7 @@
 //! Decodes sample records from the logs of real servers, and compares them with the JSON that Kafka's own tool printed.
 //!
-//! `fixtures/recorded.tsv` has these columns: the recording, the key (`-` for a metadata record) and the value in
-//! hexadecimal, the type, the version, and the JSON. In that JSON, ids, ports and timestamps were filled in from the bytes.
+//! `fixtures/recorded.tsv` has these columns: the source of the sample, the key in hex (`-` for a metadata record), the value in
+//! hex, the type, the version, and the JSON. The ids, ports and timestamps in that JSON come from the bytes, not from the tool.
 
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;

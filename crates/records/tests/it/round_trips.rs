@@ -1,5 +1,5 @@
-//! Encodes and decodes every record in every version. A separate encoder makes random values from the schema alone,
-//! and the codec must return the same bytes. Truncated bytes must be refused, and corrupt bytes must never cause a
+//! Encodes and decodes every record in every version. The tests generate random encodings from the schema alone,
+//! and decoding and re-encoding must reproduce them. Truncated bytes must be refused, and corrupt bytes must never cause a
 //! panic.
 
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ fn length_prefixed(content: &[u8]) -> Vec<u8> {
     [&uvarint(content.len() + 1)[..], content].concat()
 }
 
-fn fixed(len: usize) -> BoxedStrategy<Vec<u8>> {
+fn fixed_bytes(len: usize) -> BoxedStrategy<Vec<u8>> {
     prop_oneof![
         2 => vec(any::<u8>(), len),
         1 => Just(vec![0; len]),
@@ -38,14 +38,14 @@ fn fixed(len: usize) -> BoxedStrategy<Vec<u8>> {
     .boxed()
 }
 
-fn kind_bytes(kind: FieldKind, version: i16) -> BoxedStrategy<Vec<u8>> {
+fn field_bytes(kind: FieldKind, version: i16) -> BoxedStrategy<Vec<u8>> {
     match kind {
         FieldKind::Bool => (0..=1_u8).prop_map(|byte| vec![byte]).boxed(),
-        FieldKind::Int8 => fixed(1),
-        FieldKind::Int16 | FieldKind::Uint16 => fixed(2),
-        FieldKind::Int32 => fixed(4),
-        FieldKind::Int64 | FieldKind::Float64 => fixed(8),
-        FieldKind::Uuid => fixed(16),
+        FieldKind::Int8 => fixed_bytes(1),
+        FieldKind::Int16 | FieldKind::Uint16 => fixed_bytes(2),
+        FieldKind::Int32 => fixed_bytes(4),
+        FieldKind::Int64 | FieldKind::Float64 => fixed_bytes(8),
+        FieldKind::Uuid => fixed_bytes(16),
         FieldKind::String => prop_oneof![
             8 => ".{0,8}",
             1 => "[a-z]{127,129}",
@@ -55,11 +55,11 @@ fn kind_bytes(kind: FieldKind, version: i16) -> BoxedStrategy<Vec<u8>> {
         FieldKind::Bytes => vec(any::<u8>(), 0..40)
             .prop_map(|bytes| length_prefixed(&bytes))
             .boxed(),
-        FieldKind::Array(element) => vec(kind_bytes(*element, version), 0..4)
+        FieldKind::Array(element) => vec(field_bytes(*element, version), 0..4)
             .prop_map(|parts| compact_array(&parts))
             .boxed(),
         FieldKind::Nullable(inner) => {
-            prop_oneof![1 => Just(vec![0]), 3 => kind_bytes(*inner, version)].boxed()
+            prop_oneof![1 => Just(vec![0]), 3 => field_bytes(*inner, version)].boxed()
         }
         FieldKind::Struct(schema) => struct_bytes(schema, version),
     }
@@ -73,7 +73,7 @@ fn struct_bytes(schema: &'static StructSchema, version: i16) -> BoxedStrategy<Ve
         .iter()
         .filter(present)
         .filter(|field| field.tag.is_none())
-        .map(|field| kind_bytes(field.kind, version))
+        .map(|field| field_bytes(field.kind, version))
         .collect();
     let tagged: Vec<_> = schema
         .fields
@@ -82,7 +82,7 @@ fn struct_bytes(schema: &'static StructSchema, version: i16) -> BoxedStrategy<Ve
         .filter_map(|field| Some((field.tag? as usize, field)))
         .map(|(tag, field)| {
             let default = default_bytes(field);
-            let content = kind_bytes(field.kind, version);
+            let content = field_bytes(field.kind, version);
             proptest::option::of(content).prop_map(move |content| {
                 content
                     .filter(|bytes| *bytes != default)
@@ -108,46 +108,52 @@ fn struct_bytes(schema: &'static StructSchema, version: i16) -> BoxedStrategy<Ve
 }
 
 fn default_bytes(field: &FieldSchema) -> Vec<u8> {
-    struct Encoder(FieldKind, Vec<u8>);
+    struct Encoder {
+        kind: FieldKind,
+        bytes: Vec<u8>,
+    }
     impl Visitor for Encoder {
         fn begin_struct(&mut self) {}
         fn end_struct(&mut self) {}
         fn field(&mut self, _: &'static str, _: Secrecy) {}
         fn begin_array(&mut self, len: usize) {
-            self.1 = uvarint(len + 1);
+            self.bytes = uvarint(len + 1);
         }
         fn end_array(&mut self) {}
         fn null(&mut self) {
-            self.1 = vec![0];
+            self.bytes = vec![0];
         }
         fn boolean(&mut self, value: bool) {
-            self.1 = vec![u8::from(value)];
+            self.bytes = vec![u8::from(value)];
         }
         fn integer(&mut self, value: i64) {
-            let width = match self.0 {
+            let width = match self.kind {
                 FieldKind::Int8 => 1,
                 FieldKind::Int16 | FieldKind::Uint16 => 2,
                 FieldKind::Int32 => 4,
                 _ => 8,
             };
-            self.1 = value.to_be_bytes()[8 - width..].to_vec();
+            self.bytes = value.to_be_bytes()[8 - width..].to_vec();
         }
         fn float(&mut self, value: f64) {
-            self.1 = value.to_be_bytes().to_vec();
+            self.bytes = value.to_be_bytes().to_vec();
         }
         fn string(&mut self, value: &str) {
-            self.1 = length_prefixed(value.as_bytes());
+            self.bytes = length_prefixed(value.as_bytes());
         }
         fn bytes(&mut self, value: &[u8]) {
-            self.1 = length_prefixed(value);
+            self.bytes = length_prefixed(value);
         }
         fn uuid(&mut self, value: Uuid) {
-            self.1 = value.as_bytes().to_vec();
+            self.bytes = value.as_bytes().to_vec();
         }
     }
-    let mut encoder = Encoder(field.kind, Vec::new());
+    let mut encoder = Encoder {
+        kind: field.kind,
+        bytes: Vec::new(),
+    };
     (field.visit_default)(&mut encoder);
-    encoder.1
+    encoder.bytes
 }
 
 /// Every kind in every version of any Kafka release, and in the next higher version.
@@ -288,7 +294,7 @@ fn lost_fields(record: &MetadataRecord, version: i16) -> Vec<&'static str> {
         .collect()
 }
 
-/// The value after `"name":` at the outermost level, with its brackets.
+/// The JSON text of the value after the first `"name":`, including any brackets.
 fn value_of<'a>(json: &'a str, name: &str) -> Option<&'a str> {
     let start = json.find(&format!("\"{name}\":"))? + name.len() + 3;
     let mut depth = 0;
@@ -312,6 +318,7 @@ proptest! {
         let version = (record.version - versions_back).max(0);
         let lost = lost_fields(&record.record, version);
         let older = VersionedRecord { version, record: record.record };
+        // A sentinel byte, to check that a failed `encode` leaves the buffer unchanged.
         let mut out = vec![7];
         match older.encode(&mut out) {
             Ok(()) => {

@@ -1,4 +1,4 @@
-//! Checks which fields visitors see, with which names, and which of them are secret.
+//! Checks which fields a `Visitor` receives, with which names, and which of them are secret.
 
 use bytes::Bytes;
 use records::metadata::{
@@ -10,10 +10,10 @@ use records::{EncodeError, Exposure, Float64, TagProblem, TaggedFields, Uuid, me
 
 use crate::common::JsonWriter;
 
-fn text(version: i16, record: impl Into<MetadataRecord>) -> String {
-    let mut text = JsonWriter::default();
-    record.into().accept(version, &mut text);
-    text.0
+fn to_json(version: i16, record: impl Into<MetadataRecord>) -> String {
+    let mut json = JsonWriter::default();
+    record.into().accept(version, &mut json);
+    json.0
 }
 
 /// Names of the fields that the visitor receives as secret.
@@ -52,23 +52,24 @@ fn tagged_fields_are_visited_only_if_set() {
     };
     let zero = Uuid::ZERO;
     assert_eq!(
-        text(1, broker.clone()),
+        to_json(1, broker.clone()),
         format!(
             r#"{{"brokerId":11,"incarnationId":"{zero}","brokerEpoch":0,"endPoints":[],"features":[],"rack":null,"fenced":true,"inControlledShutdown":false}}"#
         )
     );
     broker.cordoned_log_dirs = Some(Vec::new());
     assert!(
-        text(4, broker.clone()).ends_with(r#""inControlledShutdown":false,"cordonedLogDirs":[]}"#)
+        to_json(4, broker.clone())
+            .ends_with(r#""inControlledShutdown":false,"cordonedLogDirs":[]}"#)
     );
-    assert!(!text(3, broker).contains("cordonedLogDirs"));
+    assert!(!to_json(3, broker).contains("cordonedLogDirs"));
     let change = BrokerRegistrationChangeRecord {
         broker_id: 13,
         fenced: -1,
         ..Default::default()
     };
     assert_eq!(
-        text(0, change),
+        to_json(0, change),
         r#"{"brokerId":13,"brokerEpoch":0,"fenced":-1}"#
     );
     let change = PartitionChangeRecord {
@@ -76,7 +77,7 @@ fn tagged_fields_are_visited_only_if_set() {
         isr: Some(vec![3, 1]),
         ..Default::default()
     };
-    assert!(text(0, change).ends_with(r#""isr":[3,1],"leader":3}"#));
+    assert!(to_json(0, change).ends_with(r#""isr":[3,1],"leader":3}"#));
 }
 
 #[test]
@@ -93,7 +94,7 @@ fn quota_json_matches_kafka() {
         ..Default::default()
     };
     assert_eq!(
-        text(0, quota),
+        to_json(0, quota),
         r#"{"entity":[{"entityType":"client-id","entityName":"c1"},{"entityType":"user","entityName":null}],"key":"producer_byte_rate","value":512.0,"remove":false}"#
     );
 }
@@ -128,7 +129,7 @@ fn only_config_and_scram_records_hold_secrets() {
 }
 
 #[test]
-fn unknown_tags_must_ascend_and_stay_unknown() {
+fn unknown_tags_must_ascend_and_not_collide_with_schema_tags() {
     let encode_with_tags = |tags: &[u32]| {
         let mut unknown_tagged_fields = TaggedFields::new();
         for tag in tags {
@@ -156,7 +157,7 @@ fn unknown_tags_must_ascend_and_stay_unknown() {
     );
     assert_eq!(encode_with_tags(&[3, 2]), tag_error(2, TagProblem::Order));
     assert_eq!(encode_with_tags(&[2, 2]), tag_error(2, TagProblem::Order));
-    // A tag of a later version also counts as known, because the result could not be read again.
+    // Only a later version defines tag 1. It is still rejected, because decoding it in version 0 would fail.
     assert_eq!(encode_with_tags(&[1]), tag_error(1, TagProblem::Known));
 }
 

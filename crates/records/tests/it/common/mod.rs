@@ -43,12 +43,12 @@ pub(crate) fn fact_table(file: &str) -> Vec<Row> {
 }
 
 /// Parses the `branch` column of a fact table as a release line.
-pub(crate) fn line(branch: &str) -> ReleaseLine {
+pub(crate) fn parse_line(branch: &str) -> ReleaseLine {
     branch.parse().expect("fact tables name known lines")
 }
 
 pub(crate) struct FlatField {
-    /// Path such as `EndPoints[].Name`, with every segment in lower camel case.
+    /// Path such as `endPoints[].name`, with every segment in lower camel case.
     pub path: String,
     pub schema: &'static FieldSchema,
 }
@@ -93,7 +93,7 @@ pub(crate) fn json_path(path: &str) -> String {
 }
 
 /// The name of a field type in the fact tables.
-pub(crate) fn kind_text(kind: &FieldKind) -> String {
+pub(crate) fn field_type_name(kind: &FieldKind) -> String {
     match kind {
         FieldKind::Bool => "bool".into(),
         FieldKind::Int8 => "int8".into(),
@@ -105,8 +105,8 @@ pub(crate) fn kind_text(kind: &FieldKind) -> String {
         FieldKind::String => "string".into(),
         FieldKind::Bytes => "bytes".into(),
         FieldKind::Uuid => "uuid".into(),
-        FieldKind::Array(element) => format!("[]{}", kind_text(element)),
-        FieldKind::Nullable(inner) => kind_text(inner),
+        FieldKind::Array(element) => format!("[]{}", field_type_name(element)),
+        FieldKind::Nullable(inner) => field_type_name(inner),
         FieldKind::Struct(schema) => match schema.name {
             "LeaderChangeVoter" => "Voter".into(),
             "VoterEndpoint" => "Endpoint".into(),
@@ -120,14 +120,14 @@ pub(crate) fn kind_text(kind: &FieldKind) -> String {
 pub(crate) struct JsonWriter(pub String);
 
 impl JsonWriter {
-    fn separate(&mut self) {
+    fn write_separator(&mut self) {
         if !self.0.is_empty() && !self.0.ends_with(['{', '[', ':']) {
             self.0.push(',');
         }
     }
 
     fn value(&mut self, text: impl std::fmt::Display) {
-        self.separate();
+        self.write_separator();
         let _ = write!(self.0, "{text}");
     }
 }
@@ -183,14 +183,14 @@ impl Visitor for JsonWriter {
 }
 
 /// The default of a field, as JSON.
-pub(crate) fn default_text(field: &FieldSchema) -> String {
+pub(crate) fn schema_default_json(field: &FieldSchema) -> String {
     let mut text = JsonWriter::default();
     (field.visit_default)(&mut text);
     text.0
 }
 
 /// Converts a default value of the fact tables to JSON.
-pub(crate) fn default_as_json(cell: &str) -> String {
+pub(crate) fn table_default_json(cell: &str) -> String {
     match cell {
         "zero-uuid" => format!("\"{}\"", Uuid::ZERO),
         "empty" => "\"\"".into(),
@@ -204,9 +204,9 @@ pub(crate) fn hex(digits: &str) -> Vec<u8> {
         .bytes()
         .filter(|byte| !byte.is_ascii_whitespace())
         .collect();
-    let pair = |pair: &[u8]| {
+    let parse_byte = |pair: &[u8]| {
         let text = std::str::from_utf8(pair).expect("hexadecimal digits are ASCII");
         u8::from_str_radix(text, 16).expect("hexadecimal digits")
     };
-    digits.chunks(2).map(pair).collect()
+    digits.chunks(2).map(parse_byte).collect()
 }
