@@ -3,7 +3,7 @@
 use crate::properties::Properties;
 
 const PREFIX: &str = "KAFKA_";
-/// Some images write `CFG_` before the name of a property, after [`PREFIX`].
+/// Some Docker images use the prefix `KAFKA_CFG_`, which leaves this at the start of the converted name.
 const CFG_PREFIX: &str = "cfg.";
 
 /// Variables that are not properties, although their names begin with `KAFKA_`

@@ -8,7 +8,6 @@ use records::{NodeId, Uuid};
 use crate::parse_java_integer;
 use crate::properties::{Properties, store};
 
-/// Name of the file in a log directory.
 pub const FILE_NAME: &str = "meta.properties";
 
 /// The version of the file.
@@ -21,7 +20,6 @@ pub enum MetaPropertiesVersion {
 }
 
 impl MetaPropertiesVersion {
-    /// The version number in the file.
     pub fn number(self) -> i16 {
         match self {
             MetaPropertiesVersion::V0 => 0,
@@ -33,9 +31,9 @@ impl MetaPropertiesVersion {
 /// The content of `meta.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetaProperties {
-    /// Version; a missing version in the file means 0.
+    /// `V0` if the file has no `version` key.
     pub version: MetaPropertiesVersion,
-    /// Cluster id; any text.
+    /// Any text: it is not validated as a UUID.
     pub cluster_id: Option<String>,
     /// Node id: `node.id` in version 1, `broker.id` in version 0.
     pub node_id: Option<NodeId>,
@@ -53,7 +51,7 @@ impl MetaProperties {
         }
     }
 
-    /// Reads the file like 4.4:server-common/…/MetaProperties.java, and ignores other keys.
+    /// Parses the file as Kafka does (`4.4:server-common/…/MetaProperties.java`). Unknown keys are ignored.
     pub fn parse(file: &str, bytes: &Bytes) -> Result<MetaProperties, Corrupt> {
         thread_local!(static CACHE: RecentResults<MetaProperties> = const { RecentResults::new() });
         let parse = || MetaProperties::from_properties(file, &Properties::parse(file, bytes)?);

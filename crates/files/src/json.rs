@@ -22,7 +22,7 @@ use crate::to_json::to_json;
 #[doc(hidden)]
 pub use crate::compat::{Each, attributed};
 
-/// Serializes a list item by item, so that a long list is never in memory as JSON.
+/// Serializes a slice by applying the function to one item at a time, so that a long list is never in memory as JSON.
 #[derive(Debug)]
 pub struct MappedSeq<'a, T, F>(pub &'a [T], pub F);
 
@@ -84,7 +84,6 @@ pub(crate) fn header(batch: &Batch) -> BatchHeader {
     }
 }
 
-/// Converts a batch and its records to JSON.
 pub fn batch(batch: &Batch, secrets: Secrets) -> Value {
     to_json(BatchJson {
         header: header(batch),
@@ -121,7 +120,6 @@ fn unreadable(error: impl std::fmt::Display) -> Value {
     })
 }
 
-/// Converts a metadata record to JSON.
 pub fn record(record: &VersionedRecord, secrets: Secrets) -> Value {
     let secrets = match &record.record {
         MetadataRecord::Config(config)
@@ -155,7 +153,6 @@ pub fn control_record(record: &ControlRecord, secrets: Secrets) -> Value {
     })
 }
 
-/// Converts an invariant violation to JSON.
 pub fn violation(violation: &Violation) -> Value {
     violation_json(violation, None)
 }
@@ -186,7 +183,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_has_kafkas_names() {
+    fn a_record_uses_kafka_type_and_field_names() {
         let name = "metadata.version".to_owned();
         let level = FeatureLevelRecord {
             name,
@@ -218,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_control_records_version_appears_once() {
+    fn the_version_of_a_control_record_is_not_repeated_in_its_data() {
         let change = LeaderChangeMessage {
             leader_id: 3,
             ..Default::default()

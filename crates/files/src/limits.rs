@@ -13,7 +13,7 @@ pub const MAX_COMPRESSION_RATIO: u64 = 32;
 pub const MAX_XZ_MEMORY_KIB: u32 = 128 * 1024;
 /// Maximum size of a `server.properties`: 1 MiB.
 pub const MAX_CONFIG_BYTES: u64 = 1 << 20;
-/// Maximum nesting of YAML collections, of `extends` and of references to variables.
+/// Maximum nesting of YAML collections, of Compose `extends` and of references to variables.
 pub const MAX_CONFIG_DEPTH: usize = 32;
 /// Maximum number of services in a Compose file.
 pub const MAX_SERVICES: usize = 256;
@@ -27,7 +27,7 @@ pub const MAX_RECORDING_BYTES: u64 = 16 << 20;
 pub const MAX_RECORDED_RUN_BYTES: u64 = 256 << 20;
 /// Maximum size of the coverage files that `explore` accumulates across runs: 16 MiB.
 pub const MAX_COVERAGE_BYTES: u64 = 16 << 20;
-/// Maximum size of a shard file: 256 MiB. A seed takes 21 bytes.
+/// Maximum size of a shard file, the result of one part of a split `explore` run: 256 MiB. A seed takes 21 bytes.
 pub const MAX_SHARD_BYTES: u64 = 256 << 20;
 pub use terminal::diagnosis::MAX_LISTED;
 /// Maximum number of differences that `inspect --diff` keeps for one file. The rest is counted.

@@ -19,13 +19,13 @@ use crate::{archive, recorded};
 pub struct Loader {
     directory: PathBuf,
     budget: Budget,
+    /// The files read so far, by their path as written in the scenario.
     pub loaded: BTreeMap<String, Files>,
-    /// A cache of the loaded files with their indexes, shared between runs.
+    /// A cache of the loaded files and their parsed batch positions, shared between simulation runs.
     pub shared: disk::SharedFiles,
 }
 
 impl Loader {
-    /// A loader for the scenario at this path.
     pub fn for_scenario(scenario: &Path) -> Self {
         let directory = folder_of(scenario).to_path_buf();
         Loader {
@@ -65,11 +65,11 @@ impl Loader {
     fn read(&mut self, relative_path: &str) -> Result<Files, String> {
         let path = self.directory.join(relative_path);
         if path.is_dir() {
-            let text = path
+            let root = path
                 .to_str()
                 .ok_or_else(|| format!("{}: a name that is not UTF-8", path.display()))?;
             let mut disk = ReadOnlyDisk::new(StdDisk::new());
-            let tree = read_tree(&mut disk, text, &mut self.budget, &mut read_policy);
+            let tree = read_tree(&mut disk, root, &mut self.budget, &mut read_policy);
             return complete_files(&path, tree.map_err(|error| error.to_string())?);
         }
         let (file, subdir) = archive::split(&path)?;

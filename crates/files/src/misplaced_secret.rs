@@ -13,7 +13,7 @@ fn as_key(name: &str) -> String {
     name.to_ascii_lowercase().replace('_', ".")
 }
 
-/// The end position of the first secret's key in a text, whether it is spelled as a property or as a variable.
+/// The position after the first secret key (such as `ssl.key.password`) in `text`, whether it is spelled as a property or as a variable.
 fn end_of_secret_key(text: &str) -> Option<usize> {
     let text = as_key(text);
     let keys = SECRET_KEYS.iter();
@@ -44,7 +44,7 @@ pub(crate) fn masked_name(name: &str) -> String {
     let Some((key, rest)) = end_of_secret_key(name).map(|end| name.split_at(end)) else {
         return name.to_owned();
     };
-    // The images read a secret from the file that a `*_FILE` variable points to.
+    // The Docker images read a secret from the file that a `*_FILE` variable points to.
     let mask = if ["", "_FILE"].contains(&rest) {
         rest
     } else {
@@ -85,7 +85,7 @@ pub(crate) fn has_joined_line(key: &str, value: &str) -> bool {
 pub(crate) fn check_joined_lines<'a>(
     mut lines: impl Iterator<Item = (&'a str, &'a str)>,
 ) -> Result<(), Diagnosis> {
-    // An image's cluster id is not a property, but errors print it too.
+    // A Docker image's cluster id variable is not a property, but errors print it too.
     let is_printed = |key: &str| !may_be_secret(key) || key.ends_with("CLUSTER_ID");
     match lines.find(|(key, value)| is_printed(key) && has_secret_line(value)) {
         None => Ok(()),
@@ -97,6 +97,6 @@ pub(crate) fn check_joined_lines<'a>(
 }
 
 /// Whether any of these property or variable names contains a secret key.
-pub(crate) fn has_secret<'a>(mut names: impl Iterator<Item = &'a str>) -> bool {
+pub(crate) fn has_secret_key<'a>(mut names: impl Iterator<Item = &'a str>) -> bool {
     names.any(|name| end_of_secret_key(name).is_some())
 }

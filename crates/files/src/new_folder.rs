@@ -23,6 +23,7 @@ pub use crate::compat::{not_completed, not_written};
 /// Who may read a new file or folder. The mode is set when it is created, so nobody else can open it in between.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {
+    /// The default permissions, restricted only by the process's umask.
     Umask,
     /// For content that can hold secrets.
     OwnerOnly,
@@ -74,10 +75,9 @@ pub struct NewFolder {
     access: Access,
 }
 
-/// Why something was not written.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
-    /// The name cannot be joined to the folder.
+    /// The name is not a safe relative path, for example because it is absolute or leaves the folder.
     #[error("{name}: {why}, so it is not written")]
     Name { name: String, why: PathError },
     #[error("{}: a file or folder with this name exists", path.display())]
@@ -97,12 +97,12 @@ fn io_error_at(path: &Path) -> impl FnOnce(io::Error) -> WriteError {
     }
 }
 
-/// Creates a new file for an option such as `--write`.
+/// Creates a new file. `option` is the command-line option that named it, such as `--write`, and is used in error messages.
 pub fn new_file(path: &Path, option: &str) -> Result<File, Diagnosis> {
     Access::Umask.new_file(path, option)
 }
 
-/// Checks before a long run that no two options specify the same output path.
+/// Checks before a long run that no two command-line options specify the same output path. `targets` is `(option, path)`.
 pub fn check_different(targets: &[(&str, &Option<PathBuf>)]) -> Result<(), Diagnosis> {
     let mut options_by_path: BTreeMap<PathBuf, &str> = BTreeMap::new();
     for (option, path) in targets {
@@ -196,14 +196,13 @@ fn creation_error(path: &Path, option: &str, error: &io::Error) -> Diagnosis {
     write_error(path, error).advice(advice)
 }
 
-/// The error for a file of [`new_file`] that was not written completely. The partial file is removed, so the same command can run again.
+/// Removes a partly written file from [`new_file`], so that the same command can run again. Returns the diagnosis for `error`.
 pub fn discard_partial_file(path: &Path, error: &io::Error) -> Diagnosis {
     // If this fails too, only the first error is reported.
     let _ = fs::remove_file(path);
     write_error(path, error)
 }
 
-/// The error for a file that was not written.
 pub fn write_error(path: &Path, error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the file cannot be written: {error}")).at(path.display().to_string())
 }

@@ -1,4 +1,4 @@
-//! Saves a file atomically. A process that is killed, or a disk that is full, leaves the old content or the new one.
+//! Saves a file atomically. If the process is killed or the disk fills up, the file has either its old or its new content.
 
 use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, Write as _};
@@ -76,7 +76,7 @@ fn write_temporary(path: &Path, old: Option<&File>, text: &str) -> io::Result<Na
 
 fn rename(new: NamedTempFile, path: &Path) -> io::Result<()> {
     new.persist(path)?;
-    // Remove the temporary file `NAME.PID.tmp` that a killed process of an older kraftsim may have left.
+    // Remove the temporary file `NAME.PID.tmp` that a killed process of an older kraftsim version may have left.
     let _ = fs::remove_file(path.with_added_extension(format!("{}.tmp", std::process::id())));
     // The new name must survive a power loss, but not every file system can sync a folder.
     let _ = File::open(folder_of(path)).and_then(|folder| folder.sync_all());
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn leftovers_of_a_killed_process_with_this_id_are_harmless() {
+    fn temporary_files_of_a_killed_process_with_the_same_pid_are_harmless() {
         let temp = tempfile::tempdir().unwrap();
         let path = temp.path().join("shard.json");
         let stale_name = format!("shard.json.{}.tmp", std::process::id());
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_never_sees_a_partial_file() {
+    fn a_partly_written_file_is_never_visible() {
         let temp = tempfile::tempdir().unwrap();
         let content = "x".repeat(1 << 20);
         for round in 0..8 {

@@ -20,8 +20,8 @@ pub fn release(token: &str) -> Result<Release, String> {
         Err("only a scenario names jars like this; an option names them as jars:DIR".to_owned())
     } else if is_rule_file(token) {
         read(Path::new(token))
-    } else if let Some((first, _)) = token.split_once(':')
-        && Path::new(first).exists()
+    } else if let Some((first_entry, _)) = token.split_once(':')
+        && Path::new(first_entry).exists()
     {
         Err(format!(
             "this is not a release; a class path begins with `jars:`, as in `jars:{token}`"
@@ -72,7 +72,7 @@ pub(crate) fn inline_rule_files(mut text: String, path: &Path) -> Result<String,
     Ok(text)
 }
 
-/// Replaces the inlined rule sets in `new` with the rule file names that the scenario at `path` uses.
+/// Reverses `inline_rule_files`: replaces the inline rule sets in the scenario text `new` with the file names used by the one at `path`.
 pub fn with_file_names(new: &str, path: &Path) -> String {
     let old = text_file::read(path, MAX_SCENARIO_BYTES).unwrap_or_default();
     let (files, mut new) = (

@@ -17,7 +17,6 @@ use crate::replace::folder_of;
 
 const SUFFIX: &str = "scenario";
 
-/// The text of a scenario with its path.
 pub struct ScenarioText {
     pub path: PathBuf,
     /// The path for messages.
@@ -82,7 +81,7 @@ pub fn access_for(text: &str) -> Access {
     }
 }
 
-/// Writes a scenario for an option such as `--write`. A file that exists already is not changed.
+/// Writes a scenario to a new file, and fails if it exists. `option`, such as `--write`, is used in error messages.
 pub fn write_new(path: &Path, text: &str, option: &str) -> Result<(), Diagnosis> {
     let result = access_for(text)
         .new_file(path, option)?
@@ -128,7 +127,7 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
         .to_str()
         .ok_or_else(|| cannot_read(dir).found("its name is not UTF-8"))?;
     let mut disk = ReadOnlyDisk::new(StdDisk::new());
-    let tree = read_tree(&mut disk, root, &mut Budget::default(), &mut select)
+    let tree = read_tree(&mut disk, root, &mut Budget::default(), &mut read_policy)
         .map_err(|error| cannot_read(dir).found(error.to_string()))?;
     let files = tree
         .into_complete_files()
@@ -141,7 +140,7 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
 }
 
-fn select(entry: &Candidate) -> ReadPolicy {
+fn read_policy(entry: &Candidate) -> ReadPolicy {
     let is_scenario = Path::new(entry.path)
         .extension()
         .is_some_and(|extension| extension == SUFFIX);

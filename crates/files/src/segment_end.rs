@@ -54,21 +54,21 @@ pub(crate) struct SegmentEnd {
     pub(crate) has_wrong_index: bool,
     /// Whether offsets are missing between two batches that were read.
     pub(crate) skips_offsets: bool,
-    pub(crate) first_batch: Option<Sample>,
-    pub(crate) last_batch: Option<Sample>,
+    pub(crate) first_batch: Option<Fingerprint>,
+    pub(crate) last_batch: Option<Fingerprint>,
 }
 
 /// A batch's `((base offset, leader epoch), top 16 bits of the CRC)`: see [`raft_log::SegmentOffsets::samples`].
-type Sample = ((i64, i32), u16);
+type Fingerprint = ((i64, i32), u16);
 
-fn sample(header: &[u8]) -> Sample {
+fn fingerprint(header: &[u8]) -> Fingerprint {
     (
         ((&header[..]).get_i64(), (&header[LOG_OVERHEAD..]).get_i32()),
         (&header[CRC_AT..]).get_u16(),
     )
 }
 
-/// Finds the end offset in the next `remaining` bytes, which begin with a batch at `end` or later. As in Kafka's recovery, the
+/// Finds the end offset in the next `remaining` bytes, whose first batch has an offset of at least `end`. As in Kafka's recovery, the
 /// log ends before the first invalid header.
 pub(crate) fn scan_stream(
     input: &mut dyn Read,
@@ -92,13 +92,13 @@ pub(crate) fn scan_stream(
             || !(BATCH_OVERHEAD as u64..=remaining).contains(&size)
         {
             // A preallocated segment ends with zeros.
-            let records = if (header[MAGIC_AT], base) == (2, end) {
+            let torn_delta = if (header[MAGIC_AT], base) == (2, end) {
                 delta.max(0)
             } else {
                 0
             };
-            torn_end =
-                (header != [0; HEADER_BYTES]).then(|| end.saturating_add(i64::from(records) + 1));
+            torn_end = (header != [0; HEADER_BYTES])
+                .then(|| end.saturating_add(i64::from(torn_delta) + 1));
             break;
         }
         let mut crc = Crc32cWriter::new_with_seed(io::sink(), crc32c(&header[ATTRIBUTES_AT..]));
@@ -108,7 +108,7 @@ pub(crate) fn scan_stream(
             return Err(UnreadableReason::WrongChecksum);
         }
         summary.skips_offsets |= summary.last_batch.is_some() && base > end;
-        summary.last_batch = Some(sample(&header));
+        summary.last_batch = Some(fingerprint(&header));
         summary.first_batch = summary.first_batch.or(summary.last_batch);
         (remaining, end) = (
             remaining - size,
@@ -127,7 +127,7 @@ pub(crate) fn scan_stream(
 /// Finds the end of a segment file. The scan starts at the last offset index entry, so a full segment needs only a few reads.
 pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, UnreadableReason> {
     // Read the index first. A broker writes the segment before the index, so the entry then points inside the segment.
-    let entry = last_entry(&path.with_extension("index"));
+    let entry = last_index_entry(&path.with_extension("index"));
     let RegularFile { file, metadata } = regular::open(path)?;
     let mut input = BufReader::new(&file);
     let mut scan_from = |position: u64| {
@@ -141,7 +141,7 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, Unreadable
                 let mut header = [0; HEADER_BYTES];
                 file.read_exact_at(&mut header, 0)?;
                 return Ok(SegmentEnd {
-                    first_batch: Some(sample(&header)),
+                    first_batch: Some(fingerprint(&header)),
                     ..end
                 });
             }
@@ -158,7 +158,7 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, Unreadable
 }
 
 /// The offset after the last entry in the time index of a closed segment. `None` if the index is missing or empty.
-pub(crate) fn indexed_end(time_index: &Path, base: i64) -> Option<i64> {
+pub(crate) fn time_index_end(time_index: &Path, base: i64) -> Option<i64> {
     let RegularFile { file, metadata } = regular::open(time_index).ok()?;
     // An entry is a timestamp of 8 bytes and a relative offset of 4.
     let mut entry = [0; 12];
@@ -169,7 +169,7 @@ pub(crate) fn indexed_end(time_index: &Path, base: i64) -> Option<i64> {
 }
 
 /// The relative offset and file position in the last index entry, ignoring zero padding. `None` for a missing or empty index.
-fn last_entry(index: &Path) -> Option<(u32, u32)> {
+fn last_index_entry(index: &Path) -> Option<(u32, u32)> {
     let RegularFile { file, metadata } = regular::open(index).ok()?;
     let (mut low, mut high, mut last) = (0, metadata.len() / INDEX_ENTRY_BYTES, None);
     // Probe the end first, because the index of a closed segment has no padding.
@@ -242,8 +242,8 @@ mod tests {
                     offset,
                     torn_end,
                     trailing_bytes: size as u64 % 100,
-                    first_batch: (size >= 100).then(|| sample(&content)),
-                    last_batch: content[..size].chunks_exact(100).last().map(sample),
+                    first_batch: (size >= 100).then(|| fingerprint(&content)),
+                    last_batch: content[..size].chunks_exact(100).last().map(fingerprint),
                     ..SegmentEnd::default()
                 };
                 let has_wrong_index = index == [9, 57] && size >= 100;

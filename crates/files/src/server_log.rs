@@ -56,18 +56,18 @@ pub(crate) fn reject_if_server_log(path: &Path) -> Result<(), Diagnosis> {
         return Ok(());
     }
     // Also search the end of the file, which has the latest errors. If that read fails, only the beginning is searched.
-    let tail = metadata
+    let tail_start = metadata
         .len()
         .saturating_sub(SEARCHED_BYTES)
         .max(SEARCHED_BYTES);
-    if file.seek(SeekFrom::Start(tail)).is_ok() {
+    if file.seek(SeekFrom::Start(tail_start)).is_ok() {
         let _ = file.take(SEARCHED_BYTES).read_to_end(&mut content);
     }
     let text = decode_lossy(&content);
-    let is_routine = |line: &str| LEVELS[..3].iter().any(|level| line.contains(level));
+    let is_below_warn = |line: &str| LEVELS[..3].iter().any(|level| line.contains(level));
     let problems = text
         .lines()
-        .filter(|line| !is_routine(line))
+        .filter(|line| !is_below_warn(line))
         .collect::<Vec<_>>()
         .join("\n");
     let symptoms = Symptom::all().iter().filter_map(|symptom| {
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn layouts_are_recognised_and_configurations_are_not() {
+    fn log_layouts_are_recognised_and_configurations_are_not() {
         for log in [
             "[2026-01-02 03:04:05,678] INFO KafkaConfig values:\n\tnode.id = 1",
             "===> User\nkafka-1  | [2026-01-02 03:04:05,678] ERROR a=b (kafka.Kafka$)",

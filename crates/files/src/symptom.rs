@@ -31,7 +31,7 @@ macro_rules! symptoms {
     (@code $code:literal) => { Some($code) };
 }
 
-/// Errors that identify a cause come first, and their consequences last.
+/// Errors that point to a root cause come first; errors that are usually only a consequence of another come last.
 const SYMPTOMS: &[Symptom] = symptoms! {
     ["INCONSISTENT_CLUSTER_ID", "InconsistentClusterIdException", "Invalid cluster.id"] 104 => ["other-cluster-id"]
         "the cluster ids differ: two nodes or two directories were formatted with different ids, or a start script formats with another id than the stored one";

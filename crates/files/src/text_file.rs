@@ -20,13 +20,14 @@ pub(crate) fn is_utf_16(bytes: &[u8]) -> bool {
 /// Decodes UTF-8, or UTF-16 with a byte order mark, and removes the mark.
 pub(crate) fn decode(bytes: &[u8]) -> Result<String, String> {
     if is_utf_16(bytes) {
-        let unit = if bytes[0] == 0xff {
+        let to_code_unit = if bytes[0] == 0xff {
             u16::from_le_bytes
         } else {
             u16::from_be_bytes
         };
         let (pairs, rest) = bytes[2..].as_chunks();
-        let text = char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<_, _>>();
+        let text =
+            char::decode_utf16(pairs.iter().copied().map(to_code_unit)).collect::<Result<_, _>>();
         let text = text.ok().filter(|_| rest.is_empty());
         return text.ok_or_else(|| "it is not UTF-8 text, nor valid UTF-16".to_owned());
     }

@@ -5,7 +5,7 @@ use disk::{EntryKind, path};
 use raft_log::FileKind;
 
 /// Whether a folder is named `TOPIC-PARTITION`, possibly followed by `.ID-delete`, `.ID-future` or `.ID-stray`
-/// (`4.4:storage/…/log/LocalLog.java`). Other folders, such as `node-1`, have such names too.
+/// (`4.4:storage/…/log/LocalLog.java`). The name alone is not proof: `node-1` matches too.
 pub(crate) fn is_partition_name(name: &str) -> bool {
     let renamed = ["-delete", "-future", "-stray"]
         .into_iter()
@@ -19,7 +19,7 @@ pub(crate) fn is_partition_name(name: &str) -> bool {
 
 /// Whether a broker handles this entry of a log directory in a way that is not modelled: it completes or abandons a move
 /// between directories, or cannot create a folder whose name is taken.
-pub(crate) fn is_unmodelled(entry: &Candidate) -> bool {
+pub(crate) fn is_unmodelled_entry(entry: &Candidate) -> bool {
     path::parent(entry.path).is_empty()
         && is_partition_name(entry.path)
         && (entry.kind != EntryKind::Directory || entry.path.ends_with("-future"))

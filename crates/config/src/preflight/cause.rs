@@ -5,7 +5,7 @@ use releases::{Release, classes};
 
 use crate::HostAndPort;
 
-/// The symptom of a problem.
+/// How a problem shows itself to an operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Effect {
@@ -64,7 +64,7 @@ pub enum Cause {
         "controller.quorum.voters contains the host 0.0.0.0, which Kafka refuses as not routable"
     )]
     UnroutableVoter,
-    /// Several voters have one address.
+    /// Several voters have the same address.
     #[error(
         "the voters {} all have the address {address}, so requests for them reach one process at most",
         join_ids(voters)
@@ -79,7 +79,7 @@ pub enum Cause {
         join_ids(voters)
     )]
     VoterSetsDiffer { voters: Vec<NodeId> },
-    /// The sender and the listener use different security protocols.
+    /// The connecting controller and the listener use different security protocols.
     #[error("the listener {listener} expects {expected}, but a controller connects with {used}")]
     SecurityProtocolMismatch {
         listener: String,
@@ -111,7 +111,7 @@ pub enum Cause {
         "the listener {listener} is not in early.start.listeners, so it accepts no votes until the authorizer is ready, which needs an election"
     )]
     ListenerStartsLate { listener: String },
-    /// The sender is not a super user. `principal` is `None` if the sender's principal is unknown, but `super.users` is empty.
+    /// The sender is not a super user. `principal` is `None` if it is unknown; an empty `super.users` is then the proof.
     #[error("{}, and the authorizer is not ready before an election, so votes fail whatever \
          the ACLs and allow.everyone.if.no.acl.found say", not_super_user(principal.as_deref()))]
     AuthorizerBlocksVotes { principal: Option<String> },
@@ -134,7 +134,6 @@ impl Cause {
         self.name_and_effect().0
     }
 
-    /// The symptom that an operator sees.
     pub fn effect(&self) -> Effect {
         self.name_and_effect().1
     }

@@ -22,7 +22,7 @@ pub(super) fn loaded_classes(config: &ServerConfig) -> impl Iterator<Item = (&st
         .iter()
         .filter(|(key, value)| loads_classes(config, key) && !is_unresolved(value));
     properties.flat_map(|(key, value)| {
-        // Assignors can also have short names.
+        // An assignor without a dot is a built-in name, such as `range`, and not a class.
         let classes =
             items(value, ',').filter(|item| item.contains('.') || !key.ends_with(".assignors"));
         classes.map(move |class| (key.as_str(), class))

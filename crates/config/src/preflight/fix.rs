@@ -12,7 +12,6 @@ use super::security::{
 use super::{Cause, addresses};
 use crate::ServerConfig;
 
-/// The correction of a problem.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fix {
     /// These changes remove the cause.
@@ -116,7 +115,7 @@ fn automatic_change<'a>(
             listener,
             mechanism,
         } => {
-            // With a password in the JAAS entry, PLAIN is the only mechanism that is known to work.
+            // Only a switch to PLAIN is proposed, and only if its JAAS entry has a password: other mechanisms cannot be verified.
             let channel = Channel::named(config, listener)?;
             channel.password_entry("PLAIN")?.option("password")?;
             let can_switch_to_plain = items(channel.enabled_mechanisms(), ',')

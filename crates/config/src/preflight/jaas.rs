@@ -8,6 +8,7 @@ use super::lines::is_unresolved;
 pub(super) struct JaasEntry<'a> {
     pub(super) module: &'a str,
     pub(super) options: BTreeMap<&'a str, &'a str>,
+    /// Whether the entry ends with the required semicolon.
     pub(super) is_terminated: bool,
 }
 
@@ -17,13 +18,13 @@ impl<'a> JaasEntry<'a> {
         if text.contains('\\') {
             return None;
         }
-        let module = token(&mut text)?;
-        let _flag = token(&mut text)?;
+        let module = take_token(&mut text)?;
+        let _flag = take_token(&mut text)?;
         let mut options = BTreeMap::new();
         while !matches!(text, "" | ";") {
-            let name = token(&mut text)?;
+            let name = take_token(&mut text)?;
             text = text.strip_prefix('=')?;
-            options.insert(name, token(&mut text)?);
+            options.insert(name, take_token(&mut text)?);
         }
         Some(JaasEntry {
             module,
@@ -42,7 +43,7 @@ impl<'a> JaasEntry<'a> {
 }
 
 /// Removes a word or a quoted string from the front of `text`.
-fn token<'a>(text: &mut &'a str) -> Option<&'a str> {
+fn take_token<'a>(text: &mut &'a str) -> Option<&'a str> {
     let start = text.trim_start();
     let (token, rest) = match start.chars().next()? {
         quote @ ('"' | '\'') => start[1..].split_once(quote)?,

@@ -22,7 +22,7 @@ pub enum NotChecked {
     Tls { listener: String },
     /// JAAS files, passwords and identity providers.
     SaslCredentials { listener: String },
-    /// The properties do not determine the principal of a node, or the super users.
+    /// Whether the node is a super user, if its principal or `super.users` cannot be derived from the properties.
     ControllerPrincipal,
     /// A controller is addressed at a port on which it does not listen.
     PortMapping { node: NodeId, port: i32 },

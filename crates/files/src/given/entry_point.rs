@@ -48,7 +48,9 @@ pub(super) fn run(
         );
     }
     let cause = storage::format(source, config, disk, clock_ms).err()?;
-    let image = source.entry_point().map(|container| container.image);
+    let image = source
+        .container_with_entry_point()
+        .map(|container| container.image);
     Some(EntryPointExit { image, cause })
 }
 

@@ -193,7 +193,7 @@ impl NodesArgs {
         }
         let may_format: Vec<bool> = nodes
             .iter()
-            .map(|(source, ..)| source.may_format())
+            .map(|(source, ..)| source.may_format_storage())
             .collect();
         let mut budget = Budget::default();
         let read = |(source, config, directories)| {
@@ -350,7 +350,7 @@ fn check_directories_exist(unformatted: &[i32], inputs: &[InputNode]) -> Result<
         if !missing.is_empty() && !is_unformatted && !input.is_collected() {
             let reasons = missing.iter().map(|dir| SkippedEntry {
                 path: dir.clone(),
-                why: input.missing_reason(dir),
+                why: input.missing_dir_reason(dir),
             });
             return Err(Diagnosis::new(format!(
                 "a directory of node {id} does not exist, so nothing is rehearsed"

@@ -23,7 +23,6 @@ const TEXT_FILES: [&str; 4] = [
     "partition.metadata",
 ];
 
-/// A file's display path and content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeFile {
     /// The path relative to the folder of the node's `server.properties`, or the full path for a file outside that folder.
@@ -36,7 +35,7 @@ impl NodeFile {
         path::file_name(&self.name) == meta_properties::FILE_NAME
     }
 
-    /// Whether this is the file from which releases up to 4.3 read their bootstrap records.
+    /// Whether this is `bootstrap.checkpoint`, from which releases up to 4.3 read their bootstrap records.
     pub fn is_legacy_file(&self) -> bool {
         path::file_name(&self.name) == legacy::FILE_NAME
     }
@@ -49,7 +48,7 @@ impl NodeFile {
     }
 }
 
-/// All files in the directories of a node, sorted by name. The folders of topic partitions are left out.
+/// All files in the directories of a node, sorted by name. The `partition.metadata` files of topic partitions are left out.
 pub fn files(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<NodeFile> {
     let listed = list(disk, config, config_path).into_iter();
     listed.filter_map(|file| file.read(disk)).collect()
@@ -82,10 +81,10 @@ impl ListedFile {
 
 /// Like [`files`], but returns only names and sizes, which avoids copying large segments.
 pub fn list(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<ListedFile> {
-    let base = config_path.rfind('/').map_or("", |at| &config_path[..=at]);
+    let config_dir = config_path.rfind('/').map_or("", |at| &config_path[..=at]);
     let mut listing = Vec::new();
     for directory in config.all_directories() {
-        collect(disk, &directory, base, &mut listing);
+        walk(disk, &directory, config_dir, &mut listing);
     }
     listing.sort();
     // One log directory can be inside another.
@@ -93,16 +92,16 @@ pub fn list(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> V
     listing
 }
 
-fn collect(disk: &mut impl Disk, directory: &str, base: &str, listing: &mut Vec<ListedFile>) {
+fn walk(disk: &mut impl Disk, directory: &str, config_dir: &str, listing: &mut Vec<ListedFile>) {
     let is_metadata_log = path::file_name(directory) == METADATA_LOG_DIR_NAME;
     for entry in disk.list(directory).unwrap_or_default() {
         let path = path::join(directory, &entry.name);
         match entry.kind {
-            EntryKind::Directory => collect(disk, &path, base, listing),
+            EntryKind::Directory => walk(disk, &path, config_dir, listing),
             EntryKind::File { size }
                 if is_metadata_log || entry.name != partition_metadata::FILE_NAME =>
             {
-                let name = path.strip_prefix(base).unwrap_or(&path).to_owned();
+                let name = path.strip_prefix(config_dir).unwrap_or(&path).to_owned();
                 listing.push(ListedFile { name, size, path });
             }
             EntryKind::File { .. } | EntryKind::Special(_) => {}
@@ -110,7 +109,7 @@ fn collect(disk: &mut impl Disk, directory: &str, base: &str, listing: &mut Vec<
     }
 }
 
-/// Like [`log`], but reuses the batch indexes of files that were already parsed.
+/// The batches of the metadata log. Unlike [`log`], this reuses the batch indexes of files that were already parsed.
 pub fn indexed_log(disk: &SimDisk, config: &ServerConfig) -> LogBatches {
     LogBatches::read(
         disk,
@@ -118,7 +117,7 @@ pub fn indexed_log(disk: &SimDisk, config: &ServerConfig) -> LogBatches {
     )
 }
 
-/// The batches to print, starting at index `from`. If they have too many records, only the newest batches are returned.
+/// The batches to print, starting at index `from`. If they have more than `MAX_SHOWN_RECORDS` records, only the newest are returned.
 pub fn shown_batches(log: &LogBatches, from: usize) -> Vec<&Batch> {
     let mut records = 0;
     let backwards = (from..log.len()).rev().filter_map(|index| log.get(index));

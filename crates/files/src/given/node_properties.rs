@@ -8,7 +8,7 @@ use terminal::Diagnosis;
 use super::setting::Setting;
 use crate::config_file::{byte_order_mark_problem, read_properties};
 
-/// Property values by key. Defaults that a container image adds have no [`Setting`].
+/// Property values by key, each with the [`Setting`] that locates it in the user's files. A container image's defaults have none.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NodeProperties {
     entries: BTreeMap<String, (String, Option<Setting>)>,
@@ -49,7 +49,7 @@ impl NodeProperties {
             .map(|(key, (value, _))| (key.as_str(), value.as_str()))
     }
 
-    /// The keys that the user's files set.
+    /// The keys that the user's files set, each with its source location.
     pub(crate) fn settings(&self) -> impl Iterator<Item = (&str, &Setting)> {
         self.entries
             .iter()

@@ -16,9 +16,9 @@ use super::node_properties::NodeProperties;
 use super::not_checked::UncheckedInput;
 use super::setting::Setting;
 use crate::config_file::read_referenced_file;
-use crate::misplaced_secret::{has_secret, masked_name};
+use crate::misplaced_secret::{has_secret_key, masked_name};
 
-/// Properties that no release has validated yet, and where they came from.
+/// Properties that are not yet validated against a Kafka release, and where they came from.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NodeSource {
     /// The input file, as passed on the command line.
@@ -34,7 +34,7 @@ pub(super) struct NodeSource {
     /// Why a config provider would fail if the node ran on this machine.
     pub(super) local_provider_error: Option<Diagnosis>,
     pub(super) participation: Participation,
-    /// The cluster id for `kafka-storage format`. It overrides the image's cluster id variable.
+    /// The cluster id for `kafka-storage format`. It overrides the container image's cluster id variable.
     pub(super) cluster_id: Option<String>,
     /// The argument of `--initial-controllers`, if the node is formatted as a part of a new cluster.
     pub(super) initial_controllers: Option<String>,
@@ -47,10 +47,11 @@ pub(super) enum Participation {
     Always,
     /// A broker-only service, which is simulated only with `--data`, `--unformatted` or `--new-cluster`.
     OnRequest,
+    /// A service with no replicas, or outside the active Compose profiles, which is never simulated.
     NoContainer,
 }
 
-/// A service with the image whose rules apply to it.
+/// A container's definition, with the Docker image that determines how its variables become properties.
 #[derive(Clone, Debug)]
 pub(super) struct Container {
     pub(super) service: Service,
@@ -124,13 +125,14 @@ impl NodeSource {
         let known_image = image_override.or_else(|| Image::from_reference(service.image.as_ref()?));
         let image = known_image.unwrap_or_else(|| Image::from_environment(&service.environment));
         // If the image name is an unresolved variable, assume the image that the environment suggests.
-        let is_variable = matches!(&service.image, Some(name) if name.starts_with("${"));
-        let is_unknown = image == Image::Other || known_image.is_none() && service.name.is_some();
-        let start = service.startup(image);
-        let runs_entry_point =
-            start != Startup::Custom && (!is_unknown || is_variable && image != Image::Other);
-        if service.name.is_some() && (runs_entry_point || !is_unknown) {
-            add_image(&mut service, image);
+        let is_name_unresolved = matches!(&service.image, Some(name) if name.starts_with("${"));
+        let is_unknown_image =
+            image == Image::Other || known_image.is_none() && service.name.is_some();
+        let startup = service.startup(image);
+        let runs_entry_point = startup != Startup::Custom
+            && (!is_unknown_image || is_name_unresolved && image != Image::Other);
+        if service.name.is_some() && (runs_entry_point || !is_unknown_image) {
+            apply_image(&mut service, image);
         }
         let environment = &service.environment;
         let properties = properties::for_service(&service, image)?;
@@ -152,10 +154,10 @@ impl NodeSource {
         );
 
         let mut not_checked = Vec::new();
-        if let Some(name) = service.name.clone().filter(|_| start != Startup::Image) {
+        if let Some(name) = service.name.clone().filter(|_| startup != Startup::Image) {
             not_checked.push(UncheckedInput::CustomCommand { service: name });
         }
-        if is_unknown {
+        if is_unknown_image {
             let image = service
                 .image
                 .clone()
@@ -198,14 +200,14 @@ impl NodeSource {
     }
 
     /// The container, if the entry point of its image runs.
-    pub(super) fn entry_point(&self) -> Option<&Container> {
+    pub(super) fn container_with_entry_point(&self) -> Option<&Container> {
         self.container
             .as_ref()
             .filter(|container| container.runs_entry_point)
     }
 
-    /// Whether an unknown command or image runs before Kafka, and no option says whether it formats the directories.
-    pub(super) fn may_format(&self) -> bool {
+    /// Whether an unknown command or entry point might format the directories before Kafka starts. `false` if `self.cluster_id` is set.
+    pub(super) fn may_format_storage(&self) -> bool {
         self.container.as_ref().is_some_and(|container| {
             let words = container.service.command_words();
             let runs_kafka_directly = words
@@ -234,7 +236,7 @@ impl NodeSource {
 
     /// Reports the log directories that may be lost when the container is replaced.
     pub(super) fn ephemeral_directories(&self, dirs: &[String]) -> Vec<UncheckedInput> {
-        let unchecked_part = |dir: &String| match (self.storage_of(dir), dir.clone()) {
+        let volume_warning = |dir: &String| match (self.storage_of(dir), dir.clone()) {
             (Mount::Container | Mount::Tmpfs, dir) => Some(UncheckedInput::NoVolume { dir }),
             (Mount::Anonymous, dir) => Some(UncheckedInput::AnonymousVolume { dir }),
             _ => None,
@@ -260,7 +262,7 @@ impl NodeSource {
         });
         let unverified = in_memory.chain(relative);
         dirs.iter()
-            .filter_map(unchecked_part)
+            .filter_map(volume_warning)
             .chain(unverified)
             .collect()
     }
@@ -282,8 +284,8 @@ impl NodeSource {
     }
 }
 
-/// Adds the volumes that the image declares, and reports the script inputs that kraftsim cannot read.
-fn add_image(service: &mut Service, image: Image) {
+/// Adds the volumes that the image declares, and marks the inputs of its entry point that kraftsim cannot read as unsupported.
+fn apply_image(service: &mut Service, image: Image) {
     for target in image.volumes() {
         let mount = service.mounts.0.entry((*target).to_owned());
         mount.or_insert(Mount::Anonymous);
@@ -308,13 +310,13 @@ fn add_image(service: &mut Service, image: Image) {
     }
 }
 
-/// The variables that map to no Kafka property, with `KAFKA_*` names first.
+/// The variables that map to no Kafka property, with `KAFKA_*` names first. Names that may be part of a secret are masked.
 fn unused_variables(service: &Service, image: Image, properties: &NodeProperties) -> Vec<String> {
     let used = properties.settings().filter(|(key, _)| is_known_key(key));
     let mut used: BTreeSet<&str> = used.map(|(_, setting)| setting.name.as_str()).collect();
     used.extend(image.cluster_id_variables());
     let names = service.environment.variables.keys();
-    let has_secret = has_secret(names.clone().map(String::as_str));
+    let has_secret = has_secret_key(names.clone().map(String::as_str));
     let is_conventional_name =
         |name: &str| name.contains('_') && !name.contains(char::is_lowercase);
     let mut names: Vec<String> = names

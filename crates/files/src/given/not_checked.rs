@@ -5,7 +5,7 @@ use std::fmt;
 /// The maximum number of names printed per list. Further names are only counted.
 const MAX_NAMES: usize = 8;
 
-/// A part of the input that the result does not cover. Variants omit property values that may be secrets.
+/// A part of the input that the simulation does not verify. Variants omit property values that may be secrets.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum UncheckedInput {
@@ -17,13 +17,13 @@ pub enum UncheckedInput {
     BrokerServices { services: Vec<String> },
     /// A service replaces the command or the entry point of its image.
     CustomCommand { service: String },
-    /// An image whose entry point is unknown.
+    /// A container image whose entry point is unknown.
     UnknownImage { image: String },
     /// Variables that the image or the JVM interprets, and kraftsim does not.
     ImageVariables { names: Vec<String> },
     /// An image whose validation and format options differ between its tags.
     ImageChecks { image: &'static str },
-    /// Keys and files of a Compose project that could change a service.
+    /// Keys and files of a Compose project that could change a service, but that kraftsim does not evaluate.
     ComposeParts { parts: Vec<String> },
     /// The input sets no cluster id. The container exits unless `variable` equals `stored`, the id in `meta.properties`.
     ClusterId {
@@ -42,7 +42,7 @@ pub enum UncheckedInput {
     AnonymousVolume { dir: String },
     /// A Kafka service with no replicas, or outside the active profiles. It is left out.
     NoContainer { service: String },
-    /// The quorum flag with which a start script formats a new controller without static voters.
+    /// A start script is assumed to format a new controller that has no static voters with `--no-initial-controllers`.
     QuorumFlag,
     /// Entries of a broker's log directory on which a real start can fail: directories of unfinished replica moves, and
     /// entries that have the name of a partition but are not directories.
@@ -76,7 +76,7 @@ impl UncheckedInput {
         }
     }
 
-    /// Whether the result assumes that this part does not prevent a node from starting, being reached or finding its files.
+    /// Whether the simulation assumes that this part does not prevent a node from starting, being reached or finding its files.
     pub fn is_assumption(&self) -> bool {
         match self {
             UncheckedInput::UnsetVariables { .. }

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use releases::{may_be_secret, may_print_key};
 use scenario::{mask_urls, nearest_key};
 
-use crate::misplaced_secret::{has_secret, masked_name};
+use crate::misplaced_secret::{has_secret_key, masked_name};
 
 const REDACTED: &str = "redacted";
 /// Replaces a secret that contains an unresolved reference. The preflight checks report such a value as unchecked.
@@ -18,16 +18,16 @@ const CHECKSUM_ITERATIONS: u32 = 4096;
 
 /// Returns the properties with all secrets removed or masked.
 pub(super) fn redact(mut properties: BTreeMap<String, String>) -> BTreeMap<String, String> {
-    let has_secret = has_secret(properties.keys().map(String::as_str));
+    let has_secret = has_secret_key(properties.keys().map(String::as_str));
     // An unknown key can be the second line of a password, unless it is a misspelt property.
     properties.retain(|key, _| {
         masked_name(key) == *key && (may_print_key(key, has_secret) || nearest_key(key).is_some())
             || releases::is_known_key(key)
     });
     for (key, value) in &mut properties {
-        let limits_provider =
+        let is_provider_allowlist =
             key.ends_with(".param.allowed.paths") || key.ends_with(".param.allowlist.pattern");
-        if !may_be_secret(key) || limits_provider {
+        if !may_be_secret(key) || is_provider_allowlist {
             *value = mask_urls(value);
         } else if !key.ends_with(JAAS_CONFIG) {
             *value = placeholder(value).to_owned();
@@ -43,9 +43,9 @@ pub(super) fn redact_jaas_entries(properties: &mut BTreeMap<String, String>) {
         .iter_mut()
         .filter(|(key, _)| key.ends_with(JAAS_CONFIG))
     {
-        let is_plain = key.ends_with(".plain.sasl.jaas.config");
-        *value =
-            jaas_entry(value.trim(), is_plain).unwrap_or_else(|| placeholder(value).to_owned());
+        let is_sasl_plain = key.ends_with(".plain.sasl.jaas.config");
+        *value = redact_jaas_entry(value.trim(), is_sasl_plain)
+            .unwrap_or_else(|| placeholder(value).to_owned());
     }
 }
 
@@ -58,16 +58,16 @@ fn placeholder(secret: &str) -> &'static str {
 }
 
 /// Redacts a JAAS entry, keeping its module, user names and final semicolon. `None` if the entry cannot be parsed.
-fn jaas_entry(mut text: &str, is_plain: bool) -> Option<String> {
+fn redact_jaas_entry(mut text: &str, is_sasl_plain: bool) -> Option<String> {
     if text.contains('\\') {
         return None;
     }
-    let (module, _flag) = (token(&mut text)?, token(&mut text)?);
+    let (module, _flag) = (take_token(&mut text)?, take_token(&mut text)?);
     let mut options = BTreeMap::new();
     while !matches!(text, "" | ";") {
-        let name = token(&mut text)?;
+        let name = take_token(&mut text)?;
         text = text.strip_prefix('=')?;
-        options.insert(name, token(&mut text)?);
+        options.insert(name, take_token(&mut text)?);
     }
     let module = if module.ends_with("LoginModule") {
         module
@@ -82,7 +82,7 @@ fn jaas_entry(mut text: &str, is_plain: bool) -> Option<String> {
         };
         let value = match user {
             _ if name == "username" => value.to_owned(),
-            Some(user) if is_plain && !value.contains("${") => checksum(user, value),
+            Some(user) if is_sasl_plain && !value.contains("${") => checksum(user, value),
             _ => placeholder(value).to_owned(),
         };
         write!(entry, " {}={}", quote_token(name), quote_token(&value)).ok()?;
@@ -96,7 +96,7 @@ fn quote_token(token: &str) -> String {
 }
 
 /// Removes a word or a quoted string from the front of `text`.
-fn token<'a>(text: &mut &'a str) -> Option<&'a str> {
+fn take_token<'a>(text: &mut &'a str) -> Option<&'a str> {
     let start = text.trim_start();
     let is_in_word = |letter: char| letter.is_alphanumeric() || "._-$".contains(letter);
     let (token, rest) = match start.chars().next()? {

@@ -23,7 +23,7 @@ pub(super) struct Summaries {
 }
 
 impl Summaries {
-    /// Splits the folders into known and unreadable. If the node has no segments (probably not copied), no offsets are kept.
+    /// Splits the folders into known and unreadable. If the node has no segments, they were probably not copied, so `known` stays empty.
     fn new(
         folders: impl Iterator<Item = (String, Result<SegmentOffsets, UnreadableReason>)>,
         has_segments: bool,
@@ -55,13 +55,14 @@ pub(super) struct PartitionFiles {
     pub(super) has_unreadable_file: bool,
     /// The scan result of each segment, by base offset. The results are filled in after the directory walk.
     segments: BTreeMap<i64, Result<SegmentEnd, UnreadableReason>>,
-    /// An index or a producer snapshot shows that the folder was copied completely.
+    /// Whether there is an index or a producer snapshot, which shows that the folder was copied completely.
     has_index_or_snapshot: bool,
     producer_snapshot_offset: i64,
     /// The base offset of the last offset index.
     last_index: Option<i64>,
+    /// The entries that lack an offset in their name, or are not regular files.
     misnamed: Vec<String>,
-    /// At startup, a broker replaces segments with the `.swap` files left by a compaction.
+    /// Whether a compaction left a `.swap` file, with which a broker replaces segments at startup.
     has_swap_file: bool,
 }
 
@@ -87,7 +88,7 @@ impl SegmentCollector {
         }
     }
 
-    /// The entry for a partition folder; `None` for nested folders and metadata logs. Renamed folders count as partitions too.
+    /// The entry for a partition folder; `None` for nested folders and metadata logs. Any other name is accepted.
     fn folder(&mut self, dir: &str, folder: &str) -> Option<&mut PartitionFiles> {
         let is_partition =
             !folder.is_empty() && !folder.contains('/') && !world::is_metadata_log(folder);
@@ -192,7 +193,7 @@ impl PartitionFiles {
                 let time_index = segment.with_extension("timeindex");
                 end.torn_end = end
                     .torn_end
-                    .max(segment_end::indexed_end(&time_index, *base));
+                    .max(segment_end::time_index_end(&time_index, *base));
             }
             next_base = *base;
         }
@@ -210,7 +211,7 @@ impl PartitionFiles {
         if self.has_swap_file {
             return Err(UnreadableReason::SwapFile);
         }
-        let first = self.segments.keys().next().copied().unwrap_or(0);
+        let start_offset = self.segments.keys().next().copied().unwrap_or(0);
         let last = self
             .segments
             .values()
@@ -218,7 +219,7 @@ impl PartitionFiles {
         if last.has_wrong_index {
             return Err(UnreadableReason::WrongIndex);
         }
-        let mut offsets = SegmentOffsets::from(first..last.offset);
+        let mut offsets = SegmentOffsets::from(start_offset..last.offset);
         let pairs = self.segments.values().zip(self.segments.keys().skip(1));
         let truncated = pairs
             .clone()
@@ -236,20 +237,20 @@ impl PartitionFiles {
         let samples = &mut offsets.samples;
         samples.extend(ends.clone().find_map(|(_, end)| end.first_batch));
         samples.extend(ends.rev().find_map(|(_, end)| end.last_batch));
-        // The missing segment of an orphaned index may have had records.
-        let orphan = self
+        // An index without a segment shows that the segment was lost, possibly with records.
+        let orphan_end = self
             .last_index
             .filter(|base| !self.segments.contains_key(base))
             .map(|base| base.saturating_add(1));
         offsets.torn_end = last
             .torn_end
-            .max(orphan)
+            .max(orphan_end)
             // Even an empty partition has a segment.
             .max(self.segments.is_empty().then_some(1))
             .max(Some(self.producer_snapshot_offset))
             .filter(|end| *end > last.offset);
         // Report trailing bytes only for segments without missing records; the others are covered by `gaps` and `torn_end`.
-        let padded = self.segments.iter().filter_map(|(base, end)| {
+        let with_trailing_bytes = self.segments.iter().filter_map(|(base, end)| {
             let next = self
                 .segments
                 .range(base.saturating_add(1)..)
@@ -265,13 +266,14 @@ impl PartitionFiles {
                 next.is_none(),
             ))
         });
-        offsets.excess = padded.collect();
+        offsets.excess = with_trailing_bytes.collect();
         offsets.misnamed.clone_from(&self.misnamed);
         offsets.misnamed.sort();
         Ok(offsets)
     }
 }
 
+/// `(Some(archive), path in the archive)` or `(None, local path)` for `dir`; `None` if its segment files are not available.
 fn location<'a>(directories: &'a Directories, dir: &str) -> Option<(Option<&'a Path>, String)> {
     match directories {
         Directories::Archive(..) => None,

@@ -32,7 +32,7 @@ impl Setting {
         format!("{}={value}", self.name)
     }
 
-    /// Whether the file is a Java properties file.
+    /// Whether `name` is a key in a Java properties file, as opposed to an environment variable.
     pub fn is_property(&self) -> bool {
         self.is_property
     }

@@ -20,15 +20,20 @@ use super::not_checked::UncheckedInput;
 /// The id of a new cluster whose files do not specify one.
 const NEW_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
 
-/// Prepares `--new-cluster`: sets the cluster id and initial voters of each node that no image entry point formats.
+/// Prepares `--new-cluster`: sets the cluster id and initial voters of each node that is not formatted by a container's entry point.
 pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
-    let from_image = |(source, _): &(&mut NodeSource, _)| {
-        let default = || source.entry_point()?.image.default_cluster_id();
+    let container_cluster_id = |(source, _): &(&mut NodeSource, _)| {
+        let default = || {
+            source
+                .container_with_entry_point()?
+                .image
+                .default_cluster_id()
+        };
         Some(source.container_cluster_id().or_else(default)?.to_owned())
     };
     let cluster_id = nodes
         .iter()
-        .find_map(from_image)
+        .find_map(container_cluster_id)
         .unwrap_or_else(|| NEW_CLUSTER_ID.to_owned());
     let mut random = SeededValues::new(Rng::from_seed(u64::MAX), 0);
     let voter = |(source, config): &(&mut NodeSource, &ServerConfig)| {
@@ -55,7 +60,7 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
     let voters = controllers.filter_map(voter).collect::<Vec<_>>().join(",");
     for (source, _) in nodes
         .iter_mut()
-        .filter(|(source, _)| source.entry_point().is_none())
+        .filter(|(source, _)| source.container_with_entry_point().is_none())
     {
         let id = source
             .container_cluster_id()
@@ -73,7 +78,9 @@ pub(super) fn format(
     disk: &mut SimDisk,
     clock_ms: i64,
 ) -> Result<(), Box<Cause>> {
-    let image = source.entry_point().map(|container| container.image);
+    let image = source
+        .container_with_entry_point()
+        .map(|container| container.image);
     if image == Some(Image::Bitnami) {
         let image = Image::Bitnami.name();
         source
@@ -105,9 +112,9 @@ pub(super) fn format(
     }
     let mut request = FormatRequest::new(id);
     request.already_formatted = AlreadyFormatted::Skipped;
-    let mut flag = "";
+    let mut flag_note = "";
     if config.quorum_voters.is_empty() && config.has_role(ProcessRole::Controller) {
-        (request.quorum, flag) = quorum_flag(source);
+        (request.quorum, flag_note) = quorum_flag(source);
     }
     let release = config.release;
     let format_error = |error: &dyn fmt::Display| Box::new(Cause::FormatFails(error.to_string()));
@@ -117,7 +124,7 @@ pub(super) fn format(
         .map_err(|error| format_error(&error))?;
     disk.sync_all();
     if source.initial_controllers.is_some() {
-        let voters_note = if flag.is_empty() {
+        let voters_note = if flag_note.is_empty() {
             ""
         } else {
             ", with all given controllers as the initial voters"
@@ -127,12 +134,12 @@ pub(super) fn format(
         ));
         return Ok(());
     }
-    let formatter = image.map_or("the start script".to_owned(), |image| {
+    let formatted_by = image.map_or("the start script".to_owned(), |image| {
         format!("the entry point of {}", image.name())
     });
     source.notes.extend(plan.directories.iter().map(|directory| {
         let (id, path) = (config.node_id, &directory.path);
-        format!("node {id}: {path} is not formatted, so {formatter} formats it as a new directory of {release}{flag}")
+        format!("node {id}: {path} is not formatted, so {formatted_by} formats it as a new directory of {release}{flag_note}")
     }));
     Ok(())
 }
@@ -143,7 +150,7 @@ fn variable<'a>(source: &'a NodeSource, name: &str) -> Option<&'a str> {
 
 /// The `kafka-storage format` quorum flag for a controller without static voters, and a description of the flag for the user.
 fn quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
-    let has_entry_point = source.entry_point().is_some();
+    let has_entry_point = source.container_with_entry_point().is_some();
     let from_image = variable(source, "KAFKA_INITIAL_CONTROLLERS").filter(|_| has_entry_point);
     match from_image.or(source.initial_controllers.as_deref()) {
         Some(voters) => (
@@ -169,7 +176,7 @@ fn cluster_id(
     let mut ids = stored
         .iter()
         .filter_map(|(dir, id)| Some((*dir, id.clone()?)));
-    let container = source.entry_point();
+    let container = source.container_with_entry_point();
     let image = container.map(|container| container.image);
     let image_reuses_id =
         |dir: &str| image == Some(Image::Bitnami) && path::clean(dir) == bitnami::DATA_DIR;
@@ -180,8 +187,8 @@ fn cluster_id(
         let (name, id) = container.cluster_id()?;
         Some((Some(container.service.setting(name)), id.to_owned()))
     });
-    if let (Some(option), Some((Some(setting), id))) = (&source.cluster_id, &from_file)
-        && option != id
+    if let (Some(cli_id), Some((Some(setting), id))) = (&source.cluster_id, &from_file)
+        && cli_id != id
         && !id.contains("${")
     {
         source

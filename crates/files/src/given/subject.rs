@@ -32,7 +32,7 @@ pub use crate::compat::Subject;
 pub struct InputNode {
     pub config_path: String,
     pub loaded: LoadedNode,
-    /// The offsets in the segments of each partition folder, by its path, as far as the input contains them.
+    /// The offsets in the segments of each partition folder, by its path, if the input includes segment files.
     pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
     /// The partition folders whose offsets could not be determined, with the reasons.
     pub unreadable_folders: BTreeMap<String, UnreadableReason>,
@@ -55,7 +55,7 @@ pub struct InputNode {
 }
 
 impl InputNode {
-    /// Reads the directories of a node within the limits of `budget`, and runs the entry point of its image on the copy.
+    /// Reads the directories of a node within the limits of `budget`, and runs its container's entry point on the simulated disk.
     pub(super) fn read(
         mut source: NodeSource,
         config: ServerConfig,
@@ -71,7 +71,7 @@ impl InputNode {
         let mut loaded = load(config, |_, select| {
             let contents = directories.read(budget, &mut |dir, entry| {
                 segment_collector.add(dir, entry);
-                if is_broker && crate::topic_data::is_unmodelled(entry) {
+                if is_broker && crate::topic_data::is_unmodelled_entry(entry) {
                     unmodelled_paths.push(disk::path::join(dir, entry.path));
                 }
                 if world::is_metadata_log(disk::path::parent(entry.path)) {
@@ -139,9 +139,9 @@ impl InputNode {
         self.source.archive.is_some() && self.collection.is_some()
     }
 
-    /// The variable from which the node's image takes the cluster id.
+    /// The variable from which the node's container image takes the cluster id.
     pub fn cluster_id_variable(&self) -> Option<&'static str> {
-        let image = self.source.entry_point()?.image;
+        let image = self.source.container_with_entry_point()?.image;
         image.cluster_id_variables().last().copied()
     }
 
@@ -159,12 +159,12 @@ impl InputNode {
         !words.is_empty() && words.iter().all(is_idle)
     }
 
-    /// A path of the configuration as the host sees it.
+    /// Maps a path inside the node's container to the path on the host. A path that is not mounted is returned unchanged.
     pub fn host_path(&self, path: &str) -> String {
         self.source.host_path(path)
     }
 
-    pub(super) fn missing_reason(&self, dir: &str) -> String {
+    pub(super) fn missing_dir_reason(&self, dir: &str) -> String {
         match self.source.storage_of(dir) {
             Mount::Volume { name, .. } => format!("it is in the Docker volume {name}"),
             Mount::Anonymous => "it is in an anonymous Docker volume".to_owned(),
@@ -184,7 +184,7 @@ impl InputNode {
     }
 
     /// Reads the configuration with which this node restarts later. At least one of `releases` must accept it. Its
-    /// notes and unchecked parts are added to those of the node.
+    /// notes and unchecked parts are added to those of the node, unless it has a different node id.
     pub fn next_configuration(
         &mut self,
         file: &str,
@@ -218,7 +218,7 @@ impl InputNode {
         self.notes.extend(notes);
         self.not_checked.append(&mut source.not_checked);
         let is_service = source.compose_service().is_some();
-        let is_moved = |dir: &String| {
+        let is_remounted = |dir: &String| {
             self.source
                 .mount(dir)
                 .is_some_and(|old| source.mount(dir) != Some(old))
@@ -226,7 +226,7 @@ impl InputNode {
         match config
             .all_directories()
             .into_iter()
-            .find(|dir| is_service && is_moved(dir))
+            .find(|dir| is_service && is_remounted(dir))
         {
             Some(dir) => Err(Diagnosis::new(format!(
                 "this file mounts another volume at {dir}, which a later step cannot do"

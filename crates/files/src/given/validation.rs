@@ -39,7 +39,7 @@ const CLIENT_PROPERTIES: &str = "acks allow.auto.create.topics auto.commit.inter
     reconnect.backoff.ms retries retry.backoff.ms sasl.mechanism security.protocol send.buffer.bytes session.timeout.ms \
     transaction.timeout.ms transactional.id value.deserializer value.serializer";
 
-/// Config providers see the files and variables of the node's container.
+/// Gives config providers access to the files and variables of the node's container.
 impl Sources for &NodeSource {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
         match self.storage_of(path) {
@@ -95,20 +95,20 @@ pub(super) fn validate(
     if source.hashes_jaas_passwords {
         super::redaction::redact_jaas_entries(&mut values);
     }
-    let is_unknown = |key: &str| {
+    let has_unknown_value = |key: &str| {
         let has_unset = source
             .service()
             .is_some_and(|service| !service.environment.unset.is_empty());
         let value = source.properties.get(key).unwrap_or_default();
-        unresolved.iter().any(|known| known == key) || has_unset && value.contains("${")
+        unresolved.iter().any(|other| other == key) || has_unset && value.contains("${")
     };
-    if is_unknown("advertised.listeners") {
+    if has_unknown_value("advertised.listeners") {
         replace_unknown_broker_hosts(&mut values);
     }
     // Drop unresolved references that fail to parse as a number or boolean: a real server would see the resolved value.
     for rules in releases {
         while let Err(ConfigError::Value { key, .. }) = ServerConfig::parse(rules, values.clone()) {
-            if !is_unknown(&key)
+            if !has_unknown_value(&key)
                 || ESSENTIAL_KEYS.contains(&key.as_str())
                 || values.remove(&key).is_none()
             {
@@ -117,7 +117,7 @@ pub(super) fn validate(
         }
     }
     let config = parse_for_any(releases, &values).map_err(|error| {
-        let is_unresolved = |key: &&str| is_unknown(key) && values.get(*key).is_some_and(|value| value.contains("${"));
+        let is_unresolved = |key: &&str| has_unknown_value(key) && values.get(*key).is_some_and(|value| value.contains("${"));
         match ESSENTIAL_KEYS.into_iter().find(is_unresolved) {
             Some(key) => Diagnosis::new(format!("the value of {key} is needed, but it cannot be resolved here"))
                 .at(location(source, key))
@@ -155,14 +155,14 @@ pub(super) fn validate(
 /// The files and variables of this machine. A file whose directory does not exist here is assumed to be on another machine.
 #[derive(Default)]
 struct LocalSources {
-    lacks_file: bool,
+    has_missing_file: bool,
 }
 
 impl Sources for LocalSources {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
         let is_local = Path::new(path).parent().is_some_and(Path::is_dir);
         let content = read_referenced_file(path).or_else(|| (!is_local).then(Vec::new));
-        self.lacks_file |= content.is_none();
+        self.has_missing_file |= content.is_none();
         content
     }
 
@@ -177,20 +177,20 @@ fn local_provider_error(source: &NodeSource) -> Option<Diagnosis> {
     let error = resolve(source.properties.iter(), &mut sources).err()?;
     let advice = "if the node runs on another machine, name its directories with --data";
     sources
-        .lacks_file
+        .has_missing_file
         .then(|| config_diagnosis(source, &error).advice(advice))
 }
 
 /// Replaces unresolved hosts in advertised broker listeners with a placeholder. Controllers do not use these addresses.
 fn replace_unknown_broker_hosts(values: &mut BTreeMap<String, String>) {
-    let controllers = values
+    let controller_names = values
         .get("controller.listener.names")
         .cloned()
         .unwrap_or_default();
     let replace_host = |listener: &str| {
         let (name, address) = listener.split_once("://")?;
         let (host, port) = address.rsplit_once(':')?;
-        let is_controller = controllers
+        let is_controller = controller_names
             .split(',')
             .any(|controller| controller.trim().eq_ignore_ascii_case(name.trim()));
         (host.contains("${") && !port.contains('}') && !is_controller)
@@ -256,7 +256,7 @@ fn ignored_properties(source: &NodeSource) -> impl Iterator<Item = (String, Stri
     })
 }
 
-/// Whether a key is meant for Confluent's server or for the scripts of an image.
+/// Whether a key is meant for Confluent's server or for the scripts of a container image.
 fn is_vendor_key(key: &str) -> bool {
     let (first, last) = (key.split('.').next(), key.rsplit('.').next());
     matches!(first, Some("confluent" | "rest" | "jmx"))

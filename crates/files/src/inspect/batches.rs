@@ -12,9 +12,9 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::file_report::{Content, FileReport, PositionedBatch};
 
-// Positions of fields in a batch header.
-const LEADER_EPOCH_AT: u64 = 12;
-const LAST_OFFSET_DELTA_AT: u64 = 23;
+// Byte positions within a batch header.
+const LEADER_EPOCH_POSITION: u64 = 12;
+const LAST_OFFSET_DELTA_POSITION: u64 = 23;
 
 /// Returns all batches with a readable header, and the corruption found. The scan continues past checksum errors.
 fn scan(path: &str, content: &Bytes) -> (Vec<PositionedBatch>, Vec<Corrupt>) {
@@ -69,14 +69,14 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     let path = report.path.clone();
     let (batches, damage) = scan(&path, content);
     if let Some(first) = damage.first() {
-        let valid = valid_bytes(&batches);
-        let truncated_bytes = content.len() as u64 - valid;
+        let valid_len = valid_bytes(&batches);
+        let truncated_bytes = content.len() as u64 - valid_len;
         let problem = match first.damage {
             Damage::Torn => "ends inside a batch",
             Damage::Invalid => "contains an invalid batch",
         };
         report.note(format!(
-            "{problem}: the next start keeps the first {valid} bytes, truncates {truncated_bytes}, and deletes all later segments"
+            "{problem}: the next start keeps the first {valid_len} bytes, truncates {truncated_bytes}, and deletes all later segments"
         ));
     }
     report.damage.extend(damage);
@@ -102,7 +102,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         } else if i64::from(batch.last_offset_delta()) != i64::from(batch.count()) - 1 {
             let expected = format!("a last offset delta of {}", batch.count() - 1);
             let found = batch.last_offset_delta().to_string();
-            report.add_invalid(position + LAST_OFFSET_DELTA_AT, expected, found);
+            report.add_invalid(position + LAST_OFFSET_DELTA_POSITION, expected, found);
         } else if batch.base_offset() != next_offset {
             let found = format!("offset {}", batch.base_offset());
             let expected = format!("a batch that starts at offset {next_offset}");
@@ -111,7 +111,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         if batch.leader_epoch() < epoch {
             let expected = format!("epoch {epoch} or later");
             let found = format!("epoch {}", batch.leader_epoch());
-            report.add_invalid(position + LEADER_EPOCH_AT, expected, found);
+            report.add_invalid(position + LEADER_EPOCH_POSITION, expected, found);
         }
         (next_offset, epoch) = (next_offset.max(batch.next_offset()), batch.leader_epoch());
     }
@@ -123,7 +123,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     report.content = Content::Batches(batches);
 }
 
-/// Number of bytes before the first damage.
+/// The length of the leading batches whose checksums are correct.
 fn valid_bytes(batches: &[PositionedBatch]) -> u64 {
     let valid = batches.iter().take_while(|batch| batch.checksum_holds);
     valid

@@ -28,7 +28,6 @@ const MAX_PRINTED: usize = 40;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {
-    /// Both files have the same content.
     Same,
     /// Both are snapshots with the same id and the same records, but in a different order or with different timestamps.
     SameRecords,
@@ -49,7 +48,6 @@ impl Status {
     }
 }
 
-/// A difference between two files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Difference {
     /// Path of the field, such as `batches[2].records[0].data.featureLevel`.
@@ -58,7 +56,6 @@ pub struct Difference {
     pub right: Option<Value>,
 }
 
-/// The comparison of one file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FileDiff {
     /// Path of the file in the sources.
@@ -66,7 +63,7 @@ pub struct FileDiff {
     pub status: Status,
     /// The differences, at most [`MAX_DIFFERENCES`].
     pub differences: Vec<Difference>,
-    /// The number of differences omitted after the limit. Each later batch that differs counts as one.
+    /// The number of differences omitted from `differences`. Once the limit is exceeded, each differing batch adds only one.
     #[serde(rename = "more_differences")]
     pub more: usize,
 }
@@ -92,8 +89,9 @@ impl FileDiff {
 
 /// Compares two reports file by file. Two single files are compared even if their names differ.
 pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) -> Vec<FileDiff> {
-    let single = left.source.kind == SourceKind::File && right.source.kind == SourceKind::File;
-    if let (true, [a], [b]) = (single, &left.files[..], &right.files[..]) {
+    let are_single_files =
+        left.source.kind == SourceKind::File && right.source.kind == SourceKind::File;
+    if let (true, [a], [b]) = (are_single_files, &left.files[..], &right.files[..]) {
         return vec![compare_files(a, b, secrets)];
     }
     let mut pairs: BTreeMap<&str, (Option<&FileReport>, Option<&FileReport>)> = BTreeMap::new();
@@ -151,12 +149,12 @@ fn compare_files(left: &FileReport, right: &FileReport, secrets: Secrets) -> Fil
     file.status = Status::Differs;
     compare_content(left, right, secrets, &mut file);
     if file.differences.is_empty() {
-        let same = left_bytes.iter().zip(right_bytes);
-        let same = same.take_while(|(a, b)| a == b).count();
+        let byte_pairs = left_bytes.iter().zip(right_bytes);
+        let position = byte_pairs.take_while(|(a, b)| a == b).count();
         file.differences.push(Difference {
-            at: format!("byte {same}"),
-            left: left_bytes.get(same).map(to_json),
-            right: right_bytes.get(same).map(to_json),
+            at: format!("byte {position}"),
+            left: left_bytes.get(position).map(to_json),
+            right: right_bytes.get(position).map(to_json),
         });
     }
     file
@@ -165,15 +163,15 @@ fn compare_files(left: &FileReport, right: &FileReport, secrets: Secrets) -> Fil
 /// Compares the parsed contents before redaction, so that differing secrets are detected.
 fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, diff: &mut FileDiff) {
     if let (Content::Batches(a), Content::Batches(b)) = (&left.content, &right.content) {
-        for at in 0..a.len().max(b.len()) {
-            let (a, b) = (a.get(at), b.get(at));
+        for index in 0..a.len().max(b.len()) {
+            let (a, b) = (a.get(index), b.get(index));
             if diff.more > 0 {
                 let bytes = |entry: Option<&PositionedBatch>| Some(entry?.batch.bytes().clone());
                 diff.more += usize::from(bytes(a) != bytes(b));
                 continue;
             }
             let as_json = |secrets| [a, b].map(|batch| Some(batch_json(batch?, secrets)));
-            diff_json(&format!("batches[{at}]"), as_json, secrets, diff);
+            diff_json(&format!("batches[{index}]"), as_json, secrets, diff);
         }
     } else {
         let value = |file: &FileReport, secrets| match content(&file.content, secrets) {
@@ -235,12 +233,10 @@ fn diff_values(at: &str, pair: Pair, printable: Pair, diff: &mut FileDiff) {
     }
 }
 
-/// Whether both sides were read completely.
 pub fn are_complete(left: &InspectReport, right: &InspectReport) -> bool {
     left.is_complete() && right.is_complete()
 }
 
-/// The comparison as JSON.
 pub fn document(left: &InspectReport, right: &InspectReport, files: &[FileDiff]) -> Value {
     #[derive(Serialize)]
     struct Document<'a> {
@@ -263,7 +259,6 @@ pub fn document(left: &InspectReport, right: &InspectReport, files: &[FileDiff])
     })
 }
 
-/// Prints the comparison as text.
 pub fn print(
     left: &InspectReport,
     right: &InspectReport,
@@ -271,8 +266,9 @@ pub fn print(
     console: &mut Console,
 ) -> Result<(), CommandError> {
     if !are_complete(left, right) {
-        let head = "NOT READ COMPLETELY: do not draw conclusions from equal or missing files below";
-        writeln!(console.out, "{}", console.paint(Tone::Bad, head))?;
+        let heading =
+            "NOT READ COMPLETELY: do not draw conclusions from equal or missing files below";
+        writeln!(console.out, "{}", console.paint(Tone::Bad, heading))?;
     }
     for report in [left, right] {
         for line in list_unreadable(&report.source.not_read) {

@@ -15,7 +15,7 @@ use super::file_report::{Content, FileReport, PositionedBatch};
 use super::source::SourceKind;
 use crate::archive::Compression;
 use crate::json::{self, MappedSeq, Secrets};
-use crate::misplaced_secret::{has_joined_line, has_secret};
+use crate::misplaced_secret::{has_joined_line, has_secret_key};
 use crate::to_json::to_json;
 
 #[doc(hidden)]
@@ -141,8 +141,9 @@ impl Serialize for FileDocument<'_> {
         map.serialize_entry("size", &file.size)?;
         match &file.content {
             Content::Batches(batches) => {
-                let batches =
-                    MappedSeq(batches.as_slice(), |entry| reported_batch(entry, *secrets));
+                let batches = MappedSeq(batches.as_slice(), |entry| {
+                    batch_json_with_alias(entry, *secrets)
+                });
                 map.serialize_entry("batches", &batches)?;
             }
             other => {
@@ -214,7 +215,7 @@ pub fn batch_json(entry: &PositionedBatch, secrets: Secrets) -> Value {
 }
 
 /// Like [`batch_json`], with `checksum_valid` as an alias of the key `checksum_holds`. Diffs omit the alias.
-fn reported_batch(entry: &PositionedBatch, secrets: Secrets) -> Value {
+fn batch_json_with_alias(entry: &PositionedBatch, secrets: Secrets) -> Value {
     let mut value = batch_json(entry, secrets);
     value["checksum_valid"] = entry.checksum_holds.into();
     value
@@ -250,7 +251,7 @@ fn meta_properties(meta: &MetaProperties) -> Value {
 
 fn properties(file: &Properties, secrets: Secrets) -> Value {
     let mut redacted_keys = 0;
-    let has_secret = has_secret(file.iter().map(|(key, _)| key));
+    let has_secret = has_secret_key(file.iter().map(|(key, _)| key));
     let entries = file.iter().map(|(key, value)| {
         if secrets == Secrets::Shown || !(is_secret(key, value) || has_joined_line(key, value)) {
             return (key.to_owned(), value.into());
@@ -273,7 +274,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_checksum_result_has_both_keys() {
+    fn the_checksum_result_is_written_under_its_key_and_its_alias() {
         for checksum_holds in [true, false] {
             let mut builder = BatchBuilder::data(0, 1, 0);
             builder.append_value(b"value");
@@ -282,7 +283,7 @@ mod tests {
                 batch: builder.finish(),
                 checksum_holds,
             };
-            let value = reported_batch(&entry, Secrets::Shown);
+            let value = batch_json_with_alias(&entry, Secrets::Shown);
             assert_eq!(value["checksum_valid"], checksum_holds);
             assert_eq!(value["checksum_holds"], checksum_holds);
         }

@@ -1,4 +1,4 @@
-//! The content of one file.
+//! The result of inspecting one file.
 
 use bytes::Bytes;
 use config::meta_properties::MetaProperties;
@@ -12,7 +12,7 @@ use raft_log::{Corrupt, FileKind};
 #[doc(hidden)]
 pub use crate::compat::BatchAt;
 
-/// The readable content of a file.
+/// The parsed content of a file.
 #[derive(Clone, Debug)]
 pub enum Content {
     Batches(Vec<PositionedBatch>),
@@ -37,19 +37,18 @@ pub struct PositionedBatch {
     pub checksum_holds: bool,
 }
 
-/// The result of `inspect` for a file: its kind, its content and its damage.
+/// The kind, the parsed content and the corruption of a file.
 #[derive(Clone, Debug)]
 pub struct FileReport {
-    /// Path of the file in the source.
+    /// Path of the file in the inspected directory or archive.
     pub path: String,
     pub kind: FileKind,
     pub size: u64,
     /// The bytes of the file; `None` if they were not read.
     pub bytes: Option<Bytes>,
     pub content: Content,
-    /// The corrupt parts of the file.
     pub damage: Vec<Corrupt>,
-    /// Remarks for the user, such as what a server would do with the file.
+    /// Notes for the user, such as what a server would do with the file.
     pub notes: Vec<String>,
 }
 

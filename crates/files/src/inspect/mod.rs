@@ -22,7 +22,6 @@ use raft_log::FileKind;
 pub use source::Source;
 use terminal::Diagnosis;
 
-/// The content of a source, file by file.
 #[derive(Clone, Debug)]
 pub struct InspectReport {
     pub source: Source,
@@ -36,7 +35,6 @@ impl InspectReport {
         self.source.not_read.is_empty()
     }
 
-    /// Number of damaged files.
     pub fn damaged_count(&self) -> usize {
         let damaged = self.files.iter().filter(|file| !file.damage.is_empty());
         damaged.count()

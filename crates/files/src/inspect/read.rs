@@ -84,10 +84,10 @@ fn text(path: &str, content: &Bytes) -> Result<Content, Corrupt> {
 
 /// Validates the header of a producer snapshot: version 1, a CRC-32C of the rest, and the number of producers.
 fn inspect_producer_snapshot(report: &mut FileReport, content: &Bytes) {
-    const HEADER: usize = 10;
+    const HEADER_BYTES: usize = 10;
     let path = &report.path;
-    let field = |at: usize| u32::from_be_bytes([0, 1, 2, 3].map(|byte| content[at + byte]));
-    let damage = if content.len() < HEADER {
+    let u32_at = |at: usize| u32::from_be_bytes([0, 1, 2, 3].map(|byte| content[at + byte]));
+    let damage = if content.len() < HEADER_BYTES {
         let found = format!("the end of the file after {} bytes", content.len());
         Corrupt::torn(
             path,
@@ -97,11 +97,11 @@ fn inspect_producer_snapshot(report: &mut FileReport, content: &Bytes) {
         )
     } else if content[..2] != [0, 1] {
         Corrupt::invalid(path, 0, "version 1", format!("{:02x?}", &content[..2]))
-    } else if field(2) != crc32c::crc32c(&content[6..]) {
+    } else if u32_at(2) != crc32c::crc32c(&content[6..]) {
         let expected = format!("CRC-32C {:08x}", crc32c::crc32c(&content[6..]));
-        Corrupt::invalid(path, 2, expected, format!("{:08x}", field(2)))
+        Corrupt::invalid(path, 2, expected, format!("{:08x}", u32_at(2)))
     } else {
-        return report.note(format!("{} producers", field(6)));
+        return report.note(format!("{} producers", u32_at(6)));
     };
     report.damage.push(damage);
     report.note("the next start creates it again");

@@ -11,8 +11,8 @@ use super::file_report::Content;
 
 /// Whether both files are complete snapshots with the same id and the same records.
 ///
-/// Record order, batch boundaries and timestamps are ignored, because they vary between processes. Images use hash maps, and keys such as
-/// `ConfigResource` hash by enum identity (`4.4:metadata/…/image/ConfigurationsImage.java`,
+/// Record order, batch boundaries and timestamps are ignored, because they vary between processes. Metadata images use hash maps, and
+/// keys such as `ConfigResource` hash by enum identity (`4.4:metadata/…/image/ConfigurationsImage.java`,
 /// `4.4:clients/…/common/config/ConfigResource.java`).
 pub(super) fn have_same_records(left: &FileReport, right: &FileReport) -> bool {
     let id = |file: &FileReport| parse_name(file_name(&file.path)).ok().flatten();

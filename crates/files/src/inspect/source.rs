@@ -40,7 +40,7 @@ pub struct SourceFile {
     pub change: Option<String>,
 }
 
-/// The files of a source.
+/// The files read from the input of `inspect`.
 #[derive(Clone, Debug)]
 pub struct Source {
     /// The input path, as passed on the command line.
@@ -50,7 +50,7 @@ pub struct Source {
     pub files: Vec<SourceFile>,
     /// Entries that were not read, or not completely. If there are any, a file that seems missing may exist.
     pub not_read: Vec<SkippedEntry>,
-    /// Descriptions of the directories that a process uses or may use.
+    /// A warning for each directory with a `.lock` file, which means that a server may be using it.
     pub in_use: Vec<String>,
     /// Number of topic partition folders. Their files are not read.
     pub topic_folders: usize,
@@ -89,7 +89,7 @@ pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
 /// Walks a directory without reading a file. This finds the topic folders, and fails early if the tree has too many entries.
 fn prescan(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
     let (mut disk, mut entries) = (ReadOnlyDisk::new(StdDisk::new()), 0);
-    // The next pass reports what cannot be listed.
+    // Ignore errors here: `read` walks the tree again and reports them.
     let _ = read_tree(&mut disk, root, &mut Budget::default(), &mut |entry| {
         entries += usize::from(!topics.should_skip(entry) && !is_partition_name(entry.name()));
         match (entry.kind, entry.via) {
@@ -209,7 +209,7 @@ fn source_file(mut file: ReadFile) -> SourceFile {
     }
 }
 
-/// What to read from a directory or an archive: the files of a controller, and the directories that may contain them.
+/// What to read from a directory or an archive: a controller's files and their directories. Adds lock warnings to `in_use`.
 fn read_policy(
     root: &str,
     entry: &Candidate,

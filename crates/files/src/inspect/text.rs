@@ -28,7 +28,6 @@ pub enum Verbosity {
     Full,
 }
 
-/// Prints the report.
 pub fn print(
     report: &InspectReport,
     verbosity: Verbosity,
@@ -143,15 +142,15 @@ fn print_batches(
     console: &mut Console,
 ) -> Result<(), CommandError> {
     while let Some(first) = batches.first() {
-        let run = leading_no_op_count(batches);
-        if run < MIN_COLLAPSED_BATCHES {
+        let run_len = leading_no_op_count(batches);
+        if run_len < MIN_COLLAPSED_BATCHES {
             print_batch(first, secrets, console)?;
             batches = &batches[1..];
             continue;
         }
-        let last = &batches[run - 1].batch;
+        let last = &batches[run_len - 1].batch;
         let line = format!(
-            "byte {}: {run} batches of no-op records, offsets {} to {}, epoch {}, {} to {}",
+            "byte {}: {run_len} batches of no-op records, offsets {} to {}, epoch {}, {} to {}",
             first.position,
             first.batch.base_offset(),
             last.last_offset(),
@@ -160,18 +159,18 @@ fn print_batches(
             java_date(last.base_timestamp()),
         );
         writeln!(console.out, "  {}", console.paint(Tone::Faint, &line))?;
-        batches = &batches[run..];
+        batches = &batches[run_len..];
     }
     Ok(())
 }
 
 /// Number of leading batches that hold only no-op records, are intact, and follow each other in one epoch.
 fn leading_no_op_count(batches: &[PositionedBatch]) -> usize {
-    let mut next = None;
+    let mut next_offset_and_epoch = None;
     let is_no_op = |entry: &VersionedRecord| matches!(entry.record, MetadataRecord::NoOp(_));
     let run = batches.iter().take_while(|entry| {
         let batch = &entry.batch;
-        let expected = next.replace((batch.next_offset(), batch.leader_epoch()));
+        let expected = next_offset_and_epoch.replace((batch.next_offset(), batch.leader_epoch()));
         entry.checksum_holds
             && !batch.is_control()
             && expected.is_none_or(|start| start == (batch.base_offset(), batch.leader_epoch()))

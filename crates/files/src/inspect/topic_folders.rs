@@ -17,6 +17,7 @@ pub(super) struct TopicFolders {
     log_directories: BTreeSet<String>,
     /// Folders with a `quorum-state`: renamed copies of the metadata log.
     metadata_log_copies: BTreeSet<String>,
+    /// Folders that are named like a partition but turned out not to be one. Their files are read.
     misclassified: BTreeSet<String>,
 }
 

@@ -15,7 +15,7 @@ pub enum Secrets {
 }
 
 impl Secrets {
-    /// Shown only if the user requested it.
+    /// `Shown` if `requested`, otherwise `Redacted`.
     pub fn shown_if(requested: bool) -> Self {
         if requested {
             Secrets::Shown
@@ -65,7 +65,6 @@ impl Fields {
         }
     }
 
-    /// Sets how byte strings are printed.
     #[must_use]
     pub fn with_bytes(self, bytes: ByteStrings) -> Self {
         Fields { bytes, ..self }
@@ -82,9 +81,9 @@ impl Fields {
         }
     }
 
-    fn scalar(&mut self, value: Value) {
-        let hidden = self.secrets == Secrets::Redacted && self.secrecy() == Secrecy::Secret;
-        self.put(if hidden {
+    fn put_scalar(&mut self, value: Value) {
+        let is_redacted = self.secrets == Secrets::Redacted && self.secrecy() == Secrecy::Secret;
+        self.put(if is_redacted {
             Value::from("(redacted)")
         } else {
             value
@@ -149,21 +148,21 @@ impl Visitor for Fields {
     }
 
     fn boolean(&mut self, value: bool) {
-        self.scalar(Value::from(value));
+        self.put_scalar(Value::from(value));
     }
 
     fn integer(&mut self, value: i64) {
-        self.scalar(Value::from(value));
+        self.put_scalar(Value::from(value));
     }
 
     fn float(&mut self, value: f64) {
         // JSON has no NaN and no infinity, so their names are written as text.
         let number = serde_json::Number::from_f64(value);
-        self.scalar(number.map_or_else(|| Value::from(value.to_string()), Value::Number));
+        self.put_scalar(number.map_or_else(|| Value::from(value.to_string()), Value::Number));
     }
 
     fn string(&mut self, value: &str) {
-        self.scalar(Value::from(value));
+        self.put_scalar(Value::from(value));
     }
 
     fn bytes(&mut self, value: &[u8]) {
@@ -171,11 +170,11 @@ impl Visitor for Fields {
             (ByteStrings::Counted, Some(Frame::Struct { fields, name, .. })) => {
                 fields.insert(format!("{name}SizeInBytes"), value.len().into());
             }
-            _ => self.scalar(Value::from(STANDARD.encode(value))),
+            _ => self.put_scalar(Value::from(STANDARD.encode(value))),
         }
     }
 
     fn uuid(&mut self, value: Uuid) {
-        self.scalar(Value::from(value.to_string()));
+        self.put_scalar(Value::from(value.to_string()));
     }
 }

@@ -8,10 +8,8 @@ use records::metadata::RecordKind;
 use records::{FieldKind, FieldSchema, StructSchema, Uuid};
 use serde_json::Value;
 
-/// Why a JSON record cannot be encoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EncodeError {
-    /// There is no record type with this name.
     #[error("there is no record {0}")]
     UnknownType(String),
     /// The record lacks a field of its version.
@@ -30,9 +28,10 @@ pub enum EncodeError {
     },
 }
 
-/// The type of a field.
+/// The kind of JSON value that a field requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExpectedType {
+    /// Any integer.
     WholeNumber,
     /// An integer within the range of the field's type.
     SmallerNumber,
@@ -64,7 +63,7 @@ impl fmt::Display for ExpectedType {
 /// The frame version that every release writes before a record.
 const FRAME_VERSION: u32 = 1;
 
-/// Encodes a record `{"type", "version", "data"}` with its frame.
+/// Encodes a record `{"type", "version", "data"}` after its header: frame version, API key and record version.
 pub fn record(record: &Value) -> Result<Vec<u8>, EncodeError> {
     let name = record["type"].as_str().unwrap_or_default();
     let kind = RecordKind::ALL

@@ -18,8 +18,8 @@ pub use crate::compat::{Expected, filled_in, given};
 /// The record type that every controller writes itself.
 const SELF_WRITTEN_TYPE: &str = "REGISTER_CONTROLLER_RECORD";
 
-/// The batches for a path in a `result.json`. Each batch is a file that contains, for every record, four bytes with
-/// its length, and the encoded record.
+/// The batches for a path in a `result.json`. Each batch is returned as a file that is named after its offset and contains the
+/// encoded records, each prefixed with its length in four bytes.
 pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
     let selection = Selection::parse(path).ok_or_else(|| format!("`{path}` names no batches"))?;
     let mut actions = document["actions"].as_array().into_iter().flatten();
@@ -27,7 +27,7 @@ pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
         .find(|action| action["n"] == selection.action)
         .ok_or_else(|| format!("there is no action {}", selection.action))?;
     let mut files = Files::new();
-    for batch in action[selection.list].as_array().into_iter().flatten() {
+    for batch in action[selection.list_key].as_array().into_iter().flatten() {
         let offset = batch["offset"].as_i64().unwrap_or(-1);
         if batch["control"] == true || !selection.range.contains(&offset) {
             continue;
@@ -59,7 +59,8 @@ pub fn external_records(batch: &Value) -> impl Iterator<Item = &Value> {
 
 struct Selection<'a> {
     action: u64,
-    list: &'a str,
+    /// The key of the action's batch list: `records` or `truncated`.
+    list_key: &'a str,
     range: RangeInclusive<i64>,
 }
 
@@ -67,7 +68,7 @@ impl<'a> Selection<'a> {
     fn parse(path: &'a str) -> Option<Self> {
         let mut parts = path.split('/').peekable();
         let action = parts.next()?.parse().ok()?;
-        let list = parts.next_if_eq(&"truncated").unwrap_or("records");
+        let list_key = parts.next_if_eq(&"truncated").unwrap_or("records");
         let range = match parts.next() {
             None => i64::MIN..=i64::MAX,
             Some(range) => {
@@ -77,7 +78,7 @@ impl<'a> Selection<'a> {
         };
         parts.next().is_none().then_some(Selection {
             action,
-            list,
+            list_key,
             range,
         })
     }
