@@ -51,7 +51,7 @@ pub struct DiagnoseArgs {
 
 /// Runs the command.
 pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let cluster = LoadedCluster::without_steps(&args.copies, console)?;
+    let cluster = LoadedCluster::read_for_diagnose(&args.copies, console)?;
     let (inputs, _log_guard) = (&cluster.inputs, args.log.begin());
     let runner = Runner::new(inputs.inventory(), args.copies.jobs)?;
     let Some(runs) = runner.run_seeds(inputs.plans(), &args.copies, None) else {
@@ -64,7 +64,7 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
         &NodeFiles(&cluster.sources),
         &runner,
     );
-    diagnosis.verdict.notes.extend(runs.note());
+    diagnosis.verdict.notes.extend(runs.reduced_seeds_note());
     let was_interrupted = runner.finish();
     if was_interrupted {
         diagnosis.verdict.add([ProblemKind::Interrupted.into()]);

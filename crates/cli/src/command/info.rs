@@ -74,11 +74,10 @@ fn print(info: &DirectoryInfo, console: &mut Console) -> std::io::Result<()> {
     print_list(console, ["problem", "problems"], &info.problems)
 }
 
-/// Prints a non-empty list under a heading. `nouns` has the singular and the plural for the heading.
 fn print_list(console: &mut Console, nouns: [&str; 2], items: &[String]) -> std::io::Result<()> {
     if items.is_empty() {
         return Ok(());
     }
-    let noun = nouns[usize::from(items.len() > 1)];
+    let noun = nouns[usize::from(items.len() > 1)]; // singular or plural
     writeln!(console.out, "Found {noun}:\n  {}\n", items.join("\n  "))
 }

@@ -1,4 +1,4 @@
-//! `kraftsim live`: one controller on real sockets.
+//! `kraftsim live`: runs one KRaft controller as a real process, with real sockets and files instead of simulated ones.
 
 mod args;
 mod replay;
@@ -25,7 +25,7 @@ const WARNING: &str = "kraftsim live is a laboratory tool: it has no TLS, authen
 
 /// Runs the command.
 pub fn run(args: &LiveArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let default = if args.replay.is_some() {
+    let default_level = if args.replay.is_some() {
         LevelFilter::OFF
     } else {
         LevelFilter::INFO
@@ -34,7 +34,7 @@ pub fn run(args: &LiveArgs, console: &mut Console) -> Result<Exit, CommandError>
         .with_writer(io::stderr)
         .log_internal_errors(false);
     let _log = tracing::subscriber::set_default(
-        log.with_max_level(args.log_level.unwrap_or(default))
+        log.with_max_level(args.log_level.unwrap_or(default_level))
             .finish(),
     );
     match (&args.replay, &args.config, args.kafka) {

@@ -1,10 +1,10 @@
-//! `kraftsim matrix`: shows which bootstrap records a controller writes, for each pair of formatting and running release.
+//! `kraftsim matrix`: shows which bootstrap records a controller writes, by the release that formatted its disk and the one that it runs.
 
 mod cell;
 mod cells;
 mod document;
 mod fixture;
-mod real_cells;
+mod jar_checks;
 mod report;
 mod table;
 
@@ -16,7 +16,7 @@ use releases::{Release, RuleChange};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use self::cells::Matrix;
-use self::real_cells::JarCellChecks;
+use self::jar_checks::JarCellChecks;
 use super::outcomes;
 use crate::builds::{self, Builds};
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -67,11 +67,11 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     }
     outcomes::warn_unused_rules(console, &unused_rules(&matrix), "every cell is")?;
     builds.print_notes(console)?;
-    let real_cells = JarCellChecks::new(&matrix);
+    let jar_checks = JarCellChecks::new(&matrix);
     match args.output.format() {
         _ if args.csv => table::csv(&matrix, console.out)?,
         OutputFormat::Json => {
-            let document = document::document(&matrix, builds.caveats(), &real_cells);
+            let document = document::document(&matrix, builds.caveats(), &jar_checks);
             files::json::print(console, &document)?;
         }
         OutputFormat::Text if selected.is_empty() => {
@@ -80,21 +80,21 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
         OutputFormat::Text => table::print(console, &matrix, table::CellFormat::Descriptions)?,
     }
     if !builds.is_empty() && !args.csv && args.output.format() == OutputFormat::Text {
-        super::checks::print_gaps(console, &real_cells.checks)?;
+        super::checks::print_gaps(console, &jar_checks.checks)?;
         builds.print_limitations(console)?;
     }
-    for failure in &real_cells.failures {
+    for failure in &jar_checks.failures {
         writeln!(
             console.err,
             "failed: {}",
             engine::describe::visible(failure)
         )?;
     }
-    Ok(Exit::failed_if(real_cells.failures.len() as u64))
+    Ok(Exit::failed_if(jar_checks.failures.len() as u64))
 }
 
 impl MatrixArgs {
-    /// The distinct releases of `--kafka` and `--rule`; empty without these options.
+    /// Each release of `--kafka`, both without and with the changes of `--rule`. Empty if neither option is set.
     fn selected_releases(&self) -> Result<Vec<Release>, Diagnosis> {
         let newest = [Release::Kip1170.published()];
         let requested = if self.kafka.is_empty() && !self.rules.is_empty() {
@@ -115,6 +115,7 @@ impl MatrixArgs {
     }
 }
 
+/// The ids of the `--rule` changes that can be reverted without changing the outcomes of their release.
 fn unused_rules(matrix: &Matrix) -> Vec<String> {
     let changes = matrix
         .releases

@@ -1,4 +1,4 @@
-//! Converts scenarios of an earlier kraftsim to the current version.
+//! `kraftsim migrate`: converts scenario files to a later version of the scenario language. A transcript is their expected output.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -24,7 +24,7 @@ conditions also get their standard names and `all of`, and the result must pass 
 rewritten in place, so keep them under version control and read the diff.\n\n\
 Exit status: 0 all scenarios have the version; 1 some need your decision; 2 a scenario cannot be read.";
 
-const MAX_SEED: u64 = 100;
+const MAX_RESEED_SEED: u64 = 100;
 
 /// Arguments of `kraftsim migrate`.
 #[derive(Clone, Debug, Args)]
@@ -85,7 +85,7 @@ fn migrate(
         let advice = "; its transcript differs, and `kraftsim run --bless` renews it";
         return report_failure(&run, advice, console);
     }
-    if !run.outcome.expectations_hold() && !is_fixed_by(args.to, &run) {
+    if !run.outcome.expectations_hold() && !is_fixed_by_conversion(args.to, &run) {
         // Another seed would only hide a violation.
         let may_reseed = run.outcome.unexpected_violations().next().is_none();
         let Some((seed, passing)) = (reseed && may_reseed)
@@ -172,7 +172,7 @@ fn convert(
 
 /// Whether only `expect` lines fail, and they pass after conversion to `version`. For example, `roll` waits for the ISRs from
 /// version 3 on.
-fn is_fixed_by(version: u32, run: &RunReport) -> bool {
+fn is_fixed_by_conversion(version: u32, run: &RunReport) -> bool {
     let judgement = &run.outcome.judgement;
     version >= 3
         && judgement.failures().next().is_none()
@@ -211,10 +211,11 @@ fn commands(run: &RunReport) -> impl Iterator<Item = &Statement> {
     })
 }
 
-/// The lines that got `try`, `refused` or `all of`, and the added ones. Each relaxes a check, so the user should review it.
+/// One message for each line that the conversion added or changed, such as by a `try` prefix. The user should review these lines.
 fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
     let (mut old_commands, text) = (commands(old), new.display_text());
     let changed = commands(new).filter(|statement| {
+        // `demand` is the outcome that the command expects, as set by a `try` or `refused` prefix.
         old_commands.next().is_none_or(|old| {
             old.demand.value != statement.demand.value
                 || old.command.to_string() != statement.command.to_string()
@@ -229,7 +230,7 @@ fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
 }
 
 fn find_passing_seed(run: &RunReport) -> Option<(u64, RunReport)> {
-    (0..=MAX_SEED).find_map(|seed| {
+    (0..=MAX_RESEED_SEED).find_map(|seed| {
         let text = run
             .scenario
             .with_declaration(&run.source.text, &Declaration::Seed(seed));

@@ -1,4 +1,4 @@
-//! Groups runs by their bootstrap outcome (the records that the first controller wrote), and detects `--rule` changes without effect.
+//! Groups runs by the bootstrap records that the first controller wrote, and detects rule changes (`--rule`) that affect no run.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -17,7 +17,7 @@ use terminal::console::Tone;
 
 use crate::output::{node_numbers, print_line};
 
-/// The outcomes and the checks of many runs. `Run` identifies a run, so that it can be repeated.
+/// The bootstrap outcomes of many runs, and which invariant checks ran. `Run` identifies a run, so that it can be reproduced.
 #[derive(Debug)]
 pub(crate) struct Tally<Run> {
     /// For each outcome, the number of runs and the first of them.
@@ -151,7 +151,7 @@ pub(crate) fn flags(options: &Options) -> String {
         .collect()
 }
 
-/// The `kraftsim run --insert` command for these insertions. Each has a line number, or `None` for the end of the scenario.
+/// The `kraftsim run --insert` command for these insertions. Each has the line before which it goes, or `None` for the end.
 pub(crate) fn insert_command(
     (source, scenario): (&ScenarioText, &Scenario),
     options: &Options,
@@ -220,23 +220,22 @@ pub(crate) fn unused_rules(
     ids.filter(|id| !differs(id)).map(str::to_owned).collect()
 }
 
-/// A copy of `options` with this rule change reverted.
 pub(crate) fn revert_rule(options: &Options, id: &str) -> Options {
     let mut options = options.clone();
     options.quirks.without.push(id.to_owned());
     options
 }
 
-/// Warns about rule changes without effect. `runs` is a phrase for the message, such as "every run is".
+/// Warns about rule changes without effect. `subject` precedes "the same without it" in the message, such as "every run is".
 pub(crate) fn warn_unused_rules(
     console: &mut Console,
     ids: &[String],
-    runs: &str,
+    subject: &str,
 ) -> io::Result<()> {
     ids.iter().try_for_each(|id| {
         writeln!(
             console.err,
-            "warning: {id} was not consulted, or changed nothing: {runs} the same \
+            "warning: {id} was not consulted, or changed nothing: {subject} the same \
              without it, so the result says nothing about this rule"
         )
     })

@@ -80,7 +80,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let plans = cluster.inputs.plans();
     let verdicts = plans.iter().zip(&runs.per_plan).map(|(plan, results)| {
         let mut verdict = Verdict::of(&cluster.inputs, plan, results);
-        verdict.notes.extend(runs.note());
+        verdict.notes.extend(runs.reduced_seeds_note());
         verdict.add(is_interrupted.then_some(ProblemKind::Interrupted.into()));
         args.require
             .iter()
@@ -90,7 +90,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let mut verdicts: Vec<Verdict> = verdicts.collect();
     // If several roll orders were tried, the worst verdict decides.
     verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
-    // After a failed step, it is normal that the jars of later steps never ran.
+    // After a failed step, later steps do not run, so unused Kafka jars are an error only after a success.
     if exit_status(&verdicts[0]) == Exit::SUCCESS {
         builds.check_used()?;
     }
@@ -99,7 +99,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         .map(|verdict| Summary::new(&cluster, verdict, &runs))
         .collect();
     // Write errors are returned only after the results have been printed.
-    let write_result = write(args, console, (&cluster, &builds), &runs, &summaries[0]);
+    let write_result = write_outputs(args, console, (&cluster, &builds), &runs, &summaries[0]);
     if args.output.format() == ReportFormat::Json {
         let secrets = Secrets::shown_if(args.show_secrets);
         let verdict = verdicts[0].report();
@@ -118,7 +118,7 @@ fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Dia
     if let Some(unknown) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
         return Err(no_such_node(&nodes, unknown));
     }
-    check_absent_nodes(cluster, &nodes)?;
+    check_step_nodes_exist(cluster, &nodes)?;
     let is_controller = |id: &NodeId| {
         cluster
             .sources
@@ -157,7 +157,7 @@ fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Dia
 }
 
 /// Checks that each node that a step removes or stops is either configured, or known from the metadata of the other nodes.
-fn check_absent_nodes(cluster: &LoadedCluster, nodes: &[NodeId]) -> Result<(), Diagnosis> {
+fn check_step_nodes_exist(cluster: &LoadedCluster, nodes: &[NodeId]) -> Result<(), Diagnosis> {
     let plan = &cluster.inputs.plans()[0];
     let is_voter = |id| {
         plan.nodes
@@ -176,7 +176,7 @@ fn check_absent_nodes(cluster: &LoadedCluster, nodes: &[NodeId]) -> Result<(), D
     unknown.map_or(Ok(()), |id| Err(no_such_node(nodes, id)))
 }
 
-fn write(
+fn write_outputs(
     args: &RehearseArgs,
     console: &mut Console,
     (cluster, builds): (&LoadedCluster, &Builds),
@@ -201,7 +201,7 @@ fn write(
         builds.print_bindings(console)?;
     }
     let report_result = args.report.as_deref().map_or(Ok(()), |file| {
-        export::report(plans, runs, file, &html, console)
+        export::write_html_report(plans, runs, file, &html, console)
     });
     let keep_result = args
         .keep
@@ -244,7 +244,6 @@ fn print(
     }
 }
 
-/// Reports that Ctrl-C interrupted the first run.
 pub(super) fn report_interruption(console: &mut Console) -> Result<Exit, CommandError> {
     writeln!(
         console.err,

@@ -1,4 +1,4 @@
-//! `kraftsim replay`: reruns a scenario with another release, known bug or build, and shows the first difference.
+//! `kraftsim replay`: reruns a scenario with another Kafka release, set of known bugs or kraftsim build, and shows the first difference.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -34,8 +34,7 @@ To compare two builds, save a run with the first one, and give it to the second 
 kraftsim run --trace --json FILE > run.json\n  kraftsim replay FILE --recorded run.json\n\n\
 Exit status: 0 the events of both runs are the same; 1 they differ; 2 the scenario or the recording cannot be read.";
 
-/// The number of common events that are printed before the first difference.
-const CONTEXT_EVENTS: usize = 3;
+const EVENTS_SHOWN_BEFORE_DIFFERENCE: usize = 3;
 
 /// Arguments of `kraftsim replay`.
 #[derive(Clone, Debug, Args)]
@@ -146,7 +145,7 @@ pub(crate) fn run_with(
             }
         }
         let options = Options {
-            detail: first.detail(),
+            detail: first.trace_options(),
             ..changed.clone()
         };
         let second = run(&options)?;
@@ -173,7 +172,7 @@ enum ReplayError {
 
 impl RunTrace {
     /// Infers the `--trace` detail with which the run was recorded.
-    fn detail(&self) -> TraceOptions {
+    fn trace_options(&self) -> TraceOptions {
         let has = |kind: &str| self.trace.iter().any(|event| event.kind == kind);
         TraceOptions {
             messages: has("message"),
@@ -182,7 +181,7 @@ impl RunTrace {
         }
     }
 
-    /// Converts a report in the same way as a recording: through the document that `run --trace --json` prints.
+    /// Converts a report through the JSON that `run --trace --json` prints, so that it is comparable with a recorded run.
     fn new(report: RunReport) -> Self {
         let include = Include {
             trace: true,
@@ -233,7 +232,8 @@ fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
 #[derive(Serialize)]
 struct Comparison<'a> {
     identical: bool,
-    same_events: usize,
+    #[serde(rename = "same_events")]
+    common_event_count: usize,
     #[serde(rename = "other_releases")]
     release_differences: Vec<String>,
     difference: Option<[Option<&'a TraceEvent>; 2]>,
@@ -269,7 +269,7 @@ fn compare(
     if format == OutputFormat::Json {
         let document = Comparison {
             identical,
-            same_events: common,
+            common_event_count: common,
             release_differences: releases,
             difference: (!identical).then_some([left, right]),
             without_effect: warnings,
@@ -299,7 +299,7 @@ fn compare(
         _ => format!("one run has only {}", counted(common as u64, "event")),
     };
     print_line(console, Tone::Bad, &heading)?;
-    for event in &first.trace[common.saturating_sub(CONTEXT_EVENTS)..common] {
+    for event in &first.trace[common.saturating_sub(EVENTS_SHOWN_BEFORE_DIFFERENCE)..common] {
         writeln!(console.out, "  both:    {event}")?;
     }
     for (name, event) in [("first: ", left), ("second:", right)] {

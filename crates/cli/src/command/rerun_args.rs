@@ -35,7 +35,7 @@ impl RerunArgs {
         command.get_arguments().cloned().collect()
     }
 
-    /// The options on the command line, if its command has them.
+    /// Reads the options from the command line. Returns the defaults unless the subcommand is `step` or `shrink`.
     pub(crate) fn requested(matches: &ArgMatches) -> Result<Self, clap::Error> {
         match matches.subcommand() {
             Some(("step" | "shrink", args)) => Self::from_arg_matches(args),
@@ -43,7 +43,7 @@ impl RerunArgs {
         }
     }
 
-    /// The release of `--kafka`, if it runs real jars. Callers must bind it, because the scenario text has no class path.
+    /// The release of `--kafka`, if it runs real jars. The caller must pass it to the run, because scenario text cannot name jars.
     pub(crate) fn jars(&self) -> Option<Release> {
         self.kafka.filter(|release| release.runs_on_jars())
     }
@@ -69,6 +69,7 @@ impl RerunArgs {
                 scenario = scenario.with_schedule(seed);
             }
             let text = scenario.to_string();
+            // Drop the expected output (the lines that start with `|`), which belongs to the unchanged run.
             let commands = text
                 .split_inclusive('\n')
                 .filter(|line| !line.starts_with('|'));

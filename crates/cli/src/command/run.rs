@@ -98,7 +98,7 @@ pub struct RunArgs {
     /// Show the passwords in commands, and keep passwords and SCRAM keys in the HTML report, which gets mode 0600 then
     #[arg(long)]
     pub show_secrets: bool,
-    /// Logging of the model crates.
+    /// The log output of the simulated nodes.
     #[command(flatten)]
     pub log: LogArgs,
     /// The event trace.
@@ -138,7 +138,7 @@ pub(crate) fn run_sources(
             .into());
     }
     let jvm_guard = JvmGuard::new(args.all_jars());
-    let (mut reports, unreadable) = run_each(args, &options, sources, console)?;
+    let (mut reports, unreadable_count) = run_each(args, &options, sources, console)?;
     let is_interrupted = match args.seeds {
         Some(seeds) => seeds::check(&mut reports, seeds, args.jobs)?,
         None => false,
@@ -167,7 +167,7 @@ pub(crate) fn run_sources(
             + u64::from(args.deny_warnings && !unused_rules.is_empty()),
     )
     .max(Exit::interrupted_if(is_interrupted))
-    .max(Exit::bad_input_if(unreadable as u64));
+    .max(Exit::bad_input_if(unreadable_count as u64));
     let save_result = save_html(args, &options, &reports, exit, console);
     match args.output.format() {
         OutputFormat::Json => {
@@ -175,14 +175,14 @@ pub(crate) fn run_sources(
                 trace: args.trace.is_on(),
                 transcript: args.transcript,
             };
-            let document = document::document(&reports, unreadable, unused_rules, include);
+            let document = document::document(&reports, unreadable_count, unused_rules, include);
             json::print(console, &document)?;
         }
         OutputFormat::Text => {
             for report in reports.iter().filter(|_| args.transcript) {
                 writeln!(console.out, "{}", report.transcript())?;
             }
-            render::print(console, &reports, unreadable, args.trace.is_on())?;
+            render::print(console, &reports, unreadable_count, args.trace.is_on())?;
         }
     }
     keep_result?;
@@ -212,7 +212,7 @@ fn run_each(
     console: &mut Console,
 ) -> Result<(Vec<RunReport>, usize), CommandError> {
     let secrets = Secrets::shown_if(args.show_secrets);
-    let (mut reports, mut unreadable) = (Vec::new(), 0);
+    let (mut reports, mut unreadable_count) = (Vec::new(), 0);
     for mut source in sources {
         args.insert
             .iter()
@@ -231,7 +231,7 @@ fn run_each(
                 find_causes(&mut report, load);
                 report.outcome.judgement.policy.denies_warnings = args.deny_warnings;
                 report.inserted.clone_from(&args.insert);
-                // A shrunk scenario has no transcript. In scenario version 1, that would count as a mismatch on the fixed build.
+                // Inserted commands change the output. And `shrink` writes no transcript, which scenario version 1 treats as a mismatch.
                 if args.insert.is_some()
                     || args.baseline.is_some() && !report.scenario.has_transcript()
                 {
@@ -246,13 +246,14 @@ fn run_each(
                 reports.push(report);
             }
             Err(problem) => {
-                unreadable += 1;
+                unreadable_count += 1;
                 write!(console.err, "{}", problem.render(console.style))?;
             }
         }
     }
     let is_unused = |release: &Release| {
-        unreadable == 0 && jvm::Jars::for_release(*release).is_some_and(|jars| !jars.were_used())
+        unreadable_count == 0
+            && jvm::Jars::for_release(*release).is_some_and(|jars| !jars.were_used())
     };
     match args.tested_jars().find(is_unused) {
         Some(release) => Err(Diagnosis::new(format!(
@@ -263,7 +264,7 @@ fn run_each(
              use; without `release` and `on`, that is 4.4.0",
         )
         .into()),
-        None => Ok((reports, unreadable)),
+        None => Ok((reports, unreadable_count)),
     }
 }
 
@@ -361,7 +362,7 @@ pub(crate) fn report_with_secrets(
     Ok(report)
 }
 
-/// Finds the events that led to the first unexpected violation, and the known causes that the report does not have yet.
+/// Finds the events that led to the first unexpected violation, and attributes the failures to known bugs.
 pub(crate) fn find_causes(report: &mut RunReport, load: Loader) {
     if report.outcome.judgement.first_failure().is_some() {
         report.cause = causal_events(&report.scenario, &report.options, &load);
@@ -387,12 +388,12 @@ fn run_once(
     (source, jar_releases): (ScenarioText, &[Release]),
     options: &Options,
     load: &mut Loader,
-    schedule: Option<u64>,
+    seed: Option<u64>,
     secrets: Secrets,
 ) -> Result<RunReport, LocatedProblem> {
     let locate = |problem| LocatedProblem::new(&source, problem);
     let mut scenario = parse(&source.text).map_err(locate)?.with_jars(jar_releases);
-    if let Some(seed) = schedule {
+    if let Some(seed) = seed {
         scenario = scenario.with_schedule(seed);
     }
     let shared = load.shared.clone();
@@ -402,7 +403,7 @@ fn run_once(
     };
     let mut outcome =
         run(&scenario, options, &mut |path| load.load(path), shared).map_err(locate)?;
-    if schedule.is_some() {
+    if seed.is_some() {
         outcome.ignore_transcript();
     }
     Ok(RunReport {
@@ -442,12 +443,12 @@ fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec
     indices.into_iter().map(|at| journal[at].clone()).collect()
 }
 
-/// Rewrites the scenarios whose output has changed. They then count as successful.
+/// Writes the actual output into each scenario whose expected output differs or is missing, and clears its output mismatches.
 fn bless(reports: &mut [RunReport], console: &mut Console) -> Result<(), CommandError> {
     for report in reports {
         let blessed = report.blessed();
-        let is_written = report.scenario.has_transcript() || blessed == report.source.text;
-        if report.outcome.mismatches.is_empty() && is_written {
+        let lacks_transcript = !report.scenario.has_transcript() && blessed != report.source.text;
+        if report.outcome.mismatches.is_empty() && !lacks_transcript {
             continue;
         }
         overwrite(&report.source, &blessed, "--bless")?;

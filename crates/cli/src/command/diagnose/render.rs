@@ -11,7 +11,7 @@ use rehearse::{MessageState, level_name};
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
-use crate::command::rehearse::summary::{self, COUNTS_NOTE, SummaryLine, line, lines_of};
+use crate::command::rehearse::summary::{self, COUNTS_NOTE, SummaryLine, line, problem_lines};
 use crate::command::rehearse::{text, tool_outputs};
 use crate::output::{join, print_line};
 
@@ -110,7 +110,7 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
             ProblemKind::Damage(_) if has_damage && problem.kind.status() == Status::Failed => {
                 Vec::new()
             }
-            _ => lines_of(problem).collect(),
+            _ => problem_lines(problem).collect(),
         });
     lines.collect()
 }

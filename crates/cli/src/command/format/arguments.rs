@@ -15,7 +15,7 @@ struct ToolOption {
     is_quorum_option: bool,
 }
 
-/// Whether an option has a value, and what happens if it is repeated.
+/// Which values of an option are kept: it takes none, the last occurrence wins, or all occurrences accumulate.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ValueMode {
     None,
@@ -64,7 +64,7 @@ const KRAFTSIM_OPTIONS: [&str; 7] = [
 const KRAFTSIM_FLAGS: [&str; 1] = ["--json"];
 
 /// Maximum size of all argument files together. Without a limit, a file that includes itself would be read forever.
-const MAX_BYTES: usize = 1 << 20;
+const MAX_ARG_FILE_BYTES: usize = 1 << 20;
 
 /// Normalizes the arguments after `format` for clap. The error is a usage message in the style of kafka-storage.
 pub(super) fn normalize(arguments: Vec<String>) -> Result<Vec<String>, String> {
@@ -74,7 +74,7 @@ pub(super) fn normalize(arguments: Vec<String>) -> Result<Vec<String>, String> {
         ..Parser::default()
     };
     while !parser.remaining.is_empty() && !parser.wants_help {
-        parser.step()?;
+        parser.parse_next()?;
     }
     if parser.wants_help {
         return Ok(vec!["--help".to_owned()]);
@@ -98,7 +98,7 @@ pub(super) fn normalize(arguments: Vec<String>) -> Result<Vec<String>, String> {
     Ok(kraftsim_args.into_iter().chain(parsed).collect())
 }
 
-/// Separates the options that only kraftsim has from the rest.
+/// Returns the options that only kraftsim has, and then the arguments of kafka-storage.
 fn split(arguments: Vec<String>) -> (Vec<String>, Vec<String>) {
     let (mut kraftsim_args, mut tool_args) = (Vec::new(), Vec::new());
     let mut arguments = arguments.into_iter();
@@ -128,7 +128,7 @@ struct Parser {
 }
 
 impl Parser {
-    fn step(&mut self) -> Result<(), String> {
+    fn parse_next(&mut self) -> Result<(), String> {
         if !self.is_option_next()? {
             let rest: Vec<String> = self.remaining.drain(..).collect();
             return if rest.is_empty() {
@@ -244,7 +244,7 @@ impl Parser {
         Ok(())
     }
 
-    /// Whether the next argument is an option. An `@FILE` argument is first replaced by the lines of the file.
+    /// Replaces a leading `@FILE` argument by the lines of the file, and then returns whether the next argument is an option.
     fn is_option_next(&mut self) -> Result<bool, String> {
         while let Some(file) = self
             .remaining
@@ -257,7 +257,7 @@ impl Parser {
             }
             let content = read_referenced_file(&file);
             self.bytes_read += content.as_ref().map_or(0, Vec::len);
-            let content = content.filter(|_| self.bytes_read <= MAX_BYTES);
+            let content = content.filter(|_| self.bytes_read <= MAX_ARG_FILE_BYTES);
             let content =
                 content.ok_or_else(|| format!("Could not read arguments from file '{file}'"))?;
             self.remaining.pop_front();

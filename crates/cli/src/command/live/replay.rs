@@ -1,4 +1,4 @@
-//! `kraftsim live --replay`: replays the inputs of a live node on a simulated disk.
+//! `kraftsim live --replay`: replays the recorded inputs of a controller that ran on real sockets, and compares the outputs.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, BufWriter, Write as _};
@@ -21,11 +21,11 @@ use viewer::{Recording, Report, Status, Verdict};
 use super::args::LiveArgs;
 use crate::output::{check_output_file, print_line};
 
-const NOT_CHECKED: &str = "Invariants: they need the state of all nodes, and a recording has only the messages of the others.";
+const NOT_CHECKED_NOTE: &str = "Invariants: they need the state of all nodes, and a recording has only the messages of the others.";
 
 #[derive(Default)]
 struct ReplayResult {
-    steps: u64,
+    matching_steps: u64,
     hash: Digest,
     termination: Option<Termination>,
     /// The line number and content of the first step whose output differs from the recording.
@@ -55,7 +55,7 @@ pub(super) fn run(
     let mut run = ExternalRun::start(node, &files);
     let result = replay(&mut run, start.server(), &mut reader, args.report.is_some())
         .map_err(corruption_error)?;
-    if result.steps == 0 && result.difference.is_none() {
+    if result.matching_steps == 0 && result.difference.is_none() {
         let reason = run
             .machine()
             .down_reason()
@@ -65,10 +65,10 @@ pub(super) fn run(
     let mut outcome = run.finish(
         result.termination.as_ref(),
         result.hash.value(),
-        result.steps,
+        result.matching_steps,
     );
     outcome.title = Some(format!("Live node {id} on {release}"));
-    let steps = counted(result.steps, "step");
+    let steps = counted(result.matching_steps, "step");
     let (tone, status, headline) = match &result.difference {
         None => (
             Tone::Good,
@@ -100,7 +100,7 @@ pub(super) fn run(
     if let Some(report_path) = &args.report {
         let verdict = Verdict::new(status, headline)
             .details(exit_note)
-            .not_checked([NOT_CHECKED.to_owned()]);
+            .not_checked([NOT_CHECKED_NOTE.to_owned()]);
         write_report(report_path, path, &verdict, &outcome, files)?;
         writeln!(console.err, "wrote {}", report_path.display())?;
     }
@@ -168,7 +168,7 @@ fn replay(
             result.difference = Some((reader.line(), recorded));
             break;
         };
-        result.steps += 1;
+        result.matching_steps += 1;
         result.hash.write_u64(step.hash);
         result.termination = step.ended;
     }

@@ -11,7 +11,7 @@ use scenario::action::QuorumKind;
 
 use super::fixture::Fixture;
 
-/// A cell of the matrix. `T` identifies the row: the formatting release, or the directory state.
+/// The result of starting the release `server` on one disk. `T` identifies the disk: the release that formatted it, or its state.
 pub(super) struct Cell<T> {
     pub row: T,
     pub quorum: QuorumKind,
@@ -24,18 +24,17 @@ pub(super) struct Cell<T> {
 pub(super) struct CellOutcome {
     /// Whether the controller became active, but ignored the bootstrap records that `format` wrote.
     pub loses_formatted_records: bool,
+    /// Whether the controller deleted `bootstrap.checkpoint`.
     pub deletes_legacy_file: bool,
     /// Whether the controller became active, found no leader, or exited.
     pub verdict: PhaseVerdict,
-    /// The source of the bootstrap records.
     pub source: SourceKind,
     pub record_count: usize,
     /// How the bootstrap records were written, if there were any.
     pub write: Option<WriteMode>,
-    /// The metadata.version in the bootstrap records.
     pub metadata_version: Option<&'static str>,
     /// Why the process exited, or `None` if it did not.
-    pub refusal: Option<String>,
+    pub exit_reason: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +54,7 @@ impl WriteMode {
 }
 
 impl CellOutcome {
-    /// Starts `server` on a copy of a prepared disk.
+    /// Starts `server` on a copy of a prepared disk. Returns the outcome, and the result of the invariant checks.
     pub(super) fn compute(fixture: &Fixture, server: Release) -> (Self, Judgement) {
         let node = PlannedNode {
             config: fixture.config.clone(),
@@ -95,7 +94,7 @@ impl CellOutcome {
             loses_formatted_records: phase.verdict == PhaseVerdict::Active
                 && fixture
                     .expected_source
-                    .is_some_and(|formatted| formatted != source),
+                    .is_some_and(|expected| expected != source),
             deletes_legacy_file: fixture.is_legacy_file_deleted_on(&node.disk),
             verdict: phase.verdict,
             source,
@@ -104,8 +103,8 @@ impl CellOutcome {
             metadata_version: records
                 .iter()
                 .rev()
-                .find_map(|record| metadata_version(record, server)),
-            refusal: node.refusal,
+                .find_map(|record| metadata_version_name(record, server)),
+            exit_reason: node.refusal,
         };
         (outcome, judgement)
     }
@@ -163,8 +162,7 @@ impl CellOutcome {
     }
 }
 
-/// The name of the metadata.version, if the record sets one.
-fn metadata_version(record: &VersionedRecord, server: Release) -> Option<&'static str> {
+fn metadata_version_name(record: &VersionedRecord, server: Release) -> Option<&'static str> {
     let MetadataRecord::FeatureLevel(feature) = &record.record else {
         return None;
     };

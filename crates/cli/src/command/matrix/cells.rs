@@ -8,24 +8,24 @@ use scenario::action::QuorumKind;
 use super::cell::{Cell, CellOutcome};
 use super::fixture::{DirectoryState, Fixture};
 
-/// The outcome of starting each release on a disk formatted by each release (`formatters`), and in each directory state
-/// (`states`), for static and dynamic quorums.
+/// The outcome of starting each release on a disk formatted by each release and on a disk in each directory state,
+/// for static and dynamic quorums.
 pub(super) struct Matrix {
     pub(super) releases: Vec<Release>,
-    pub(super) formatters: Vec<Cell<Release>>,
+    pub(super) formatted_by: Vec<Cell<Release>>,
     pub(super) states: Vec<Cell<DirectoryState>>,
 }
 
 impl Matrix {
     /// Computes every cell, in parallel. Fails if a release's storage tool refuses to format.
     pub(super) fn compute(releases: &[Release]) -> Result<Self, String> {
-        let (mut formatters, mut states) = (Vec::new(), Vec::new());
+        let (mut formatted_by, mut states) = (Vec::new(), Vec::new());
         for quorum in QuorumKind::ALL {
             let releases = releases_supporting(releases, quorum);
-            for formatter in &releases {
-                let fixture = Fixture::format(*formatter, quorum, None)?;
+            for format_release in &releases {
+                let fixture = Fixture::format(*format_release, quorum, None)?;
                 for server in &releases {
-                    formatters.push((*formatter, quorum, *server, fixture.clone()));
+                    formatted_by.push((*format_release, quorum, *server, fixture.clone()));
                 }
             }
             for state in DirectoryState::ALL {
@@ -37,7 +37,7 @@ impl Matrix {
         }
         Ok(Matrix {
             releases: releases.to_vec(),
-            formatters: start_all(formatters),
+            formatted_by: start_all(formatted_by),
             states: start_all(states),
         })
     }
@@ -45,7 +45,7 @@ impl Matrix {
     /// The outcomes of this release as the server: on the disks that it formatted itself, and in each directory state.
     pub(super) fn outcomes_of(&self, release: Release) -> Vec<&CellOutcome> {
         let diagonal = self
-            .formatters
+            .formatted_by
             .iter()
             .filter(|cell| cell.server == release && cell.row == release);
         let states = self.states.iter().filter(|cell| cell.server == release);

@@ -5,12 +5,13 @@ use serde::Serialize;
 
 use super::cell::{Cell, WriteMode};
 use super::cells::Matrix;
-use super::real_cells::JarCellChecks;
+use super::jar_checks::JarCellChecks;
 use crate::builds::JarsCaveats;
 use crate::command::checks;
 
 #[derive(Serialize)]
 struct Document<'a> {
+    /// The cells whose row is the release that formatted the disk.
     formatters: Vec<CellDocument>,
     states: Vec<CellDocument>,
     #[serde(flatten)]
@@ -24,23 +25,23 @@ struct Document<'a> {
 pub(super) fn document(
     matrix: &Matrix,
     jars: Option<JarsCaveats>,
-    real: &JarCellChecks,
+    jar_checks: &JarCellChecks,
 ) -> impl Serialize {
-    let formatters = matrix.formatters.iter().map(|cell| {
+    let formatters = matrix.formatted_by.iter().map(|cell| {
         let formatter = cell.row.name();
         cell_document(Row::Formatter { formatter }, cell)
     });
     let states = matrix.states.iter().map(|cell| {
-        let (state, files) = (cell.row.number(), cell.row.files(cell.server));
+        let (state, files) = (cell.row.number(), cell.row.describe_files(cell.server));
         cell_document(Row::State { state, files }, cell)
     });
-    let has_real_cells = real.checks != Checks::default();
+    let has_jar_cells = jar_checks.checks != Checks::default();
     Document {
         formatters: formatters.collect(),
         states: states.collect(),
         jars,
-        checks: has_real_cells.then(|| checks::document(&real.checks)),
-        failures: has_real_cells.then_some(&real.failures),
+        checks: has_jar_cells.then(|| checks::document(&jar_checks.checks)),
+        failures: has_jar_cells.then_some(&jar_checks.failures),
     }
 }
 
@@ -80,6 +81,6 @@ fn cell_document<T>(row: Row, cell: &Cell<T>) -> CellDocument {
         metadata_version: outcome.metadata_version,
         loses_formatted_records: outcome.loses_formatted_records,
         deletes_legacy_file: outcome.deletes_legacy_file,
-        refusal: outcome.refusal.clone(),
+        refusal: outcome.exit_reason.clone(),
     }
 }

@@ -15,14 +15,13 @@ use world::SimDisk;
 
 const DIRECTORY: &str = "/kafka";
 const LEGACY_FILE: &str = "/kafka/bootstrap.checkpoint";
-const PARTITION: &str = "/kafka/__cluster_metadata-0";
+const PARTITION_DIR: &str = "/kafka/__cluster_metadata-0";
 const ZERO_CHECKPOINT: &str =
     "/kafka/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
-const CLUSTER: &str = "kraftsim-matrix";
+const CLUSTER_ID: &str = "kraftsim-matrix";
 /// The wall-clock time during formatting. No result depends on it.
 const NOW_MS: i64 = 1_700_000_000_000;
 
-/// The `format` option for a single-controller quorum of this kind.
 fn quorum_flag(quorum: QuorumKind) -> QuorumFlag {
     match quorum {
         QuorumKind::Static => QuorumFlag::None,
@@ -46,8 +45,8 @@ fn config_of(rules: &Rules, quorum: QuorumKind) -> Result<ServerConfig, config::
     ServerConfig::parse(rules, lines)
 }
 
-/// Two metadata.versions that `server` supports: one for the legacy file, and one for the zero checkpoint.
-pub(super) fn versions(server: Release) -> [&'static str; 2] {
+/// Two metadata.versions that `server` supports: one for `bootstrap.checkpoint` (the legacy file), and one for the zero checkpoint.
+pub(super) fn metadata_versions(server: Release) -> [&'static str; 2] {
     if server >= Release::V3_9_0 {
         ["3.8-IV0", "3.9-IV0"]
     } else {
@@ -70,7 +69,6 @@ pub(super) enum DirectoryState {
 }
 
 impl DirectoryState {
-    /// All states, in the order of their numbers.
     pub(super) const ALL: [DirectoryState; 5] = [
         DirectoryState::Neither,
         DirectoryState::LegacyOnly,
@@ -84,8 +82,8 @@ impl DirectoryState {
         self as u8
     }
 
-    pub(super) fn files(self, server: Release) -> String {
-        let [legacy, zero] = versions(server);
+    pub(super) fn describe_files(self, server: Release) -> String {
+        let [legacy, zero] = metadata_versions(server);
         let legacy = format!("bootstrap.checkpoint ({legacy})");
         let zero = format!("zero checkpoint with metadata records ({zero})");
         match self {
@@ -127,14 +125,14 @@ pub(super) struct Fixture {
 impl Fixture {
     /// The disk after formatting with a release's kafka-storage.
     pub(super) fn format(
-        formatter: Release,
+        release: Release,
         quorum: QuorumKind,
         metadata_version: Option<&str>,
     ) -> Result<Self, String> {
-        let rules = formatter.rules();
+        let rules = release.rules();
         let format_error = |reason: String| {
             format!(
-                "{formatter} cannot format a controller of a {} quorum: {reason}",
+                "{release} cannot format a controller of a {} quorum: {reason}",
                 quorum.name()
             )
         };
@@ -142,14 +140,14 @@ impl Fixture {
         let request = FormatRequest {
             quorum: quorum_flag(quorum),
             release_version: metadata_version.map(str::to_owned),
-            ..FormatRequest::new(CLUSTER)
+            ..FormatRequest::new(CLUSTER_ID)
         };
         // All disks have the same directory id, so that a zero checkpoint can be copied to another disk.
         let mut id_source = SeededValues::new(Rng::from_seed(1), NOW_MS);
         let mut disk = SimDisk::new();
-        if let Some(driver) = Runner::for_release(formatter) {
+        if let Some(driver) = Runner::for_release(release) {
             let directory_id = id_source.directory_id(DIRECTORY);
-            format_with(driver, &config, &request, directory_id, &mut disk)
+            format_with_jars(driver, &config, &request, directory_id, &mut disk)
                 .map_err(format_error)?;
         } else {
             let plan = plan(&rules, &config, &request, &mut disk, &mut id_source)
@@ -170,8 +168,8 @@ impl Fixture {
         })
     }
 
-    fn must_format(formatter: Release, quorum: QuorumKind, metadata_version: Option<&str>) -> Self {
-        Self::format(formatter, quorum, metadata_version)
+    fn must_format(release: Release, quorum: QuorumKind, metadata_version: Option<&str>) -> Self {
+        Self::format(release, quorum, metadata_version)
             .expect("every release formats the matrix's configuration")
     }
 
@@ -184,7 +182,7 @@ impl Fixture {
     pub(super) fn in_state(state: DirectoryState, server: Release, quorum: QuorumKind) -> Self {
         let mut fixture = Self::must_format(server.base(), quorum, None);
         fixture.expected_source = state.expected_source();
-        let result = fixture.write_state(state, quorum, versions(server));
+        let result = fixture.write_state(state, quorum, metadata_versions(server));
         result.expect("a write to a disk without faults succeeds");
         fixture.disk.sync_all();
         fixture
@@ -203,9 +201,9 @@ impl Fixture {
         if disk
             .list(DIRECTORY)?
             .iter()
-            .any(|entry| PARTITION.ends_with(&entry.name))
+            .any(|entry| PARTITION_DIR.ends_with(&entry.name))
         {
-            disk.remove_dir(PARTITION)?;
+            disk.remove_dir(PARTITION_DIR)?;
         }
         if state.has_legacy_file() {
             let mut donor = Self::must_format(Release::V3_9_2, quorum, Some(legacy_version));
@@ -221,18 +219,18 @@ impl Fixture {
             DirectoryState::LegacyAndControl => control_batches(&zero_checkpoint()?),
             DirectoryState::ZeroOnly | DirectoryState::Both => zero_checkpoint()?,
         };
-        disk.create_dir_all(PARTITION)?;
+        disk.create_dir_all(PARTITION_DIR)?;
         disk.put(ZERO_CHECKPOINT, content);
         Ok(())
     }
 }
 
 /// Formats with the real kafka-storage from Kafka's jars. The error is the tool's or the driver's message.
-fn format_with(
+fn format_with_jars(
     driver: &'static dyn Driver,
     config: &ServerConfig,
     request: &FormatRequest,
-    first_directory: records::Uuid,
+    directory_id: records::Uuid,
     disk: &mut SimDisk,
 ) -> Result<(), String> {
     let mut arguments = vec![format!("--cluster-id={}", request.cluster_id)];
@@ -249,7 +247,7 @@ fn format_with(
         properties: &config.lines,
         directories: config.all_directories(),
         arguments,
-        first_directory,
+        first_directory: directory_id,
     };
     let outputs = driver
         .format(&format, disk)
@@ -263,7 +261,6 @@ fn format_with(
         })
 }
 
-/// A snapshot without its data batches.
 fn control_batches(content: &Bytes) -> Bytes {
     let batches = read_batches(ZERO_CHECKPOINT, content, 0).map_while(Result::ok);
     batches

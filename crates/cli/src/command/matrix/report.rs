@@ -19,7 +19,7 @@ use crate::command::run::report::RunReport;
 use crate::command::run::{self, html};
 use crate::output::strings;
 
-const NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
+const GRID_NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
                     come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";
 
 struct CellScenario<'a> {
@@ -50,17 +50,17 @@ pub(super) fn save(
             .map(|row| (format!("formatted by {row}"), *row));
         let title = format!("Who formatted, who runs: {} quorum", quorum.name());
         let commands = |row, _| format_command(row, *quorum, "");
-        let rows = table(rows, commands, (*quorum, servers), &matrix.formatters);
+        let rows = rows_of(rows, commands, (*quorum, servers), &matrix.formatted_by);
         tables.push((title, rows));
     }
     for (quorum, servers) in kinds {
         let rows = DirectoryState::ALL.map(|row| {
-            let files = row.files(servers[servers.len() - 1]);
+            let files = row.describe_files(servers[servers.len() - 1]);
             (format!("state {}: {files}", row.number()), row)
         });
         let title = format!("The states of KIP-1170: {} quorum", quorum.name());
         let commands = |row, server| state_commands(row, *quorum, server);
-        let rows = table(rows, commands, (*quorum, servers), &matrix.states);
+        let rows = rows_of(rows, commands, (*quorum, servers), &matrix.states);
         tables.push((title, rows));
     }
     let cells = tables.iter().flat_map(|(_, rows)| rows);
@@ -72,7 +72,7 @@ pub(super) fn save(
     let mut next_run_index = 0;
     let grids = tables.iter().map(|(title, rows)| Grid {
         title: title.clone(),
-        note: NOTE,
+        note: GRID_NOTE,
         columns: strings(rows[0].1.iter().map(|cell| cell.server)),
         rows: rows
             .iter()
@@ -103,7 +103,7 @@ fn latest_patches() -> Vec<Release> {
     RuleSet::ALL.into_iter().filter_map(latest_patch).collect()
 }
 
-fn table<'a, T: Copy + PartialEq>(
+fn rows_of<'a, T: Copy + PartialEq>(
     rows: impl IntoIterator<Item = (String, T)>,
     commands: impl Fn(T, Release) -> String,
     (quorum, servers): (QuorumKind, &[Release]),
@@ -136,15 +136,15 @@ fn format_command(release: Release, quorum: QuorumKind, options: &str) -> String
     format!("format 1 with {release}{voters}{options}\n")
 }
 
-/// The commands that bring a disk into a state. `Fixture::in_state` does the same without a scenario.
+/// The scenario commands that create the same disk as `Fixture::in_state`. `format … again` empties the directory first.
 fn state_commands(state: DirectoryState, quorum: QuorumKind, server: Release) -> String {
     const PARTITION: &str = "1:__cluster_metadata-0";
-    let [older, newer] = super::fixture::versions(server);
-    let options = format!(" metadata-version {older}");
+    let [legacy_version, zero_version] = super::fixture::metadata_versions(server);
+    let options = format!(" metadata-version {legacy_version}");
     let legacy = format_command(Release::V3_9_2, quorum, &options)
         + "copy 1:bootstrap.checkpoint as legacy\n";
     let format_on_4_4 = |suffix| {
-        let options = format!(" metadata-version {newer}{suffix}");
+        let options = format!(" metadata-version {zero_version}{suffix}");
         format_command(Release::V4_4_0, quorum, &options)
     };
     let put = "put legacy at 1:bootstrap.checkpoint\n";
@@ -184,7 +184,7 @@ impl CellScenario<'_> {
         let loader = files::loader::Loader::for_scenario(&source.path);
         let report = run::report_on(source, jar_releases, &viewer::options(), loader)
             .map_err(|problem| mismatch_error(problem.render(terminal::Style::Plain)))?;
-        let actual = outcome_of(&report);
+        let actual = bootstrap_outcome(&report);
         let expected = match self.outcome.verdict {
             PhaseVerdict::Active => (
                 PhaseVerdict::Active,
@@ -220,14 +220,14 @@ impl CellScenario<'_> {
                 .metadata_version
                 .filter(|_| outcome.verdict == PhaseVerdict::Active)
                 .unwrap_or(""),
-            detail: outcome.refusal.clone().or(records).unwrap_or_default(),
+            detail: outcome.exit_reason.clone().or(records).unwrap_or_default(),
             run,
         }
     }
 }
 
 /// Returns the verdict of a run, the source of its bootstrap records, and their count.
-fn outcome_of(report: &RunReport) -> (PhaseVerdict, SourceKind, usize) {
+fn bootstrap_outcome(report: &RunReport) -> (PhaseVerdict, SourceKind, usize) {
     let is_exit = |entry: &JournalEntry| {
         matches!(
             entry.what,

@@ -29,12 +29,12 @@ pub(super) enum CellFormat {
     Descriptions,
 }
 
-/// A row or a column: the names of its first and its last release, and its cells.
-type Line = ([String; 2], Vec<(String, PhaseVerdict)>);
+/// The first and last label of the merged rows or columns (equal if none were merged), and each cell's text and verdict.
+type RowOrColumn = ([String; 2], Vec<(String, PhaseVerdict)>);
 
-/// Prints the tables of formatters and of states.
+/// Prints two tables per quorum kind. The rows are the releases that formatted the disk in one, and the directory states in the other.
 pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) -> io::Result<()> {
-    let title = |console: &mut Console, heading: &str, quorum: QuorumKind| {
+    let print_title = |console: &mut Console, heading: &str, quorum: QuorumKind| {
         let title = console.paint(
             Tone::Strong,
             &format!("{heading}, {} quorum", quorum.name()),
@@ -53,19 +53,19 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
         QuorumKind::ALL.map(|quorum| (quorum, releases_supporting(&matrix.releases, quorum)));
     let kinds = kinds.iter().filter(|(_, releases)| !releases.is_empty());
     for (quorum, releases) in kinds.clone() {
-        title(console, "Formatted by", *quorum)?;
+        print_title(console, "Formatted by", *quorum)?;
         let rows = releases
             .iter()
-            .map(|row| line(label(*row), &matrix.formatters, (row, *quorum), format));
+            .map(|row| row_of(label(*row), &matrix.formatted_by, (row, *quorum), format));
         print_table(
             console,
-            merge_equal(rows.collect(), format),
+            merge_adjacent(rows.collect(), format),
             releases,
             format,
         )?;
     }
     for (quorum, releases) in kinds {
-        title(console, "State of KIP-1170", *quorum)?;
+        print_title(console, "State of KIP-1170", *quorum)?;
         let rows = DirectoryState::ALL.iter().map(|row| {
             let files = [
                 "no file",
@@ -79,7 +79,7 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
             } else {
                 format!("state {}", row.number())
             };
-            line(name, &matrix.states, (row, *quorum), format)
+            row_of(name, &matrix.states, (row, *quorum), format)
         });
         print_table(console, rows.collect(), releases, format)?;
     }
@@ -87,10 +87,10 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
         return Ok(());
     }
     for state in DirectoryState::ALL {
-        let files = state.files(Release::V3_9_0);
+        let files = state.describe_files(Release::V3_9_0);
         writeln!(console.out, "state {}: {files}", state.number())?;
     }
-    let [legacy, zero] = super::fixture::versions(Release::V3_7_2);
+    let [legacy, zero] = super::fixture::metadata_versions(Release::V3_7_2);
     write!(
         console.out,
         "For 3.7 and 3.8, the files have {legacy} and {zero}.\n\n{LEGEND}"
@@ -108,12 +108,12 @@ fn label(release: Release) -> String {
     })
 }
 
-fn line<T: PartialEq>(
+fn row_of<T: PartialEq>(
     name: String,
     cells: &[Cell<T>],
     (row, quorum): (&T, QuorumKind),
     format: CellFormat,
-) -> Line {
+) -> RowOrColumn {
     let row_cells = cells
         .iter()
         .filter(|cell| cell.quorum == quorum && cell.row == *row);
@@ -130,7 +130,7 @@ fn line<T: PartialEq>(
     )
 }
 
-fn merge_equal(mut lines: Vec<Line>, format: CellFormat) -> Vec<Line> {
+fn merge_adjacent(mut lines: Vec<RowOrColumn>, format: CellFormat) -> Vec<RowOrColumn> {
     lines.dedup_by(|([_, name], next), ([_, last], cells)| {
         let is_same = format == CellFormat::Codes && next == cells;
         if is_same {
@@ -143,7 +143,7 @@ fn merge_equal(mut lines: Vec<Line>, format: CellFormat) -> Vec<Line> {
 
 fn print_table(
     console: &mut Console,
-    rows: Vec<Line>,
+    rows: Vec<RowOrColumn>,
     servers: &[Release],
     format: CellFormat,
 ) -> io::Result<()> {
@@ -153,7 +153,7 @@ fn print_table(
             rows.iter().map(|(_, cells)| cells[at].clone()).collect(),
         )
     });
-    let columns = merge_equal(columns.collect(), format);
+    let columns = merge_adjacent(columns.collect(), format);
     let range = |[first, last]: &[String; 2], gap: &str| {
         if first == last {
             first.clone()
@@ -193,11 +193,10 @@ fn coloured_cell((text, verdict): &(String, PhaseVerdict)) -> TableCell {
     TableCell::new(text).fg(colour)
 }
 
-/// Writes the formatter table and the state table as CSV, with one record per cell.
 pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
     let mut writer = csv::Writer::from_writer(out);
     writer.write_record("table,row,quorum,server,outcome,bootstrap_source,bootstrap_records,write,metadata_version,refusal".split(','))?;
-    let mut line =
+    let mut write =
         |[table, row]: [&str; 2], quorum: QuorumKind, server: Release, outcome: &CellOutcome| {
             writer.write_record([
                 table,
@@ -209,16 +208,16 @@ pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
                 &outcome.record_count.to_string(),
                 outcome.write.map_or("", super::cell::WriteMode::name),
                 outcome.metadata_version.unwrap_or(""),
-                outcome.refusal.as_deref().unwrap_or(""),
+                outcome.exit_reason.as_deref().unwrap_or(""),
             ])
         };
-    for cell in &matrix.formatters {
+    for cell in &matrix.formatted_by {
         let key = ["formatter", cell.row.name()];
-        line(key, cell.quorum, cell.server, &cell.outcome)?;
+        write(key, cell.quorum, cell.server, &cell.outcome)?;
     }
     for cell in &matrix.states {
         let number = cell.row.number().to_string();
-        line(["state", &number], cell.quorum, cell.server, &cell.outcome)?;
+        write(["state", &number], cell.quorum, cell.server, &cell.outcome)?;
     }
     writer.flush()
 }

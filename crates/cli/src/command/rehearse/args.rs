@@ -100,7 +100,7 @@ pub struct RehearseArgs {
     /// under the first seed
     #[arg(short, long)]
     pub verbose: bool,
-    /// Logging of the model crates.
+    /// The log output of the simulated nodes.
     #[command(flatten)]
     pub log: LogArgs,
     /// Show SCRAM keys, passwords and other secrets in the records of --json, and keep them in HTML reports, which then get mode 0600

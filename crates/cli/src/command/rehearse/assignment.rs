@@ -51,7 +51,7 @@ impl FromStr for Assignments {
     }
 }
 
-/// Applies the assignments to `current`. An assignment for one node overrides the default for all nodes.
+/// Returns each node's release after applying `assignments` to `current`. An assignment for one node overrides the one for all nodes.
 pub(super) fn assign(
     nodes: &[NodeId],
     current: &BTreeMap<NodeId, Release>,
@@ -84,7 +84,6 @@ pub(super) fn assign(
     Ok(assigned)
 }
 
-/// Rejects two different releases for the same node, and two different defaults.
 fn check_no_conflict(assignments: &[Assignment]) -> Result<(), Diagnosis> {
     for (at, assignment) in assignments.iter().enumerate() {
         let mut earlier = assignments[..at].iter();

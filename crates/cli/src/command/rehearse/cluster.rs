@@ -17,8 +17,7 @@ use super::step_arg::StepArg;
 pub(in crate::command) struct LoadedCluster {
     pub(in crate::command) sources: Vec<InputNode>,
     pub(in crate::command) inputs: Inputs,
-    /// Whether the directories were copied from running nodes.
-    pub(super) is_live: bool,
+    pub(super) copied_while_running: bool,
 }
 
 impl LoadedCluster {
@@ -35,7 +34,7 @@ impl LoadedCluster {
         let copies = &with_archive_defaults(copies, &sources);
         let plans = plans(copies, steps, &mut sources, &releases)?;
         let not_checked = sources.iter().flat_map(|source| &source.not_checked);
-        let unverified_services = not_checked.filter_map(|gap| match gap {
+        let unverified_services = not_checked.filter_map(|unchecked| match unchecked {
             UncheckedInput::HostName { service, .. } => Some(service.clone()),
             _ => None,
         });
@@ -53,11 +52,11 @@ impl LoadedCluster {
         Ok(LoadedCluster {
             sources,
             inputs,
-            is_live: copies.live_copies,
+            copied_while_running: copies.live_copies,
         })
     }
 
-    pub(in crate::command) fn without_steps(
+    pub(in crate::command) fn read_for_diagnose(
         copies: &CopiesArgs,
         console: &mut Console,
     ) -> Result<Self, CommandError> {
@@ -73,16 +72,16 @@ impl LoadedCluster {
     }
 }
 
-/// Returns `copies` with `--now` and `--live-copies` defaulted from the archives of `kraftsim collect`.
+/// Returns `copies` with defaults for `--now` and `--live-copies`: when `kraftsim collect` made the archives, and whether a node ran.
 fn with_archive_defaults(copies: &CopiesArgs, sources: &[InputNode]) -> CopiesArgs {
     let collections = || sources.iter().filter_map(|source| source.collection);
-    let last_ms = collections().map(|collection| collection.time_ms).max();
+    let last_collected_ms = collections().map(|collection| collection.time_ms).max();
     let mut copies = copies.clone();
     // Round up to whole seconds, so that `--now` can reproduce the run.
     copies.nodes.now = copies
         .nodes
         .now
-        .or(last_ms.map(|ms| Timestamp((ms + 999) / 1000 * 1000)));
+        .or(last_collected_ms.map(|ms| Timestamp((ms + 999) / 1000 * 1000)));
     copies.live_copies |= collections().any(|collection| collection.was_running);
     copies
 }
@@ -97,7 +96,7 @@ fn to_unread_folder(reason: UnreadableReason) -> UnreadFolder {
     }
 }
 
-/// Converts a node's files to input for the verdict. `unverified_services` are the Compose services whose host name may not match
+/// Converts a node's files to input for the verdict. `unverified_services` are the Docker Compose services whose host name may not match
 /// their address in the quorum configuration.
 fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInput {
     let mut node = NodeInput::default();
@@ -106,7 +105,7 @@ fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInp
     node.unread_folders = unreadable
         .map(|(folder, reason)| (folder, to_unread_folder(reason)))
         .collect();
-    // A leftover lock file means an unclean stop, so a missing clean-shutdown marker was not lost in copying.
+    // A leftover lock file shows an unclean stop. That explains a missing clean-shutdown marker, so the copy is taken as complete.
     node.is_complete = source.collection.is_some() || source.has_lock_file;
     node.was_stopped = source
         .collection
@@ -117,18 +116,19 @@ fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInp
         || service
             .as_ref()
             .is_some_and(|name| unverified_services.contains(name));
-    for gap in &source.not_checked {
-        node.not_checked.push((gap.name(), gap.to_string()));
+    for unchecked in &source.not_checked {
+        node.not_checked
+            .push((unchecked.name(), unchecked.to_string()));
         node.assumed
-            .extend(gap.is_assumption().then(|| gap.to_string()));
-        if let UncheckedInput::NoVolume { dir } = gap {
+            .extend(unchecked.is_assumption().then(|| unchecked.to_string()));
+        if let UncheckedInput::NoVolume { dir } = unchecked {
             node.without_volume.push(dir.clone());
         }
-        if let UncheckedInput::UnknownHost { host, service } = gap {
+        if let UncheckedInput::UnknownHost { host, service } = unchecked {
             node.unknown_hosts.push((host.clone(), service.clone()));
         }
-        // The controller of a combined node exits with its broker.
-        node.is_vote_assumed |= matches!(gap, UncheckedInput::LogDirEntries { .. });
+        // Unchecked log directories might make the broker exit, and on a combined node that also stops the controller's vote.
+        node.is_vote_assumed |= matches!(unchecked, UncheckedInput::LogDirEntries { .. });
     }
     node.exit = source.exit.as_ref().map(early_exit);
     node.cluster_id_variable = source.cluster_id_variable();
@@ -157,7 +157,6 @@ fn early_exit(exit: &EntryPointExit) -> EarlyExit {
     early
 }
 
-/// The rules of each release in `--on` and in the steps.
 pub(super) fn release_rules(
     copies: &CopiesArgs,
     steps: &[StepArg],

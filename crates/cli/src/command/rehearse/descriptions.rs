@@ -5,7 +5,7 @@ use rehearse::{
     CrashPoint, PhaseOutcome, Plan, QuorumFacts, Step, describe_releases, join_ids, level_name,
 };
 
-/// Describes a phase by its step. `None` is the first start.
+/// Describes a phase by its step. `step` is `None` for the initial start.
 pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
     let Some(step) = step else {
         let releases = plan.nodes.iter();
@@ -23,8 +23,7 @@ pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
     step.to_string()
 }
 
-/// Describes the point at which a process was killed.
-pub(in crate::command) fn crash(point: CrashPoint) -> String {
+pub(in crate::command) fn crash_point(point: CrashPoint) -> String {
     match point {
         CrashPoint::Disk { node, nth } => format!("node {node} before its disk operation {nth}"),
         CrashPoint::Message { node, at } => {
@@ -34,7 +33,7 @@ pub(in crate::command) fn crash(point: CrashPoint) -> String {
 }
 
 /// Describes how the finalized features and the voters changed since the previous phase. Returns `None` if they did not.
-pub(in crate::command) fn facts(
+pub(in crate::command) fn quorum_changes(
     previous: Option<&PhaseOutcome>,
     current: &QuorumFacts,
 ) -> Option<String> {

@@ -81,7 +81,8 @@ pub(super) fn document(
 #[derive(Serialize)]
 struct Response {
     command: String,
-    answer: String,
+    #[serde(rename = "answer")]
+    text: String,
 }
 
 #[derive(Serialize)]
@@ -95,6 +96,7 @@ struct StepResult {
     exited: Vec<i32>,
     #[serde(rename = "answers")]
     responses: Vec<Response>,
+    /// A copy of `rollback` under its older key.
     #[serde(rename = "way_back")]
     legacy_rollback: Vec<RollbackDocument>,
     rollback: Vec<RollbackDocument>,
@@ -130,7 +132,7 @@ fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
                 .answers
                 .iter()
                 .cloned()
-                .map(|(command, answer)| Response { command, answer })
+                .map(|(command, text)| Response { command, text })
                 .collect(),
             legacy_rollback: phase.way_back.iter().map(rollback).collect(),
             rollback: phase.way_back.iter().map(rollback).collect(),
@@ -148,6 +150,7 @@ fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
 #[derive(Serialize)]
 struct Partitions {
     count: usize,
+    /// The names of the first few.
     first: Vec<String>,
 }
 
@@ -173,9 +176,11 @@ struct ImpliedRoll {
 struct Brokers {
     not_serving: ByNode<String>,
     warnings: Vec<BrokerWarning>,
+    /// The partitions that became unavailable while a broker was down.
     during: UnavailablePartitions,
     at_end: UnavailablePartitions,
     under_replicated: usize,
+    /// A broker roll that the simulator inserted, because the controller would refuse the step without it.
     implied_roll: Option<ImpliedRoll>,
 }
 
@@ -323,7 +328,6 @@ fn phase(sources: &[InputNode], phase: &PhaseOutcome, secrets: Secrets) -> Phase
     }
 }
 
-/// A value for each node that has started in this phase.
 fn by_node<T>(
     sources: &[InputNode],
     phase: &PhaseOutcome,
@@ -359,8 +363,10 @@ fn release(phase: &PhaseOutcome) -> Releases {
 struct Node {
     release: &'static str,
     exited: bool,
+    /// Why the process exited.
     refusal: Option<String>,
     leader: Option<i32>,
+    /// The endless loop that the process is in.
     hangs: Option<String>,
     bootstrap_source: &'static str,
     bootstrap_records: usize,

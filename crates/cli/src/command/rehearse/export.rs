@@ -1,4 +1,4 @@
-//! Exports one run per outcome of a rehearsal: as a scenario, as an HTML report, or as the nodes' final directories.
+//! Exports one example run for each distinct outcome (`ending` in file names) of a rehearsal: as a scenario, a report or final directories.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -86,7 +86,7 @@ pub(super) fn check_outside_data(
     Ok(())
 }
 
-fn outcomes<'a>(
+fn numbered_outcomes<'a>(
     plans: &'a [Plan],
     runs: &'a Runs,
 ) -> impl Iterator<Item = (usize, &'a Plan, &'a RunGroup)> {
@@ -112,7 +112,7 @@ pub(super) fn keep(
 }
 
 fn write_final_states(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagnosis> {
-    for (number, plan, group) in outcomes(plans, runs) {
+    for (number, plan, group) in numbered_outcomes(plans, runs) {
         let last = group.example.phases.last();
         for (id, node) in last.into_iter().flat_map(|phase| &phase.nodes) {
             let mut configs = plan.nodes.iter().map(|planned| &planned.config);
@@ -169,8 +169,7 @@ pub(super) fn write(
     })
 }
 
-/// Writes an HTML report with one run per outcome.
-pub(super) fn report(
+pub(super) fn write_html_report(
     plans: &[Plan],
     runs: &Runs,
     file: &Path,
@@ -216,7 +215,7 @@ fn replay_outcomes(
         shared.extend(&node.disk.shared_files());
     }
     let (mut reports, mut verdict) = (Vec::new(), html.verdict.clone());
-    for (number, plan, group) in outcomes(plans, runs) {
+    for (number, plan, group) in numbered_outcomes(plans, runs) {
         let name = format!("ending-{number}.scenario");
         let source = ScenarioText {
             path: name.clone().into(),
@@ -254,8 +253,8 @@ fn load_command(id: NodeId, from: &str, into: &str) -> Command {
 
 fn as_scenario(plan: &Plan, run: &Rehearsal, loads: &[Command]) -> String {
     let is_declaration = |command: &&Command| matches!(command, Command::Declaration(_));
-    let count = run.script.iter().take_while(is_declaration).count();
-    let (declarations, actions) = run.script.split_at(count);
+    let declaration_count = run.script.iter().take_while(is_declaration).count();
+    let (declarations, actions) = run.script.split_at(declaration_count);
     let commands = declarations.iter().chain(loads).chain(actions).cloned();
     let lines = commands.map(|command| ScenarioLine::Statement(Statement::new(command)));
     let scenario = Scenario {

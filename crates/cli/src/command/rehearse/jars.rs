@@ -9,13 +9,13 @@ use super::args::RehearseArgs;
 use super::step_arg::StepArg;
 use crate::builds::Builds;
 
-/// Collects the builds in `args`, and rewrites `args` so that each class path has one release name.
+/// Collects the real Kafka builds (`jars:DIR`) in `args`, and rewrites `args` so that all uses of a build have the same release name.
 pub(super) fn builds(args: &mut RehearseArgs) -> Builds {
     let initial = args.copies.on.iter_mut().map(|entry| &mut entry.release);
     Builds::unify(initial.chain(args.path.steps.iter_mut().flat_map(releases)))
 }
 
-/// The releases of a step that may be jars. The remaining steps come only from path files, which cannot specify jars.
+/// The releases in `step` that can be `jars:DIR`. Other steps with a release come only from `--path` files, which cannot specify jars.
 fn releases(step: &mut StepArg) -> Vec<&mut Release> {
     match step {
         StepArg::Then(list) | StepArg::Roll(list) => {
@@ -26,7 +26,7 @@ fn releases(step: &mut StepArg) -> Vec<&mut Release> {
     }
 }
 
-/// Refuses jars for a cluster that has a combined node at any time.
+/// Fails if real jars are used and, at any step, a node is both broker and controller.
 pub(super) fn check_roles(builds: &Builds, plan: &Plan) -> Result<(), Diagnosis> {
     let roles = [ProcessRole::Broker, ProcessRole::Controller];
     let mut servers = plan.all_configs().map(node::NodeConfig::server);

@@ -19,8 +19,8 @@ fn suite(summary: &Summary) -> TestSuite {
     let mut suite = TestSuite::new("kraftsim rehearse");
     suite.add_property(("status", summary.status.name()));
     suite.add_property(("verdict", summary.headline.text.as_str()));
-    for gap in &summary.not_checked {
-        suite.add_property(("not checked", gap.as_str()));
+    for unchecked in &summary.not_checked {
+        suite.add_property(("not checked", unchecked.as_str()));
     }
     let details = || summary.details.iter().map(|detail| detail.text.as_str());
     for advice in &summary.advice {

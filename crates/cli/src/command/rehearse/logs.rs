@@ -34,7 +34,7 @@ fn logs<'a>(
     sources.iter().filter_map(log_of).collect()
 }
 
-/// Prints the leader's log, or the longest, from the first batch that changed in this phase.
+/// Prints the leader's log (without a leader, the longest) from the first batch that changed in this phase, and how the others differ.
 pub(super) fn print(
     console: &mut Console,
     sources: &[InputNode],
@@ -53,13 +53,13 @@ pub(super) fn print(
         .iter()
         .filter(|log| log.source.node() != shown.source.node())
     {
-        let common = other.batches.common_len(0, &shown.batches, 0);
-        if common < other.batches.len() {
+        let common_len = other.batches.common_len(0, &shown.batches, 0);
+        if common_len < other.batches.len() {
             print_log(console, other)?;
             continue;
         }
         let description = match other.batches.last() {
-            _ if common == shown.batches.len() => "the same".to_owned(),
+            _ if common_len == shown.batches.len() => "the same".to_owned(),
             Some(last) => format!("the same, up to offset {}", last.last_offset()),
             None => "empty".to_owned(),
         };
@@ -69,6 +69,7 @@ pub(super) fn print(
     Ok(())
 }
 
+/// Prints the batches that the phase removed or added. `common` is the number of leading batches that it left unchanged.
 fn print_log(console: &mut Console, log: &Log) -> io::Result<()> {
     let (batches, before) = (&log.batches, &log.before);
     let common = batches.common_len(0, before, 0);

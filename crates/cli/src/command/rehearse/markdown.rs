@@ -6,15 +6,14 @@ use terminal::Console;
 
 use super::summary::Summary;
 
-/// Prints the verdict, a table of the phases, the outcomes and the advice.
 pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> {
     let out = &mut console.out;
     writeln!(out, "### {}\n", escape(&summary.headline.text))?;
     for detail in &summary.details {
         writeln!(out, "* {}", escape(&detail.text))?;
     }
-    for gap in &summary.not_checked {
-        writeln!(out, "* not checked: {}", escape(gap))?;
+    for unchecked in &summary.not_checked {
+        writeln!(out, "* not checked: {}", escape(unchecked))?;
     }
     writeln!(out, "\n| | step | controller | |\n|--:|---|---|---|")?;
     for (at, phase) in summary.phases.iter().enumerate() {
@@ -30,7 +29,7 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
             "| {} | {} | {prefix}{} | {lines} |",
             at + 1,
             escape(&phase.full_title()),
-            escape(&phase.active)
+            escape(&phase.active_controller)
         )?;
     }
     writeln!(out)?;

@@ -1,4 +1,4 @@
-//! `--path FILE`: options of `rehearse` in a file, one per line, without the dashes. Steps can also be written as in a scenario.
+//! Reads a path file (`--path FILE`), which describes an upgrade path. Each line is a `rehearse` option or a scenario command.
 
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
@@ -33,8 +33,8 @@ pub(crate) fn expand(
     let mut expanded = Vec::with_capacity(args.len());
     let mut args = args.into_iter();
     while let Some(arg) = args.next() {
-        let joined = arg.to_str().and_then(|arg| arg.strip_prefix("--path="));
-        let file = match joined {
+        let inline_value = arg.to_str().and_then(|arg| arg.strip_prefix("--path="));
+        let file = match inline_value {
             Some(file) => Some(OsString::from(file)),
             None if arg == "--path" => args.next(),
             None => None,
@@ -57,7 +57,7 @@ fn expand_seed_range(mut args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis
     let range = (0..args.len()).find_map(|at| {
         let (value, end) = match text(at).strip_prefix("--seeds=") {
             None if text(at) == "--seeds" => (text(at + 1), at + 2),
-            joined => (joined?, at + 1),
+            inline_value => (inline_value?, at + 1),
         };
         value.contains("..").then_some((value, at..end))
     });
@@ -141,7 +141,7 @@ fn options_in(
     Ok(options)
 }
 
-/// Splits a line. A step can end in a comment, unless its value is a file path, which may contain `#`.
+/// Splits a line into option name and value. A step's trailing `#` comment is removed, unless the value is a file path.
 fn name_and_value(line: &str, has_steps: bool) -> (&str, &str) {
     let (mut name, mut value) = line.split_at(line.find(char::is_whitespace).unwrap_or(line.len()));
     // Accept `upgrade --release-version`, the syntax that `kafka-features` uses and `explore` prints.
@@ -159,6 +159,7 @@ fn name_and_value(line: &str, has_steps: bool) -> (&str, &str) {
         value = comment.map_or(value, |(at, _)| &value[..at]);
     }
     match value.split_whitespace().collect::<Vec<_>>()[..] {
+        // Before the first step, `start all on RELEASE` means `--on RELEASE`.
         ["all", "on", release] if name == "start" && !has_steps => ("on", release),
         _ => (name, value.trim()),
     }
@@ -179,12 +180,12 @@ fn arguments(
     }
     let argv = [
         vec![format!("--{name}").into()],
-        values(name, value, folder),
+        resolve_values(name, value, folder),
     ]
     .concat();
     let (first, rest) = value.split_once(char::is_whitespace).unwrap_or((value, ""));
     let begins_with_ids = first.split(',').all(|id| id.parse::<i32>().is_ok());
-    // `--roll` takes its two values in any order, but its nodes must follow the release.
+    // `roll IDS …` is scenario syntax: clap would accept it as `--roll`, but there the ids must follow the release.
     let is_scenario =
         SCENARIO_VERBS.contains(&name) || name == "roll" && begins_with_ids && !rest.is_empty();
     let option_failure = option_error(command, &argv).filter(|_| !is_scenario);
@@ -258,7 +259,7 @@ fn resolve_rule_files(releases: &str, folder: &Path) -> String {
     resolved.collect::<Vec<_>>().join(",")
 }
 
-fn values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
+fn resolve_values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
     if value.is_empty() {
         return Vec::new();
     }
@@ -278,7 +279,6 @@ fn values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
             .map(|word| resolve_rule_files(word, folder).into())
             .collect();
     }
-
     if !FILE_OPTIONS.contains(&name) {
         return vec![value.into()];
     }

@@ -18,7 +18,6 @@ use super::args::CopiesArgs;
 use super::assignment::assign;
 use super::step_arg::{RollOrderArg, StepArg};
 
-/// The largest number of nodes for which every roll order is tried.
 const MAX_PERMUTED_NODES: usize = 5;
 
 /// Builds a single plan, or one plan per node order for `--roll RELEASE every-order`.
@@ -45,12 +44,12 @@ pub(super) fn plans(
     plan.clock_ms = args.nodes.clock_ms();
     plan.quirks = args.quirks.overrides()?;
     let mut builder = StepBuilder {
-        first_start: &plan,
+        initial_plan: &plan,
         releases_before_roll: None,
         nodes: &nodes,
         controllers: &controllers,
         sources,
-        image: args.nodes.image,
+        docker_image: args.nodes.image,
         rules,
         node_releases: plan
             .nodes
@@ -59,14 +58,14 @@ pub(super) fn plans(
             .collect(),
         pending_configs: BTreeMap::new(),
         steps: Vec::new(),
-        first_order: StartOrder::default(),
-        permuted_roll: None,
+        initial_start_order: StartOrder::default(),
+        permuted_roll_index: None,
     };
     builder.push_all(step_args)?;
     builder.restart_for_configs();
-    let permuted_roll = builder.permuted_roll;
-    (plan.order, plan.steps) = (builder.first_order, builder.steps);
-    let Some(at) = permuted_roll else {
+    let permuted_roll_index = builder.permuted_roll_index;
+    (plan.order, plan.steps) = (builder.initial_start_order, builder.steps);
+    let Some(at) = permuted_roll_index else {
         return Ok(vec![plan]);
     };
     if controllers.len() > MAX_PERMUTED_NODES {
@@ -91,7 +90,6 @@ pub(super) fn plans(
         .collect())
 }
 
-/// The node ids. Fails if two configurations have the same id.
 fn distinct_ids(sources: &[InputNode]) -> Result<Vec<NodeId>, Diagnosis> {
     let nodes: Vec<NodeId> = sources.iter().map(InputNode::node).collect();
     for (at, node) in nodes.iter().enumerate() {
@@ -130,25 +128,22 @@ fn planned_nodes(
     Ok(planned.collect())
 }
 
-/// Converts the steps of the command line to the steps of a plan.
 struct StepBuilder<'a> {
-    /// The plan without its steps.
-    first_start: &'a Plan,
+    initial_plan: &'a Plan,
     nodes: &'a [NodeId],
     controllers: &'a [NodeId],
     sources: &'a mut [InputNode],
-    image: Option<Image>,
+    docker_image: Option<Image>,
     rules: &'a [Rules],
     /// The release of each node after the steps so far.
     node_releases: BTreeMap<NodeId, Release>,
-    /// The releases before the last step, if that was a `--roll`. Nodes that its order omits are reset to these releases.
+    /// The releases before the last step, if that was a `--roll`. A node omitted from its order keeps this release.
     releases_before_roll: Option<BTreeMap<NodeId, Release>>,
     /// Configurations that take effect at the next start.
     pending_configs: BTreeMap<NodeId, NodeConfig>,
     steps: Vec<Step>,
-    first_order: StartOrder,
-    /// The index of the roll step that is tried in every order.
-    permuted_roll: Option<usize>,
+    initial_start_order: StartOrder,
+    permuted_roll_index: Option<usize>,
 }
 
 impl StepBuilder<'_> {
@@ -204,11 +199,11 @@ impl StepBuilder<'_> {
                 RollOrder::default(),
             ),
             StepArg::RollBrokers(release) => Step::RollBrokers(*release),
-            StepArg::RollOrder(order) => return self.roll_order(order),
+            StepArg::RollOrder(order) => return self.set_roll_order(order),
             StepArg::Config(id, file) => {
                 let source = self.sources.iter_mut().find(|source| source.node() == *id);
                 let source = source.ok_or_else(|| no_such_node(self.nodes, *id))?;
-                let config = source.next_configuration(file, self.image, self.rules)?;
+                let config = source.next_configuration(file, self.docker_image, self.rules)?;
                 if config.node_id != *id {
                     return Err(Diagnosis::new(format!(
                         "this is not a configuration of node {id}"
@@ -226,7 +221,7 @@ impl StepBuilder<'_> {
                 feature_step(feature, level, UpgradeType::Downgrade)?
             }
             StepArg::Location(_) => return Ok(()),
-            StepArg::Unsafe => return self.unsafe_downgrade(),
+            StepArg::Unsafe => return self.mark_downgrade_unsafe(),
             StepArg::AddVoter(id) => Step::AddVoter(self.check_known(*id)?),
             StepArg::RemoveVoter(id) => Step::RemoveVoter(*id),
             StepArg::UnregisterController(id) => Step::UnregisterController(*id),
@@ -238,14 +233,14 @@ impl StepBuilder<'_> {
             StepArg::Format(id, release) => return self.format(*id, *release),
             StepArg::Kill(id) => Step::Kill(self.check_running(self.check_known(*id)?)?),
             StepArg::Reformat(id) => Step::Reformat(self.check_known(*id)?),
-            StepArg::StartOrder(entries) => return self.start_order(entries),
+            StepArg::StartOrder(entries) => return self.set_start_order(entries),
         };
         self.steps.push(next);
         Ok(())
     }
 
-    /// The release and configuration changes of a restart. A release without an id applies to `default_nodes`. Other brokers are
-    /// omitted unless listed, because their current release is known only at run time.
+    /// The release and configuration changes of a restart. A release without a node id applies to `default_nodes`. Brokers to which
+    /// no entry of `releases` applies are omitted, because their current release is known only at run time.
     fn node_changes(
         &mut self,
         releases: &[super::assignment::Assignment],
@@ -306,7 +301,7 @@ impl StepBuilder<'_> {
         }
     }
 
-    fn roll_order(&mut self, order: &RollOrderArg) -> Result<(), Diagnosis> {
+    fn set_roll_order(&mut self, order: &RollOrderArg) -> Result<(), Diagnosis> {
         let at = self.steps.len().checked_sub(1);
         let (Some(Step::Roll(changes, roll_order)), Some(before)) =
             (self.steps.last_mut(), &self.releases_before_roll)
@@ -321,11 +316,11 @@ impl StepBuilder<'_> {
             .copied()
             .collect();
         match order {
-            RollOrderArg::Every if self.permuted_roll.is_some() => {
+            RollOrderArg::Every if self.permuted_roll_index.is_some() => {
                 return Err(Diagnosis::new("two rolls are to be tried in every order")
                     .advice("try them one after the other"));
             }
-            RollOrderArg::Every => self.permuted_roll = at,
+            RollOrderArg::Every => self.permuted_roll_index = at,
             RollOrderArg::Explicit(ids) => {
                 RollOrderArg::check_distinct(ids)?;
                 // The nodes that the order leaves out keep their releases.
@@ -349,7 +344,7 @@ impl StepBuilder<'_> {
         Ok(())
     }
 
-    fn unsafe_downgrade(&mut self) -> Result<(), Diagnosis> {
+    fn mark_downgrade_unsafe(&mut self) -> Result<(), Diagnosis> {
         match self.steps.last_mut() {
             Some(Step::UpdateFeature { change, .. }) if *change == UpgradeType::Downgrade => {
                 *change = UpgradeType::UnsafeDowngrade;
@@ -360,14 +355,14 @@ impl StepBuilder<'_> {
         }
     }
 
-    fn start_order(&mut self, entries: &[StartEvent]) -> Result<(), Diagnosis> {
+    fn set_start_order(&mut self, entries: &[StartEvent]) -> Result<(), Diagnosis> {
         for entry in entries {
             if let StartEvent::Start(id) = entry {
                 self.check_known(*id)?;
             }
         }
         let order = match self.steps.last_mut() {
-            None => &mut self.first_order,
+            None => &mut self.initial_start_order,
             Some(Step::Restart(_, order)) => order,
             Some(_) => {
                 return Err(

@@ -1,4 +1,4 @@
-//! Runs plans with many seeds or many crash points, in parallel.
+//! Runs upgrade plans in parallel, with many seeds or crash points. A `RunKey` is the seed and crash point of one run.
 
 use std::time::Duration;
 
@@ -63,7 +63,7 @@ impl Runs {
         })
     }
 
-    pub(in crate::command) fn note(&self) -> Option<String> {
+    pub(in crate::command) fn reduced_seeds_note(&self) -> Option<String> {
         let seeds = counted(self.reduced_seed_count?, "seed");
         let records = self.first.written_records;
         Some(format!(
@@ -155,7 +155,7 @@ impl<'a> Runner<'a> {
         })
     }
 
-    /// Runs the keys in batches of one per job, to bound memory, and adds the results in order.
+    /// Runs the keys in batches of one per worker thread, to bound memory, and adds the results in order.
     fn run_all(&self, plan: &Plan, keys: &[RunKey], results: &mut RunResults) {
         for keys in keys.chunks(self.jobs.count()) {
             let runs = self.jobs.map(keys.to_vec(), |key| {

@@ -78,12 +78,12 @@ fn disk_step(action: &DiskAction) -> Result<StepArg, String> {
     let voters = format
         .voters
         .filter(|voters| *voters == FormatVoters::NoInitialControllers);
-    let plain = Format {
+    let supported = Format {
         nodes: format.nodes.clone(),
         formatted: format.formatted,
         ..Format::new([], format.release, voters)
     };
-    match (*format == plain, format.formatted, format.release) {
+    match (*format == supported, format.formatted, format.release) {
         (true, Some(ReformatPolicy::Again), None) => Ok(StepArg::Reformat(id)),
         (true, None, release) => Ok(StepArg::Format(id, release)),
         _ => Err(ONLY_IN_SCENARIOS.to_owned()),
@@ -92,13 +92,13 @@ fn disk_step(action: &DiskAction) -> Result<StepArg, String> {
 
 fn request_steps(request: ClientAction) -> Result<Vec<StepArg>, String> {
     Ok(match request {
-        ClientAction::AddVoter(node) => vec![StepArg::AddVoter(id(&node)?)],
+        ClientAction::AddVoter(node) => vec![StepArg::AddVoter(node_id(&node)?)],
         ClientAction::RemoveVoter {
             node,
             directory: None,
-        } => vec![StepArg::RemoveVoter(id(&node)?)],
+        } => vec![StepArg::RemoveVoter(node_id(&node)?)],
         ClientAction::UnregisterController(node) => {
-            vec![StepArg::UnregisterController(id(&node)?)]
+            vec![StepArg::UnregisterController(node_id(&node)?)]
         }
         ClientAction::Metadata(MetadataRequest::UnregisterBroker(id)) => {
             vec![StepArg::UnregisterBroker(id)]
@@ -127,21 +127,21 @@ fn group(nodes: &Nodes) -> Result<Group, String> {
         [node] if node.value == NodeSelector::Brokers => Ok(Group::Brokers),
         selectors => selectors
             .iter()
-            .map(id)
+            .map(node_id)
             .collect::<Result<_, _>>()
             .map(Group::Ids),
     }
 }
 
-/// Requires exactly one node. Splitting a group into steps would hide what happens when its nodes fail together.
+/// Requires exactly one node. One step per node of a group would restart each before the next fails, so they would never be down together.
 fn single_node(nodes: &Nodes) -> Result<NodeId, String> {
     match nodes.0.as_slice() {
-        [node] => id(node),
+        [node] => node_id(node),
         _ => Err("this step takes one node, which runs again before the next step".to_owned()),
     }
 }
 
-fn id(node: &Spanned<NodeSelector>) -> Result<NodeId, String> {
+fn node_id(node: &Spanned<NodeSelector>) -> Result<NodeId, String> {
     match node.value {
         NodeSelector::Number(id) => Ok(id),
         _ => Err(format!(

@@ -1,4 +1,4 @@
-//! An upgrade step as the user typed it, on the command line or in a path file.
+//! An upgrade step as the user typed it, on the command line or in the file of `--path`.
 
 use records::NodeId;
 use rehearse::StartEvent;
@@ -18,7 +18,7 @@ pub enum StepArg {
     RollBrokers(Release),
     /// `--then-config ID=FILE`
     Config(NodeId, String),
-    /// Feature and level, as written.
+    /// Raises a feature: its name and its new level, not yet parsed.
     Upgrade(String, String),
     Downgrade(String, String),
     /// `--unsafe`, after a downgrade.
@@ -33,11 +33,11 @@ pub enum StepArg {
     Start(Group, Option<Release>),
     UnregisterController(NodeId),
     UnregisterBroker(NodeId),
-    /// `roll` of a scenario.
+    /// The scenario command `roll`.
     RollGroup(Group, Option<Release>),
-    /// `restart` or `upgrade` of a scenario.
+    /// The scenario command `restart` or `upgrade`.
     RestartGroup(Group, Option<Release>),
-    /// `format` of a scenario, for a node without files.
+    /// The scenario command `format`, for a node without files.
     Format(NodeId, Option<Release>),
     /// The file and line of the steps that follow. It is empty for the command line.
     Location(String),
@@ -57,7 +57,6 @@ impl StepArg {
     }
 }
 
-/// The order of the nodes in a rolling restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RollOrderArg {
     Explicit(Vec<NodeId>),
@@ -75,7 +74,6 @@ impl RollOrderArg {
     }
 }
 
-/// The nodes that a step applies to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Group {
     All,

@@ -9,7 +9,7 @@ use scenario::duration;
 use super::scenario_steps;
 use super::step_arg::{Group, RollOrderArg, StepArg};
 
-/// The hidden option through which a path file passes a line in scenario syntax.
+/// The hidden option through which the file of `--path` passes a line in scenario syntax.
 pub(super) const SCENARIO_STEP: &str = "scenario-step";
 /// The hidden option that carries the file and line of the following steps, for error messages.
 pub(super) const STEP_LOCATION: &str = "step-place";
@@ -47,7 +47,7 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
         "ID=FILE",
         "Give a node another server.properties, which it reads at the next --then or --roll; without one, all nodes are \
          restarted for it",
-        |text| node_and_value(text).map(|(id, file)| StepArg::Config(id, file.to_owned())),
+        |text| parse_node_and_value(text).map(|(id, file)| StepArg::Config(id, file.to_owned())),
     ),
     (
         "release-version",
@@ -206,7 +206,6 @@ fn parse_roll(text: &str) -> Result<StepArg, String> {
     }
 }
 
-/// Parses `ID[=RELEASE]`.
 fn parse_start(text: &str) -> Result<StepArg, String> {
     let (id, release) = match text.split_once('=') {
         Some((id, release)) => (id, Some(crate::builds::parse_release(release)?)),
@@ -222,8 +221,7 @@ fn parse_node(text: &str) -> Result<NodeId, String> {
     Ok(NodeId(id))
 }
 
-/// Parses `ID=…`.
-fn node_and_value(text: &str) -> Result<(NodeId, &str), String> {
+fn parse_node_and_value(text: &str) -> Result<(NodeId, &str), String> {
     let (id, rest) = text
         .split_once('=')
         .ok_or_else(|| format!("`{text}` names no node: write ID={text}"))?;

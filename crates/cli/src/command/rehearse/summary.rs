@@ -15,13 +15,11 @@ use super::cluster::LoadedCluster;
 use super::descriptions;
 use super::runner::Runs;
 
-/// A caveat that is printed once, below the run counts.
 pub(in crate::command) const COUNTS_NOTE: &str =
     "counts are possibilities, not probabilities: real timing differs";
 
-const MAX_DAMAGED_FILES: usize = 8;
+const MAX_LISTED_DAMAGED_FILES: usize = 8;
 
-/// A line of text with the tone in which it is printed.
 pub(in crate::command) struct SummaryLine {
     pub(in crate::command) tone: Tone,
     pub(in crate::command) text: String,
@@ -35,7 +33,7 @@ pub(super) struct Summary {
     pub(super) details: Vec<SummaryLine>,
     pub(super) not_checked: Vec<String>,
     pub(super) phases: Vec<PhaseSummary>,
-    /// The outcomes of the runs, if there are several.
+    /// One line for each distinct outcome of the runs. Empty if all runs end alike.
     pub(super) outcomes: Vec<String>,
     pub(super) advice: Vec<String>,
 }
@@ -43,10 +41,10 @@ pub(super) struct Summary {
 /// The result of one phase (the first start, or one step), ready to be rendered.
 pub(super) struct PhaseSummary {
     /// A broker roll that the user omitted, and that the simulator inserts before this phase.
-    pub(super) implied: Option<String>,
+    pub(super) implied_roll: Option<String>,
     pub(super) title: String,
     /// Which controller is active at its end, and in how many runs.
-    pub(super) active: String,
+    pub(super) active_controller: String,
     pub(super) lines: Vec<SummaryLine>,
     /// The most severe problem that makes this phase fail, if any.
     pub(super) failure: Option<String>,
@@ -75,11 +73,13 @@ pub(in crate::command) fn drop_repeated(lines: &mut Vec<SummaryLine>, above: &[S
 
 impl Summary {
     pub(super) fn new(cluster: &LoadedCluster, verdict: &Verdict, runs: &Runs) -> Self {
+        // `timings` holds the results of all runs, and its `endings` groups them by outcome.
         let results = verdict.timings;
         let phases = (0..results.active.len()).map(|index| PhaseSummary::new(verdict, runs, index));
         let mut details = details(verdict);
         let differences = cluster.inputs.inventory().differences().into_iter();
-        let differences = differences.filter(|_| !cluster.is_live || !verdict.is_lossless());
+        let differences =
+            differences.filter(|_| !cluster.copied_while_running || !verdict.is_lossless());
         details.extend(
             differences.map(|text| line(Tone::Warning, format!("before the start, {text}"))),
         );
@@ -103,7 +103,6 @@ impl Summary {
         }
     }
 
-    /// The summary for the top of an HTML report.
     pub(super) fn for_html(&self) -> viewer::Verdict {
         let status = match self.status {
             Status::Passed => viewer::Status::Passed,
@@ -112,7 +111,11 @@ impl Summary {
         };
         let phases = (1..).zip(&self.phases).flat_map(|(number, phase)| {
             let lines = phase.lines.iter().map(|line| format!("   {}", line.text));
-            let heading = format!("{number}. {}: {}", phase.full_title(), phase.active);
+            let heading = format!(
+                "{number}. {}: {}",
+                phase.full_title(),
+                phase.active_controller
+            );
             std::iter::once(heading).chain(lines)
         });
         let details = self.details.iter().map(|line| line.text.clone());
@@ -131,7 +134,7 @@ impl Summary {
     }
 }
 
-pub(in crate::command) fn lines_of(problem: &Problem) -> impl Iterator<Item = SummaryLine> {
+pub(in crate::command) fn problem_lines(problem: &Problem) -> impl Iterator<Item = SummaryLine> {
     let color = match problem.kind.status() {
         Status::Passed => Tone::Faint,
         status => tone(status),
@@ -143,9 +146,9 @@ pub(in crate::command) fn lines_of(problem: &Problem) -> impl Iterator<Item = Su
         .map(move |text| line(color, visible(&text)))
 }
 
-/// Lists the faults, and then their consequences. Violations are omitted if a fault or a data loss explains them.
+/// Lists the diagnosed causes, and then the other problems. Invariant violations are omitted if a fault or a data loss explains them.
 fn details(verdict: &Verdict) -> Vec<SummaryLine> {
-    let is_fault =
+    let is_cause =
         |kind: &ProblemKind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::Irregularity(_));
     let is_explained = verdict.has(|kind| kind.is_loss() || matches!(kind, ProblemKind::Fault(_)));
     let mut problems: Vec<&Problem> = verdict
@@ -153,7 +156,7 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
         .iter()
         .filter(|problem| problem.kind.is_top_level())
         .collect();
-    problems.sort_by_key(|problem| !is_fault(&problem.kind));
+    problems.sort_by_key(|problem| !is_cause(&problem.kind));
     let (mut lines, mut damaged_count) = (Vec::new(), 0);
     for problem in problems {
         damaged_count += usize::from(matches!(problem.kind, ProblemKind::Damage(_)));
@@ -170,14 +173,15 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
             {
                 lines.push(line(Tone::Bad, format!("why: {}", visible(reason))));
             }
-            ProblemKind::Damage(_) if damaged_count > MAX_DAMAGED_FILES => {}
-            kind if is_fault(kind) => lines.extend(
-                lines_of(problem).map(|detail| line(detail.tone, format!("why: {}", detail.text))),
+            ProblemKind::Damage(_) if damaged_count > MAX_LISTED_DAMAGED_FILES => {}
+            kind if is_cause(kind) => lines.extend(
+                problem_lines(problem)
+                    .map(|detail| line(detail.tone, format!("why: {}", detail.text))),
             ),
-            _ => lines.extend(lines_of(problem)),
+            _ => lines.extend(problem_lines(problem)),
         }
     }
-    if damaged_count > MAX_DAMAGED_FILES {
+    if damaged_count > MAX_LISTED_DAMAGED_FILES {
         lines.push(line(
             Tone::Bad,
             format!("{damaged_count} files are damaged in all; --json lists them"),
@@ -195,11 +199,11 @@ pub(in crate::command) fn notes(verdict: &Verdict) -> Vec<SummaryLine> {
 
 pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
     let all = verdict.not_checked.iter();
-    all.map(|gap| visible(&gap.to_string()).into_owned())
+    all.map(|unchecked| visible(&unchecked.to_string()).into_owned())
         .collect()
 }
 
-/// A note about `bootstrap.checkpoint` files that no activation has used, because the log was not empty.
+/// A note about `bootstrap.checkpoint` files that no controller used on becoming active, because the log was not empty.
 fn unused_bootstrap_files(sources: &[InputNode], results: &RunResults) -> Option<SummaryLine> {
     let examples = results.endings.iter().map(|group| &group.example);
     let nodes = examples
@@ -224,9 +228,8 @@ fn unused_bootstrap_files(sources: &[InputNode], results: &RunResults) -> Option
 }
 
 impl PhaseSummary {
-    /// The title, preceded by the implied broker roll if there is one.
     pub(super) fn full_title(&self) -> String {
-        self.implied.as_ref().map_or_else(
+        self.implied_roll.as_ref().map_or_else(
             || self.title.clone(),
             |implied| format!("{implied}, then {}", self.title),
         )
@@ -240,7 +243,7 @@ impl PhaseSummary {
         if let Some(phases) = example_phases {
             let before = phases[..index].last();
             let facts = phases[index].facts.as_ref();
-            let facts = facts.and_then(|facts| descriptions::facts(before, facts));
+            let facts = facts.and_then(|facts| descriptions::quorum_changes(before, facts));
             lines.extend(facts.map(|text| line(Tone::Faint, text)));
         }
         lines.extend(counted_problems(results, index));
@@ -254,7 +257,7 @@ impl PhaseSummary {
         lines.extend(
             problems()
                 .filter(|problem| !problem.kind.is_top_level())
-                .flat_map(lines_of),
+                .flat_map(problem_lines),
         );
         if index > 0 && problems().any(|problem| problem.kind.is_loss()) {
             lines.push(line(Tone::Bad, "this step loses data: see above"));
@@ -266,7 +269,7 @@ impl PhaseSummary {
             lines.extend(rollbacks(&runs.first.phases[index]));
         }
         let failure = problems().find(|problem| problem.kind.status() >= Status::Unhealthy);
-        let implied = results.endings.iter().find_map(|group| {
+        let implied_roll = results.endings.iter().find_map(|group| {
             let audit = &group.example.phases[index].audit;
             let mut ids: Vec<NodeId> = audit.old_brokers.iter().map(|broker| broker.id).collect();
             ids.sort_unstable();
@@ -277,9 +280,9 @@ impl PhaseSummary {
             ))
         });
         PhaseSummary {
-            implied,
+            implied_roll,
             title: descriptions::phase(plan, step),
-            active: describe_active(&results.active[index], results),
+            active_controller: describe_active(&results.active[index], results),
             lines,
             failure: failure.map(|problem| visible(&problem.headline(results)).into_owned()),
         }
@@ -331,7 +334,6 @@ fn phase_problems(phase: &PhaseOutcome) -> Vec<SummaryLine> {
         );
         lines.push(line(Tone::Bad, text));
     }
-
     for finding in deduplicate(&phase.findings) {
         let text = format!("why: {}", visible(&finding.sentence));
         lines.push(line(Tone::Warning, text));
@@ -364,7 +366,6 @@ fn rollbacks(phase: &PhaseOutcome) -> Vec<SummaryLine> {
     lines
 }
 
-/// Describes which controller is active, with the number of runs for each if the runs differ.
 fn describe_active(active: &BTreeMap<Option<NodeId>, usize>, results: &RunResults) -> String {
     let (total, unit) = (results.count(), run_noun(results));
     let name = |id: Option<NodeId>| match id {
@@ -403,11 +404,11 @@ fn outcomes(results: &RunResults) -> Vec<String> {
     }
     let lines = kinds.into_iter().map(|(text, count, group)| {
         let run = &group.example;
-        let location = match run.crash {
+        let example = match run.crash {
             None => format!("--seed {} --seeds 1", run.seed),
-            Some(point) => format!("killed {}", descriptions::crash(point)),
+            Some(point) => format!("killed {}", descriptions::crash_point(point)),
         };
-        format!("{count:>5} × {text}, such as {location}")
+        format!("{count:>5} × {text}, such as {example}")
     });
     lines.collect()
 }

@@ -7,34 +7,36 @@ use terminal::console::Tone;
 
 use super::summary::{Summary, SummaryLine};
 
-/// Prints the summary, with the worst problem first.
 pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> {
     print_indented(console, "", &summary.headline)?;
     for detail in &summary.details {
         print_indented(console, "  ", detail)?;
     }
-    for gap in &summary.not_checked {
+    for unchecked in &summary.not_checked {
         let label = console.paint(Tone::Warning, "not checked");
-        writeln!(console.out, "  {label}: {gap}")?;
+        writeln!(console.out, "  {label}: {unchecked}")?;
     }
     for (number, phase) in (1..).zip(&summary.phases) {
         let title = console.paint(Tone::Strong, &phase.title);
         let active = if phase.failure.is_some() {
-            console.paint(Tone::Bad, &phase.active)
+            console.paint(Tone::Bad, &phase.active_controller)
         } else {
-            phase.active.clone()
+            phase.active_controller.clone()
         };
-        if let Some(implied) = &phase.implied {
+        if let Some(implied) = &phase.implied_roll {
             let implied = console.paint(Tone::Strong, implied);
             writeln!(console.out, "{number}a. {implied}")?;
         }
-        let suffix = if phase.implied.is_some() { "b" } else { "" };
+        let suffix = if phase.implied_roll.is_some() {
+            "b"
+        } else {
+            ""
+        };
         writeln!(console.out, "{number}{suffix}. {title}: {active}")?;
         for line in &phase.lines {
             print_indented(console, "   ", line)?;
         }
     }
-
     for outcome in &summary.outcomes {
         writeln!(console.out, "{outcome}")?;
     }

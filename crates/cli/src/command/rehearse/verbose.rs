@@ -55,7 +55,6 @@ fn print_inputs(console: &mut Console, source: &InputNode) -> io::Result<()> {
     Ok(())
 }
 
-/// Lists files by folder, with a description of their content.
 fn print_files(console: &mut Console, files: &[&NodeFile]) -> io::Result<()> {
     let mut files = files.to_vec();
     files.sort_by_key(|file| (folder(&file.name), &file.name));
@@ -75,7 +74,6 @@ fn print_files(console: &mut Console, files: &[&NodeFile]) -> io::Result<()> {
     Ok(())
 }
 
-/// Everything up to the last slash.
 fn folder(name: &str) -> &str {
     name.rfind('/').map_or("", |at| &name[..=at])
 }
@@ -91,7 +89,10 @@ fn print_phase(
     } else {
         "clean stop, then start"
     };
-    let title = console.paint(Tone::Strong, &format!("{action} on {}", releases(phase)));
+    let title = console.paint(
+        Tone::Strong,
+        &format!("{action} on {}", release_names(phase)),
+    );
     let verdict = match (phase.verdict, phase.leader) {
         (PhaseVerdict::Active, Some(leader)) => console.paint(
             Tone::Good,
@@ -114,7 +115,7 @@ fn print_phase(
     tool_outputs::print(console, &phase.tools)
 }
 
-fn releases(phase: &PhaseOutcome) -> String {
+fn release_names(phase: &PhaseOutcome) -> String {
     let mut names: Vec<&str> = phase
         .nodes
         .values()
@@ -171,9 +172,9 @@ fn print_node(
         None if phase.audit.stopped.contains(&source.node()) => {
             writeln!(console.out, "  {name} is stopped")
         }
-        Some(refusal) => {
-            let refusal = console.paint(Tone::Bad, &visible(refusal));
-            writeln!(console.out, "  {name} exited: {refusal}")
+        Some(exit_reason) => {
+            let reason = console.paint(Tone::Bad, &visible(exit_reason));
+            writeln!(console.out, "  {name} exited: {reason}")
         }
         None if node.activations.is_empty() => {
             writeln!(console.out, "  {name} {}", follower_state(phase, node))

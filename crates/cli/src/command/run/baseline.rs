@@ -21,7 +21,7 @@ enum Failure {
     /// A transcript mismatch, with the actual output.
     Output(usize, Vec<String>),
     /// The n-th unrequested node exit, from 0. Exits alone do not fail a scenario, but a patch must not add any.
-    Exits(usize),
+    Exit(usize),
 }
 
 fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failure> {
@@ -37,7 +37,7 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failure> {
         .mismatches
         .iter()
         .map(|mismatch| Failure::Output(mismatch.span.start, mismatch.printed.clone()));
-    let exits = (0..outcome.bootstrap.exited.len()).map(Failure::Exits);
+    let exits = (0..outcome.bootstrap.exited.len()).map(Failure::Exit);
     violations
         .chain(commands)
         .chain(outputs)
@@ -45,10 +45,14 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failure> {
         .collect()
 }
 
-/// Reruns the scenario on `baseline` and classifies its failures. `None` if none is introduced, shared or fixed.
+/// Reruns the scenario on `baseline` and classifies its failures. `None` if no failure is new, common to both builds, or fixed.
 pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Change>, Diagnosis> {
     let jars = Jars::for_release(baseline).expect("the option's parser has opened them");
-    let bindings: Vec<Release> = report.jars.iter().map(|name| jars.bind(*name)).collect();
+    let bindings: Vec<Release> = report
+        .jars
+        .iter()
+        .map(|release| jars.bind(*release))
+        .collect();
     let baseline_scenario = parse(&report.source.text)
         .expect("this text has just been run")
         .with_jars(&bindings);
@@ -66,9 +70,9 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
     let run = |scenario: &Scenario, options: &Options| -> Result<_, Problem> {
         Ok(failures(&rerun(report, scenario, options)?))
     };
-    // Transcripts vary with the schedule, so they are not compared. A schedule that cannot run counts as passing.
-    let run_schedule = |scenario: &Scenario, options: &Options, schedule| {
-        let mut seed_failures = run(&scenario.with_schedule(schedule), options).unwrap_or_default();
+    // The output varies with the seed, so it is not compared. A run that cannot be completed yields no failures.
+    let run_seed = |scenario: &Scenario, options: &Options, seed| {
+        let mut seed_failures = run(&scenario.with_schedule(seed), options).unwrap_or_default();
         seed_failures.retain(|failure| !matches!(failure, Failure::Output(..)));
         seed_failures
     };
@@ -91,16 +95,16 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
     })?;
     let patched_failures = failures(&report.outcome);
     let mut comparison = Comparison::of(
-        (patched_failures.clone(), |schedule| {
-            run_schedule(&report.scenario, &report.options, schedule)
+        (patched_failures.clone(), |seed| {
+            run_seed(&report.scenario, &report.options, seed)
         }),
-        (baseline_failures, |schedule| {
-            run_schedule(&baseline_scenario, &baseline_options, schedule)
+        (baseline_failures, |seed| {
+            run_seed(&baseline_scenario, &baseline_options, seed)
         }),
     );
     comparison
         .shared
-        .retain(|failure| !matches!(failure, Failure::Exits(_)));
+        .retain(|failure| !matches!(failure, Failure::Exit(_)));
     let occurs_on_patch = |set: &BTreeSet<Failure>| !set.is_disjoint(&patched_failures);
     Ok(match comparison {
         _ if occurs_on_patch(&comparison.introduced) => Some(Change::Introduced),

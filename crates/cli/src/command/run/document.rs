@@ -1,4 +1,4 @@
-//! Serializes the results of `kraftsim run` as JSON. `held` and `schedules` are older names of `passed_count` and `seeds`.
+//! Serializes the results of `kraftsim run` as JSON. `held` and `schedules` duplicate `passed_count` and `seeds`, for compatibility.
 
 use engine::judge::{JudgedViolation, Status};
 use engine::observer::{BootstrapOutcome, EventData, JournalEntry};
@@ -116,8 +116,10 @@ struct ScenarioResult<'a> {
 
 #[derive(Serialize)]
 struct RealNodeResult<'a> {
+    /// The lines whose output differs on real Kafka nodes only because of timing.
     timing_lines: &'a [usize],
     real_nodes: bool,
+    /// How the failures compare with those of `--baseline`.
     change: Option<&'static str>,
 }
 
@@ -201,7 +203,8 @@ struct TraceEvent {
     release: Option<&'static str>,
     at_us: u64,
     node: Option<i32>,
-    what: String,
+    #[serde(rename = "what")]
+    message: String,
 }
 
 /// Serializes an event journal entry by entry, to avoid a copy of a long trace.
@@ -217,12 +220,12 @@ impl Serialize for Trace<'_> {
             },
             at_us: entry.at.as_micros(),
             node: entry.node.map(|node| node.0),
-            what: entry.to_string(),
+            message: entry.to_string(),
         }))
     }
 }
 
-/// A problem with its position. Only a command without effect has `refused`.
+/// A problem with its position. `refused` is set only for a command without effect, and is true if it was rejected.
 #[derive(Serialize)]
 struct ProblemDocument {
     line: usize,
@@ -253,7 +256,8 @@ struct FailedSeed<'a> {
 
 #[derive(Serialize)]
 struct SeedRunsDocument<'a> {
-    ran: u64,
+    #[serde(rename = "ran")]
+    run_count: u64,
     checks: checks::Document,
     outcomes: Vec<outcomes::Row>,
     warnings: usize,
@@ -268,7 +272,7 @@ fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
         known_bugs: &failure.causes,
     });
     Some(SeedRunsDocument {
-        ran: runs.ran,
+        run_count: runs.ran,
         checks: checks::document(&runs.outcomes.checks),
         outcomes: report.outcomes(),
         warnings: runs.warnings,

@@ -1,4 +1,4 @@
-//! The steps that stop, start, restart or roll a group of nodes.
+//! Builds the plan steps that stop, start, restart or roll a group of nodes.
 
 use config::ProcessRole;
 use files::given::InputNode;
@@ -35,7 +35,7 @@ impl StepBuilder<'_> {
         })
     }
 
-    fn changes_for(&mut self, ids: &[NodeId], release: Option<Release>) -> NodeChanges {
+    fn take_changes_for(&mut self, ids: &[NodeId], release: Option<Release>) -> NodeChanges {
         let mut changes = NodeChanges::default();
         for id in ids {
             changes
@@ -58,7 +58,7 @@ impl StepBuilder<'_> {
             return Ok(());
         }
         RollOrderArg::check_distinct(&ids)?;
-        let changes = self.changes_for(&ids, release);
+        let changes = self.take_changes_for(&ids, release);
         self.steps.push(Step::Roll(changes, RollOrder::Given(ids)));
         Ok(())
     }
@@ -76,12 +76,12 @@ impl StepBuilder<'_> {
             Group::Ids(_) => return self.roll_in_order(members, release),
             Group::Brokers => self.roll_in_order(controllers, release)?,
             Group::All | Group::Controllers => {
-                let changes = self.changes_for(&controllers, release);
+                let changes = self.take_changes_for(&controllers, release);
                 self.steps.push(Step::Roll(changes, RollOrder::LeaderLast));
             }
         }
         let has_unconfigured_brokers = || {
-            Inventory::of(self.first_start)
+            Inventory::of(self.initial_plan)
                 .brokers()
                 .iter()
                 .any(|id| !self.nodes.contains(id))
@@ -107,7 +107,7 @@ impl StepBuilder<'_> {
     ) -> Result<(), Diagnosis> {
         let ids = self.nonempty_members(group)?;
         if self.nodes.iter().all(|id| ids.contains(id)) {
-            let changes = self.changes_for(&ids, release);
+            let changes = self.take_changes_for(&ids, release);
             self.steps
                 .push(Step::Restart(changes, StartOrder::default()));
             return Ok(());
@@ -152,7 +152,7 @@ impl StepBuilder<'_> {
             match self.last_step_of(id) {
                 Some(Step::Stop(_)) => {}
                 None if matches!(group, Group::Ids(_)) => {}
-                // Unlike in a scenario, `kill` and `format` have already restarted the node.
+                // A `kill` or `format` step restarts its node, so a `start` directly after it is redundant.
                 last @ Some(_)
                     if last == self.steps.last() && release == self.node_releases[&id] =>
                 {
@@ -175,9 +175,9 @@ impl StepBuilder<'_> {
         Ok(())
     }
 
-    /// Adds a start, which formats a node that has no files.
+    /// Adds a start step for a node without files, which is formatted as it starts. Fails if the node has files.
     pub(super) fn format(&mut self, id: NodeId, release: Option<Release>) -> Result<(), Diagnosis> {
-        let mut nodes = self.first_start.nodes.iter();
+        let mut nodes = self.initial_plan.nodes.iter();
         let has_files = nodes
             .any(|node| node.config.node_id() == id && node.disk.files_in("").next().is_some());
         if has_files && self.steps.last() != Some(&Step::Reformat(id)) {
@@ -187,7 +187,6 @@ impl StepBuilder<'_> {
         self.start(&Group::Ids(vec![id]), release)
     }
 
-    /// Fails if an earlier step has stopped the node.
     pub(super) fn check_running(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
         if self.is_stopped(id) {
             return Err(Diagnosis::new(format!("node {id} is stopped already"))
