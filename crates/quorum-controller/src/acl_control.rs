@@ -47,7 +47,10 @@ pub(crate) fn create_acls(
             ..Default::default()
         };
         let content = acl_content(&record);
-        if outcome.is_ok() && !view.state.acls.contains(&content) && new_acls.insert(content) {
+        if outcome.is_ok()
+            && !view.state.acl_contents.contains(&content)
+            && new_acls.insert(content)
+        {
             record.id = ids.next_id(view.rules.release);
             while view.image().acls().get(record.id).is_some() {
                 record.id = ids.next_id(view.rules.release);
@@ -63,7 +66,7 @@ pub(crate) fn create_acls(
     ))
 }
 
-/// Replaces each code that this release does not know with `UNKNOWN`.
+/// Replaces each enum code (resource type, pattern type, operation, permission) that this Kafka release does not know with `UNKNOWN`.
 fn normalize_codes<Text>(view: View<'_>, mut acl: Acl<Text>) -> Acl<Text> {
     for (code, highest) in [
         (&mut acl.resource_type, HIGHEST_RESOURCE_TYPE),
@@ -81,7 +84,7 @@ fn normalize_codes<Text>(view: View<'_>, mut acl: Acl<Text>) -> Acl<Text> {
     acl
 }
 
-fn codes<Text>(acl: &Acl<Text>) -> [i8; 4] {
+fn enum_codes<Text>(acl: &Acl<Text>) -> [i8; 4] {
     [
         acl.resource_type,
         acl.pattern_type,
@@ -94,7 +97,7 @@ fn check_new_acl(view: View<'_>, acl: &AclBinding) -> Result<(), ApiError> {
     let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidRequest, text));
     let rules = AdminRules::of(view.rules.release);
     let acl = normalize_codes(view, acl.clone());
-    if codes(&acl).iter().any(|code| *code <= ANY) || acl.pattern_type == MATCH {
+    if enum_codes(&acl).iter().any(|code| *code <= ANY) || acl.pattern_type == MATCH {
         return invalid(
             "an ACL needs a specific resource type, pattern type, operation and permission type",
         );
@@ -128,8 +131,8 @@ fn is_cidr_block(address: &str, prefix: &str) -> bool {
         return address.is_ok_and(|address| address.to_ipv4_mapped().is_none())
             && prefix.parse::<u8>().is_ok_and(|bits| bits <= 128);
     }
-    let is_number = |text: &str, digits: usize, max: u8| {
-        text.len() <= digits
+    let is_number = |text: &str, max_digits: usize, max: u8| {
+        text.len() <= max_digits
             && !text.starts_with('+')
             && text.parse::<u8>().is_ok_and(|number| number <= max)
     };
@@ -143,12 +146,12 @@ pub(crate) fn delete_acls(
     filters: &[AclFilter],
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let limit = ControllerConfig::MAX_RECORDS_PER_BATCH;
-    let is_bounded = AdminRules::of(view.rules.release).refuses_large_deletion;
+    let enforces_limit = AdminRules::of(view.rules.release).refuses_large_deletion;
     let all_acls = existing_acls(view);
     let (mut ids, mut seen_ids, mut results) = (Vec::new(), BTreeSet::new(), Vec::new());
     for filter in filters {
         let filter = normalize_codes(view, filter.clone());
-        if codes(&filter).contains(&UNKNOWN) {
+        if enum_codes(&filter).contains(&UNKNOWN) {
             results.push(Err(ApiError::new(
                 ErrorCode::InvalidRequest,
                 "the filter has an unknown code",
@@ -157,7 +160,7 @@ pub(crate) fn delete_acls(
         }
         let mut deleted_acls = Vec::new();
         for (id, acl) in all_acls.iter().filter(|(_, acl)| matches(&filter, acl)) {
-            if is_bounded && ids.len() >= limit {
+            if enforces_limit && ids.len() >= limit {
                 let text = format!(
                     "the filters match more than {limit} ACLs; delete them in several requests"
                 );

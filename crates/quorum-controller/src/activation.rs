@@ -27,7 +27,7 @@ pub use crate::compat::ActivationRefusal;
 /// Whether the activation considers the log empty. Kafka releases use different criteria.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogContent {
-    /// The log counted as empty, so the bootstrap records are written.
+    /// The controller considers the log empty, so the bootstrap records are written.
     Empty,
     NotEmpty,
 }
@@ -41,16 +41,16 @@ pub struct Activation {
     pub log: LogContent,
     /// The source of the bootstrap records; `None` if none were written.
     pub source: Option<BootstrapSource>,
-    /// Number of bootstrap records that were written.
+    /// The number of bootstrap records that were written.
     pub bootstrap_records: usize,
     pub records: Vec<VersionedRecord>,
     /// The atomicity of the write: whether all records had to be in one batch.
     pub shape: Atomicity,
     /// Start offset of the transaction that was aborted, if there was one.
     pub aborted_transaction: Option<i64>,
-    /// The name of the metadata.version that applies.
+    /// The name of the bootstrap metadata.version if the log was empty, and otherwise of the current one.
     pub metadata_version: String,
-    /// The message about the activation in the controller's log.
+    /// The diagnostic message that the controller logs for this activation.
     pub message: String,
 }
 
@@ -67,7 +67,6 @@ pub enum ActivationError {
         /// Name of the current metadata.version.
         version: String,
     },
-    /// The bootstrap records cannot be used.
     #[error(transparent)]
     Bootstrap(#[from] BootstrapError),
     /// A migration from `ZooKeeper` cannot begin in this cluster (3.9).
@@ -93,7 +92,7 @@ pub(crate) struct ActivationInput<'a> {
 
 impl ActivationInput<'_> {
     /// The bootstrap records, or an error if no bootstrap file exists and the release does not fall back to defaults.
-    fn allowed_bootstrap(&self) -> Result<&BootstrapMetadata, BootstrapError> {
+    fn usable_bootstrap(&self) -> Result<&BootstrapMetadata, BootstrapError> {
         match (self.missing_file, self.bootstrap.source()) {
             (MissingFile::Default, _)
             | (_, BootstrapSource::LegacyFile(_) | BootstrapSource::ZeroCheckpoint) => {
@@ -104,7 +103,6 @@ impl ActivationInput<'_> {
     }
 }
 
-/// Decides which records to write.
 pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
     match input.log {
         LogContent::Empty => for_empty_log(input),
@@ -141,9 +139,9 @@ fn begin_record() -> VersionedRecord {
 }
 
 fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
-    let bootstrap = input.allowed_bootstrap()?;
+    let bootstrap = input.usable_bootstrap()?;
     let version = bootstrap.metadata_version(input.features)?;
-    let name = version_name(input.features, version);
+    let version_label = version_name(input.features, version);
     let supports_transactions = input
         .features
         .supports(version, Capability::MetadataTransactions);
@@ -152,8 +150,8 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationEr
         input.transaction_start.is_some() && mutant!(mutants, OpenTransactionGoesOn);
     let writes_markers = supports_transactions && !mutant!(mutants, BootstrapWithoutTransaction);
     let count = bootstrap.records().len();
-    let content = format!(
-        "{count} bootstrap record(s) at metadata.version {name} from {}, {}",
+    let summary = format!(
+        "{count} bootstrap record(s) at metadata.version {version_label} from {}, {}",
         bootstrap.source().description(),
         if supports_transactions {
             "in a metadata transaction"
@@ -167,17 +165,17 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationEr
         if !supports_transactions {
             return Err(ActivationError::TransactionUnsupported {
                 start,
-                version: name,
+                version: version_label,
             });
         }
         if !continues_transaction {
             records.push(abort_record());
         }
         message_parts.push(format!(
-            "the bootstrap transaction left open at offset {start} is aborted and written anew: {content}"
+            "the bootstrap transaction left open at offset {start} is aborted and written anew: {summary}"
         ));
     } else {
-        message_parts.push(format!("the log is empty: {content}"));
+        message_parts.push(format!("the log is empty: {summary}"));
     }
     if writes_markers && !continues_transaction {
         records.push(begin_record());
@@ -190,7 +188,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationEr
     if mutant!(mutants, MetadataVersionIsLast) {
         records[bootstrap_start..].reverse();
     }
-    if let Some(text) = push_zk_state(input, supports_transactions, &name, &mut records)? {
+    if let Some(text) = push_zk_state(input, supports_transactions, &version_label, &mut records)? {
         message_parts.push(text);
     }
     if !mutant!(mutants, MinIsrNotWritten) {
@@ -212,7 +210,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationEr
             Atomicity::Atomic
         },
         aborted_transaction: input.transaction_start,
-        metadata_version: name,
+        metadata_version: version_label,
         message: message_parts.join("; "),
     })
 }
@@ -282,7 +280,7 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
             .current_version
             .is_some_and(|v| input.features.supports(v, capability))
     };
-    let name = input
+    let version_label = input
         .current_version
         .map_or_else(|| "unknown".to_owned(), |v| version_name(input.features, v));
     let mut records = Vec::new();
@@ -291,7 +289,7 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
         if !supports(Capability::MetadataTransactions) {
             return Err(ActivationError::TransactionUnsupported {
                 start,
-                version: name,
+                version: version_label,
             });
         }
         message_parts.push(format!(
@@ -333,7 +331,7 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
         records,
         shape: Atomicity::Atomic,
         aborted_transaction: input.transaction_start,
-        metadata_version: name,
+        metadata_version: version_label,
         message: message_parts.join("; "),
     })
 }

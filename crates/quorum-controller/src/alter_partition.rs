@@ -33,7 +33,7 @@ pub(crate) fn alter_partition(
     view: View<'_>,
     request: &AlterPartition,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    current_registration(view, NodeId(request.broker), request.broker_epoch)?;
+    current_registration(view, NodeId(request.broker), request.broker_epoch)?; // Rejects a stale broker epoch.
     let mut records = Vec::new();
     let mut results = Vec::new();
     for topic in &request.topics {
@@ -79,8 +79,8 @@ fn alter_isr(
     }
     let tp = TopicPartition::new(topic.id(), isr_change.partition);
     let allows_unclean = allows_unclean_elections(view, topic.name());
-    let may_lead = |broker| view.is_broker_active(broker);
-    let record = change_partition(view, tp, &may_lead, |change| {
+    let can_be_leader = |broker| view.is_broker_active(broker);
+    let record = change_partition(view, tp, &can_be_leader, |change| {
         if allows_unclean {
             change.election = Election::Unclean;
         }
@@ -187,9 +187,9 @@ pub(crate) fn assign_replicas(
         }));
     }
     let broker = NodeId(request.broker);
-    current_registration(view, broker, request.broker_epoch)?;
+    current_registration(view, broker, request.broker_epoch)?; // Rejects a stale broker epoch.
     let mut records = Vec::new();
-    let mut offline_tps = Vec::new();
+    let mut offline_partitions = Vec::new();
     let mut results = Vec::new();
     for (directory, topics) in &request.directories {
         let is_online = view.has_online_directory(request.broker, *directory);
@@ -199,8 +199,8 @@ pub(crate) fn assign_replicas(
             for partition in partitions {
                 let tp = TopicPartition::new(*topic, *partition);
                 let outcome = assign_replica(view, request.broker, tp, *directory, &mut records)?;
-                if outcome.is_ok() && !is_online && !offline_tps.contains(&tp) {
-                    offline_tps.push(tp);
+                if outcome.is_ok() && !is_online && !offline_partitions.contains(&tp) {
+                    offline_partitions.push(tp);
                 }
                 outcomes.push(PartitionOutcome {
                     partition: *partition,
@@ -211,9 +211,9 @@ pub(crate) fn assign_replicas(
         }
         results.push((*directory, topic_results));
     }
-    HashTable::new().sort(&mut offline_tps, |tp| view.state.hash_code_of(tp));
+    HashTable::new().sort(&mut offline_partitions, |tp| view.state.hash_code_of(tp));
     let transition = BrokerTransition::LeaveIsr(broker);
-    apply_broker_transition(view, transition, &offline_tps, &mut records)?;
+    apply_broker_transition(view, transition, &offline_partitions, &mut records)?;
     Ok((
         ControllerResult::splittable(records),
         ControllerResponse::ReplicasAssigned(results),
@@ -240,8 +240,8 @@ fn assign_replica(
             "the broker has no replica of it",
         )),
         Some(_) => {
-            let may_lead = |id| view.is_broker_active(id);
-            let record = change_partition(view, tp, &may_lead, |change| {
+            let can_be_leader = |id| view.is_broker_active(id);
+            let record = change_partition(view, tp, &can_be_leader, |change| {
                 match view.rules.replication.eligible_leaders_at_assignment {
                     EligibleLeadersAtAssignment::Cleared => change.disable_eligible_leaders(),
                     EligibleLeadersAtAssignment::Kept => {}

@@ -12,7 +12,6 @@ use releases::bootstrap::{DefaultSource, LegacyFileLevel};
 #[doc(hidden)]
 pub use crate::compat::BootstrapRefusal;
 
-/// The source of the bootstrap records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BootstrapSource {
     /// `bootstrap.checkpoint` at this path.
@@ -21,14 +20,13 @@ pub enum BootstrapSource {
     ZeroCheckpoint,
     /// No file exists. The records contain the newest production metadata.version of the release.
     Default,
-    /// No file exists. The records contain `inter.broker.protocol.version` (3.9).
+    /// No file exists. The records contain `inter.broker.protocol.version` (Kafka 3.9).
     Configured(String),
-    /// No file exists, and the configured version is too old. The records contain the oldest allowed version (3.9).
+    /// No file exists, and the configured version is too old. The records contain the oldest allowed version (Kafka 3.9).
     Minimum(String),
 }
 
 impl BootstrapSource {
-    /// Describes the source for log messages.
     pub fn description(&self) -> String {
         match self {
             BootstrapSource::LegacyFile(path) => {
@@ -69,36 +67,35 @@ pub struct LegacyBootstrap {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BootstrapMetadata {
     records: Arc<[VersionedRecord]>,
-    level: i16,
+    metadata_version_level: i16,
     source: BootstrapSource,
 }
 
-/// Why the bootstrap records of a node are not valid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BootstrapError {
     /// No record contains a metadata.version.
     #[error("no metadata.version record among the {records} bootstrap records of {source_name}")]
     NoMetadataVersion {
         source_name: String,
-        /// The record count.
+        /// The number of bootstrap records.
         records: usize,
     },
-    /// The release does not know the level.
+    /// This Kafka release does not know the metadata.version level of the records.
     #[error("the bootstrap records of {source_name} are for another release: {reason}")]
     UnknownLevel {
         source_name: String,
         /// The level, and the levels that the release knows.
         reason: ApplyError,
     },
-    /// The level is too old for a new cluster.
+    /// The metadata.version is too old for a new cluster.
     #[error(
         "the bootstrap records of {source_name} name metadata.version {found}, which is below the minimum {minimum}"
     )]
     BelowMinimum {
         source_name: String,
-        /// Name of the level.
+        /// Name of the metadata.version in the records.
         found: String,
-        /// Name of the oldest allowed level.
+        /// Name of the oldest allowed metadata.version.
         minimum: String,
     },
     #[error("`inter.broker.protocol.version` is {0}, which this release does not know")]
@@ -124,7 +121,9 @@ impl BootstrapMetadata {
                 let bootstrap =
                     Self::from_records(file.records, BootstrapSource::LegacyFile(file.path))?;
                 match rules.bootstrap.legacy_file_level {
-                    LegacyFileLevel::CheckedAtStart => bootstrap.check_level(rules.features)?,
+                    LegacyFileLevel::CheckedAtStart => {
+                        bootstrap.check_minimum_version(rules.features)?;
+                    }
                     LegacyFileLevel::CheckedAtActivation => {}
                 }
                 Ok(bootstrap)
@@ -169,7 +168,7 @@ impl BootstrapMetadata {
         let records = Arc::from([feature_record(METADATA_VERSION, version.0)]);
         BootstrapMetadata {
             records,
-            level: version.0,
+            metadata_version_level: version.0,
             source,
         }
     }
@@ -182,7 +181,7 @@ impl BootstrapMetadata {
         match last_feature_level(&records, METADATA_VERSION) {
             Some(level) => Ok(BootstrapMetadata {
                 records: records.into(),
-                level,
+                metadata_version_level: level,
                 source,
             }),
             None => Err(BootstrapError::NoMetadataVersion {
@@ -192,7 +191,7 @@ impl BootstrapMetadata {
         }
     }
 
-    fn check_level(&self, features: &FeatureTable) -> Result<(), BootstrapError> {
+    fn check_minimum_version(&self, features: &FeatureTable) -> Result<(), BootstrapError> {
         let version = self.metadata_version(features)?;
         let minimum = features.minimum_bootstrap;
         if version < minimum {
@@ -210,9 +209,11 @@ impl BootstrapMetadata {
         &self,
         features: &FeatureTable,
     ) -> Result<MetadataVersion, BootstrapError> {
-        known_version(features, self.level).map_err(|reason| BootstrapError::UnknownLevel {
-            source_name: self.source.description(),
-            reason,
+        known_version(features, self.metadata_version_level).map_err(|reason| {
+            BootstrapError::UnknownLevel {
+                source_name: self.source.description(),
+                reason,
+            }
         })
     }
 

@@ -43,19 +43,19 @@ pub(crate) fn register_broker(
     if let Some(registered) = &existing {
         check_duplicate_registration(heartbeats, now, registered, registration.incarnation_id)?;
     }
-    let has_directories = view.supports(Capability::DirectoryAssignment);
-    if has_directories {
+    let supports_directories = view.supports(Capability::DirectoryAssignment);
+    if supports_directories {
         check_directories(view, registration).map_err(WriteFailure::Refused)?;
     }
     check_features(view, registration, version.0, kraft_version).map_err(WriteFailure::Refused)?;
     let mut record = registration_record(registration);
-    if has_directories {
+    if supports_directories {
         record.log_dirs.clone_from(&registration.log_dirs);
     }
     let same_incarnation = existing
         .as_ref()
         .filter(|registered| registered.incarnation_id == registration.incarnation_id);
-    let is_new_process = same_incarnation.is_none();
+    let is_new_incarnation = same_incarnation.is_none();
     let mut records = Vec::new();
     if let Some(registered) = same_incarnation {
         record.fenced = registered.fenced;
@@ -63,16 +63,16 @@ pub(crate) fn register_broker(
         record.broker_epoch = registered.broker_epoch;
     }
     let registration_rule = view.rules.replication.broker_registration;
-    if is_new_process || registration_rule != RegistrationRule::FinalizedFeatures {
+    if is_new_incarnation || registration_rule != RegistrationRule::FinalizedFeatures {
         let registered_epoch = existing.as_ref().map(|registered| registered.broker_epoch);
         let was_clean_shutdown =
             registered_epoch.is_some() && registered_epoch == registration.previous_epoch;
-        let is_restart = match registration_rule {
+        let handles_as_restart = match registration_rule {
             RegistrationRule::NamedFinalizedFeatures => false,
             RegistrationRule::NamedFeatures => !was_clean_shutdown,
             RegistrationRule::FinalizedFeatures => true,
         };
-        if is_restart {
+        if handles_as_restart {
             handle_broker_restart(view, id, was_clean_shutdown, &mut records)?;
         }
         record.broker_epoch = next_offset
@@ -81,7 +81,7 @@ pub(crate) fn register_broker(
     let (epoch, fenced) = (record.broker_epoch, record.fenced);
     let record_version = view.record_version(RecordKind::RegisterBroker);
     records.push(VersionedRecord::new(record_version, record));
-    if is_new_process {
+    if is_new_incarnation {
         heartbeats.remove(id);
     }
     heartbeats.register(now, id, fenced);
@@ -137,7 +137,7 @@ fn check_directories(
     }
 }
 
-/// Checks that the broker supports all finalized features.
+/// Checks that the broker supports the cluster's feature levels. Older releases check only the features that the broker lists (`Named…`).
 fn check_features(
     view: View<'_>,
     registration: &BrokerRegistration,
@@ -159,23 +159,23 @@ fn check_features(
         let reason = format!("the feature {name} is not known");
         return Err(RequestError::InvalidRegistration { reason });
     }
-    let declared_features = feature_names
+    let listed_features = feature_names
         .filter(|name| {
             registration_rule == RegistrationRule::NamedFeatures && *name != METADATA_VERSION
         })
         .map(|name| (name, view.image().features().level(name)));
-    for (name, level) in levels.chain(core_features).chain(declared_features) {
+    for (name, level) in levels.chain(core_features).chain(listed_features) {
         let supported = registration
             .features
             .iter()
             .find(|(feature, _)| feature == name);
-        let is_checked = match registration_rule {
+        let must_be_supported = match registration_rule {
             RegistrationRule::FinalizedFeatures => true,
             _ if name == METADATA_VERSION => true,
             RegistrationRule::NamedFeatures => supported.is_some(),
             RegistrationRule::NamedFinalizedFeatures => supported.is_some() && level > 0,
         };
-        if !is_checked {
+        if !must_be_supported {
             continue;
         }
         let range = supported.map_or(VersionRange { min: 0, max: 0 }, |(_, range)| *range);
@@ -281,12 +281,13 @@ pub(crate) fn fence_one_stale_broker(
     now: Time,
 ) -> Result<(Vec<VersionedRecord>, MoreWork), WriteFailure> {
     let mut records = Vec::new();
-    let Some((id, epoch)) = heartbeats.take_expired(now) else {
+    let Some((id, session_epoch)) = heartbeats.take_expired(now) else {
         return Ok((records, MoreWork::No));
     };
     let registered = view.image().cluster().broker(id);
     let current_epoch = registered.map(|registered| registered.broker_epoch);
-    match (current_epoch, epoch) {
+    // Nothing is fenced if the expired session belongs to a broker that has since unregistered or registered again.
+    match (current_epoch, session_epoch) {
         (None, Some(_)) => {
             heartbeats.remove(id);
             return Ok((records, MoreWork::Maybe));
@@ -304,7 +305,7 @@ pub(crate) fn allocate_producer_ids(
     broker: NodeId,
     broker_epoch: i64,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    current_registration(view, broker, broker_epoch)?;
+    current_registration(view, broker, broker_epoch)?; // Rejects a stale broker epoch.
     let first = view.state.next_producer_id.unwrap_or(0);
     let Some(next) = first.checked_add(PRODUCER_IDS_PER_BLOCK.into()) else {
         let text = "all producer ids are handed out";

@@ -12,7 +12,7 @@ use crate::timeline_tables::TimelineTables;
 /// The broker id that means "no leader" (`LeaderConstants.NO_LEADER`).
 pub(crate) const NO_LEADER: i32 = -1;
 
-/// A partition, identified by the id of its topic and its index.
+/// A partition, identified by the id of its topic and its number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TopicPartition {
     pub(crate) topic: Uuid,
@@ -27,10 +27,10 @@ impl TopicPartition {
 
 records::digest_text! { TopicPartition { topic, partition } }
 
-/// This bit is set in the index of a partition that the broker leads (`BrokersToIsrs.LEADER_FLAG`).
+/// This bit is set in the number of a partition that the broker leads (`BrokersToIsrs.LEADER_FLAG`).
 const LEADER_FLAG: i32 = i32::MIN;
 
-/// Partition indexes, each possibly with [`LEADER_FLAG`].
+/// Partition numbers, each possibly with [`LEADER_FLAG`].
 type Partitions = Arc<[i32]>;
 
 /// The partitions of each broker, grouped by topic. Within a topic they are in the order of insertion.
@@ -41,14 +41,14 @@ pub(crate) struct BrokerPartitions {
     by_broker: TimelineTables<i32, Uuid, Partitions>,
 }
 
-/// The replicas under which an index lists a partition, and the leader among them.
+/// The brokers under which a [`BrokerPartitions`] index lists a partition, and the leader among them.
 #[derive(Clone, Copy)]
 pub(crate) struct IndexedReplicas<'a> {
     pub(crate) replicas: &'a [i32],
     pub(crate) leader: Leader,
 }
 
-/// The leader of a partition, if the index needs it.
+/// The leader of a partition. The ISR index tracks leaders; the ELR index does not.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Leader {
     /// The id of the leader. For [`NO_LEADER`], the index also lists the partition under this value.
@@ -80,7 +80,7 @@ impl IndexedReplicas<'_> {
         replicas
     }
 
-    /// The partition index, with [`LEADER_FLAG`] set if `replica` is the leader.
+    /// The partition number, with [`LEADER_FLAG`] set if `replica` is the leader.
     fn encode(self, partition: i32, replica: i32) -> i32 {
         if self.leader == Leader::Id(replica) {
             partition | LEADER_FLAG
@@ -107,8 +107,8 @@ impl BrokerPartitions {
         }
         let mut index = BrokerPartitions::default();
         for (broker, entries) in brokers {
-            for (tp, encoded_index) in entries {
-                index.add(broker, tp, encoded_index);
+            for (tp, flagged_partition) in entries {
+                index.add(broker, tp, flagged_partition);
             }
             index.prune_history(&index.clone());
         }
@@ -167,11 +167,11 @@ impl BrokerPartitions {
         self.by_broker.prune_history(&earliest.by_broker);
     }
 
-    fn add(&mut self, broker: i32, tp: TopicPartition, encoded_index: i32) {
+    fn add(&mut self, broker: i32, tp: TopicPartition, flagged_partition: i32) {
         let new_table = || TimelineTable::new(Uuid::hash_code);
         let topics = self.by_broker.get_or_insert(broker, new_table);
         let entries = topics.get(&tp.topic).map_or(&[][..], |entries| entries);
-        let entries: Partitions = entries.iter().copied().chain([encoded_index]).collect();
+        let entries: Partitions = entries.iter().copied().chain([flagged_partition]).collect();
         topics.insert(tp.topic, entries);
     }
 
@@ -195,7 +195,7 @@ impl BrokerPartitions {
         &mut self,
         broker: i32,
         tp: TopicPartition,
-        encoded_index: i32,
+        flagged_partition: i32,
     ) -> Result<(), MissingEntry> {
         let missing = MissingEntry { broker, tp };
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
@@ -204,7 +204,7 @@ impl BrokerPartitions {
         let mut remaining: Vec<i32> = entries
             .iter()
             .copied()
-            .filter(|entry| *entry != encoded_index)
+            .filter(|entry| *entry != flagged_partition)
             .collect();
         if remaining.len() == length {
             return Err(missing);
@@ -237,11 +237,9 @@ impl BrokerPartitions {
         };
         let mut partitions = Vec::new();
         for (topic, entries) in topics.in_order() {
-            partitions.extend(
-                entries
-                    .iter()
-                    .map(|encoded_index| TopicPartition::new(*topic, encoded_index & !LEADER_FLAG)),
-            );
+            partitions.extend(entries.iter().map(|flagged_partition| {
+                TopicPartition::new(*topic, flagged_partition & !LEADER_FLAG)
+            }));
         }
         partitions
     }
@@ -255,12 +253,11 @@ impl BrokerPartitions {
         self.has_leaderships(NO_LEADER)
     }
 
-    /// Whether the broker leads any partition.
     pub(crate) fn has_leaderships(&self, broker: i32) -> bool {
         let topics = self.by_broker.get(&broker);
         topics.is_some_and(|topics| {
             let mut entries = topics.values().flat_map(|entries| entries.iter());
-            entries.any(|encoded_index| encoded_index & LEADER_FLAG != 0)
+            entries.any(|flagged_partition| flagged_partition & LEADER_FLAG != 0)
         })
     }
 }
@@ -330,7 +327,7 @@ mod tests {
         assert_eq!(index.partitions(11), [tp(1, 0)]);
     }
 
-    type Model = BTreeMap<(u8, i32), (Vec<i32>, i32)>;
+    type Model = BTreeMap<(u8, i32), (Vec<i32>, i32)>; // (topic number, partition) to (ISR, leader)
 
     fn assert_matches_model(index: &BrokerPartitions, model: &Model) {
         for broker in -1..4 {
@@ -339,7 +336,7 @@ mod tests {
                 .filter(|(_, (isr, leader))| {
                     isr.contains(&broker) || (broker == *leader && broker == NO_LEADER)
                 })
-                .map(|((topic_byte, partition), _)| tp(*topic_byte, *partition))
+                .map(|((topic_number, partition), _)| tp(*topic_number, *partition))
                 .collect();
             let mut actual = index.partitions(broker);
             actual.sort_unstable();
@@ -351,7 +348,6 @@ mod tests {
     }
 
     proptest! {
-        /// Compares the index with a linear search over all partitions.
         #[test]
         fn the_index_matches_a_linear_search(
             steps in proptest::collection::vec(
@@ -361,15 +357,15 @@ mod tests {
         ) {
             let mut index = BrokerPartitions::default();
             let mut model = Model::new();
-            for (number, partition, isr, choice) in steps {
-                let leader = isr.get(choice).copied().unwrap_or(NO_LEADER);
-                let before = model.insert((number, partition), (isr.clone(), leader));
+            for (topic_number, partition, isr, leader_position) in steps {
+                let leader = isr.get(leader_position).copied().unwrap_or(NO_LEADER);
+                let before = model.insert((topic_number, partition), (isr.clone(), leader));
                 let old = before.as_ref().map_or(IndexedReplicas::NONE, |(isr, leader)| IndexedReplicas {
                     replicas: isr,
                     leader: Leader::Id(*leader),
                 });
                 let new = IndexedReplicas { replicas: &isr, leader: Leader::Id(leader) };
-                index.update(tp(number, partition), old, new).unwrap();
+                index.update(tp(topic_number, partition), old, new).unwrap();
                 assert_matches_model(&index, &model);
             }
         }

@@ -76,20 +76,20 @@ pub(crate) fn unregister_controller(
     controller: NodeId,
 ) -> Result<ControllerResult, WriteFailure> {
     let features = view.rules.features;
-    let refused = |error| Err(WriteFailure::Refused(error));
+    let refuse = |error| Err(WriteFailure::Refused(error));
     if controller == view.config.node_id {
         let reason = "the active controller cannot unregister itself".to_owned();
-        return refused(RequestError::InvalidRequest { reason });
+        return refuse(RequestError::InvalidRequest { reason });
     }
     let version = view.require_metadata_version()?;
     if !features.supports(version, Capability::ControllerUnregistration) {
-        return refused(RequestError::UnsupportedVersion {
+        return refuse(RequestError::UnsupportedVersion {
             version: version_name(features, version),
             what: "unregister controllers",
         });
     }
     if view.image().cluster().controller(controller).is_none() {
-        return refused(RequestError::ControllerIdNotRegistered { controller });
+        return refuse(RequestError::ControllerIdNotRegistered { controller });
     }
     let record = UnregisterControllerRecord {
         controller_id: controller.0,

@@ -8,7 +8,7 @@ use listener::ListenerId;
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
 
-/// Whether `zookeeper.metadata.migration.enable` is set (3.9).
+/// Whether `zookeeper.metadata.migration.enable` is set (Kafka 3.9).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ZkMigrationConfig {
     #[default]
@@ -22,7 +22,7 @@ pub enum BackgroundWork {
     /// Only writes `NoOpRecord`s. Meant for simulations without brokers, where every broker session would otherwise expire.
     #[default]
     NoOpRecords,
-    /// All of Kafka's periodic work: checks for expired sessions, and elections.
+    /// All of Kafka's periodic work: it also fences brokers with expired sessions and elects partition leaders.
     Everything,
 }
 
@@ -47,7 +47,7 @@ pub struct ControllerConfig {
     /// `zookeeper.metadata.migration.enable`.
     pub zk_migration: ZkMigrationConfig,
     pub background_work: BackgroundWork,
-    /// The effect of a [`crate::FatalFault`]. In a server, the process exits. In Kafka's own tests, the fault handler
+    /// Whether a [`crate::FatalFault`] halts the controller. In a Kafka server, the process exits. In Kafka's own tests, the fault handler
     /// only records the fault, and the controller's thread continues.
     pub fatal_faults: FaultPolicy,
     /// `broker.session.timeout.ms`.

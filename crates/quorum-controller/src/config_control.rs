@@ -36,7 +36,7 @@ pub(crate) fn set_configs(
     let values = values
         .map(|(key, value)| (key.as_str(), Some(value.clone())))
         .collect();
-    let (mut records, outcome) = match existing_resource_records(view, &resource, &values) {
+    let (mut records, outcome) = match records_for_existing_resource(view, &resource, &values) {
         Ok(records) => (records, Ok(())),
         Err(error) => (Vec::new(), Err(error)),
     };
@@ -58,7 +58,7 @@ pub(crate) fn alter_configs(
     let mut records = Vec::new();
     for (resource, changes) in resources {
         let outcome = new_values(view, resource, changes)?
-            .and_then(|values| existing_resource_records(view, resource, &values));
+            .and_then(|values| records_for_existing_resource(view, resource, &values));
         results.push((resource.clone(), outcome.map(|new| records.extend(new))));
     }
     records.extend(clear_elr_records(view, &records));
@@ -69,6 +69,7 @@ pub(crate) fn alter_configs(
 }
 
 /// Evaluates the operations in the order of the server's hash map (`4.4:core/…/server/ControllerApis.scala`).
+/// The outer error fails the whole request; the inner error fails only this resource.
 fn new_values<'a>(
     view: View<'_>,
     resource: &ConfigResource,
@@ -151,7 +152,7 @@ fn apply_list_operation(current: &str, operation: ConfigOperation, operand: &str
     items.join(",")
 }
 
-/// The records that follow the `TopicRecord` of a topic with these configs.
+/// The config records of a new topic, and any `ClearElrRecord` that they require. They follow its `TopicRecord`.
 pub(crate) fn new_topic_records(
     view: View<'_>,
     name: &str,
@@ -179,7 +180,7 @@ pub(crate) fn new_topic_records(
     Ok(records)
 }
 
-fn existing_resource_records(
+fn records_for_existing_resource(
     view: View<'_>,
     resource: &ConfigResource,
     values: &NewValues<'_>,
@@ -241,11 +242,12 @@ fn check_value(
         return invalid("the cluster needs it while eligible leaders are enabled");
     }
     let safeguards = &view.rules.safeguards;
-    let is_invalid_count = |value| !is_valid_config(ConfigKind::Number(1, i32::MAX.into()), value);
+    let is_invalid_min_isr =
+        |value| !is_valid_config(ConfigKind::Number(1, i32::MAX.into()), value);
     if is_broker_resource
         && key == MIN_ISR
         && safeguards.min_isr_of_brokers_is_validated.is_present()
-        && value.is_some_and(is_invalid_count)
+        && value.is_some_and(is_invalid_min_isr)
     {
         return invalid("it must be a positive number");
     }
@@ -322,9 +324,9 @@ fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Re
             return invalid(format!("{name} cannot be {}", value.to_text()));
         }
     }
-    let number = |name: &str| -> i64 {
-        let overrides = new_configs.get(name).map(|value| (*value).to_owned());
-        let value = overrides.or_else(|| {
+    let effective_number = |name: &str| -> i64 {
+        let topic_value = new_configs.get(name).map(|value| (*value).to_owned());
+        let value = topic_value.or_else(|| {
             let config = TopicConfig::named_in(release, name)?;
             static_config_value(view, config)
         });
@@ -332,11 +334,11 @@ fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Re
             .and_then(|value| value.trim().parse().ok())
             .unwrap_or(0)
     };
-    if number("min.compaction.lag.ms") > number("max.compaction.lag.ms") {
+    if effective_number("min.compaction.lag.ms") > effective_number("max.compaction.lag.ms") {
         return invalid("min.compaction.lag.ms is above max.compaction.lag.ms".to_owned());
     }
-    let is_remote = new_configs.get("remote.storage.enable");
-    if is_remote.is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
+    let remote_storage = new_configs.get("remote.storage.enable");
+    if remote_storage.is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
         return invalid("tiered storage is disabled".to_owned());
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! The state that a controller can revert: the metadata, and the indexes for it.
+//! The metadata of a controller and its indexes. The controller reverts both when it loses leadership or aborts a transaction.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ use crate::timeline::Revert;
 use crate::timeline_table::{Hash, TimelineSet, TimelineTable};
 use crate::timeline_tables::TimelineTables;
 
-type Partitions = TimelineSet<TopicPartition>;
+type PartitionSet = TimelineSet<TopicPartition>;
 
 /// The state of a controller. Like the image, it uses structural sharing, so clones are cheap.
 #[derive(Clone, Debug)]
@@ -37,16 +37,16 @@ pub struct ControlState {
     pub(crate) colliding_names: OrdMap<String, OrdSet<String>>,
     /// The old names of topics whose id was reused under another name. Kafka still treats these names as taken.
     pub(crate) orphaned_names: OrdSet<String>,
-    /// Brokers and controllers with their own configuration (`brokersWithConfigs`).
+    /// The ids of brokers and controllers that have per-node dynamic configs (`brokersWithConfigs`).
     pub(crate) configured_nodes: TimelineSet<i32>,
     /// The contents of access control entries without their ids (`existingAcls`).
-    pub(crate) acls: OrdSet<AclContent>,
+    pub(crate) acl_contents: OrdSet<AclContent>,
     /// The ids of access control entries in the order in which a deletion visits them (`idToAcl`).
     pub(crate) acl_ids: TimelineTable<Uuid, ()>,
-    /// The end of the last block of producer ids; `None` if there is no block yet.
+    /// The first producer id after the last allocated block; `None` if there is no block yet.
     pub(crate) next_producer_id: Option<i64>,
     /// Partitions whose leader is not the preferred leader.
-    pub(crate) imbalanced: Partitions,
+    pub(crate) imbalanced_partitions: PartitionSet,
     /// The partitions in each log directory.
     by_directory: TimelineTables<Uuid, TopicPartition, ()>,
     partition_hash: Hash<TopicPartition>,
@@ -55,8 +55,8 @@ pub struct ControlState {
 impl ControlState {
     pub(crate) fn empty(hash: KeyHash) -> Self {
         let partition_hash: Hash<TopicPartition> = match hash {
-            KeyHash::ObjectsHash => objects_hash,
-            KeyHash::RecordHash => record_hash,
+            KeyHash::ObjectsHash => java_objects_hash,
+            KeyHash::RecordHash => java_record_hash,
         };
         ControlState {
             image: MetadataImage::empty(),
@@ -66,10 +66,10 @@ impl ControlState {
             colliding_names: OrdMap::new(),
             orphaned_names: OrdSet::new(),
             configured_nodes: TimelineTable::new(|id| *id),
-            acls: OrdSet::new(),
+            acl_contents: OrdSet::new(),
             acl_ids: TimelineTable::new(Uuid::hash_code),
             next_producer_id: None,
-            imbalanced: TimelineTable::new(partition_hash),
+            imbalanced_partitions: TimelineTable::new(partition_hash),
             by_directory: TimelineTables::default(),
             partition_hash,
         }
@@ -77,17 +77,17 @@ impl ControlState {
 
     /// Builds a partial state from the topics and ACLs of a snapshot. The caller must then call [`Self::with_partition_tables`].
     pub(crate) fn from_topics_and_acls(snapshot: &DecodedCheckpoint) -> Self {
-        let image = &snapshot.bulk;
-        let index = |replicas_of: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
+        let image = &snapshot.bulk; // An image of only the topics, partitions and ACLs.
+        let build_index = |replicas_of: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
             BrokerPartitions::from_partitions(
                 partitions_in(snapshot).map(|(tp, record)| (tp, replicas_of(record))),
             )
         };
         let mut state = ControlState {
             image: image.clone(),
-            isr_index: index(isr_members),
-            elr_index: index(elr_members),
-            acls: image.acls().iter().map(acl_content).collect(),
+            isr_index: build_index(isr_members),
+            elr_index: build_index(elr_members),
+            acl_contents: image.acls().iter().map(acl_content).collect(),
             ..ControlState::empty(KeyHash::RecordHash)
         };
         // Kafka writes the ACLs of a snapshot in the order of a hash map.
@@ -109,7 +109,7 @@ impl ControlState {
         hash: KeyHash,
     ) -> Self {
         let ControlState {
-            mut imbalanced,
+            mut imbalanced_partitions,
             mut by_directory,
             partition_hash,
             ..
@@ -121,7 +121,7 @@ impl ControlState {
                 directories.entry(*directory).or_default().push(tp);
             }
             if !has_preferred_leader(record) {
-                imbalanced.add(tp);
+                imbalanced_partitions.add(tp);
             }
         }
         for (directory, partitions) in directories {
@@ -132,7 +132,7 @@ impl ControlState {
             }
         }
         ControlState {
-            imbalanced,
+            imbalanced_partitions,
             by_directory,
             partition_hash,
             ..self.clone()
@@ -152,7 +152,7 @@ impl ControlState {
         })
     }
 
-    /// Returns the same value as `TopicIdPartition.hashCode()`.
+    /// Returns the same value as Kafka's `TopicIdPartition.hashCode()`.
     pub(crate) fn hash_code_of(&self, tp: &TopicPartition) -> i32 {
         (self.partition_hash)(tp)
     }
@@ -161,7 +161,6 @@ impl ControlState {
         self.image.topics().by_id(tp.topic)?.partition(tp.partition)
     }
 
-    /// Applies the record at `offset`.
     pub(crate) fn apply(
         &mut self,
         record: &VersionedRecord,
@@ -185,7 +184,7 @@ impl ControlState {
             MetadataRecord::RemoveAccessControlEntry(record) => {
                 self.acl_ids.remove(&record.id);
                 if let Some(entry) = self.image.acls().get(record.id) {
-                    self.acls.remove(&acl_content(entry));
+                    self.acl_contents.remove(&acl_content(entry));
                 }
             }
             _ => {}
@@ -201,7 +200,7 @@ impl ControlState {
             }
             MetadataRecord::RemoveTopic(record) => self.unindex_topic(record.topic_id, &removed),
             MetadataRecord::AccessControlEntry(record) => {
-                self.acls.insert(acl_content(record));
+                self.acl_contents.insert(acl_content(record));
                 self.acl_ids.insert(record.id, ());
             }
             MetadataRecord::ProducerIds(record) => {
@@ -315,9 +314,9 @@ impl ControlState {
         let old_directories = before.map_or(&[][..], |partition| &partition.directories);
         self.move_between_directories(tp, old_directories, &after.directories);
         if has_preferred_leader(&after) {
-            self.imbalanced.remove(&tp);
+            self.imbalanced_partitions.remove(&tp);
         } else {
-            self.imbalanced.add(tp);
+            self.imbalanced_partitions.add(tp);
         }
         Ok(())
     }
@@ -354,7 +353,7 @@ impl ControlState {
             for broker in elr(record) {
                 self.elr_index.remove_topic(*broker, topic);
             }
-            self.imbalanced.remove(&tp);
+            self.imbalanced_partitions.remove(&tp);
         }
         self.isr_index.remove_topic(NO_LEADER, topic);
     }
@@ -367,19 +366,22 @@ impl Revert for ControlState {
             elr_index: self.elr_index.reverted_to(&earlier.elr_index),
             configured_nodes: self.configured_nodes.reverted_to(&earlier.configured_nodes),
             acl_ids: self.acl_ids.reverted_to(&earlier.acl_ids),
-            imbalanced: self.imbalanced.reverted_to(&earlier.imbalanced),
+            imbalanced_partitions: self
+                .imbalanced_partitions
+                .reverted_to(&earlier.imbalanced_partitions),
             by_directory: self.by_directory.reverted_to(&earlier.by_directory),
             ..earlier.clone()
         }
     }
 
-    fn forget(&mut self, earliest: &Self) {
+    fn prune_history(&mut self, earliest: &Self) {
         self.isr_index.prune_history(&earliest.isr_index);
         self.elr_index.prune_history(&earliest.elr_index);
         self.configured_nodes
             .prune_history(&earliest.configured_nodes);
         self.acl_ids.prune_history(&earliest.acl_ids);
-        self.imbalanced.prune_history(&earliest.imbalanced);
+        self.imbalanced_partitions
+            .prune_history(&earliest.imbalanced_partitions);
         self.by_directory.prune_history(&earliest.by_directory);
     }
 }
@@ -444,13 +446,13 @@ pub(crate) fn normalized_name(name: &str) -> Option<String> {
     name.contains(['.', '_']).then(|| name.replace('.', "_"))
 }
 
-fn record_hash(tp: &TopicPartition) -> i32 {
+fn java_record_hash(tp: &TopicPartition) -> i32 {
     tp.topic
         .hash_code()
         .wrapping_mul(31)
         .wrapping_add(tp.partition)
 }
 
-fn objects_hash(tp: &TopicPartition) -> i32 {
+fn java_objects_hash(tp: &TopicPartition) -> i32 {
     hash_all([tp.topic.hash_code(), tp.partition])
 }

@@ -21,7 +21,7 @@ pub(crate) fn balance_leaders(
     view: View<'_>,
 ) -> Result<(Vec<VersionedRecord>, MoreWork), WriteFailure> {
     let mut records = Vec::new();
-    for (tp, ()) in view.state.imbalanced.in_order() {
+    for (tp, ()) in view.state.imbalanced_partitions.in_order() {
         if records.len() >= MAX_ELECTIONS {
             break;
         }

@@ -110,7 +110,7 @@ fn add_partitions(
     Ok(())
 }
 
-/// The topic's replication factor. Kafka takes it from the first partition of its hash table, which is not always partition 0.
+/// The topic's replication factor. Unfixed Kafka releases take it from the first partition in hash order, not always partition 0.
 fn replication_factor(view: View<'_>, topic: &TopicImage) -> Option<usize> {
     let safeguards = &view.rules.safeguards;
     if safeguards.factor_is_of_partition_zero.is_present() {

@@ -14,7 +14,7 @@ pub trait Revert: Clone {
     fn reverted_to(&self, earlier: &Self) -> Self;
 
     /// Discards the undo history that is needed only for a revert to a state before `earliest`.
-    fn forget(&mut self, earliest: &Self);
+    fn prune_history(&mut self, earliest: &Self);
 }
 
 /// A state and its earlier versions.
@@ -120,7 +120,7 @@ impl<S: Revert> Timeline<S> {
                 .get_or_insert_with(|| Arc::new(self.current.clone())),
         };
         if old_earliest.is_none_or(|old_earliest| !Arc::ptr_eq(&old_earliest, earliest)) {
-            self.current.forget(earliest);
+            self.current.prune_history(earliest);
         }
     }
 
@@ -145,7 +145,7 @@ mod tests {
             *earlier
         }
 
-        fn forget(&mut self, _: &Self) {}
+        fn prune_history(&mut self, _: &Self) {}
     }
 
     impl Revert for &'static str {
@@ -153,7 +153,7 @@ mod tests {
             earlier
         }
 
-        fn forget(&mut self, _: &Self) {}
+        fn prune_history(&mut self, _: &Self) {}
     }
 
     #[test]

@@ -9,10 +9,10 @@ use crate::message::{
 pub enum Message {
     Request(Request),
     Response(Response),
-    /// A controller asks the active controller to register it.
+    /// Registers a controller with the active controller.
     ControllerRegistrationRequest(ControllerRegistrationRequest),
     ControllerRegistrationResponse(ControllerRegistrationResponse),
-    /// Any other request or response of the controller.
+    /// A request or response of any other controller API, such as `CreateTopics` or `BrokerHeartbeat`.
     Controller(ControllerMessage),
 }
 
@@ -28,7 +28,7 @@ impl Message {
     }
 }
 
-macro_rules! controller_kinds {
+macro_rules! impl_controller_message_kind {
     ($($api:ident = $code:literal, flexible since $flexible:literal: $request:ident, $response:ident;)*) => {
         impl ControllerMessage {
             pub fn kind(&self) -> Kind {
@@ -41,4 +41,4 @@ macro_rules! controller_kinds {
     };
 }
 
-with_controller_apis!(controller_kinds);
+with_controller_apis!(impl_controller_message_kind);

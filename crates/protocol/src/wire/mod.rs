@@ -1,4 +1,4 @@
-//! Encoding and decoding of messages, in the version that two releases negotiate.
+//! Encoding and decoding of messages, in the version that two Kafka releases negotiate.
 //!
 //! [`crate::message`] describes each message once, field by field. The description defines the bytes in every
 //! version, the names in Kafka's JSON, and the values that a version cannot represent. Before memory is allocated,
@@ -15,7 +15,7 @@
 //!
 //! Overview: [`Api`], [`Kind`], [`Message`]; [`version_for`]; [`encode`], [`decode`] and their `_with_unknown_tags`
 //! variants; [`frame`] (headers and sizes); [`visit`] and [`visit_message`] (named fields); [`apply_server_rewrites`] (how a server changes
-//! a response before sending it). Internal: `codec` (the type for each API and side).
+//! a response before sending it). The private module `codec` maps each request and response to its wire struct.
 //!
 //! ```
 //! use protocol::message::{Request, VoteRequest};
@@ -53,7 +53,7 @@ pub mod controller_rpc;
 mod error;
 pub mod frame;
 mod message;
-mod sent;
+mod server_rewrites;
 mod unknown;
 mod version;
 
@@ -64,7 +64,7 @@ pub use codec::{
 };
 pub use error::{DecodeError, EncodeError};
 pub use message::Message;
-pub use sent::apply_server_rewrites;
+pub use server_rewrites::apply_server_rewrites;
 pub use unknown::UnknownTaggedFields;
 pub use version::{version_between, version_for};
 

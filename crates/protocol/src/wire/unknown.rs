@@ -3,7 +3,7 @@ use records::TaggedFields;
 
 /// The tagged fields of a message that its schema does not know, grouped by struct. The list is almost always empty.
 ///
-/// The typed messages do not store these fields. A caller that forwards a message must keep them separately.
+/// A decoded [`Message`](super::Message) does not store these fields. A caller that forwards a message must keep them separately.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UnknownTaggedFields(Vec<(String, TaggedFields)>);
 
@@ -24,7 +24,7 @@ impl UnknownTaggedFields {
             .map(|(struct_path, fields)| (&struct_path[..], fields))
     }
 
-    /// Adds a field to a struct. Writing requires ascending tags that the schema does not define.
+    /// Adds a field to the struct at `struct_path`. Encoding fails unless its tags ascend and are not defined by the schema.
     pub fn push(&mut self, struct_path: &str, tag: u32, data: Bytes) {
         let index = self.0.iter().position(|(path, _)| path == struct_path);
         let index = index.unwrap_or_else(|| {

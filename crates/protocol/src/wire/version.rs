@@ -29,7 +29,7 @@ fn newest_common(left: &RangeInclusive<i16>, right: &RangeInclusive<i16>) -> Opt
     (left.contains(&version) && right.contains(&version)).then_some(version)
 }
 
-/// Whether any release supports this version.
+/// Whether any Kafka release supports this version of `api`.
 pub(super) fn exists(api: Api, version: i16) -> bool {
     let controller_ranges = ReleaseLine::ALL
         .iter()

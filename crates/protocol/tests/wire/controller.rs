@@ -1,4 +1,4 @@
-//! The controller's RPCs: the kafka-protocol crate reads the same bytes, and typed requests round-trip.
+//! The controller's RPCs: the kafka-protocol crate reads the same bytes, and every `ControllerRequest` survives encoding and decoding.
 
 use kafka_protocol::messages as reference;
 use kafka_protocol::protocol::Encodable;
@@ -95,7 +95,7 @@ pub(crate) fn requests() -> Vec<ControllerRequest> {
     ]
 }
 
-/// One request for each variant that [`requests`] lacks.
+/// One request for each variant that [`requests`] lacks. The numbers in ACLs and SCRAM credentials are Kafka's enum codes.
 pub(crate) fn additional_requests() -> Vec<ControllerRequest> {
     let text = |text: &str| text.to_owned();
     let dry_run = Execution::ValidateOnly;
@@ -122,11 +122,11 @@ pub(crate) fn additional_requests() -> Vec<ControllerRequest> {
             ConfigOperation::Subtract,
         ]),
         ControllerRequest::CreateAcls(vec![Acl::new(
-            (2, text("a"), 4),
-            (text("User:b"), text("*"), 5, 3),
+            (2, text("a"), 4),                 // topic, name, prefixed
+            (text("User:b"), text("*"), 5, 3), // principal, host, create, allow
         )]),
         ControllerRequest::DeleteAcls(vec![Acl::new(
-            (1, None, 2),
+            (1, None, 2), // any resource type, any name, match
             (Some(text("User:b")), None, 5, 3),
         )]),
         ControllerRequest::AlterClientQuotas(AlterClientQuotas::new(
@@ -165,10 +165,10 @@ fn debug_output_has_no_passwords() {
 #[test]
 fn a_round_trip_preserves_the_request_variant() {
     let rules = Release::V4_4_0.rules();
-    let simple_variants = requests()
+    let shorthand_variants = requests()
         .into_iter()
         .filter(|request| request.to_general_variant().is_some());
-    for request in simple_variants
+    for request in shorthand_variants
         .chain([alter_configs(&[ConfigOperation::Set])])
         .map(Box::new)
     {
@@ -195,16 +195,16 @@ fn requests_round_trip_and_match_kafka_protocol() {
         };
         let newest = versions(ReleaseLine::V4_4).max().unwrap();
         for version in 0..=newest {
-            let Some(data) = ControllerMessage::from_request(&request, version) else {
+            let Some(message) = ControllerMessage::from_request(&request, version) else {
                 assert!(version < newest, "{api:?}");
                 continue;
             };
-            let bytes = wire::encode(&Message::Controller(data.clone()), version).unwrap();
+            let bytes = wire::encode(&Message::Controller(message.clone()), version).unwrap();
             let decoded = wire::decode(Api::from(api).request(), version, &bytes);
-            assert_eq!(decoded, Ok(Message::Controller(data.clone())));
+            assert_eq!(decoded, Ok(Message::Controller(message.clone())));
             if version == newest {
                 let general_variant = request.to_general_variant().unwrap_or(request.clone());
-                assert_eq!(data.into_request(), Ok(general_variant));
+                assert_eq!(message.into_request(), Ok(general_variant));
             }
             if let Some(reencode) = reference_codec(Api::from(api).request())
                 .filter(|_| versions(ReleaseLine::V4_1).any(|supported| supported == version))
@@ -219,7 +219,7 @@ fn requests_round_trip_and_match_kafka_protocol() {
     }
 }
 
-fn assert_round_trip(api: ControllerApi, response: &impl Encodable) {
+fn assert_reencodes_identically(api: ControllerApi, response: &impl Encodable) {
     for version in controller_api_versions(ReleaseLine::V4_1, api as i16).unwrap() {
         let mut bytes = Vec::new();
         response.encode(&mut bytes, version).unwrap();
@@ -241,23 +241,23 @@ fn acl_partition_quota_and_scram_responses_round_trip() {
     };
     let results = vec![created::AclCreationResult::default()];
     let response = reference::CreateAclsResponse::default().with_results(results);
-    assert_round_trip(ControllerApi::CreateAcls, &response);
+    assert_reencodes_identically(ControllerApi::CreateAcls, &response);
     let filter = deleted::DeleteAclsFilterResult::default()
         .with_matching_acls(vec![deleted::DeleteAclsMatchingAcl::default()]);
     let response = reference::DeleteAclsResponse::default().with_filter_results(vec![filter]);
-    assert_round_trip(ControllerApi::DeleteAcls, &response);
+    assert_reencodes_identically(ControllerApi::DeleteAcls, &response);
     let results = vec![partitions::CreatePartitionsTopicResult::default()];
     let response = reference::CreatePartitionsResponse::default().with_results(results);
-    assert_round_trip(ControllerApi::CreatePartitions, &response);
+    assert_reencodes_identically(ControllerApi::CreatePartitions, &response);
     let entry = quotas::EntryData::default().with_entity(vec![quotas::EntityData::default()]);
     let response = reference::AlterClientQuotasResponse::default().with_entries(vec![entry]);
-    assert_round_trip(ControllerApi::AlterClientQuotas, &response);
+    assert_reencodes_identically(ControllerApi::AlterClientQuotas, &response);
     let results = vec![scram::AlterUserScramCredentialsResult::default()];
     let response = reference::AlterUserScramCredentialsResponse::default().with_results(results);
-    assert_round_trip(ControllerApi::AlterUserScramCredentials, &response);
+    assert_reencodes_identically(ControllerApi::AlterUserScramCredentials, &response);
 }
 
-/// The kafka-protocol crate writes a response with one element in each array. `schemas` covers the responses of the other RPCs.
+/// The kafka-protocol crate writes a response with one element in each array. The module `schemas` covers the other RPCs.
 #[test]
 fn topic_config_and_election_responses_round_trip() {
     use reference::{
@@ -265,34 +265,34 @@ fn topic_config_and_election_responses_round_trip() {
     };
     let deleted = reference::delete_topics_response::DeletableTopicResult::default();
     let response = reference::DeleteTopicsResponse::default().with_responses(vec![deleted]);
-    assert_round_trip(ControllerApi::DeleteTopics, &response);
+    assert_reencodes_identically(ControllerApi::DeleteTopics, &response);
     let altered =
         reference::incremental_alter_configs_response::AlterConfigsResourceResponse::default();
     let response =
         reference::IncrementalAlterConfigsResponse::default().with_responses(vec![altered]);
-    assert_round_trip(ControllerApi::IncrementalAlterConfigs, &response);
+    assert_reencodes_identically(ControllerApi::IncrementalAlterConfigs, &response);
     let topic = elected::ReplicaElectionResult::default()
         .with_partition_result(vec![elected::PartitionResult::default()]);
     let response =
         reference::ElectLeadersResponse::default().with_replica_election_results(vec![topic]);
-    assert_round_trip(ControllerApi::ElectLeaders, &response);
+    assert_reencodes_identically(ControllerApi::ElectLeaders, &response);
     let topic = reassignments::ReassignableTopicResponse::default()
         .with_partitions(vec![reassignments::ReassignablePartitionResponse::default()]);
     let response =
         reference::AlterPartitionReassignmentsResponse::default().with_responses(vec![topic]);
-    assert_round_trip(ControllerApi::AlterPartitionReassignments, &response);
+    assert_reencodes_identically(ControllerApi::AlterPartitionReassignments, &response);
 }
 
 #[test]
-fn an_unsupported_rack_is_rejected() {
-    let mut data = BrokerRegistrationRequest::default();
+fn a_broker_registration_with_a_rack_is_rejected() {
+    let mut message = BrokerRegistrationRequest::default();
     assert!(
-        ControllerMessage::BrokerRegistrationRequest(data.clone())
+        ControllerMessage::BrokerRegistrationRequest(message.clone())
             .into_request()
             .is_ok()
     );
-    data.rack = Some("a".to_owned());
-    let decoded = ControllerMessage::BrokerRegistrationRequest(data).into_request();
+    message.rack = Some("a".to_owned());
+    let decoded = ControllerMessage::BrokerRegistrationRequest(message).into_request();
     assert_eq!(decoded.unwrap_err().0, "a rack");
 }
 

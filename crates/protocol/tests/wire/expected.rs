@@ -1,5 +1,5 @@
 //! The expected field values of messages that Kafka wrote. They are transcribed from `samples.jsonl`, so that a
-//! mistake in both the encoder and the decoder is found.
+//! mistake is found even if the encoder and the decoder share it.
 
 use bytes::Bytes;
 use protocol::message::*;
@@ -40,8 +40,8 @@ fn node_3() -> NodeEndpoint {
 /// Decodes the newest recorded version of the sample `name`.
 fn decode_sample(kind: &str, name: &str) -> Message {
     let all = recorded::all().into_iter();
-    let samples = all.filter(|r| r.kind.to_string() == kind && r.name == name && r.encoded.is_ok());
-    let newest = samples.max_by_key(|r| r.version);
+    let samples = all.filter(|s| s.kind.to_string() == kind && s.name == name && s.encoded.is_ok());
+    let newest = samples.max_by_key(|sample| sample.version);
     let newest = newest.unwrap_or_else(|| panic!("{kind} \"{name}\" is not recorded"));
     let (_, bytes, _) = newest.encoded.expect("filtered");
     wire::decode(newest.kind, newest.version, &bytes).unwrap()
@@ -166,7 +166,7 @@ fn decodes_fetch_samples() {
         leader_epoch: 5,
         snapshot_id: None,
         records,
-        cut: Bytes::new(),
+        cut: Bytes::new(), // no trailing partial batch
     };
     let response = |partition: &FetchPartitionResponse| {
         Response::Fetch(FetchResponse {
@@ -302,12 +302,12 @@ fn decodes_voter_change_samples() {
 #[test]
 fn decodes_api_versions_and_registration_samples() {
     assert_request("a client", Request::ApiVersions);
-    let versions = ApiVersionsResponse {
+    let api_versions = ApiVersionsResponse {
         error_code: Errors::NONE,
         kraft_version: Some(SupportedVersionRange { min: 0, max: 1 }),
     };
     let name = "kraft.version from 0";
-    assert_response(name, Response::ApiVersions(versions));
+    assert_response(name, Response::ApiVersions(api_versions));
     let listener = |name: &str, host: &str, port, security_protocol| RegisteredListener {
         name: name.to_owned(),
         host: host.to_owned(),

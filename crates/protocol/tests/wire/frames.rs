@@ -47,12 +47,12 @@ fn an_oversized_frame_is_rejected_by_its_size_prefix() {
         error.to_string(),
         "byte 0: expected a frame of at most 1000 bytes, found 1001"
     );
-    let info = allocation_counter::measure(|| {
+    let heap = allocation_counter::measure(|| {
         let mut received = BytesMut::from(&[0x7f, 0xff, 0xff, 0xff][..]);
         let result = FrameLimit::default().next_frame(&mut received);
         assert!(matches!(result, Err(DecodeError::FrameSize { .. })));
     });
-    assert!(info.bytes_max < 200, "{} bytes", info.bytes_max);
+    assert!(heap.bytes_max < 200, "{} bytes", heap.bytes_max);
     assert!(matches!(
         limit.check([0xff; 4]),
         Err(DecodeError::FrameSize { found: -1, .. })
@@ -60,7 +60,7 @@ fn an_oversized_frame_is_rejected_by_its_size_prefix() {
 }
 
 #[test]
-fn tagged_fields_of_a_newer_header_are_kept() {
+fn unknown_tagged_fields_of_header_and_body_are_kept() {
     let mut frame = request();
     frame.header.client_id = Some("raft-client-1".to_owned());
     frame
@@ -77,7 +77,7 @@ fn tagged_fields_of_a_newer_header_are_kept() {
     );
 }
 
-/// A client reads this header before it knows the versions of the other side.
+/// A client reads this header before it knows which API versions the server supports.
 #[test]
 fn the_header_of_api_versions_has_no_tagged_fields() {
     let api = Api::from(ApiKey::ApiVersions);

@@ -7,18 +7,18 @@ use records::visit::{Secrecy, Visitor};
 use serde_json::{Map, Value};
 
 enum Container {
-    Struct(Map<String, Value>, Option<&'static str>),
+    Struct(Map<String, Value>, Option<&'static str>), // The fields so far, and the name of the field whose value comes next.
     Array(Vec<Value>),
 }
 
 #[derive(Default)]
-struct Json {
+struct JsonBuilder {
     stack: Vec<Container>,
     root: Option<Value>,
 }
 
-impl Json {
-    fn put(&mut self, value: Value) {
+impl JsonBuilder {
+    fn add_value(&mut self, value: Value) {
         match self.stack.last_mut() {
             None => self.root = Some(value),
             Some(Container::Array(values)) => values.push(value),
@@ -30,7 +30,7 @@ impl Json {
     }
 }
 
-impl Visitor for Json {
+impl Visitor for JsonBuilder {
     fn begin_struct(&mut self) {
         self.stack.push(Container::Struct(Map::new(), None));
     }
@@ -39,7 +39,7 @@ impl Visitor for Json {
         let Some(Container::Struct(fields, None)) = self.stack.pop() else {
             panic!("a struct ends that did not begin");
         };
-        self.put(Value::Object(fields));
+        self.add_value(Value::Object(fields));
     }
 
     fn field(&mut self, field: &'static str, _: Secrecy) {
@@ -57,42 +57,42 @@ impl Visitor for Json {
         let Some(Container::Array(values)) = self.stack.pop() else {
             panic!("an array ends that did not begin");
         };
-        self.put(Value::Array(values));
+        self.add_value(Value::Array(values));
     }
 
     fn null(&mut self) {
-        self.put(Value::Null);
+        self.add_value(Value::Null);
     }
 
     fn boolean(&mut self, value: bool) {
-        self.put(value.into());
+        self.add_value(value.into());
     }
 
     fn integer(&mut self, value: i64) {
-        self.put(value.into());
+        self.add_value(value.into());
     }
 
     fn float(&mut self, value: f64) {
-        self.put(value.into());
+        self.add_value(value.into());
     }
 
     fn string(&mut self, value: &str) {
-        self.put(value.into());
+        self.add_value(value.into());
     }
 
-    /// Kafka's JSON converters never include the bytes of batches.
+    /// Kafka's JSON converters never include the bytes of record batches.
     fn bytes(&mut self, _: &[u8]) {
-        self.put("".into());
+        self.add_value("".into());
     }
 
     fn uuid(&mut self, value: Uuid) {
-        self.put(value.to_string().into());
+        self.add_value(value.to_string().into());
     }
 }
 
 /// The fields of a message with Kafka's names.
 pub(crate) fn from_wire(kind: Kind, version: i16, bytes: &Bytes) -> Value {
-    let mut json = Json::default();
+    let mut json = JsonBuilder::default();
     wire::visit(kind, version, bytes, &mut json)
         .unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
     assert!(json.stack.is_empty());

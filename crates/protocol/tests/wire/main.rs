@@ -14,7 +14,7 @@ mod replies;
 mod reply_errors;
 mod round_trips;
 mod schemas;
-mod sent;
+mod server_rewrites;
 mod strategies;
 mod transit;
 mod unknown_fields;

@@ -16,15 +16,15 @@ const MAX_ALLOCATION_PER_BYTE: u64 = 40;
 /// Additional bytes for the text of an error and for shared data.
 const FIXED_OVERHEAD: u64 = 4096;
 
-/// Decodes a message and checks the allocated memory.
-fn decode_bounded(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, DecodeError> {
+/// Decodes a message. Panics if the peak allocation exceeds the limit for an input of this size.
+fn decode_checking_memory(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, DecodeError> {
     let mut result = None;
-    let info = allocation_counter::measure(|| result = Some(wire::decode(kind, version, bytes)));
+    let heap = allocation_counter::measure(|| result = Some(wire::decode(kind, version, bytes)));
     let limit = FIXED_OVERHEAD + MAX_ALLOCATION_PER_BYTE * bytes.len() as u64;
     assert!(
-        info.bytes_max <= limit,
+        heap.bytes_max <= limit,
         "{kind} {version}: {} bytes of memory for {} bytes: {bytes:?}",
-        info.bytes_max,
+        heap.bytes_max,
         bytes.len()
     );
     let result = result.expect("measure runs its argument");
@@ -34,8 +34,8 @@ fn decode_bounded(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, De
     result
 }
 
-/// The longest sample of each kind and version.
-fn samples() -> Vec<(Kind, i16, Bytes)> {
+/// The longest message recorded from Kafka for each kind and version.
+fn longest_samples() -> Vec<(Kind, i16, Bytes)> {
     let mut samples: Vec<(Kind, i16, Bytes)> = Vec::new();
     for (sample, bytes) in recorded::encoded_samples() {
         let (kind, version) = (sample.kind, sample.version);
@@ -50,17 +50,17 @@ fn samples() -> Vec<(Kind, i16, Bytes)> {
 
 #[test]
 fn the_allocation_counter_is_active() {
-    let info = allocation_counter::measure(|| drop(Vec::<u8>::with_capacity(100_000)));
-    assert!(info.bytes_max >= 100_000);
+    let heap = allocation_counter::measure(|| drop(Vec::<u8>::with_capacity(100_000)));
+    assert!(heap.bytes_max >= 100_000);
 }
 
 #[test]
 fn truncated_messages_are_rejected() {
-    for (kind, version, bytes) in samples() {
-        decode_bounded(kind, version, &bytes).unwrap();
+    for (kind, version, bytes) in longest_samples() {
+        decode_checking_memory(kind, version, &bytes).unwrap();
         for len in 0..bytes.len() {
-            let error = decode_bounded(kind, version, &bytes.slice(..len)).unwrap_err();
-            // Most errors are at the end of the bytes. A count may also be too large for the bytes that follow.
+            let error = decode_checking_memory(kind, version, &bytes.slice(..len)).unwrap_err();
+            // Either the input ends inside a field, or an array length exceeds the remaining bytes. Both are `UnexpectedEnd`.
             assert!(
                 matches!(
                     error,
@@ -74,9 +74,9 @@ fn truncated_messages_are_rejected() {
 
 #[test]
 fn trailing_bytes_are_rejected() {
-    for (kind, version, bytes) in samples() {
+    for (kind, version, bytes) in longest_samples() {
         let longer = Bytes::from([&bytes[..], &[0]].concat());
-        let error = decode_bounded(kind, version, &longer).unwrap_err();
+        let error = decode_checking_memory(kind, version, &longer).unwrap_err();
         let DecodeError::Malformed(records::DecodeError::TrailingBytes {
             position, found, ..
         }) = error
@@ -89,13 +89,13 @@ fn trailing_bytes_are_rejected() {
 
 #[test]
 fn mutated_bytes_do_not_panic() {
-    for (kind, version, bytes) in samples() {
+    for (kind, version, bytes) in longest_samples() {
         for position in 0..bytes.len() {
             for value in [0, 1, 0x7f, 0x80, 0xff, bytes[position].wrapping_add(1)] {
                 let mut mutated = bytes.to_vec();
                 mutated[position] = value;
                 // The changed bytes may still be a valid message.
-                let _ = decode_bounded(kind, version, &mutated.into());
+                let _ = decode_checking_memory(kind, version, &mutated.into());
             }
         }
     }
@@ -111,11 +111,11 @@ fn huge_lengths_do_not_allocate() {
         &[0x7f, 0xff, 0xff, 0xff],
         &[0x7f, 0xff],
     ];
-    for (kind, version, bytes) in samples() {
+    for (kind, version, bytes) in longest_samples() {
         for position in 0..bytes.len() {
             for length in lengths {
                 let crafted = [&bytes[..position], length, &bytes[position + 1..]].concat();
-                let _ = decode_bounded(kind, version, &crafted.into());
+                let _ = decode_checking_memory(kind, version, &crafted.into());
             }
         }
     }
@@ -129,7 +129,7 @@ fn random_bytes_do_not_panic() {
             // Small values often make plausible lengths.
             let byte = prop_oneof![3 => 0..6_u8, 1 => any::<u8>()];
             let result = runner.run(&vec(byte, 0..200), |bytes| {
-                let _ = decode_bounded(kind, version, &bytes.into());
+                let _ = decode_checking_memory(kind, version, &bytes.into());
                 Ok(())
             });
             result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
@@ -137,16 +137,16 @@ fn random_bytes_do_not_panic() {
     }
 }
 
-/// The highest memory use for valid input: as many of the smallest elements as possible.
+/// The highest memory use per input byte: as many of the smallest elements as possible.
 #[test]
-fn many_small_elements_are_bounded() {
+fn many_small_elements_stay_within_the_memory_limit() {
     // `EndQuorumEpoch` version 1: no cluster id, no topics, 20000 empty listeners of five bytes.
     let mut bytes = vec![0, 1];
     bytes.extend([0xa1, 0x9c, 0x01]);
     bytes.extend([1, 1, 0, 0, 0].repeat(20_000));
     bytes.push(0);
     let api = protocol::wire::Api::from(protocol::message::ApiKey::EndQuorumEpoch);
-    let error = decode_bounded(api.request(), 1, &bytes.into()).unwrap_err();
+    let error = decode_checking_memory(api.request(), 1, &bytes.into()).unwrap_err();
     assert_eq!(
         error.to_string(),
         "EndQuorumEpochRequest.topics: expected one element, found 0"
@@ -173,7 +173,7 @@ fn random_frames_do_not_panic() {
 fn errors_include_the_position() {
     let api = protocol::wire::Api::from(protocol::message::ApiKey::Vote);
     let error_text = |bytes: &'static [u8]| {
-        let error = decode_bounded(api.request(), 0, &Bytes::from_static(bytes));
+        let error = decode_checking_memory(api.request(), 0, &Bytes::from_static(bytes));
         error.unwrap_err().to_string()
     };
     assert_eq!(

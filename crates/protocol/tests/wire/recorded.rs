@@ -115,7 +115,7 @@ fn field_names_and_values_match_kafka_json() {
     }
 }
 
-/// 3.9 calls the sender of a vote request "candidate"; the bytes are the same.
+/// Renames the `candidate…` fields of a Kafka 3.9 vote request to their later names, `replica…`. The bytes are the same.
 fn normalize_vote_fields(json: &Value) -> Value {
     let text = json.to_string();
     let text = text.replace("candidateEpoch", "replicaEpoch");
@@ -176,7 +176,7 @@ fn headers_match_the_recorded_bytes() {
 }
 
 /// If Kafka refuses to write a message in a version, the encoder here must refuse it too. One exception: an endpoint
-/// in a response of version 0 is left out, because Raft does the same (`4.4:raft/…/RaftUtil.java`).
+/// in a response of version 0 is omitted, because Kafka's Raft client omits it before encoding (`4.4:raft/…/RaftUtil.java`).
 #[test]
 fn unrepresentable_values_are_rejected() {
     let newest_by_sample = newest_messages();
@@ -215,7 +215,7 @@ fn newest_messages() -> BTreeMap<(Kind, String), (i16, Message)> {
     newest_by_sample
 }
 
-/// Encoding one message in an older version must give the same bytes as in Kafka.
+/// A message decoded from its newest version and encoded in an older one must give the bytes that Kafka wrote in that older version.
 #[test]
 fn an_older_version_is_written_as_kafka_writes_it() {
     let newest_by_sample = newest_messages();
@@ -251,7 +251,7 @@ fn releases_support_the_recorded_versions() {
             versions.insert(sample.version);
         }
     }
-    assert_eq!(supported.len(), 5 * 11);
+    assert_eq!(supported.len(), 5 * 11); // 5 releases with 11 APIs each
     for ((release, api), versions) in supported {
         let rules = release.parse::<Release>().unwrap().rules();
         let range = rules.raft.api_versions.versions(api.code()).unwrap();

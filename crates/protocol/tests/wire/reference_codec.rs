@@ -26,7 +26,7 @@ fn reencode<T: Decodable + Encodable>(mut bytes: Bytes, version: i16) -> Result<
 
 pub(crate) type Reencode = fn(Bytes, i16) -> Result<Bytes, String>;
 
-/// The kafka-protocol codec for `kind`; `None` for `UnregisterController` (4.4), which that crate lacks.
+/// The function that re-encodes a message of `kind` with kafka-protocol; `None` for `UnregisterController` (4.4), which that crate lacks.
 pub(crate) fn reference_codec(kind: Kind) -> Option<Reencode> {
     macro_rules! codecs {
         ($($message:ident,)*) => {

@@ -23,9 +23,9 @@ use crate::{recorded, strategies};
 
 pub(crate) type Outcome = Result<ControllerResponse, RequestError>;
 
-pub(crate) const ID: Uuid = Uuid::from_bytes([7; 16]);
+pub(crate) const SAMPLE_ID: Uuid = Uuid::from_bytes([7; 16]);
 
-/// Encodes a response without its size prefix. The correlation id deliberately differs from the payload's.
+/// Encodes a response without its size prefix. Its correlation id deliberately differs from the `number` that identifies the request.
 pub(crate) fn encode_frame(version: i16, message: Message) -> Bytes {
     let frame = response_frame(version, 99, message).unwrap();
     frame.slice(SIZE_BYTES..)
@@ -62,8 +62,8 @@ pub(crate) fn api_error<T>(error: ErrorCode) -> Result<T, ApiError> {
     Err(ApiError::new(error, error.name()))
 }
 
-/// Each kind of request in each version of its API, with its wire message.
-pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
+/// Each kind of request in each version of its API, as (request, version, the request as a wire message).
+pub(crate) fn request_cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
     let mut cases = Vec::new();
     for request in [requests(), additional_requests()].concat() {
         let api = ControllerApi::for_request(&request).unwrap();
@@ -72,8 +72,8 @@ pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
             .end();
         for version in 0..=newest {
             let request = adapt_to_version(request.clone(), version);
-            let data = ControllerMessage::from_request(&request, version);
-            cases.push((request, version, data.unwrap()));
+            let message = ControllerMessage::from_request(&request, version);
+            cases.push((request, version, message.unwrap()));
         }
     }
     cases
@@ -87,8 +87,8 @@ fn adapt_to_version(mut request: ControllerRequest, version: i16) -> ControllerR
         (Req::ElectLeaders(body), 0) => body.kind = ElectionKind::Preferred,
         (Req::Reassign(body), 0) => body.replication_factor = ReplicationFactorChange::Allowed,
         (Req::BrokerHeartbeat(body), 0) => body.offline_log_dirs.clear(),
-        (Req::CreateAcls(body), 0) => body[0].pattern_type = 3,
-        (Req::DeleteAcls(body), 0) => body[0].pattern_type = 3,
+        (Req::CreateAcls(body), 0) => body[0].pattern_type = 3, // LITERAL
+        (Req::DeleteAcls(body), 0) => body[0].pattern_type = 3, // LITERAL
         (Req::UpdateFeatures(body), 0) => {
             body.execution = Execution::Apply;
             body.updates[0].upgrade_type = UpgradeType::Upgrade;
@@ -117,14 +117,14 @@ fn topic_properties(version: i16, partitions: usize) -> TopicProperties {
         source,
     });
     TopicProperties {
-        id: if version < 7 { Uuid::ZERO } else { ID },
+        id: if version < 7 { Uuid::ZERO } else { SAMPLE_ID },
         partitions,
         replication_factor: 2,
         configs: configs.into_iter().filter(|_| version >= 5).collect(),
     }
 }
 
-/// A typed response in which each item has the outcome `item_result`.
+/// A response to `request` in which each item (topic, partition, ACL and so on) has the outcome `item_result`.
 pub(crate) fn sample_response(
     request: &ControllerRequest,
     version: i16,
@@ -176,7 +176,7 @@ pub(crate) fn sample_response(
             topics: vec![(name(), partitions([0, 1]))],
         },
         Req::AssignReplicas(_) => {
-            Resp::ReplicasAssigned(vec![(ID, vec![(ID, partitions([1, 2]))])])
+            Resp::ReplicasAssigned(vec![(SAMPLE_ID, vec![(SAMPLE_ID, partitions([1, 2]))])])
         }
         Req::AlterPartition(_) => {
             let outcome = item_result().map(|()| PartitionState {
@@ -187,7 +187,7 @@ pub(crate) fn sample_response(
                 partition_epoch: 4,
             });
             Resp::PartitionsAltered(vec![(
-                ID,
+                SAMPLE_ID,
                 vec![PartitionOutcome {
                     partition: 1,
                     outcome,
@@ -223,10 +223,10 @@ fn response_without_items(request: &ControllerRequest) -> ControllerResponse {
 
 #[test]
 fn results_round_trip() {
-    for (request, version, data) in cases() {
+    for (request, version, message) in request_cases() {
         for item_result in [Ok(()), api_error(ErrorCode::InvalidConfig)] {
             let result = sample_response(&request, version, &item_result);
-            let decoded = round_trip(&request, version, data.response(&result).unwrap());
+            let decoded = round_trip(&request, version, message.response(&result).unwrap());
             assert_eq!(decoded, Ok(Ok(result)), "{} {version}", request.name());
         }
     }
@@ -270,7 +270,7 @@ fn topics_are_in_the_order_of_the_request() {
         let items = order.map(|index| (names[index].clone(), outcomes[index].clone()));
         ControllerResponse::TopicsDeleted(items.to_vec())
     };
-    let created_in_order = |order: [usize; 3]| {
+    let created = |order: [usize; 3]| {
         let items = order.map(|index| CreatedTopic {
             name: names[index].clone(),
             outcome: Ok(topic_properties(6, index)),
@@ -278,9 +278,9 @@ fn topics_are_in_the_order_of_the_request() {
         ControllerResponse::TopicsCreated(items.to_vec())
     };
     let check = |request: ControllerRequest, sent, expected| {
-        let data = ControllerMessage::from_request(&request, 6).unwrap();
+        let message = ControllerMessage::from_request(&request, 6).unwrap();
         assert_eq!(
-            round_trip(&request, 6, data.response(&sent).unwrap()),
+            round_trip(&request, 6, message.response(&sent).unwrap()),
             Ok(Ok(expected))
         );
     };
@@ -296,11 +296,7 @@ fn topics_are_in_the_order_of_the_request() {
         )
     };
     check(delete(&[0, 1, 2]), deleted([2, 0, 1]), deleted([0, 1, 2]));
-    check(
-        create(&[0, 1, 2]),
-        created_in_order([2, 0, 1]),
-        created_in_order([0, 1, 2]),
-    );
+    check(create(&[0, 1, 2]), created([2, 0, 1]), created([0, 1, 2]));
     // Kafka returns one result for a repeated name. The simulator deduplicates names only when creating topics.
     check(
         delete(&[0, 1, 0, 2]),
@@ -310,36 +306,36 @@ fn topics_are_in_the_order_of_the_request() {
     check(delete(&[0, 1, 0]), deleted([0, 1, 0]), deleted([0, 1, 0]));
     check(
         create(&[0, 1, 0, 2]),
-        created_in_order([2, 0, 1]),
-        created_in_order([1, 2, 0]),
+        created([2, 0, 1]),
+        created([1, 2, 0]),
     );
 }
 
 #[test]
 fn a_feature_update_decodes_to_its_dedicated_payload() {
-    for (request, version, data) in cases() {
+    for (request, version, message) in request_cases() {
         let ControllerRequest::UpdateFeatures(update) = request.clone() else {
             continue;
         };
         let (number, result) = (3, sample_response(&request, version, &Ok(())));
         let frame = encode_frame(
             version,
-            Message::Controller(data.response(&result).unwrap()),
+            Message::Controller(message.response(&result).unwrap()),
         );
         let request = Payload::UpdateFeatures { number, update };
         let outcome = Ok(result);
         assert_eq!(
-            decode_reply(&request, data.kind().api, version, &frame),
+            decode_reply(&request, message.kind().api, version, &frame),
             Ok(Payload::UpdateFeaturesReply { number, outcome })
         );
     }
 }
 
 #[test]
-fn a_registration_keeps_its_outcome() {
+fn controller_registration_replies_round_trip() {
     let registration = Box::new(ControllerRegistration {
         controller_id: NodeId(1),
-        incarnation_id: ID,
+        incarnation_id: SAMPLE_ID,
         zk_migration_ready: false,
         endpoints: Vec::new(),
         features: Vec::new(),
@@ -364,14 +360,14 @@ fn a_registration_keeps_its_outcome() {
     }
 }
 
-pub(crate) fn decode_features(
-    data: &ApiVersionsResponseData,
+pub(crate) fn decode_api_versions_reply(
+    body: &ApiVersionsResponseData,
     version: i16,
 ) -> Result<Payload, WireFault> {
     let mut bytes = 99_i32.to_be_bytes().to_vec();
-    data.write_fields(Layout::for_version(version, 3), &mut bytes)
+    body.write_fields(Layout::for_version(version, 3), &mut bytes)
         .unwrap();
-    let request = Payload::AskForFeatures { number: 2 };
+    let request = Payload::AskForFeatures { number: 2 }; // An ApiVersions request.
     decode_reply(&request, ApiKey::ApiVersions.into(), version, &bytes.into())
 }
 
@@ -384,7 +380,7 @@ fn finalized_features_omit_kraft_version() {
                 .clone()
                 .into_iter()
                 .chain([("kraft.version".to_owned(), 1)]);
-            let data = ApiVersionsResponseData::new(Errors::NONE, [(18, 0..=5)]);
+            let body = ApiVersionsResponseData::new(Errors::NONE, [(18, 0..=5)]);
             let features = match version {
                 0..3 => FinalizedFeatures::default(),
                 _ => FinalizedFeatures {
@@ -393,7 +389,7 @@ fn finalized_features_omit_kraft_version() {
                 },
             };
             assert_eq!(
-                decode_features(&data.with_finalized_features(epoch, levels), version),
+                decode_api_versions_reply(&body.with_finalized_features(epoch, levels), version),
                 Ok(Payload::Features {
                     number: 2,
                     features
@@ -413,10 +409,10 @@ fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
         else {
             continue;
         };
-        let requested = strategies::message(kind.api.request()).new_tree(&mut runner);
+        let request_tree = strategies::message(kind.api.request()).new_tree(&mut runner);
         let (decoded, unknown) = wire::decode_with_unknown_tags(kind, version, bytes).unwrap();
         let (Message::Request(request), Message::Response(response)) =
-            (requested.unwrap().current(), decoded)
+            (request_tree.unwrap().current(), decoded)
         else {
             panic!("{}", sample.label());
         };

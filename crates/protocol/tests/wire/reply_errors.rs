@@ -1,4 +1,4 @@
-//! Responses with errors, and responses that the typed values cannot express.
+//! Responses with errors, and responses that `ControllerResponse` cannot represent.
 
 use std::fmt::Debug;
 
@@ -13,43 +13,44 @@ use protocol::wire::{Api, Message};
 use records::NodeId;
 
 use crate::replies::{
-    Outcome, api_error, assert_round_trip, cases, decode_features, encode_frame, round_trip,
-    sample_response,
+    Outcome, api_error, assert_round_trip, decode_api_versions_reply, encode_frame, request_cases,
+    round_trip, sample_response,
 };
 
 /// The first sample request of `api` in its newest version, as (request, version, wire message).
 fn newest_case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage) {
-    let all = cases().into_iter();
+    let all = request_cases().into_iter();
     let matching = all.filter(|(request, ..)| ControllerApi::for_request(request) == Some(api));
     matching.min_by_key(|(_, version, _)| -version).unwrap()
 }
 
 fn round_trip_error(api: ControllerApi, code: Errors) -> Result<Outcome, WireFault> {
-    let (request, version, data) = newest_case(api);
+    let (request, version, message) = newest_case(api);
     round_trip(
         &request,
         version,
-        data.error_response(code, Some("why")).unwrap(),
+        message.error_response(code, Some("why")).unwrap(),
     )
 }
 
 #[track_caller]
-fn assert_error(result: Result<impl Debug, WireFault>, text: &str) {
+fn assert_fault(result: Result<impl Debug, WireFault>, text: &str) {
     let fault = result.unwrap_err().to_string();
     assert!(fault.contains(text), "{fault}");
 }
 
 fn failure_response(
-    (_, version, data): &(ControllerRequest, i16, ControllerMessage),
+    (_, version, message): &(ControllerRequest, i16, ControllerMessage),
     code: Errors,
 ) -> ControllerMessage {
-    data.error_response_for_version(*version, code, "why")
+    message
+        .error_response_for_version(*version, code, "why")
         .unwrap()
 }
 
 #[test]
 fn error_codes_are_preserved_or_fail_to_decode() {
-    for case in cases() {
+    for case in request_cases() {
         let (request, version, _) = &case;
         let codes = Errors::ALL.iter().copied().chain([Errors(999)]);
         for code in codes.filter(|code| *code != Errors::NONE) {
@@ -76,7 +77,7 @@ fn error_codes_are_preserved_or_fail_to_decode() {
 
 #[test]
 fn any_request_can_fail_as_a_whole() {
-    for case in cases() {
+    for case in request_cases() {
         let error = |code| {
             round_trip(&case.0, case.1, failure_response(&case, code))
                 .unwrap()
@@ -95,9 +96,9 @@ fn any_request_can_fail_as_a_whole() {
 }
 
 #[test]
-fn a_request_that_is_too_large_fails_as_a_whole() {
+fn a_policy_violation_fails_the_whole_request_if_the_api_has_a_record_limit() {
     use ControllerRequest as Req;
-    for case in cases() {
+    for case in request_cases() {
         let has_limit = !matches!(
             case.0,
             Req::DeleteTopics(_)
@@ -184,14 +185,14 @@ fn item_errors_do_not_fail_the_request() {
 /// For each `mutation => text` row, mutates a successful response and expects a decoding error that contains `text`.
 macro_rules! assert_mutations_fail {
     ($api:ident, $response:ident, |$body:ident| { $($change:expr => $text:literal,)+ }) => {$({
-        let (request, version, data) = newest_case(ControllerApi::$api);
-        let mut response = data
+        let (request, version, message) = newest_case(ControllerApi::$api);
+        let mut response = message
             .response(&sample_response(&request, version, &Ok(())))
             .unwrap();
         if let ControllerMessage::$response($body) = &mut response {
             $change;
         }
-        assert_error(round_trip(&request, version, response), $text);
+        assert_fault(round_trip(&request, version, response), $text);
     })+};
 }
 
@@ -215,7 +216,7 @@ fn a_missing_or_unrequested_result_is_rejected() {
     });
     let (request, ..) = newest_case(ControllerApi::UpdateFeatures);
     let empty = ControllerMessage::UpdateFeaturesResponse(UpdateFeaturesResponse::default());
-    assert_error(round_trip(&request, 1, empty), "none for");
+    assert_fault(round_trip(&request, 1, empty), "none for");
 }
 
 #[test]
@@ -246,23 +247,23 @@ fn unrepresentable_content_is_rejected() {
 }
 
 #[test]
-fn features_with_an_error_or_a_range_are_rejected() {
+fn api_versions_with_an_error_or_a_finalized_level_range_is_rejected() {
     let data = ApiVersionsResponseData::new(Errors::INVALID_REQUEST, []);
-    assert_error(decode_features(&data, 4), "INVALID_REQUEST");
+    assert_fault(decode_api_versions_reply(&data, 4), "INVALID_REQUEST");
     let data = ApiVersionsResponseData::new(Errors::NONE, []);
     let mut data = data.with_finalized_features(Some(1), [("a".to_owned(), 2)]);
     data.finalized_features[0].min_version_level = 1;
-    assert_error(decode_features(&data, 4), "one level");
+    assert_fault(decode_api_versions_reply(&data, 4), "one level");
 }
 
 #[test]
 fn unknown_tagged_fields_are_rejected() {
-    let (request, version, data) = newest_case(ControllerApi::DeleteTopics);
-    let response = data
+    let (request, version, message) = newest_case(ControllerApi::DeleteTopics);
+    let response = message
         .response(&sample_response(&request, version, &Ok(())))
         .unwrap();
     let (api, bytes) = (
-        data.kind().api,
+        message.kind().api,
         encode_frame(version, Message::Controller(response)),
     );
     let request = Payload::Controller {
@@ -277,7 +278,7 @@ fn unknown_tagged_fields_are_rejected() {
         }
         let frame = frame.encode(version).unwrap().slice(SIZE_BYTES..);
         let text = format!("{struct_path}.taggedFields: expected a known tag, found 9");
-        assert_error(decode_reply(&request, api, version, &frame), &text);
+        assert_fault(decode_reply(&request, api, version, &frame), &text);
     }
     for length in 0..bytes.len() {
         assert!(decode_reply(&request, api, version, &bytes.slice(..length)).is_err());
@@ -286,10 +287,10 @@ fn unknown_tagged_fields_are_rejected() {
 
 #[test]
 fn the_response_of_another_api_is_rejected() {
-    let (_, version, data) = newest_case(ControllerApi::UnregisterBroker);
-    let response = data.response(&ControllerResponse::Done).unwrap();
+    let (_, version, message) = newest_case(ControllerApi::UnregisterBroker);
+    let response = message.response(&ControllerResponse::Done).unwrap();
     let other = ControllerRequest::UnregisterController(NodeId(3));
-    assert_error(
+    assert_fault(
         round_trip(&other, version, response),
         "unregisterController",
     );
@@ -303,9 +304,9 @@ fn the_response_of_another_api_is_rejected() {
             correlation_id: 1,
             request: Request::DescribeQuorum,
         },
-        Payload::AskForFeatures { number: 1 },
+        Payload::AskForFeatures { number: 1 }, // An ApiVersions request.
     ] {
-        assert_error(
+        assert_fault(
             decode_reply(&request, Api::Raft(ApiKey::Vote), 0, &vote),
             request.kind(),
         );

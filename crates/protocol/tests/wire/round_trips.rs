@@ -55,8 +55,8 @@ fn downgrade_request(request: &mut Request, version: i16) {
 fn downgrade_response(response: &mut Response, version: i16) {
     match response {
         Response::Vote(vote) if version < 1 => vote.node_endpoint = None,
-        Response::BeginQuorumEpoch(epoch) | Response::EndQuorumEpoch(epoch) if version < 1 => {
-            epoch.node_endpoint = None;
+        Response::BeginQuorumEpoch(body) | Response::EndQuorumEpoch(body) if version < 1 => {
+            body.node_endpoint = None;
         }
         Response::FetchSnapshot(fetch) if version < 1 => fetch.node_endpoint = None,
         Response::Fetch(fetch) => {
@@ -95,14 +95,14 @@ fn downgrade_response(response: &mut Response, version: i16) {
                 }
             }
         }
-        Response::ApiVersions(api) => api.kraft_version = reported_range(api, version),
+        Response::ApiVersions(body) => body.kraft_version = reported_range(body, version),
         _ => {}
     }
 }
 
-/// KAFKA-17011: before version 4, the minimum level of a feature cannot be 0.
-fn reported_range(api: &ApiVersionsResponse, version: i16) -> Option<SupportedVersionRange> {
-    api.kraft_version
+/// The `kraft.version` range that survives encoding. Version 3 omits a range from 0 (KAFKA-17011); older versions have none.
+fn reported_range(body: &ApiVersionsResponse, version: i16) -> Option<SupportedVersionRange> {
+    body.kraft_version
         .filter(|range| version >= 4 || (version == 3 && range.min != 0))
 }
 
@@ -151,8 +151,8 @@ fn messages_round_trip() {
     }
 }
 
-/// If messages are not encoded, a request goes through [`Request::at_version`] instead. The receiver must get the
-/// same request.
+/// A simulation that skips wire encoding converts each request with [`Request::at_version`] instead. The receiver must get the
+/// same request either way.
 #[test]
 fn at_version_matches_encoding_and_decoding() {
     let releases: Vec<_> = Release::ALL.into_iter().map(Release::rules).collect();

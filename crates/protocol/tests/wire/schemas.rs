@@ -8,13 +8,13 @@ use records::{FieldKind, StructSchema};
 
 const JAR_SCHEMAS: &str = include_str!("../../../../tests/facts/kraft_rpcs.tsv");
 
-/// For each message, a line `path: type versions nullable tag ignorable` for each field.
-type Fields = BTreeMap<Kind, Vec<String>>;
+/// For each message, one row of text per field: `path: type versions nullable tag ignorable`.
+type FieldRows = BTreeMap<Kind, Vec<String>>;
 
-fn fields_from_jars() -> Fields {
+fn fields_from_jars() -> FieldRows {
     let mut lines = JAR_SCHEMAS.lines();
     let header: Vec<&str> = lines.next().expect("a header").split('\t').collect();
-    let mut fields = Fields::new();
+    let mut fields = FieldRows::new();
     let mut versions: BTreeMap<(Kind, String), (i16, i16)> = BTreeMap::new();
     for line in lines {
         let values: Vec<&str> = line.split('\t').collect();
@@ -141,7 +141,7 @@ fn schemas_match_the_released_jars() {
         for side in [Side::Request, Side::Response] {
             let kind = Kind { api, side };
             let expected = jar_fields.remove(&kind).unwrap_or_default();
-            // `JAR_SCHEMAS` omits the fields of these controller RPCs. The `controller` tests compare them with another implementation.
+            // `JAR_SCHEMAS` omits the fields of these admin APIs. The module `controller` checks them against kafka-protocol.
             if [20, 30, 31, 37, 43, 44, 45, 49, 51].contains(&api.code()) {
                 continue;
             }
@@ -165,13 +165,13 @@ fn flexible_versions_match_the_released_jars() {
         .expect("a header")
         .split('\t')
         .collect();
-    let flexible = header.iter().position(|column| *column == "flexible");
-    let flexible = flexible.expect("a column");
+    let column = header.iter().position(|column| *column == "flexible");
+    let flexible_column = column.expect("a column");
     for line in JAR_SCHEMAS.lines().filter(|line| line.starts_with("api\t")) {
         let values: Vec<&str> = line.split('\t').collect();
         if let Some(api) = Api::all().find(|api| api.name() == values[1]) {
             let since = format!("{}+", api.first_flexible_version());
-            assert_eq!(since, values[flexible], "{api}");
+            assert_eq!(since, values[flexible_column], "{api}");
         }
     }
 }

@@ -44,7 +44,7 @@ fn address() -> impl Strategy<Value = Address> {
     ("[a-z0-9.-]{1,30}", any::<u16>()).prop_map(|(host, port)| Address::new(&host, port))
 }
 
-fn endpoint() -> impl Strategy<Value = Option<NodeEndpoint>> {
+fn node_endpoint() -> impl Strategy<Value = Option<NodeEndpoint>> {
     option::of(
         (any::<i32>(), address()).prop_map(|(node_id, address)| NodeEndpoint { node_id, address }),
     )
@@ -65,8 +65,8 @@ fn replica_key() -> impl Strategy<Value = ReplicaKey> {
     (any::<i32>(), uuid()).prop_map(|(id, directory)| ReplicaKey::new(NodeId(id), directory))
 }
 
-/// Generates snapshot ids other than (-1, -1), which means "absent" on the wire.
-fn offset_and_epoch() -> impl Strategy<Value = OffsetAndEpoch> {
+/// Generates snapshot ids other than (-1, -1), which means "no snapshot" on the wire.
+fn snapshot_id() -> impl Strategy<Value = OffsetAndEpoch> {
     (0..i64::MAX, -1..i32::MAX).prop_map(|(offset, epoch)| OffsetAndEpoch { offset, epoch })
 }
 
@@ -110,7 +110,7 @@ fn vote_response() -> impl Strategy<Value = VoteResponse> {
     strategy!(VoteResponse {
         error_code: error(),
         partition: option::of(partition),
-        node_endpoint: endpoint(),
+        node_endpoint: node_endpoint(),
     })
 }
 
@@ -144,7 +144,7 @@ fn epoch_response() -> impl Strategy<Value = QuorumEpochResponse> {
     strategy!(QuorumEpochResponse {
         error_code: error(),
         partition: option::of(partition),
-        node_endpoint: endpoint(),
+        node_endpoint: node_endpoint(),
     })
 }
 
@@ -174,14 +174,14 @@ fn fetch_response() -> impl Strategy<Value = FetchResponse> {
         high_watermark: any::<i64>(),
         log_start_offset: any::<i64>(),
         diverging_epoch: option::of(diverging),
-        snapshot_id: option::of(offset_and_epoch()),
+        snapshot_id: option::of(snapshot_id()),
         records: batches(),
-        cut: Just(Bytes::new()),
+        cut: Just(Bytes::new()), // no trailing partial batch
     });
     strategy!(FetchResponse {
         error_code: error(),
         partition: option::of(partition),
-        node_endpoint: endpoint(),
+        node_endpoint: node_endpoint(),
     })
 }
 
@@ -192,7 +192,7 @@ fn fetch_snapshot_request() -> impl Strategy<Value = FetchSnapshotRequest> {
         replica_directory_id: uuid(),
         max_bytes: any::<i32>(),
         current_leader_epoch: any::<i32>(),
-        snapshot_id: offset_and_epoch(),
+        snapshot_id: snapshot_id(),
         position: any::<i64>(),
     })
 }
@@ -202,7 +202,7 @@ fn fetch_snapshot_response() -> impl Strategy<Value = FetchSnapshotResponse> {
         error_code: error(),
         leader_id: any::<i32>(),
         leader_epoch: any::<i32>(),
-        snapshot_id: offset_and_epoch(),
+        snapshot_id: snapshot_id(),
         size: any::<i64>(),
         position: any::<i64>(),
         unaligned_records: vec(any::<u8>(), 0..100).prop_map(Bytes::from),
@@ -210,7 +210,7 @@ fn fetch_snapshot_response() -> impl Strategy<Value = FetchSnapshotResponse> {
     strategy!(FetchSnapshotResponse {
         error_code: error(),
         partition: option::of(partition),
-        node_endpoint: endpoint(),
+        node_endpoint: node_endpoint(),
     })
 }
 

@@ -1,4 +1,4 @@
-//! Tests how `round_trip` treats requests between releases that support different API versions.
+//! Tests `round_trip` (encode as the sender, decode as the receiver) between Kafka releases with different API versions.
 
 use protocol::message::{FetchRequest, Request, VoteRequest};
 use protocol::payload::Payload;
@@ -35,7 +35,7 @@ fn ignorable_fields_are_dropped() {
 }
 
 #[test]
-fn an_unrepresentable_request_passes_unchanged() {
+fn a_request_that_the_common_version_cannot_encode_is_returned_unchanged() {
     let (old, new) = (Release::V3_9_2.rules(), Release::V4_4_0.rules());
     let pre_vote = payload(Request::Vote(VoteRequest {
         cluster_id: None,

@@ -16,7 +16,7 @@ fn follower_fetch(version: i16) -> Bytes {
 fn vote_and_version() -> (Message, i16) {
     let mut all = recorded::all().into_iter();
     let vote = all
-        .find(|r| r.kind.to_string() == "VoteRequest" && r.version == 2)
+        .find(|sample| sample.kind.to_string() == "VoteRequest" && sample.version == 2)
         .unwrap();
     let (_, bytes, _) = vote.encoded.unwrap();
     (wire::decode(vote.kind, 2, &bytes).unwrap(), 2)
@@ -28,7 +28,7 @@ fn unknown_fields_keep_their_paths() {
     for (sample, bytes) in recorded::encoded_samples() {
         let (_, unknown) =
             wire::decode_with_unknown_tags(sample.kind, sample.version, &bytes).unwrap();
-        // The n-th struct of a sample gets the tags 100 + n and 16384 + n.
+        // The recording gave the n-th struct of a sample the unknown tags 100 + n and 16384 + n.
         let mut tags = Vec::new();
         for (_, fields) in unknown.iter() {
             let fields = fields.as_slice();
@@ -58,7 +58,7 @@ fn an_unknown_field_in_a_nested_struct_round_trips() {
 
 /// Kafka rejects a tag that its schema defines only for later versions, and so do we.
 #[test]
-fn a_tag_of_another_version_is_refused() {
+fn a_tag_of_a_later_version_is_rejected() {
     let bytes = follower_fetch(18);
     let kind = Api::from(ApiKey::Fetch).request();
     let Message::Request(Request::Fetch(decoded)) = wire::decode(kind, 18, &bytes).unwrap() else {
@@ -78,7 +78,7 @@ fn a_tag_of_another_version_is_refused() {
 #[test]
 fn misplaced_tags_are_rejected() {
     let (message, version) = vote_and_version();
-    let reason = |message: &Message, version, fields: &[(&str, u32)]| {
+    let rejection = |message: &Message, version, fields: &[(&str, u32)]| {
         let mut unknown = UnknownTaggedFields::none();
         for (struct_path, tag) in fields {
             unknown.push(struct_path, *tag, Bytes::new());
@@ -90,19 +90,19 @@ fn misplaced_tags_are_rejected() {
     };
     let no_such_struct = "no such struct with tagged fields";
     for path in ["topics[1]", "topics[0].topicName"] {
-        assert_eq!(reason(&message, version, &[(path, 5)]), no_such_struct);
+        assert_eq!(rejection(&message, version, &[(path, 5)]), no_such_struct);
     }
     for fields in [[("", 5), ("", 5)], [("", 6), ("", 5)]] {
-        assert_eq!(reason(&message, version, &fields), "tags must ascend");
+        assert_eq!(rejection(&message, version, &fields), "tags must ascend");
     }
 
     let bytes = follower_fetch(17);
     let fetch = wire::decode(Api::from(ApiKey::Fetch).request(), 17, &bytes).unwrap();
     let tag_in_schema = "the schema has a field of this tag";
     let partition = "topics[0].partitions[0]";
-    assert_eq!(reason(&fetch, 17, &[(partition, 1)]), tag_in_schema);
+    assert_eq!(rejection(&fetch, 17, &[(partition, 1)]), tag_in_schema);
     assert_eq!(
-        reason(&fetch, 11, &[("", 9)]),
+        rejection(&fetch, 11, &[("", 9)]),
         no_such_struct,
         "no tagged fields before 12"
     );

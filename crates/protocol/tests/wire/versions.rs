@@ -74,16 +74,17 @@ fn all_release_pairs_negotiate_their_highest_common_version() {
         for remote in Release::ALL {
             for api in Api::all().filter(|api| api.name() != "UnregisterController") {
                 let is_before_kip_853 = local.min(remote).rule_set() < RuleSet::V3_9;
-                if is_before_kip_853 && (80..=82).contains(&api.code()) {
+                let is_voter_change_api = (80..=82).contains(&api.code());
+                if is_before_kip_853 && is_voter_change_api {
                     assert_eq!(version_between(api, &local.rules(), &remote.rules()), None);
                     continue;
                 }
-                let (a, b) = (
+                let (local_range, remote_range) = (
                     released_versions(api, local),
                     released_versions(api, remote),
                 );
-                let highest = *a.end().min(b.end());
-                assert!(a.contains(&highest) && b.contains(&highest));
+                let highest = *local_range.end().min(remote_range.end());
+                assert!(local_range.contains(&highest) && remote_range.contains(&highest));
                 let version = version_between(api, &local.rules(), &remote.rules());
                 assert_eq!(version, Some(highest), "{api} {local} {remote}");
             }

@@ -18,7 +18,7 @@ use crate::control_state::ControlState;
 use crate::fault::FatalFault;
 
 impl Controller {
-    /// Like [`Self::new`], but the controller shares the states that it builds from these files with other controllers.
+    /// Like [`Self::new`], but controllers that replay the same log and snapshot `files` share the resulting states.
     pub fn with_shared_files(
         config: ControllerConfig,
         rules: impl Into<Arc<Rules>>,
@@ -36,8 +36,8 @@ impl Controller {
         now: Time,
         mut batches: &[Batch],
     ) -> CommitOutcome {
-        while let Some((count, bytes)) = self.cache.shared_prefix(batches) {
-            let (shared, rest) = batches.split_at(count);
+        while let Some((batch_count, bytes)) = self.cache.shared_prefix(batches) {
+            let (shared, rest) = batches.split_at(batch_count);
             if let Err(fault) = self.replay_cached(&bytes, (), |controller| {
                 controller.commit_batches(now, shared)
             })? {
@@ -73,7 +73,7 @@ impl Controller {
         )
     }
 
-    /// Loads a snapshot into a new controller in bulk. `None` means that the caller must fall back to [`Self::replay_snapshot`].
+    /// Loads a snapshot's topics and ACLs at once, not record by record. On `None`, the caller must use [`Self::replay_snapshot`].
     fn bulk_load(
         mut self,
         now: Time,
@@ -107,7 +107,7 @@ impl Controller {
     fn replay_cached<K, V>(
         &mut self,
         bytes: &Bytes,
-        input: K,
+        extra_key: K,
         replay: impl FnOnce(&mut Self) -> V,
     ) -> V
     where
@@ -115,7 +115,7 @@ impl Controller {
         V: Clone + Send + Sync + 'static,
     {
         let key = (
-            input,
+            extra_key,
             self.dialect,
             self.rules.controller.clone(),
             self.rules.replication.clone(),
@@ -222,9 +222,9 @@ mod tests {
                 };
                 (
                     &state.image,
-                    &state.acls,
+                    &state.acl_contents,
                     &state.colliding_names,
-                    state.imbalanced.in_order(),
+                    state.imbalanced_partitions.in_order(),
                     [-1, 1, 2, 3, 4, 5].map(broker_indexes),
                 )
             });

@@ -5,7 +5,6 @@ use listener::Event;
 use crate::periodic_task::PeriodicTask;
 use crate::request::{ControllerRequest, RequestId};
 
-/// An event in the queue of the controller.
 #[derive(Clone, Debug)]
 pub(super) enum ControllerEvent {
     Raft(Event),
@@ -15,7 +14,7 @@ pub(super) enum ControllerEvent {
     Task(PeriodicTask),
 }
 
-/// The type of an event that was run.
+/// The kind of event that the controller processed, without its payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EventKind {
     HandleCommit,
@@ -31,7 +30,7 @@ pub enum EventKind {
 }
 
 impl ControllerEvent {
-    /// The type of the event; `None` for `BeginShutdown`, which is never queued.
+    /// The kind of the event; `None` for `BeginShutdown`, which is never queued.
     pub(super) fn kind(&self) -> Option<EventKind> {
         Some(match self {
             ControllerEvent::Raft(Event::Commit(_)) => EventKind::HandleCommit,

@@ -20,7 +20,7 @@ use crate::sessions::BrokerIdAndEpoch;
 /// The id of the zero checkpoint, the snapshot that `kafka-storage format` writes.
 const ZERO_CHECKPOINT: OffsetAndEpoch = OffsetAndEpoch::new(0, 0);
 
-/// The result of a commit. The inner error is a non-fatal fault, after which an active controller renounces leadership.
+/// The result of a commit. The inner error describes a non-fatal fault, after which an active controller renounces leadership.
 pub(super) type CommitOutcome = Result<Result<(), String>, FatalFault>;
 
 impl Controller {
@@ -31,7 +31,7 @@ impl Controller {
         raft: &mut impl RaftClient,
     ) -> Result<(), FatalFault> {
         let outcome = self.commit_through_cache(now, &commit.batches);
-        // The reader is closed in every case, even after an error.
+        // As in Kafka, the reader of the committed batches is closed even after an error.
         raft.close_reader(self.config.listener, commit.next_offset());
         if let Err(text) = outcome? {
             self.record_non_fatal_fault("handleCommit", text);
@@ -135,7 +135,7 @@ impl Controller {
                     })?;
             }
         }
-        // Kafka takes the time of the last record from the header.
+        // Kafka reads the timestamp of the last record from the snapshot header, so a snapshot without one fails.
         if batches.last_contained_log_time_ms().is_none() {
             let reason = "it holds no batch, and so no header".to_owned();
             return Err(to_fault(CheckpointError::Unreadable(reason)));
@@ -152,7 +152,7 @@ impl Controller {
             snapshot: reader.snapshot_id,
             reason,
         };
-        let records = read_all(SnapshotRecords::new(reader, &self.rules.safeguards))
+        let records = read_all_records(SnapshotRecords::new(reader, &self.rules.safeguards))
             .map_err(|text| to_fault(CheckpointError::Unreadable(text)))?;
         let prefers_legacy_file = self.rules.bootstrap.both_files == BothFiles::LegacyFile
             && matches!(self.bootstrap.source(), BootstrapSource::LegacyFile(_));
@@ -221,7 +221,7 @@ impl Controller {
         Ok(())
     }
 
-    /// Renounces leadership. Raft resigns, pending requests fail, and the state reverts to the stable offset.
+    /// Renounces leadership. Raft resigns, pending requests fail, and the state reverts to the last stable offset.
     pub(super) fn renounce(&mut self, raft: &mut impl RaftClient) -> Result<(), FatalFault> {
         let Some(epoch) = self.claim_epoch else {
             return Err(FatalFault::Renounce(
@@ -265,7 +265,7 @@ impl Controller {
     }
 }
 
-fn read_all(batches: SnapshotRecords) -> Result<Vec<VersionedRecord>, String> {
+fn read_all_records(batches: SnapshotRecords) -> Result<Vec<VersionedRecord>, String> {
     let mut records = Vec::new();
     for batch in batches {
         records.extend(batch.map_err(|error| error.to_string())?.1);

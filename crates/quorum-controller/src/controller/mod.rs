@@ -41,23 +41,23 @@ use crate::view::View;
 /// The quorum controller of one node.
 ///
 /// * `handle_listener_event` and `handle_request` only add events to the queue, like Kafka's raft thread.
-/// * `poll_event` runs one event of the queue. `next_event_at` returns the time of the next event. If an event fails,
-///   no further event runs, because the process exits.
+/// * `poll_event` runs one event of the queue. `next_event_at` returns the time of the next event. After a fatal fault,
+///   no further event runs, unless [`ControllerConfig::fatal_faults`] only logs it.
 /// * `poll_reply` returns the replies, and `activations` describes each activation.
 #[derive(Clone, Debug)]
 pub struct Controller {
     config: ControllerConfig,
     rules: Arc<Rules>,
-    dialect: Dialect,
+    dialect: Dialect, // The release-specific rules for applying records to the image.
     bootstrap: BootstrapMetadata,
     queue: EventQueue<PeriodicTask, ControllerEvent>,
-    offsets: OffsetControl<ControlState>,
+    offsets: OffsetControl<ControlState>, // Also owns the current state and its earlier versions.
     /// `None` while this controller is not active.
     heartbeats: Option<Heartbeats>,
     rng: ControllerRng,
-    balance_schedule: TaskSchedule,
-    unclean_schedule: TaskSchedule,
-    /// Writes that await their commit, each with its reply; `None` for an internal write.
+    preferred_election_schedule: TaskSchedule,
+    unclean_election_schedule: TaskSchedule,
+    /// Writes that await their commit, each with its reply; `None` for a write that no request caused.
     deferred: DeferredEvents<Option<(RequestId, RequestResult)>>,
     claim_epoch: Option<i32>,
     /// Whether this process has replayed any metadata record, committed or not. It never becomes false again: see
@@ -68,7 +68,7 @@ pub struct Controller {
     faults: Vec<NonFatalFault>,
     survived_faults: Vec<FatalFault>,
     warnings: Vec<String>,
-    next_request: u64,
+    next_request_id: u64,
     halted: bool,
     cache: ReplayCache,
 }
@@ -97,8 +97,8 @@ impl Controller {
             ),
             heartbeats: None,
             rng: ControllerRng::from_rng(&Rng::from_seed(config.node_id.0.unsigned_abs().into())),
-            balance_schedule: TaskSchedule::Deferred,
-            unclean_schedule: TaskSchedule::Deferred,
+            preferred_election_schedule: TaskSchedule::Deferred,
+            unclean_election_schedule: TaskSchedule::Deferred,
             deferred: DeferredEvents::default(),
             claim_epoch: None,
             has_ever_replayed: false,
@@ -107,7 +107,7 @@ impl Controller {
             faults: Vec::new(),
             survived_faults: Vec::new(),
             warnings: Vec::new(),
-            next_request: 0,
+            next_request_id: 0,
             halted: false,
             cache: ReplayCache::default(),
             config,
@@ -158,8 +158,8 @@ impl Controller {
         ) {
             return Err(RequestError::NotController { active: None });
         }
-        let id = RequestId(self.next_request);
-        self.next_request += 1;
+        let id = RequestId(self.next_request_id);
+        self.next_request_id += 1;
         self.track_heartbeat(now, &request);
         if let Err(Rejected(_)) = self
             .queue
@@ -183,7 +183,7 @@ impl Controller {
         }
     }
 
-    /// The time at which `poll_event` can run the next event.
+    /// The time at which `poll_event` can run the next event; `None` if there is none or the controller has halted.
     pub fn next_event_at(&self) -> Option<Time> {
         if self.halted {
             None
@@ -192,7 +192,7 @@ impl Controller {
         }
     }
 
-    /// Runs one event, if one is due.
+    /// Runs one event and returns its kind; `None` if no event is due or the controller has halted.
     pub fn poll_event(
         &mut self,
         now: Time,
@@ -205,7 +205,7 @@ impl Controller {
             return Ok(None);
         };
         let kind = event.kind();
-        match (self.run(now, event, raft), self.config.fatal_faults) {
+        match (self.run_event(now, event, raft), self.config.fatal_faults) {
             (Ok(()), _) => Ok(kind),
             (Err(fault), FaultPolicy::FATAL) => {
                 tracing::error!("meets a fatal fault: {fault}");
@@ -230,7 +230,6 @@ impl Controller {
         }
     }
 
-    /// Takes the next reply, if one is ready.
     pub fn poll_reply(&mut self) -> Option<Reply> {
         self.replies.pop_front()
     }
@@ -249,7 +248,6 @@ impl Controller {
         &self.survived_faults
     }
 
-    /// Warnings for an operator.
     pub fn warnings(&self) -> &[String] {
         &self.warnings
     }
@@ -259,7 +257,7 @@ impl Controller {
         self.claim_epoch.is_some()
     }
 
-    /// The epoch in which this controller claimed leadership.
+    /// The epoch in which this controller claimed leadership; `None` on a standby.
     pub fn claim_epoch(&self) -> Option<i32> {
         self.claim_epoch
     }
@@ -354,16 +352,16 @@ impl Controller {
                 features.metadata_version().is_none()
             }
         };
-        let counts_open_transaction = self.offsets.transaction_start_offset().is_some()
+        let open_transaction_makes_non_empty = self.offsets.transaction_start_offset().is_some()
             && mutant!(self.rules, OpenBootstrapCounts);
-        if is_empty && !counts_open_transaction {
+        if is_empty && !open_transaction_makes_non_empty {
             LogContent::Empty
         } else {
             LogContent::NotEmpty
         }
     }
 
-    fn run(
+    fn run_event(
         &mut self,
         now: Time,
         event: ControllerEvent,

@@ -17,7 +17,7 @@ use crate::result::{ControllerResult, MoreWork, WriteFailure};
 use crate::{broker_control, election};
 
 /// Delay before the next run of a task that has more to do.
-const IMMEDIATE_DELAY: Time = Time::from_millis(10);
+const MORE_WORK_DELAY: Time = Time::from_millis(10);
 /// Delay before the next run of a task that failed.
 const FAILURE_DELAY: Time = Time::from_millis(300_000);
 
@@ -27,7 +27,6 @@ impl Controller {
             .schedule(task, deadline, ControllerEvent::Task(task));
     }
 
-    /// Starts the periodic tasks when the activation is complete.
     pub(super) fn start_periodic_tasks(&mut self, now: Time) {
         match self.rules.controller.periodic_tasks {
             PeriodicTasks::TaskManager => {
@@ -46,13 +45,12 @@ impl Controller {
         }
     }
 
-    /// Cancels the periodic tasks when the controller renounces leadership.
     pub(super) fn cancel_periodic_tasks(&mut self) {
         for task in PeriodicTask::ALL {
             self.queue.cancel(task);
         }
-        self.balance_schedule = TaskSchedule::Deferred;
-        self.unclean_schedule = TaskSchedule::Deferred;
+        self.preferred_election_schedule = TaskSchedule::Deferred;
+        self.unclean_election_schedule = TaskSchedule::Deferred;
     }
 
     /// Runs a task and returns its records. Also reschedules the task.
@@ -61,18 +59,18 @@ impl Controller {
         now: Time,
         task: PeriodicTask,
     ) -> Result<ControllerResult, WriteFailure> {
-        let outcome = self.task_records(now, task);
+        let outcome = self.generate_task_records(now, task);
         match self.rules.controller.periodic_tasks {
             PeriodicTasks::TaskManager => {
                 let delay = match &outcome {
-                    Ok((_, MoreWork::Maybe)) => Some(IMMEDIATE_DELAY),
+                    Ok((_, MoreWork::Maybe)) => Some(MORE_WORK_DELAY),
                     Ok((_, MoreWork::No)) => task.period(&self.config),
                     Err(_) => Some(FAILURE_DELAY),
                 };
                 if let Some(delay) = delay {
                     self.schedule(task, now + delay);
                 }
-                // Tasks fail only with `Unexpected`. The text must not change, because stored invariant violations can quote it.
+                // Tasks fail only with `Unexpected`. The text must not change: saved simulation failures can quote it.
                 let to_failure = |failure| match failure {
                     WriteFailure::Unexpected(text) => WriteFailure::TaskFailed {
                         task: task.name(),
@@ -92,8 +90,8 @@ impl Controller {
                 match task {
                     PeriodicTask::WriteNoOpRecord => self.schedule_no_op(now),
                     PeriodicTask::MaybeFenceStaleBroker => self.reschedule_fencing(now),
-                    PeriodicTask::ElectPreferred => self.balance_schedule = next,
-                    PeriodicTask::ElectUnclean => self.unclean_schedule = next,
+                    PeriodicTask::ElectPreferred => self.preferred_election_schedule = next,
+                    PeriodicTask::ElectUnclean => self.unclean_election_schedule = next,
                     PeriodicTask::ExpireDelegationTokens
                     | PeriodicTask::GeneratePeriodicPerformanceMessage => {}
                 }
@@ -102,7 +100,7 @@ impl Controller {
         }
     }
 
-    fn task_records(
+    fn generate_task_records(
         &mut self,
         now: Time,
         task: PeriodicTask,
@@ -155,30 +153,30 @@ impl Controller {
         if self.rules.controller.periodic_tasks == PeriodicTasks::TaskManager {
             return;
         }
-        let delay = |schedule, interval| match schedule {
-            TaskSchedule::Immediately => IMMEDIATE_DELAY,
+        let delay_for = |schedule, interval| match schedule {
+            TaskSchedule::Immediately => MORE_WORK_DELAY,
             TaskSchedule::Deferred | TaskSchedule::Scheduled => interval,
         };
         if let Some(interval) = PeriodicTask::ElectPreferred.period(&self.config)
-            && self.balance_schedule != TaskSchedule::Scheduled
-            && !self.offsets.state().imbalanced.is_empty()
+            && self.preferred_election_schedule != TaskSchedule::Scheduled
+            && !self.offsets.state().imbalanced_partitions.is_empty()
         {
-            let delay = delay(self.balance_schedule, interval);
+            let delay = delay_for(self.preferred_election_schedule, interval);
             self.schedule(PeriodicTask::ElectPreferred, now + delay);
-            self.balance_schedule = TaskSchedule::Scheduled;
+            self.preferred_election_schedule = TaskSchedule::Scheduled;
         }
         if let Some(interval) = PeriodicTask::ElectUnclean.period(&self.config)
             && self.rules.replication.unclean_elections == UncleanElections::Configurable
-            && self.unclean_schedule != TaskSchedule::Scheduled
+            && self.unclean_election_schedule != TaskSchedule::Scheduled
             && self.offsets.state().isr_index.has_leaderless_partitions()
         {
-            let delay = delay(self.unclean_schedule, interval);
+            let delay = delay_for(self.unclean_election_schedule, interval);
             self.schedule(PeriodicTask::ElectUnclean, now + delay);
-            self.unclean_schedule = TaskSchedule::Scheduled;
+            self.unclean_election_schedule = TaskSchedule::Scheduled;
         }
     }
 
-    /// In 3.9, the active controller starts or stops writing `NoOpRecord`s when the metadata.version changes.
+    /// In Kafka 3.9, the active controller starts or stops writing `NoOpRecord`s when the metadata.version changes.
     pub(super) fn update_no_op_schedule(&mut self, now: Time, record: &VersionedRecord) {
         match (self.rules.controller.periodic_tasks, &record.record) {
             (PeriodicTasks::DeferredEvents, MetadataRecord::FeatureLevel(feature))

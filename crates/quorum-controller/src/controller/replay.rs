@@ -75,7 +75,7 @@ impl Controller {
             let broker = self.image().cluster().broker(NodeId(id));
             broker.is_none_or(|broker| broker.fenced)
         };
-        let mut register = |id: i32| heartbeats.register(now, NodeId(id), is_fenced(id));
+        let mut sync_fencing = |id: i32| heartbeats.register(now, NodeId(id), is_fenced(id));
         match record {
             MetadataRecord::RegisterBroker(record) => {
                 let id = NodeId(record.broker_id);
@@ -85,9 +85,9 @@ impl Controller {
                 heartbeats.register(now, id, record.fenced);
             }
             MetadataRecord::UnregisterBroker(record) => heartbeats.remove(NodeId(record.broker_id)),
-            MetadataRecord::BrokerRegistrationChange(record) => register(record.broker_id),
-            MetadataRecord::FenceBroker(record) => register(record.id),
-            MetadataRecord::UnfenceBroker(record) => register(record.id),
+            MetadataRecord::BrokerRegistrationChange(record) => sync_fencing(record.broker_id),
+            MetadataRecord::FenceBroker(record) => sync_fencing(record.id),
+            MetadataRecord::UnfenceBroker(record) => sync_fencing(record.id),
             _ => {}
         }
         self.heartbeats = Some(heartbeats);

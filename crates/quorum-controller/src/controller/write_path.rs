@@ -93,7 +93,7 @@ impl Controller {
         Ok(())
     }
 
-    /// Schedules the follow-up work of a write.
+    /// Starts the periodic tasks after an activation, records the offset of a controlled shutdown, and schedules partition elections.
     fn after_write(
         &mut self,
         now: Time,
@@ -296,7 +296,7 @@ impl Controller {
     ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
         let (view, active) = self.active_state()?;
         let (result, response) = acl_control::create_acls(view, &mut active.rng.ids, acls)?;
-        // Some releases insert each id both now and during replay, which can resize the hash table and so reorder later deletions.
+        // Some releases insert each ACL id both now and during replay. That can resize the hash table and reorder later deletions.
         if AdminRules::of(self.rules.release).inserts_before_replay {
             for record in &result.records {
                 if let MetadataRecord::AccessControlEntry(acl) = &record.record {
@@ -337,8 +337,8 @@ impl Controller {
         // As in Kafka, if the number of records is a multiple of the limit, the last append is empty, and raft
         // refuses it (`appendRecords`, 3.9 to 4.4).
         let mut rest = records.as_slice();
-        let skips_empty_append = self.rules.safeguards.last_append_has_records.is_present();
-        while rest.len() > limit || (rest.len() == limit && !skips_empty_append) {
+        let avoids_empty_last_append = self.rules.safeguards.last_append_has_records.is_present();
+        while rest.len() > limit || (rest.len() == limit && !avoids_empty_last_append) {
             self.append_batch(now, epoch, &rest[..limit], raft)?;
             rest = &rest[limit..];
         }
@@ -353,7 +353,7 @@ impl Controller {
         records: &[VersionedRecord],
         raft: &mut impl RaftClient,
     ) -> Result<i64, WriteError> {
-        // A controller that predicts its offsets replays before it appends, so even a failed append sets
+        // In releases that predict the offsets of their records, Kafka replays before it appends, so even a failed append sets
         // `has_ever_replayed` (KAFKA-20839).
         let predicts_offsets = !self.rules.safeguards.offsets_come_from_raft.is_present();
         self.has_ever_replayed |= predicts_offsets;

@@ -3,7 +3,7 @@ use protocol::message::{Errors, FetchSnapshotPartitionResponse, FetchSnapshotRes
 use protocol::wire::{self, Message, apply_server_rewrites};
 use records::OffsetAndEpoch;
 
-fn response(error_code: Errors) -> Response {
+fn fetch_snapshot_response(error_code: Errors) -> Response {
     let partition = FetchSnapshotPartitionResponse {
         error_code,
         snapshot_id: OffsetAndEpoch::new(0, 0),
@@ -22,10 +22,10 @@ fn response(error_code: Errors) -> Response {
 
 #[test]
 fn fetch_snapshot_partition_errors_are_sent_as_server_errors() {
-    let sent = apply_server_rewrites(response(Errors::SNAPSHOT_NOT_FOUND));
+    let sent = apply_server_rewrites(fetch_snapshot_response(Errors::SNAPSHOT_NOT_FOUND));
     let bytes = wire::encode(&Message::Response(sent), 1).unwrap();
-    // A real controller responded with the same bytes.
+    // A real controller responded with the same bytes: throttle time 0, error code -1, no topics, no tagged fields.
     assert_eq!(bytes[..], [0, 0, 0, 0, 0xff, 0xff, 1, 0]);
-    let success = response(Errors::NONE);
+    let success = fetch_snapshot_response(Errors::NONE);
     assert_eq!(apply_server_rewrites(success.clone()), success);
 }
