@@ -27,7 +27,7 @@ const TAMPERED_PREFIXES: [&str; 9] = [
     "e-boot-", "e-zero-", "e-log-", "e-state-", "e-left-", "e-meta-", "g-empty-", "g-torn-", "x-",
 ];
 
-/// All files of the golden cases and the cluster histories. Files with equal names and contents appear only once.
+/// All files of the recorded restarts (`tests/golden`) and cluster histories (`tests/lived`), once for each name and content.
 pub fn distinct_files() -> Vec<KafkaFile> {
     let tests = root().join("tests");
     let mut archives = files(&tests.join("golden"), &["input.tar.gz"]);

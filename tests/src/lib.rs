@@ -1,13 +1,13 @@
 //! Support code for kraftsim's system tests: the comparison with real Kafka, and the command line.
 //!
-//! This crate does not know how kraftsim computes its results. It runs kraftsim like a user (or calls the same
+//! This crate treats kraftsim as a black box. It runs kraftsim like a user (or calls the same
 //! function in this process) and compares the results.
 //!
 //! Modules in reading order: [`repository`] (paths), [`recorded`] (typed recordings of real Kafka), [`agree`] (compares recorded
 //! restarts), [`histories`] (replays cluster histories), [`cli`] (runs command lines), [`kafka_files`] (files written by real Kafka),
 //! [`readers`] (file parsers), [`hostile`] (fuzz inputs), [`museum`] (known Kafka bugs), [`mutants`] (injected bugs), [`bug_search`]
 //! (searches for both kinds of bugs), [`schedules`] (step-by-step comparison with Kafka classes), [`upgrade_paths`] (random upgrades of
-//! real servers), [`tier`] (short or long test runs), [`xtask`] (the tools).
+//! real servers), [`tier`] (short or long test runs), [`xtask`] (`cargo xtask`).
 #![allow(
     clippy::float_arithmetic,
     reason = "recordings of Kafka have times and values as floats"

@@ -1,4 +1,4 @@
-//! Checks that each known Kafka bug is reproduced by its scenario, and renders the table of known bugs.
+//! Checks that each known Kafka bug is reproduced by its scenario, and renders the table of these bugs (the "museum").
 
 use std::fs;
 use std::path::Path;
@@ -11,7 +11,7 @@ use simulator::search::{Failure, InputFiles, known_causes};
 
 use crate::bug_search::{Bug, Searches, seeds_until_found};
 
-/// The file with the results of the searches.
+/// The file that records how many seeds random runs needed to find each bug.
 pub const RESULTS: &str = "tests/museum-seeds.jsonl";
 
 /// The table is between this heading and the next one.
@@ -19,14 +19,14 @@ const HEADING: &str = "## Injectable bugs\n";
 const TABLE_HEAD: &str = "\n| bug | defect | releases | scenario | seeds until `explore` finds it |\n\
                           |---|---|---|---|---|\n";
 
-/// Selects the release in which to search for a bug: the newest affected one from 3.9.1 on, or else 4.4.0 with the bug injected. Older
-/// releases cannot run most profiles.
+/// Selects the release in which to search for a bug: the newest affected one from 3.9.1 to 4.4.0, or else 4.4.0 with the bug injected.
+/// Releases before 3.9.1 cannot run most fault profiles of `kraftsim explore`.
 pub fn search_target(bug: &KnownBug) -> Bug {
     let newest = bug
         .affects
         .iter()
         .rfind(|release| (Release::V3_9_1..=Release::V4_4_0).contains(*release))
-        // The fix needs a Fetch version that the affected releases lack.
+        // The fix of this bug needs a Fetch version that the affected releases lack, so they cannot run without the bug.
         .filter(|_| bug.id != "KAFKA-14145");
     Bug {
         id: bug.id,
@@ -112,7 +112,7 @@ fn row(bug: &KnownBug, searches: &Searches) -> String {
     format!("| {id} | {summary} | {releases} | {scenario} | {search_result} |\n")
 }
 
-/// The published releases with the bug, as ranges. A backport can be released before the fix for a newer minor version.
+/// The published releases with the bug, as ranges, which backported fixes can split. If there is none, the version prefix of `source`.
 fn releases_of(bug: &KnownBug) -> String {
     if bug.affects.is_empty() {
         return bug.source.split(':').next().unwrap_or_default().to_owned();

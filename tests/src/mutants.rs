@@ -8,7 +8,7 @@ use simulator::invariants::Invariants;
 
 use crate::bug_search::{Bug, Hit, Searches, is_tested_by_mutants, seeds_until_found};
 
-/// The file with the results of the searches.
+/// The file that records how many seeds random runs needed to detect each mutant.
 pub const RESULTS: &str = "tests/mutant-seeds.jsonl";
 
 /// Whether a mutant takes effect only during a release or feature upgrade. Upgrade paths test such mutants instead of random runs.
@@ -16,7 +16,7 @@ pub fn needs_upgrade(mutant: Mutant) -> bool {
     mutant == Mutant::UpgradeWithoutMinIsr || mutant.category() == MutantCategory::Upgrades
 }
 
-/// The mutants that [`RESULTS`] has a run for.
+/// The mutants that random runs can detect. [`RESULTS`] has an entry for each.
 pub fn searched_mutants() -> Vec<Mutant> {
     let mutants = Mutant::ALL.iter().copied();
     mutants.filter(|mutant| !needs_upgrade(*mutant)).collect()
@@ -48,15 +48,15 @@ pub fn caught_only_by<'a>(invariant: &str, searches: &'a Searches) -> Option<(Mu
     })
 }
 
-/// Looks for runs that violate exactly one invariant, for the invariants that have no such run yet. Tries `limit` runs per mutant.
-pub fn search_single_violations(searches: &mut Searches, mutants: &[Mutant], limit: u64) {
+/// Looks for runs that violate exactly one invariant, for the invariants that have no such run yet. Tries `max_runs` runs per mutant.
+pub fn search_single_violations(searches: &mut Searches, mutants: &[Mutant], max_runs: u64) {
     for id in tested_invariants() {
         for mutant in mutants {
             if caught_only_by(id, searches).is_none()
                 && let Some(search) = searches.get_mut(mutant.name())
-                && let Some(median) = &search.median
-                && median.invariants.iter().any(|invariant| invariant == id)
-                && let Some(hit) = mutant_target(*mutant).find_single_violation(id, limit)
+                && let Some(Hit { invariants, .. }) = &search.median
+                && invariants.iter().any(|invariant| invariant == id)
+                && let Some(hit) = mutant_target(*mutant).find_single_violation(id, max_runs)
             {
                 search.single_violations.insert(id.to_owned(), hit);
             }
@@ -134,8 +134,8 @@ fn row(mutant: Mutant, searches: &Searches) -> String {
         None if needs_upgrade(mutant) => "| | | | an upgrade".to_owned(),
         None => format!("| {seeds} | | |"),
         Some((search, hit)) => {
-            let (invariants, tenths) = (hit.invariants.join(", "), hit.millis.div_ceil(100));
-            let seconds = format!("{}.{}", tenths / 10, tenths % 10);
+            let (invariants, deciseconds) = (hit.invariants.join(", "), hit.millis.div_ceil(100));
+            let seconds = format!("{}.{}", deciseconds / 10, deciseconds % 10);
             let (hit_count, ranges) = (search.ranges_with_hit, search.ranges);
             let commands = search
                 .required_commands

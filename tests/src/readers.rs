@@ -15,13 +15,12 @@ use raft_log::quorum_state::QuorumStateFile;
 use raft_log::{Corrupt, leader_epochs};
 use records::OffsetAndEpoch;
 
-/// The name of a parser, and the function that runs it.
+/// A reader: the name of a parser, and a function that runs it and returns its errors.
 pub type Reader = (&'static str, fn(&Bytes) -> Vec<Corrupt>);
 
 /// The file name that the readers use in their errors.
 pub const FILE: &str = "f";
 
-/// Readers of files with record batches.
 pub const BATCH_READERS: &[Reader] = &[
     ("batches", |bytes| {
         batch_errors(read_batches(FILE, bytes, 0), RecordRules::Raft)
@@ -30,12 +29,11 @@ pub const BATCH_READERS: &[Reader] = &[
         let batches = read_batches_with(FILE, bytes, 0, Checksum::Ignore);
         batch_errors(batches, RecordRules::Plain)
     }),
-    ("checkpoint", checkpoint),
-    ("legacy file", legacy_file),
-    ("segment of a log", log),
+    ("checkpoint", checkpoint_errors),
+    ("legacy file", bootstrap_checkpoint_errors),
+    ("segment of a log", segment_errors),
 ];
 
-/// Readers of text files.
 pub const TEXT_READERS: &[Reader] = &[
     ("quorum-state", |bytes| {
         errors(QuorumStateFile::parse(FILE, bytes))
@@ -96,7 +94,7 @@ fn batch_errors(
     errors
 }
 
-fn checkpoint(bytes: &Bytes) -> Vec<Corrupt> {
+fn checkpoint_errors(bytes: &Bytes) -> Vec<Corrupt> {
     let checkpoint = Checkpoint::new(FILE, OffsetAndEpoch::default(), bytes.clone());
     let mut errors: Vec<Corrupt> = checkpoint.header().err().into_iter().collect();
     errors.extend(checkpoint.control_records().err());
@@ -106,7 +104,7 @@ fn checkpoint(bytes: &Bytes) -> Vec<Corrupt> {
     errors
 }
 
-fn legacy_file(bytes: &Bytes) -> Vec<Corrupt> {
+fn bootstrap_checkpoint_errors(bytes: &Bytes) -> Vec<Corrupt> {
     match LegacyFile::parse(FILE, bytes) {
         Ok(file) => file.torn.into_iter().collect(),
         Err(error) => vec![error],
@@ -114,7 +112,7 @@ fn legacy_file(bytes: &Bytes) -> Vec<Corrupt> {
 }
 
 /// Opens a log whose only segment has these bytes. The repaired log must open again without any further repair.
-fn log(bytes: &Bytes) -> Vec<Corrupt> {
+fn segment_errors(bytes: &Bytes) -> Vec<Corrupt> {
     const SEGMENT: &str = "d/00000000000000000000.log";
     let mut disk = MemDisk::new();
     let create_result = disk.create_dir_all("d").and_then(|()| disk.create(SEGMENT));
@@ -159,6 +157,7 @@ pub fn with_valid_checksums(bytes: &[u8]) -> Bytes {
         .get(position..)
         .filter(|rest| rest.len() >= BATCH_OVERHEAD)
     {
+        // Bytes 8..12 hold the length of the rest of the batch. Bytes 17..21 hold the checksum of everything after them.
         let length = i32::from_be_bytes([8, 9, 10, 11].map(|byte| batch[byte]));
         let size = usize::try_from(length)
             .ok()

@@ -41,8 +41,10 @@ fn normalize_timing(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
     let (mut normalized, mut registrations, mut voters) = (Vec::new(), Vec::new(), None);
     for batch in batches {
         let mut as_json = json!(batch);
-        let (new_registrations, other_records): (Vec<Record>, Vec<Record>) =
-            batch.records.into_iter().partition(Record::is_registration);
+        let (new_registrations, other_records): (Vec<Record>, Vec<Record>) = batch
+            .records
+            .into_iter()
+            .partition(Record::is_controller_registration);
         let has_registrations = !new_registrations.is_empty();
         registrations.extend(new_registrations);
         let Some(first_kind) = other_records.first().map(|record| record.kind.clone()) else {

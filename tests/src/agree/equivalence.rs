@@ -26,7 +26,7 @@ impl Equivalence for CaseEquivalence {
         !RANDOM_FIELDS.contains(&field) || expected.contains_key(field)
     }
 
-    fn sort_keys(&self, _: &str, expected: &[Value]) -> Option<fn(&Value) -> String> {
+    fn sort_key_fn(&self, _: &str, expected: &[Value]) -> Option<fn(&Value) -> String> {
         is_set(expected).then_some(|item| {
             let text = |name| item.get(name).map(unquoted).unwrap_or_default();
             format!("{} {}", text("voterId"), text("name"))

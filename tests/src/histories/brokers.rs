@@ -451,7 +451,8 @@ fn tool_batches(entry: &RecordedAction) -> Vec<&Batch> {
         return Vec::new();
     };
     let mut expects_change = tool == "leader-election" || tool.starts_with("reassign");
-    let is_membership = |record: &Record| is_broker_record(record) || record.is_registration();
+    let is_membership =
+        |record: &Record| is_broker_record(record) || record.is_controller_registration();
     entry
         .records
         .iter()

@@ -193,7 +193,7 @@ fn recorded_checkpoints(recording: &Recording, recorded: &Log) -> CheckpointReco
 /// iterates over maps whose order depends on identity hashes, so metadata records are sorted.
 fn normalize_all(all: impl Iterator<Item = Record>) -> Vec<Value> {
     let records = all.map(|mut record| {
-        if record.is_registration() {
+        if record.is_controller_registration() {
             record.data.shift_remove("incarnationId");
         }
         record

@@ -28,7 +28,9 @@ impl Player<'_, '_, '_> {
         self.await_effects(before)?;
         let truncated = entry.truncated.iter();
         let lost_offsets: Vec<i64> = truncated
-            .filter(|batch| !batch.control && !batch.records.iter().all(Record::is_registration))
+            .filter(|batch| {
+                !batch.control && !batch.records.iter().all(Record::is_controller_registration)
+            })
             .map(|batch| batch.offset)
             .collect();
         let log_end_offset = self

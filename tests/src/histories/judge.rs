@@ -158,7 +158,9 @@ pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdi
         let injected = batches.filter(move |batch| is_injected(batch, is_feature_update));
         injected.flat_map(|batch| &batch.records)
     });
-    let injected = injected.filter(|record| !record.is_registration()).count();
+    let injected = injected
+        .filter(|record| !record.is_controller_registration())
+        .count();
     let registrations: usize = player.simulated.registrations.values().map(Vec::len).sum();
     HistoryVerdict {
         title: recording.spec.title.clone(),

@@ -51,12 +51,12 @@ impl Log {
         if starts_epoch {
             self.epochs.push(batch.epoch);
         }
-        if !starts_epoch && !records.iter().any(Record::is_registration) {
+        if !starts_epoch && !records.iter().any(Record::is_controller_registration) {
             self.sizes
                 .insert(self.normalized_offset(batch.offset), batch.size);
         }
         for (offset, record) in (batch.offset..).zip(records) {
-            if record.is_registration() {
+            if record.is_controller_registration() {
                 self.push_registration(offset, record);
                 continue;
             }

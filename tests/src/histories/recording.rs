@@ -189,7 +189,7 @@ pub(super) fn is_injected(batch: &Batch, updates_features: bool) -> bool {
     let other_records = batch
         .records
         .iter()
-        .filter(|record| !record.is_registration());
+        .filter(|record| !record.is_controller_registration());
     let record_kinds: Vec<&str> = other_records.map(|record| record.kind.as_str()).collect();
     let is_generated = match record_kinds.first() {
         None => return false,

@@ -21,7 +21,7 @@ pub struct Batch {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub noops_before: Option<u64>,
     pub records: Vec<Record>,
-    /// In a recorded sequence of operator actions, the number of the action that lists this batch, if an earlier action wrote it.
+    /// Set if the batch was moved to the earlier operator action that wrote it: the number of the action under which it was recorded.
     #[serde(skip)]
     pub found_in_action: Option<u64>,
 }
@@ -61,11 +61,10 @@ impl Batch {
         first.id("leaderId").filter(|_| first.is_leader_change())
     }
 
-    /// The controllers whose registrations are in this batch.
     pub fn registered_controllers(&self) -> Vec<NodeId> {
         self.records
             .iter()
-            .filter(|record| record.is_registration())
+            .filter(|record| record.is_controller_registration())
             .filter_map(|record| record.id("controllerId"))
             .collect()
     }
@@ -76,8 +75,7 @@ impl Record {
         self.kind == "LeaderChange"
     }
 
-    /// Whether this registers a controller, not a broker.
-    pub fn is_registration(&self) -> bool {
+    pub fn is_controller_registration(&self) -> bool {
         self.kind == "REGISTER_CONTROLLER_RECORD"
     }
 

@@ -8,14 +8,14 @@ pub struct DriverResponse {
     #[serde(default)]
     pub ok: bool,
     pub error: Option<String>,
-    /// The release, in the response to `init`.
+    /// The Kafka version, in the response to `init`.
     pub kafka: Option<String>,
     /// The id of the asynchronous operation that the command started, if any.
     pub op: Option<u64>,
     /// The new state of each node whose state changed.
     #[serde(default)]
     pub changed: Vec<NodeState>,
-    /// The steps of a run, such as `deliver 12`.
+    /// The steps that a `run` command executed, such as `deliver 12`.
     #[serde(default, rename = "did")]
     pub steps: Vec<String>,
     #[serde(default)]
@@ -26,9 +26,8 @@ pub struct DriverResponse {
 pub struct NodeState {
     pub node: i32,
     pub up: bool,
-    /// The name of the role; `None` if there is no process.
+    /// The Raft state, such as `Leader`; `None` if there is no process.
     pub role: Option<String>,
-    /// The node's current epoch.
     #[serde(default)]
     pub epoch: i32,
     /// The id of the current leader; -1 if unknown.
@@ -90,7 +89,7 @@ pub struct SentMessage {
     pub to: i32,
     /// The version of the request and of its response.
     pub version: i16,
-    /// The content in the form of Kafka's own JSON converters.
+    /// The message, as Kafka's JSON converters serialize it.
     pub body: Value,
 }
 

@@ -33,7 +33,7 @@ fn default_node_count() -> usize {
 pub struct Step {
     /// The options for `kafka-storage format`, if this step formats the directories.
     pub format: Option<Format>,
-    /// The nodes of the step; `None` for all nodes.
+    /// The nodes to which the step applies; `None` for all nodes.
     pub nodes: Option<Vec<i32>>,
     pub note: Option<String>,
     /// All other changes, such as copying and editing files.
@@ -50,7 +50,7 @@ pub struct Format {
 #[derive(Clone, Debug, Deserialize)]
 pub struct PhaseSpec {
     pub version: Releases,
-    /// The steps before the phase.
+    /// The changes to the directories before the phase.
     #[serde(default)]
     pub before: Vec<Step>,
 }
@@ -89,15 +89,13 @@ pub struct Outcome {
     pub placeholders: Placeholders,
 }
 
-/// One call of the storage tool.
 #[derive(Clone, Debug, Deserialize)]
 pub struct FormatInvocation {
     pub node: i32,
-    /// Release of the tool.
     pub version: String,
     /// The formatted folder.
-    #[serde(default)]
-    pub into: String,
+    #[serde(default, rename = "into")]
+    pub folder: String,
     /// The arguments after `format -c … -t …`.
     pub args: Vec<String>,
     pub exit_code: i32,
@@ -107,17 +105,16 @@ pub struct FormatInvocation {
     pub stderr: Vec<String>,
 }
 
-/// Servers that ran at the same time.
+/// The result of one phase, in which a set of servers ran together.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Phase {
-    /// `active`, `exit`, `timeout`, `elapsed`.
+    /// Why the phase ended: `active` (a controller became active), `exit` (a server exited), `timeout` or `elapsed` (a fixed time).
     pub outcome: String,
     /// The node whose controller became active.
     pub leader: Option<i32>,
     pub nodes: BTreeMap<String, Server>,
 }
 
-/// One server of a phase.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Server {
     /// The release, if the nodes run different releases.
@@ -128,7 +125,7 @@ pub struct Server {
     pub errors: Vec<LoggedError>,
     /// The source of the bootstrap records, as the server's log describes it.
     pub bootstrap_source: Option<String>,
-    /// The lines of the server's log about activations.
+    /// The lines of the server's log about controller activation.
     #[serde(default)]
     pub activation: Vec<String>,
 }
@@ -161,7 +158,6 @@ pub struct Placeholders {
     /// The ports of the controllers, by node.
     #[serde(default)]
     pub ports: BTreeMap<String, u16>,
-    /// The ports of the brokers, by node.
     #[serde(default)]
     pub broker_ports: BTreeMap<String, u16>,
     /// The directory ids, by placeholder.

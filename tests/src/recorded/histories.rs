@@ -35,7 +35,6 @@ pub struct Spec {
     /// Properties of all nodes.
     #[serde(default)]
     pub config: Map<String, Value>,
-    /// Properties of controllers.
     #[serde(default)]
     pub controller_config: Map<String, Value>,
     /// Per-node properties, by node id.
@@ -55,7 +54,7 @@ fn default_controller_count() -> i32 {
 #[derive(Clone, Debug, Deserialize)]
 pub struct Outcome {
     pub actions: Vec<RecordedAction>,
-    /// Checkpoint files, in the order in which they were first found.
+    /// Checkpoint files, in the order in which the recorder first found them on disk.
     #[serde(default)]
     pub checkpoints_seen: Vec<CheckpointFile>,
     /// The contents of checkpoint files, by label.
@@ -76,7 +75,7 @@ pub struct RecordedAction {
     #[serde(rename = "n")]
     pub number: u64,
     pub action: Action,
-    /// Whether the tool was successful.
+    /// Whether the action succeeded.
     pub ok: bool,
     #[serde(default, rename = "said")]
     pub output: Vec<String>,
@@ -95,7 +94,6 @@ pub struct Action {
     pub operation: Operation,
     /// After the action, the recorder waited until the log had been idle for this many seconds.
     pub idle_secs: Option<f64>,
-    /// Description of the action on one line.
     pub description: String,
 }
 
@@ -106,13 +104,12 @@ pub enum Operation {
     Start(StartNodes),
     Stop(StopNodes),
     Signal(SignalNodes),
-    /// Files were deleted.
     Wipe(WipeNodes),
     Configure(ConfigureNodes),
     Wait(WaitFor),
     /// The leader was killed while a tool was running.
     KillDuring(KillDuring),
-    /// Batches of data records were delayed until a process became active twice.
+    /// The replication of data records was delayed until the same controller process had become active twice.
     InterruptActivation(InterruptActivation),
     Tool(Tool),
     /// The directories were saved with a label.
@@ -122,7 +119,7 @@ pub enum Operation {
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(untagged)]
 pub enum Nodes {
-    /// `controllers`, `leader` and so on.
+    /// A name that selects nodes, such as `controllers` or `leader`.
     Named(String),
     Ids(Vec<i32>),
 }
@@ -200,7 +197,6 @@ operations! {
         kill_during: Tool,
         /// The number of bytes that the log grew before the leader was killed.
         after_bytes: Option<u64>,
-        /// The leader that was killed.
         killed: Option<i32>,
         #[serde(rename = "then_led")] next_leader: Option<i32>,
     }
@@ -210,13 +206,13 @@ operations! {
         /// The maximum number of output characters to record.
         width: Option<u64>,
     }
-    /// `{"tool": WORD, …}`
+    /// `{"tool": NAME, …}`: a call of one of Kafka's command-line tools.
     Tool {
         tool: String,
         #[serde(default)] args: Vec<String>,
         /// The node that receives the request.
         to: Option<String>,
-        /// Release of the tool, if it differs.
+        /// Release of the tool, if it is not the default release.
         version: Option<String>,
         /// Files to which the arguments refer.
         #[serde(default)] files: BTreeMap<String, String>,
@@ -247,15 +243,12 @@ impl SignalNodes {
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(untagged)]
 pub enum Wait {
+    /// A fixed time has passed.
     Seconds(f64),
     /// Nodes have caught up with the leader.
-    CaughtUp {
-        caught_up: Value,
-    },
+    CaughtUp { caught_up: Value },
     /// The first segments of the log have been deleted.
-    LogStart {
-        log_start: bool,
-    },
+    LogStart { log_start: bool },
     /// This many snapshots have been written.
     Snapshots {
         snapshots: u64,
@@ -319,7 +312,6 @@ pub struct SavedFile {
     pub text: Vec<String>,
 }
 
-/// One server process.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Process {
     pub node: i32,

@@ -8,16 +8,15 @@ pub trait Equivalence {
     /// Returns whether two values are equal, or `None` to compare them element by element.
     fn compare_whole(&self, path: &str, expected: &Value, actual: &Value) -> Option<bool>;
 
-    /// Whether a field of an object is compared.
     fn is_compared(&self, path: &str, expected: &Map<String, Value>, field: &str) -> bool;
 
     /// Returns the sort key function for a list that is a set, or `None` if the list's order matters.
-    fn sort_keys(&self, path: &str, expected: &[Value]) -> Option<fn(&Value) -> String>;
+    fn sort_key_fn(&self, path: &str, expected: &[Value]) -> Option<fn(&Value) -> String>;
 
-    /// Whether an expected field with this value can be missing.
+    /// Whether an expected field with this value may be missing from the actual object.
     fn may_be_missing(&self, expected: &Value) -> bool;
 
-    /// Whether an additional field with this value is allowed.
+    /// Whether the actual object may have an unexpected field with this value.
     fn may_be_added(&self, actual: &Value) -> bool;
 }
 
@@ -58,13 +57,13 @@ pub fn first_mismatch(
         return (!is_equal).then(mismatch);
     }
     match (expected, actual) {
-        (Value::Object(fields), Value::Object(actual_value)) => {
-            field_mismatch(equivalence, path, fields, actual_value)
+        (Value::Object(expected), Value::Object(actual)) => {
+            field_mismatch(equivalence, path, expected, actual)
         }
-        (Value::Array(items), Value::Array(actual_value)) if items.len() == actual_value.len() => {
-            let order = equivalence.sort_keys(path, items);
-            let (items, actual_value) = (ordered(items, order), ordered(actual_value, order));
-            let mut pairs = items.into_iter().zip(actual_value).enumerate();
+        (Value::Array(expected), Value::Array(actual)) if expected.len() == actual.len() => {
+            let sort_key = equivalence.sort_key_fn(path, expected);
+            let (expected, actual) = (sorted(expected, sort_key), sorted(actual, sort_key));
+            let mut pairs = expected.into_iter().zip(actual).enumerate();
             pairs.find_map(|(index, (expected, actual))| {
                 first_mismatch(equivalence, &format!("{path}[{index}]"), expected, actual)
             })
@@ -106,9 +105,9 @@ fn field_mismatch(
     })
 }
 
-fn ordered(items: &[Value], order: Option<fn(&Value) -> String>) -> Vec<&Value> {
+fn sorted(items: &[Value], sort_key: Option<fn(&Value) -> String>) -> Vec<&Value> {
     let mut items: Vec<&Value> = items.iter().collect();
-    if let Some(key) = order {
+    if let Some(key) = sort_key {
         items.sort_by_key(|item| key(item));
     }
     items

@@ -2,8 +2,8 @@
 //! of kraftsim in the same format is read with the same types.
 //!
 //! Reading order: [`batches`] (batches and records, which are the same in all recordings), [`golden`]
-//! (`tests/golden`), [`histories`] (`tests/lived`), [`driver`] (responses of `kafka-oracle drive` and `kraftsim drive`),
-//! [`json_diff`] (compares two values).
+//! (restarts, in `tests/golden`), [`histories`] (sequences of operator actions, in `tests/lived`), [`driver`] (responses of
+//! `kafka-oracle drive` and `kraftsim drive`), [`json_diff`] (compares two values).
 
 pub mod batches;
 pub mod driver;
@@ -19,7 +19,6 @@ pub use batches::{Batch, Record};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-/// Why a recording cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// A file or a folder of recordings cannot be read or unpacked.
@@ -52,7 +51,7 @@ pub(crate) fn replace_strings(value: &Value, lookup: &dyn Fn(&str) -> Option<Val
     }
 }
 
-/// Parses tab-separated lines `case, reason`, after a header line.
+/// Parses the reason for each accepted difference from Kafka, by case id. The text has a header line and two tab-separated columns.
 pub(crate) fn parse_reasons(text: &str) -> BTreeMap<String, String> {
     let rows = text.lines().skip(1).filter_map(|row| row.split_once('\t'));
     rows.map(|(id, reason)| (id.into(), reason.into()))

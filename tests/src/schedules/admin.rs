@@ -62,7 +62,7 @@ const HOSTS: [&str; 14] = [
 ];
 
 impl Generator {
-    /// Sends a few requests, usually to the active controller.
+    /// Sends a few requests, usually to the active controller. If none is active, usually runs the cluster until one is instead.
     pub(super) fn send_admin_requests(&mut self) {
         if self.view.active_controllers().is_empty() && !self.rng.chance(1, 5) {
             return self.execute(
@@ -95,7 +95,7 @@ impl Generator {
                     "deleteAcls",
                     json!({ "filters": self.list_of(2, Self::acl_filter) }),
                 ),
-                72..84 => ("alterUserScramCredentials", self.credentials()),
+                72..84 => ("alterUserScramCredentials", self.scram_request()),
                 84..96 => (
                     "alterClientQuotas",
                     json!({ "entries": self.list_of(3, Self::quota_entry) }),
@@ -149,7 +149,7 @@ impl Generator {
     }
 
     /// Picks a topic name, usually of an existing topic.
-    fn known_topic(&mut self) -> String {
+    fn pick_topic_name(&mut self) -> String {
         let topic_names: Vec<String> = self.view.topics.keys().cloned().collect();
         match self.rng.pick(&topic_names).cloned() {
             Some(name) if self.rng.chance(7, 8) => name,
@@ -160,7 +160,7 @@ impl Generator {
     /// Picks a replica assignment, usually of `replication_factor` distinct brokers.
     fn replica_assignment(&mut self, replication_factor: usize) -> Vec<i32> {
         match self.rng.below(30) {
-            0 => self.replicas(),
+            0 => self.random_replicas(),
             1 => self.one_of(&[&[][..], &[99], &[11, 11]]).to_vec(),
             _ => {
                 let mut brokers = BROKERS.to_vec();
@@ -182,8 +182,8 @@ impl Generator {
 
     fn configured_topic(&mut self) -> Value {
         let name = match self.rng.below(20) {
-            0 => self.known_topic(),
-            1..8 => self.topic().to_owned(),
+            0 => self.pick_topic_name(),
+            1..8 => self.random_topic_name().to_owned(),
             _ => format!("t{}", self.rng.below(100)),
         };
         let configs: Value = (0..self.rng.below(4))
@@ -195,11 +195,11 @@ impl Generator {
         );
         let mut assignments = Vec::new();
         if self.rng.chance(1, 2) {
-            let replicas = self.one_of(&[1, 2, 2, 3]);
+            let replica_count = self.one_of(&[1, 2, 2, 3]);
             for index in 0..=self.rng.below(3) as i32 {
                 let index = self.pick_biased(&[index], &[index, 0, -1, 7]);
                 assignments
-                    .push(json!({ "partitionIndex": index, "brokerIds": self.replica_assignment(replicas) }));
+                    .push(json!({ "partitionIndex": index, "brokerIds": self.replica_assignment(replica_count) }));
             }
             self.rng.shuffle(&mut assignments);
             (partitions, replication_factor) =
@@ -214,19 +214,20 @@ impl Generator {
     fn new_partitions(&mut self) -> Value {
         let count = self.pick_biased(&[2, 3, 4, 4, 5, 6, 9], &[0, -1, 1, 20]);
         let assignments = if self.rng.chance(1, 2) {
-            let replicas = self.one_of(&[1, 2, 2]);
+            let replica_count = self.one_of(&[1, 2, 2]);
             self.list_of(
                 2,
-                |generator| json!({ "brokerIds": generator.replica_assignment(replicas) }),
+                |generator| json!({ "brokerIds": generator.replica_assignment(replica_count) }),
             )
         } else {
             Value::Null
         };
-        json!({ "name": self.known_topic(), "count": count, "assignments": assignments })
+        json!({ "name": self.pick_topic_name(), "count": count, "assignments": assignments })
     }
 
     fn config_resource(&mut self) -> Value {
-        let (kind, name, keys) = match self.rng.below(30) {
+        // The resource types are 0 (unknown), 2 (topic), 4 (broker) and 8 (broker logger).
+        let (resource_type, name, keys) = match self.rng.below(30) {
             0 => (self.one_of(&[0, 8]), "11".to_owned(), &BROKER_KEYS[..]),
             1..12 => (
                 4,
@@ -234,13 +235,12 @@ impl Generator {
                     .to_owned(),
                 &BROKER_KEYS[..],
             ),
-            _ => (2, self.known_topic(), &TOPIC_KEYS[..]),
+            _ => (2, self.pick_topic_name(), &TOPIC_KEYS[..]),
         };
         let configs = self.list_of(3, |generator| {
             let operation = generator.one_of(&[0, 0, 0, 1, 1, 2, 2, 3]);
-            // APPEND (2) and SUBTRACT (3) need list-valued keys, which come first in both tables. Resource type 2 is a
-            // topic.
-            let list_key_count = if kind == 2 { 3 } else { 6 };
+            // APPEND (2) and SUBTRACT (3) need list-valued keys, which come first in both tables.
+            let list_key_count = if resource_type == 2 { 3 } else { 6 };
             let keys = if operation >= 2 {
                 generator.pick_biased(&[&keys[..list_key_count]], &[keys])
             } else {
@@ -250,7 +250,7 @@ impl Generator {
             config["configOperation"] = operation.into();
             config
         });
-        json!({ "resourceType": kind, "resourceName": name, "configs": configs })
+        json!({ "resourceType": resource_type, "resourceName": name, "configs": configs })
     }
 
     /// Picks an enum code, usually one of `valid`.
@@ -298,7 +298,7 @@ impl Generator {
         })
     }
 
-    fn credentials(&mut self) -> Value {
+    fn scram_request(&mut self) -> Value {
         let deletions: Value = (0..self.rng.below(3)).map(|_| self.credential()).collect();
         let upsertions = self.list_of(3, |generator| {
             let mut upsertion = generator.credential();
@@ -317,7 +317,7 @@ impl Generator {
     }
 
     fn quota_entry(&mut self) -> Value {
-        let kinds = self.pick_biased::<&[&str]>(
+        let entity_types = self.pick_biased::<&[&str]>(
             &[
                 &["user"],
                 &["client-id"],
@@ -327,8 +327,8 @@ impl Generator {
             ],
             &[&[], &["ip", "user"], &["group"], &["user", "user"]],
         );
-        let entity = kinds.iter().map(|kind| {
-            let name = match *kind {
+        let entity = entity_types.iter().map(|entity_type| {
+            let name = match *entity_type {
                 // Java rejects `1::2::3` without a DNS lookup.
                 "ip" => self.pick_biased(
                     &[None, Some("10.0.0.1"), Some("::1")],
@@ -339,7 +339,7 @@ impl Generator {
                     &[Some(""), Some("bob")],
                 ),
             };
-            json!({ "entityType": kind, "entityName": name })
+            json!({ "entityType": entity_type, "entityName": name })
         });
         let entity: Value = entity.collect();
         let client_quotas = [
@@ -349,7 +349,7 @@ impl Generator {
             "controller_mutation_rate",
         ];
         let ip_quotas = ["connection_creation_rate"];
-        let (max_len, usual, unusual) = if kinds == ["ip"] {
+        let (max_len, usual, unusual) = if entity_types == ["ip"] {
             (1, &ip_quotas[..], &client_quotas[..])
         } else {
             (3, &client_quotas[..], &ip_quotas[..])

@@ -10,7 +10,7 @@ const OVERSIZED_LEN: usize = 32_768;
 impl Generator {
     pub(super) fn append(&mut self) {
         if let Some(node) = self.pick(&self.view.leaders()) {
-            // With controllers, prefer a controller request to a direct append.
+            // If the nodes run a `QuorumController`, usually write through it instead of appending to the Raft log directly.
             if self.profile.has_controllers && !self.rng.chance(1, 6) {
                 return self.send_controller_request();
             }
@@ -25,7 +25,7 @@ impl Generator {
     /// Appends a batch with many records or many bytes.
     pub(super) fn append_large_batch(&mut self) {
         if self.profile.has_controllers && self.rng.chance(2, 3) {
-            return self.write_many_records();
+            return self.send_large_controller_request();
         }
         let Some(node) = self.pick(&self.view.leaders()) else {
             return;
@@ -46,8 +46,7 @@ impl Generator {
         self.execute(json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }));
     }
 
-    /// Writes many records through a controller.
-    fn write_many_records(&mut self) {
+    fn send_large_controller_request(&mut self) {
         let Some(node) = self.pick_controller() else {
             return;
         };
@@ -111,13 +110,13 @@ impl Generator {
         }
         if self.rng.chance(1, 2) {
             let ms = self.one_of(&[1, 7, 30]);
-            self.move_clock(ms);
+            self.advance_clock(ms);
         }
         self.append();
     }
 
     /// Creates a snapshot at the default offset, or sometimes at a random offset.
-    pub(super) fn snapshot(&mut self) {
+    pub(super) fn create_snapshot(&mut self) {
         if let Some(node) = self.pick(&self.view.nodes_with_high_watermark()) {
             let epoch = self.view.last_epoch(node);
             let mut command =
@@ -134,7 +133,7 @@ impl Generator {
     pub(super) fn snapshot_or_truncate(&mut self) {
         match self.rng.below(10) {
             0..5 => self.snapshot_at_random_offset(),
-            5..7 => self.move_clock(60_000),
+            5..7 => self.advance_clock(60_000),
             7..9 => {
                 if let Some(node) = self.pick(&self.view.running_nodes()) {
                     let end = self.view.state(node).log_end.max(0) as u64;
@@ -175,7 +174,9 @@ impl Generator {
         match self.rng.below(4) {
             0 => {}
             1 => command["noops"] = self.one_of(&[1, 3, 400]).into(),
-            2 if !self.profile.has_controllers => command["records"] = self.records().into(),
+            2 if !self.profile.has_controllers => {
+                command["records"] = self.random_record_list().into();
+            }
             _ => command["noops"] = 2.into(),
         }
         self.execute(command);

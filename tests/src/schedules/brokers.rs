@@ -21,9 +21,9 @@ impl Generator {
             12..53 => self.heartbeat(),
             53..63 => self.new_topic(),
             63..71 => self.config_change(),
-            71..74 => json!({ "op": "unregisterBroker", "id": self.broker() }),
-            74..76 => self.features(),
-            76..78 => self.producer_ids(),
+            71..74 => json!({ "op": "unregisterBroker", "id": self.random_broker() }),
+            74..76 => self.feature_update(),
+            76..78 => self.producer_id_allocation(),
             78..83 => self.election(),
             83..89 => self.alter_partition(),
             89..95 => self.reassignment(),
@@ -36,12 +36,12 @@ impl Generator {
         self.send_to_controller(node, command);
     }
 
-    fn broker(&mut self) -> i32 {
+    fn random_broker(&mut self) -> i32 {
         self.one_of(&BROKERS)
     }
 
     fn registration(&mut self) -> Value {
-        let broker = self.broker();
+        let broker = self.random_broker();
         let mut command = json!({ "op": "registerBroker", "id": broker });
         if self.rng.chance(1, 3) {
             command["incarnation"] = (100 + self.rng.below(3)).into();
@@ -49,7 +49,7 @@ impl Generator {
         command
     }
 
-    fn epoch_of(&mut self, broker: i32) -> i64 {
+    fn pick_broker_epoch(&mut self, broker: i32) -> i64 {
         let last_epoch = self.view.broker_epochs.get(&broker).copied();
         match last_epoch {
             Some(epoch) if !self.rng.chance(1, 20) => epoch,
@@ -59,15 +59,17 @@ impl Generator {
 
     fn heartbeat(&mut self) -> Value {
         let broker_ids: Vec<i32> = self.view.broker_epochs.keys().copied().collect();
-        let broker = self.pick(&broker_ids).unwrap_or_else(|| self.broker());
-        let offset = if self.rng.chance(9, 10) {
+        let broker = self
+            .pick(&broker_ids)
+            .unwrap_or_else(|| self.random_broker());
+        let metadata_offset = if self.rng.chance(9, 10) {
             100_000
         } else {
             self.rng.below(30)
         };
-        let epoch = self.epoch_of(broker);
+        let epoch = self.pick_broker_epoch(broker);
         let mut command =
-            json!({ "op": "heartbeat", "id": broker, "epoch": epoch, "offset": offset });
+            json!({ "op": "heartbeat", "id": broker, "epoch": epoch, "offset": metadata_offset });
         match self.rng.below(20) {
             0 => command["fence"] = true.into(),
             1 | 2 => command["shutdown"] = true.into(),
@@ -80,7 +82,7 @@ impl Generator {
         command
     }
 
-    pub(super) fn topic(&mut self) -> &'static str {
+    pub(super) fn random_topic_name(&mut self) -> &'static str {
         self.one_of(&TOPICS)
     }
 
@@ -88,7 +90,7 @@ impl Generator {
         let name = match self.rng.below(30) {
             0 => "",
             1 => "no such name",
-            _ => self.topic(),
+            _ => self.random_topic_name(),
         };
         let partitions = self.pick(&[1, 1, 2, 3, 3, 5, 8, -1, 0]);
         let replicas = self.pick(&[1, 2, 2, 3, 3, 4, -1, 0]);
@@ -111,7 +113,7 @@ impl Generator {
                 ("segment.bytes", "1000"),
                 ("no.such.thing", "1"),
             ]);
-            return json!({ "op": "setConfig", "name": self.topic(), "set": { key: value } });
+            return json!({ "op": "setConfig", "name": self.random_topic_name(), "set": { key: value } });
         }
         let name = self.pick(&["", "", "11", "12", "1", "2", "99", "-1", "x"]);
         let (key, value) = self.one_of(&[
@@ -125,7 +127,7 @@ impl Generator {
         json!({ "op": "setConfig", "resource": "BROKER", "name": name, "set": { key: value } })
     }
 
-    fn features(&mut self) -> Value {
+    fn feature_update(&mut self) -> Value {
         let (feature, level) = self.one_of(&[
             ("eligible.leader.replicas.version", 1),
             ("eligible.leader.replicas.version", 0),
@@ -134,40 +136,40 @@ impl Generator {
             ("metadata.version", 21),
             ("metadata.version", 25),
         ]);
-        let kind = self.pick(&[1, 1, 2, 3]);
-        json!({ "op": "updateFeatures", "levels": { feature: level }, "type": kind })
+        let upgrade_type = self.pick(&[1, 1, 2, 3]);
+        json!({ "op": "updateFeatures", "levels": { feature: level }, "type": upgrade_type })
     }
 
-    fn partitions(&mut self) -> Vec<i32> {
-        let all = [0, 1, 2, 0, 1, 7];
+    fn random_partitions(&mut self) -> Vec<i32> {
+        let indexes = [0, 1, 2, 0, 1, 7];
         (0..=self.rng.below(2))
-            .filter_map(|_| self.pick(&all))
+            .filter_map(|_| self.pick(&indexes))
             .collect()
     }
 
     fn election(&mut self) -> Value {
-        let kind = self.pick(&[0, 0, 1]);
-        let topic = self.topic();
-        let partitions = self.partitions();
+        let election_type = self.pick(&[0, 0, 1]);
+        let topic = self.random_topic_name();
+        let partitions = self.random_partitions();
         json!({
             "op": "electLeaders", "version": 2,
             "request": {
-                "electionType": kind, "timeoutMs": 1000,
+                "electionType": election_type, "timeoutMs": 1000,
                 "topicPartitions": [{ "topic": topic, "partitions": partitions }],
             },
         })
     }
 
-    fn topic_id(&mut self) -> String {
+    fn pick_topic_id(&mut self) -> String {
         let known_ids: Vec<String> = self.view.topics.values().cloned().collect();
         let unknown_id = "MDEyMzQ1RjeAAAAAAAAAYw".to_owned();
         self.rng.pick(&known_ids).cloned().unwrap_or(unknown_id)
     }
 
-    pub(super) fn replicas(&mut self) -> Vec<i32> {
+    pub(super) fn random_replicas(&mut self) -> Vec<i32> {
         let mut replicas = Vec::new();
         for _ in 0..=self.rng.below(3) {
-            let broker = self.broker();
+            let broker = self.random_broker();
             if !replicas.contains(&broker) || self.rng.chance(1, 30) {
                 replicas.push(broker);
             }
@@ -176,14 +178,14 @@ impl Generator {
     }
 
     fn alter_partition(&mut self) -> Value {
-        let broker = self.broker();
-        let epoch = self.epoch_of(broker);
-        let mut isr = self.replicas();
+        let broker = self.random_broker();
+        let epoch = self.pick_broker_epoch(broker);
+        let mut isr = self.random_replicas();
         if !isr.contains(&broker) && self.rng.chance(4, 5) {
             isr.insert(0, broker);
         }
         let topic = json!({
-            "topicId": self.topic_id(),
+            "topicId": self.pick_topic_id(),
             "partitions": [{
                 "partitionIndex": self.rng.below(3), "leaderEpoch": self.rng.below(4), "newIsr": isr,
                 "leaderRecoveryState": i32::from(self.rng.chance(1, 10)),
@@ -200,10 +202,10 @@ impl Generator {
         let replicas = if self.rng.chance(1, 4) {
             Value::Null
         } else {
-            self.replicas().into()
+            self.random_replicas().into()
         };
         let partition = json!({ "partitionIndex": self.rng.below(3), "replicas": replicas });
-        let topic = json!({ "name": self.topic(), "partitions": [partition] });
+        let topic = json!({ "name": self.random_topic_name(), "partitions": [partition] });
         json!({
             "op": "alterPartitionReassignments", "version": 0,
             "request": { "timeoutMs": 1000, "topics": [topic] },
@@ -211,20 +213,20 @@ impl Generator {
     }
 
     fn directory_assignment(&mut self) -> Value {
-        let broker = self.broker();
-        let epoch = self.epoch_of(broker);
-        // Either a directory id that the driver assigns to a broker, or an invalid one.
+        let broker = self.random_broker();
+        let epoch = self.pick_broker_epoch(broker);
+        // Either the log directory id of broker 12 or 11, or an invalid one.
         let directory = match self.rng.below(4) {
             0 => "AAAAAAAAAAgAAAAAAAAADA",
             1 => "AAAAAAAAAAgAAAAAAAAACw",
             2 => "AAAAAAAAAAAAAAAAAAAAAA",
             _ => "BBBBBBBBBBgAAAAAAAAADA",
         };
-        let partitions = self.partitions().into_iter();
+        let partitions = self.random_partitions().into_iter();
         let partitions: Vec<Value> = partitions
             .map(|index| json!({ "partitionIndex": index }))
             .collect();
-        let topics = json!([{ "topicId": self.topic_id(), "partitions": partitions }]);
+        let topics = json!([{ "topicId": self.pick_topic_id(), "partitions": partitions }]);
         json!({
             "op": "assignReplicasToDirs", "version": 0,
             "request": {
@@ -234,9 +236,9 @@ impl Generator {
         })
     }
 
-    fn producer_ids(&mut self) -> Value {
-        let broker = self.broker();
-        let epoch = self.epoch_of(broker);
+    fn producer_id_allocation(&mut self) -> Value {
+        let broker = self.random_broker();
+        let epoch = self.pick_broker_epoch(broker);
         json!({
             "op": "allocateProducerIds", "version": 0,
             "request": { "brokerId": broker, "brokerEpoch": epoch },

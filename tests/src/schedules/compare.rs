@@ -12,7 +12,7 @@ use crate::recorded::json_diff::{Equivalence, Mismatch, first_mismatch};
 pub struct Difference {
     /// Index of the command, counted from 0.
     pub index: usize,
-    /// The position in the response, and the values of Kafka and of kraftsim.
+    /// The path in the response, with Kafka's value as `expected` and kraftsim's as `actual`.
     pub mismatch: Mismatch,
 }
 
@@ -53,8 +53,8 @@ pub fn first_difference(kafka: &[Value], simulated: &[Value]) -> Option<Differen
 /// Fields that are not compared: error messages and version strings.
 const IGNORED_FIELDS: [&str; 3] = ["errorMessage", "kafka", "clientSoftwareVersion"];
 
-/// Compares responses of `kraftsim drive` with those of the driver of real Kafka classes. For errors and faults, only
-/// the kind is compared, not the text.
+/// Compares responses of `kraftsim drive` with those of the driver of real Kafka classes. The message of an error or of a
+/// call to the fault handler is ignored: only the error class, or whether the fault is fatal, is compared.
 struct ResponseEquivalence;
 
 impl Equivalence for ResponseEquivalence {
@@ -62,11 +62,11 @@ impl Equivalence for ResponseEquivalence {
         let (kafka, simulated) = (kafka.as_str()?, simulated.as_str()?);
         let prefix_before =
             |end: char, text: &str| text.split(end).next().unwrap_or_default().to_owned();
-        let is_error = path.rsplit('.').next() == Some("error");
+        let is_nested_error = path.rsplit('.').next() == Some("error");
         if path == ".error" {
             return Some(prefix_before(':', kafka) == prefix_before(':', simulated));
         }
-        if is_error {
+        if is_nested_error {
             // A nested error is compared only if both texts begin with an exception class name.
             let (kafka, simulated) = (prefix_before(':', kafka), prefix_before(':', simulated));
             let are_classes =
@@ -83,13 +83,13 @@ impl Equivalence for ResponseEquivalence {
             return field == "call" || field == "fatal";
         }
         if path.is_empty() && kafka.get("ok") == Some(&Value::Bool(false)) {
-            // After a failed command, `op` and `created` depend only on the driver.
+            // After a failed command, `op` (an operation id) and `created` come from the driver, not from Kafka's classes.
             return !matches!(field, "op" | "created");
         }
         !IGNORED_FIELDS.contains(&field)
     }
 
-    fn sort_keys(&self, path: &str, _: &[Value]) -> Option<fn(&Value) -> String> {
+    fn sort_key_fn(&self, path: &str, _: &[Value]) -> Option<fn(&Value) -> String> {
         let is_set = path.ends_with("grantingVoters") || path.ends_with("observers");
         is_set.then_some(ToString::to_string as fn(&Value) -> String)
     }

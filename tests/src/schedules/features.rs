@@ -16,8 +16,8 @@ const FEATURE_NAMES: [&str; 8] = [
 ];
 
 impl Generator {
-    /// Upgrades `kraft.version` after every controller has registered. Sometimes the request goes to a controller
-    /// whose Raft client has just resigned.
+    /// Upgrades `kraft.version`, often after registering the controllers, which the upgrade requires. Sometimes the request goes to a
+    /// controller whose Raft client has just resigned.
     pub(super) fn upgrade_kraft_version(&mut self) {
         let Some(node) = self.pick_controller() else {
             return;
@@ -58,6 +58,7 @@ impl Generator {
         }
     }
 
+    /// Picks 1 (upgrade), 2 (safe downgrade), 3 (unsafe downgrade) or an invalid code.
     fn upgrade_type(&mut self) -> i32 {
         self.one_of(&[1, 1, 1, 2, 2, 3, 3, 0, 4, 127, -1, 300])
     }

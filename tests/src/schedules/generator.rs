@@ -9,8 +9,7 @@ use super::late::LateMessages;
 use super::profile::{EventKind, Profile, StepMode};
 use super::view::{ClusterView, InFlight};
 
-/// The default cluster id.
-const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
+const DEFAULT_CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
 /// Generates a schedule from a seed. Each command runs on kraftsim at once, so that the next one can suit the cluster's state.
 pub struct Generator {
@@ -40,11 +39,12 @@ impl Generator {
     ) -> (Vec<Value>, Vec<Value>) {
         let mut rng = Rng::from_seed(seed);
         let rules = release.rules();
-        let init = profile.init(rules.features.line, seed, &mut rng);
+        let init = profile.init_command(rules.features.line, seed, &mut rng);
+        let cluster_id = init["cluster_id"].as_str().unwrap_or(DEFAULT_CLUSTER_ID);
         let mut generator = Generator {
             profile,
             rng,
-            cluster_id: init["cluster_id"].as_str().unwrap_or(CLUSTER_ID).to_owned(),
+            cluster_id: cluster_id.to_owned(),
             session: ScheduleSession::new(rules.clone()),
             view: ClusterView::default(),
             late: LateMessages::default(),
@@ -91,15 +91,15 @@ impl Generator {
     }
 
     pub(super) fn execute(&mut self, command: Value) {
-        self.send(command);
-        // After a fatal fault, a real controller would run its deferred events by the wall clock, so crash the node.
+        self.execute_and_record(command);
+        // After a fatal fault, a real controller runs its deferred events by the wall clock, which is not reproducible, so crash it.
         while let (true, Some(node)) = (self.has_deferred_events, self.view.failed_nodes().first())
         {
-            self.send(json!({ "cmd": "crash", "node": node }));
+            self.execute_and_record(json!({ "cmd": "crash", "node": node }));
         }
     }
 
-    fn send(&mut self, command: Value) {
+    fn execute_and_record(&mut self, command: Value) {
         let response = self.session.execute(&command);
         let parsed = self.view.observe(&command, &response);
         self.late.observe(&parsed);
@@ -135,8 +135,8 @@ impl Generator {
     }
 
     fn step(&mut self) {
-        let percent = if self.has_low_fault_rate { 20 } else { 30 };
-        if self.rng.chance(percent, 100) {
+        let event_percent = if self.has_low_fault_rate { 20 } else { 30 };
+        if self.rng.chance(event_percent, 100) {
             return self.inject_event();
         }
         if self.profile.step_mode == StepMode::Runs && self.rng.chance(1, 2) {
@@ -175,19 +175,19 @@ impl Generator {
     }
 
     fn take_single_step(&mut self) {
-        let percentile = self.rng.below(100);
+        let choice = self.rng.below(100);
         let busy_nodes = self.view.busy_nodes();
-        if !self.view.in_flight.is_empty() && percentile < 52 {
+        if !self.view.in_flight.is_empty() && choice < 52 {
             self.handle_message();
-        } else if !busy_nodes.is_empty() && percentile < 88 {
+        } else if !busy_nodes.is_empty() && choice < 88 {
             let node = self.one_of(&busy_nodes);
             self.execute(json!({ "cmd": "poll", "node": node }));
-        } else if percentile < 92 {
+        } else if choice < 92 {
             if let Some(node) = self.pick(&self.view.running_nodes()) {
                 self.execute(json!({ "cmd": "poll", "node": node }));
             }
         } else {
-            self.advance();
+            self.advance_clock_randomly();
         }
     }
 
@@ -253,10 +253,10 @@ impl Generator {
         self.execute(command);
     }
 
-    fn advance(&mut self) {
+    fn advance_clock_randomly(&mut self) {
         let mut choices = vec![1, 5, 10, 25, 50, 100, 250, 500];
         if self.profile.has(EventKind::Brokers) {
-            // These times make sessions expire and periodic tasks run.
+            // These durations make broker sessions expire and periodic tasks run.
             choices.extend([190, 700, 1130, 1510]);
         }
         let poll_delays = self.view.poll_delays();
@@ -265,11 +265,11 @@ impl Generator {
             choices.extend(self.pick(&poll_delays));
         }
         let ms = self.one_of(&choices);
-        self.move_clock(ms);
+        self.advance_clock(ms);
     }
 
     /// Advances the clock. Usually all nodes are then polled.
-    pub(super) fn move_clock(&mut self, ms: i64) {
+    pub(super) fn advance_clock(&mut self, ms: i64) {
         self.execute(json!({ "cmd": "advance", "ms": ms }));
         if self.rng.chance(9, 10) {
             for node in self.view.running_nodes() {
@@ -283,13 +283,13 @@ impl Generator {
         match self.rng.below(100) {
             0..30 => self.append(),
             30..36 => self.send_to_leader("resign"),
-            36..46 => self.snapshot(),
+            36..46 => self.create_snapshot(),
             46..60 => self.crash_random_node(),
             60..70 => self.start_stopped_node(),
             70..80 => self.change_voters(),
             80..90 => self.send_controller_request(),
             90..94 => self.pause_or_resume_controller(),
-            94..95 => self.shut_down(),
+            94..95 => self.maybe_shut_down_node(),
             _ => self.send_rare_command(),
         }
     }

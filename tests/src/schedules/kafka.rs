@@ -27,17 +27,16 @@ pub struct ScheduleOutput {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Termination {
-    /// There is a response to every command.
     Completed,
     /// The last command never finished, because Kafka's own code loops forever.
     InfiniteLoop,
+    /// The JVM exited before the last response.
     Died,
 }
 
 /// Why real Kafka could not run a schedule.
 #[derive(Debug, thiserror::Error)]
 pub enum KafkaError {
-    /// The process or its pipes failed.
     #[error("the driver of Kafka's classes: {0}")]
     Io(#[from] std::io::Error),
     #[error("the driver of Kafka's classes answered {0}")]
@@ -54,7 +53,7 @@ impl Kafka {
         Self::start_version(release.name())
     }
 
-    /// Starts the JVM of any fetched release, even if kraftsim does not model it.
+    /// Starts the JVM of any release that `oracle/` has downloaded, even if kraftsim does not model it.
     pub fn start_version(version: &str) -> Result<Self, KafkaError> {
         Ok(Kafka {
             version: version.to_owned(),
@@ -109,8 +108,8 @@ impl Jvm {
         let (stdout, is_alive) = (&mut self.stdout, &mut self.is_alive);
         thread::scope(|scope| {
             // The responses are read while the schedule is written, because a pipe cannot hold a whole schedule.
-            let writer = scope.spawn(move || write(stdin, schedule));
-            let responses = read(stdout, schedule.len(), is_alive);
+            let writer = scope.spawn(move || write_schedule(stdin, schedule));
+            let responses = read_responses(stdout, schedule.len(), is_alive);
             let write_result = writer.join().map_err(|_| KafkaError::JvmExited)?;
             let responses = responses?;
             let termination = match responses.last() {
@@ -136,7 +135,7 @@ pub fn reports_infinite_loop(response: &Value) -> bool {
         .is_some_and(|error| error.starts_with("endless"))
 }
 
-fn write(stdin: &mut ChildStdin, schedule: &[Value]) -> Result<(), KafkaError> {
+fn write_schedule(stdin: &mut ChildStdin, schedule: &[Value]) -> Result<(), KafkaError> {
     for command in schedule {
         writeln!(stdin, "{command}")?;
     }
@@ -144,7 +143,8 @@ fn write(stdin: &mut ChildStdin, schedule: &[Value]) -> Result<(), KafkaError> {
     Ok(stdin.flush()?)
 }
 
-fn read(
+/// Reads until the separator `---`, and keeps the first `count` responses. Clears `is_alive` if the output ends first.
+fn read_responses(
     stdout: &mut BufReader<ChildStdout>,
     count: usize,
     is_alive: &mut bool,

@@ -14,7 +14,7 @@ const MAX_RECENT_REQUESTS: usize = 60;
 pub(super) struct LateMessages {
     /// The ids of the messages that are held back.
     delayed: BTreeSet<u64>,
-    /// The sent requests in order.
+    /// The most recent requests, oldest first.
     requests: Vec<SentMessage>,
 }
 
@@ -50,7 +50,7 @@ impl Generator {
         self.send_duplicate();
     }
 
-    /// Sends a request to the same node again, as if a client had sent it. The response is ignored.
+    /// Sends a recent request again, usually to the same node, as if a client had sent it. The response is ignored.
     fn send_duplicate(&mut self) {
         let count = self.late.requests.len();
         let window = if self.rng.chance(1, 2) { 8 } else { count };

@@ -4,8 +4,8 @@
 //! Reading order: [`compare`] (the comparison of responses), [`Recording`] (recorded responses of real Kafka), [`simulate_schedule`]
 //! (runs a schedule with kraftsim), [`Kafka`] (runs a schedule with real Kafka), [`Generator`] (generates schedules from
 //! seeds: `profile` and `settings` choose the cluster and the kinds of commands; `processes`, `appends`, `features`,
-//! `brokers`, `admin`, `late` and `rare_commands` generate the commands, with `request_builder` and `random_records`), [`shrink`]
-//! (removes commands while the difference remains).
+//! `brokers`, `admin`, `late` (delayed messages) and `rare_commands` generate the commands, with `request_builder` and
+//! `random_records`), [`shrink`] (removes commands while the difference remains).
 
 mod admin;
 mod appends;
@@ -45,8 +45,8 @@ pub fn simulate_schedule(release: Release, schedule: &[Value]) -> Vec<Value> {
         .collect()
 }
 
-/// Whether a response reports that the model does not support the command.
-pub fn is_unavailable(response: &Value) -> bool {
+/// Whether a response reports that kraftsim does not support the command.
+pub fn is_unsupported_command(response: &Value) -> bool {
     response["error"]
         .as_str()
         .is_some_and(|error| error.starts_with("not available yet"))

@@ -31,6 +31,7 @@ impl Generator {
             0 if restarts => command["wipe"] = true.into(),
             1..4 => {
                 let end = self.view.state(node).log_end;
+                // `keep_below` truncates the log to this offset.
                 command["keep_below"] = (end - self.rng.below(5) as i64).max(0).into();
             }
             4 => {
@@ -54,7 +55,7 @@ impl Generator {
         }
     }
 
-    pub(super) fn shut_down(&mut self) {
+    pub(super) fn maybe_shut_down_node(&mut self) {
         if let (false, Some(node)) = (
             self.has_low_fault_rate,
             self.pick(&self.view.running_nodes()),
@@ -179,6 +180,6 @@ impl Generator {
             -50,
             -3_000,
         ]);
-        self.move_clock(ms);
+        self.advance_clock(ms);
     }
 }

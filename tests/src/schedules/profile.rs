@@ -6,12 +6,10 @@ use serde_json::{Value, json};
 
 use super::settings;
 
-/// The kind of cluster for a schedule, and the kinds of events.
 #[derive(Clone, Debug)]
 pub struct Profile {
     /// The initial voters.
     pub nodes: Vec<i32>,
-    /// The nodes that are not voters.
     pub observers: Vec<i32>,
     /// Whether the voters can change.
     pub is_dynamic: bool,
@@ -25,7 +23,7 @@ pub struct Profile {
     pub step_mode: StepMode,
 }
 
-/// Whether a cluster has unusual settings.
+/// Whether a cluster has default or randomized settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConfigKind {
     /// Almost all settings are defaults.
@@ -37,9 +35,9 @@ pub enum ConfigKind {
 /// How a schedule advances.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepMode {
-    /// With single steps: a message, a poll, the clock.
+    /// With single steps: each handles one message, polls one node or advances the clock.
     Steps,
-    /// With `run` commands, and single steps between them.
+    /// With `run` commands, which deliver messages and poll nodes for a period of time, and single steps between them.
     Runs,
 }
 
@@ -57,10 +55,11 @@ pub enum EventKind {
     Features,
     /// Brokers, topics and configurations.
     Brokers,
+    /// The clock jumps far ahead, or back.
     Clock,
     /// Batches with many records or many bytes.
     LargeBatches,
-    /// Records that cannot be written.
+    /// Records with a string that is too long to serialize.
     OversizedRecords,
     /// Handcrafted requests and invalid commands.
     RareCommands,
@@ -71,7 +70,7 @@ pub enum EventKind {
 }
 
 impl EventKind {
-    /// The kinds of events that a seed chooses from. An addition would change the schedule of every seed.
+    /// The kinds of events that a seed chooses from: all except `Admin`. An addition would change the schedule of every seed.
     pub const ALL: [EventKind; 11] = [
         EventKind::LateMessages,
         EventKind::Voters,
@@ -142,16 +141,16 @@ impl Profile {
             (false, true) => &[6, 7, 7, 8, 9, 9],
         };
         let count = *rng.pick(voter_counts).unwrap_or(&3);
-        let observers: &[i32] = if is_dynamic {
+        let observer_counts: &[i32] = if is_dynamic {
             &[0, 1, 1, 2, 2, 3]
         } else {
             &[0, 0, 0, 1]
         };
-        let observers = *rng.pick(observers).unwrap_or(&0);
+        let observer_count = *rng.pick(observer_counts).unwrap_or(&0);
         let needs_controllers = event_kinds.iter().any(|kind| kind.needs_controllers());
         Profile {
             nodes: (1..=count).collect(),
-            observers: (count + 1..=count + observers).collect(),
+            observers: (count + 1..=count + observer_count).collect(),
             is_dynamic,
             has_controllers: needs_controllers || rng.chance(1, 2),
             auto_join: is_dynamic && rng.chance(1, 4),
@@ -172,13 +171,12 @@ impl Profile {
     /// Sets the number of voters, and renumbers the observers.
     #[must_use]
     pub fn with_voters(mut self, count: i32) -> Self {
-        let observers = self.observers.len() as i32;
+        let observer_count = self.observers.len() as i32;
         self.nodes = (1..=count).collect();
-        self.observers = (count + 1..=count + observers).collect();
+        self.observers = (count + 1..=count + observer_count).collect();
         self
     }
 
-    /// Voters and observers.
     pub fn all_nodes(&self) -> Vec<i32> {
         [self.nodes.as_slice(), &self.observers].concat()
     }
@@ -187,8 +185,7 @@ impl Profile {
         self.event_kinds.contains(&kind)
     }
 
-    /// The `init` command that creates the cluster.
-    pub fn init(&self, line: ReleaseLine, seed: u64, rng: &mut Rng) -> Value {
+    pub fn init_command(&self, line: ReleaseLine, seed: u64, rng: &mut Rng) -> Value {
         let mut init = json!({
             "cmd": "init",
             "nodes": self.nodes,
@@ -209,6 +206,7 @@ impl Profile {
             init["node_props"] = self.observers.iter().map(node_props).collect();
         }
         if rng.chance(1, 3) {
+            // `draws` presets the next random numbers of each node, which staggers the first election timeouts.
             let preset_random = |id: &i32| (id.to_string(), json!([i64::from(*id - 1) * 300]));
             init["draws"] = self.nodes.iter().map(preset_random).collect();
         }
@@ -217,7 +215,7 @@ impl Profile {
             init["features"] = json!({ "eligible.leader.replicas.version": 1 });
         }
         if self.config_kind == ConfigKind::Unusual {
-            settings::add_unusual(self, line, &mut init, rng);
+            settings::randomize(self, line, &mut init, rng);
         }
         init
     }
@@ -231,7 +229,7 @@ fn random_event_kinds(rng: &mut Rng) -> Vec<EventKind> {
     }
     rng.shuffle(&mut all);
     all.truncate(1 + rng.below(4) as usize);
-    // In most clusters, some processes must crash.
+    // Make crashes more frequent than the other kinds.
     if rng.chance(1, 2) && !all.contains(&EventKind::Crashes) {
         all.push(EventKind::Crashes);
     }

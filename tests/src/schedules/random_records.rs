@@ -6,7 +6,7 @@ use records::metadata::{RecordKind, valid_versions};
 use records::{FieldKind, StructSchema, Uuid};
 use serde_json::{Map, Value, json};
 
-/// A random record as JSON, with a type and version that the release line supports.
+/// A random record as JSON, with a type and version that the release line (a minor version of Kafka) supports.
 pub(super) fn random_record(line: ReleaseLine, rng: &mut Rng) -> Value {
     loop {
         let Some(kind) = rng.pick(RecordKind::ALL).copied() else {
@@ -49,7 +49,7 @@ fn random_value(kind: FieldKind, version: i16, rng: &mut Rng) -> Value {
             .map(|_| random_value(*element, version, rng))
             .collect(),
         FieldKind::Nullable(_) if rng.chance(1, 3) => Value::Null,
-        FieldKind::Nullable(present) => random_value(*present, version, rng),
+        FieldKind::Nullable(inner) => random_value(*inner, version, rng),
         FieldKind::Struct(schema) => random_struct(schema, version, rng),
     }
 }

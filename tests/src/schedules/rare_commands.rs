@@ -12,7 +12,7 @@ impl Generator {
             35..50 => self.send_run_command(),
             50..60 => self.preset_random_values(),
             60..75 if self.profile.has_controllers => self.update_several_features(),
-            75..80 => self.inspect(),
+            75..80 => self.query_state_or_log(),
             80..90 => self.send_invalid_command(),
             _ => self.snapshot_with_random_records(),
         }
@@ -85,7 +85,7 @@ impl Generator {
         self.execute(json!({ "cmd": "draws", "node": node, "values": values }));
     }
 
-    fn inspect(&mut self) {
+    fn query_state_or_log(&mut self) {
         let node = self.pick(&self.profile.all_nodes());
         let commands = [
             json!({ "cmd": "log", "node": node, "hex": true }),
@@ -131,7 +131,7 @@ impl Generator {
         self.execute(command);
     }
 
-    pub(super) fn records(&mut self) -> Vec<Value> {
+    pub(super) fn random_record_list(&mut self) -> Vec<Value> {
         let line = self.rules.features.line;
         let count = 1 + self.rng.below(5);
         (0..count)
@@ -141,7 +141,7 @@ impl Generator {
 
     /// Appends records of random types. Use this only without controllers, which would fail to replay them.
     pub(super) fn append_random_records(&mut self, node: i32, epoch: i32) {
-        let records = self.records();
+        let records = self.random_record_list();
         self.execute(json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }));
     }
 
@@ -150,7 +150,7 @@ impl Generator {
             let epoch = self.view.last_epoch(node);
             let mut command = json!({ "cmd": "snapshot", "node": node, "epoch": epoch });
             if !self.profile.has_controllers && self.rng.chance(2, 3) {
-                command["records"] = self.records().into();
+                command["records"] = self.random_record_list().into();
             }
             self.execute(command);
         }

@@ -25,7 +25,6 @@ pub struct Recording {
     pub responses: Vec<Value>,
 }
 
-/// Why a recording cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum RecordingError {
     #[error("{0}")]
@@ -71,7 +70,7 @@ impl Recording {
         Self::new(schedule, responses, path)
     }
 
-    /// Combines a schedule of `oracle/schedules` with a file of its responses.
+    /// Reads the commands and the responses from two separate files.
     pub fn from_files(schedule: &Path, responses: &Path) -> Result<Self, RecordingError> {
         Self::new(
             read_json_lines(schedule)?,

@@ -17,8 +17,8 @@ pub(super) struct RequestBuilder<'a> {
     pub cluster_id: &'a str,
 }
 
-const TOPIC: &str = "__cluster_metadata";
-const TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
+const METADATA_TOPIC: &str = "__cluster_metadata";
+const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 
 /// The directory id that `kraftsim drive` and its Java counterpart assign to a node.
 pub(super) fn directory_id(node: i32) -> String {
@@ -71,7 +71,7 @@ impl RequestBuilder<'_> {
             ApiKey::RemoveRaftVoter => self.remove_voter(),
             ApiKey::UpdateRaftVoter => self.update_voter(node),
             _ => {
-                json!({ "topics": [{ "topicName": TOPIC, "partitions": [{ "partitionIndex": 0 }] }] })
+                json!({ "topics": [{ "topicName": METADATA_TOPIC, "partitions": [{ "partitionIndex": 0 }] }] })
             }
         };
         json!({ "cmd": "request", "node": node, "api": api.name(), "version": version, "body": body })
@@ -101,6 +101,7 @@ impl RequestBuilder<'_> {
         }
     }
 
+    /// Returns `value`, or sometimes a neighbouring value.
     fn perturb(&mut self, value: i64) -> i64 {
         match self.rng.below(8) {
             0 => value - 1,
@@ -132,8 +133,8 @@ impl RequestBuilder<'_> {
         json!([{ "name": name, "host": "localhost", "port": port }])
     }
 
-    fn topic(partition: &Value) -> Value {
-        json!([{ "topicName": TOPIC, "partitions": [partition] }])
+    fn topics_field(partition: &Value) -> Value {
+        json!([{ "topicName": METADATA_TOPIC, "partitions": [partition] }])
     }
 
     fn vote(&mut self, node: i32, version: i16) -> Value {
@@ -168,7 +169,7 @@ impl RequestBuilder<'_> {
         if version >= 2 {
             partition["preVote"] = self.rng.chance(1, 2).into();
         }
-        body["topics"] = Self::topic(&partition);
+        body["topics"] = Self::topics_field(&partition);
         if self.rng.chance(1, 25) {
             body["topics"] = json!([]);
         }
@@ -193,7 +194,7 @@ impl RequestBuilder<'_> {
             body["voterId"] = node.into();
             body["leaderEndpoints"] = self.endpoints(leader);
         }
-        body["topics"] = Self::topic(&partition);
+        body["topics"] = Self::topics_field(&partition);
         body
     }
 
@@ -212,7 +213,7 @@ impl RequestBuilder<'_> {
         } else {
             partition["preferredSuccessors"] = json!(nodes);
         }
-        body["topics"] = Self::topic(&partition);
+        body["topics"] = Self::topics_field(&partition);
         body
     }
 
@@ -237,9 +238,9 @@ impl RequestBuilder<'_> {
         }
         let mut topic = json!({ "partitions": [partition] });
         if version >= 13 {
-            topic["topicId"] = TOPIC_ID.into();
+            topic["topicId"] = METADATA_TOPIC_ID.into();
         } else {
-            topic["topic"] = TOPIC.into();
+            topic["topic"] = METADATA_TOPIC.into();
         }
         let mut body = json!({
             "maxWaitMs": *self.rng.pick(&[0, 100, 500, -1]).unwrap_or(&0), "minBytes": 0,
@@ -278,7 +279,7 @@ impl RequestBuilder<'_> {
         }
         let mut body = json!({
             "replicaId": replica, "maxBytes": *self.rng.pick(&[0, 50, 10_000]).unwrap_or(&0),
-            "topics": [{ "name": TOPIC, "partitions": [partition] }],
+            "topics": [{ "name": METADATA_TOPIC, "partitions": [partition] }],
         });
         if self.rng.chance(9, 10) {
             body["clusterId"] = self.random_cluster_id();

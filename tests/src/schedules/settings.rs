@@ -6,12 +6,11 @@ use serde_json::{Value, json};
 
 use super::profile::{EventKind, Profile};
 
-/// The properties of an ordinary cluster.
 pub(super) fn base_properties(profile: &Profile, rng: &mut Rng) -> Value {
     let mut props =
         json!({ "metadata.max.idle.interval.ms": if rng.chance(1, 6) { "500" } else { "0" } });
-    let mut set = |chance: u64, out_of: u64, key: &str, values: &[&str], rng: &mut Rng| {
-        if rng.chance(chance, out_of) {
+    let mut set = |numerator: u64, denominator: u64, key: &str, values: &[&str], rng: &mut Rng| {
+        if rng.chance(numerator, denominator) {
             props[key] = (*rng.pick(values).unwrap_or(&"1")).into();
         }
     };
@@ -33,23 +32,24 @@ pub(super) fn base_properties(profile: &Profile, rng: &mut Rng) -> Value {
     props
 }
 
-pub(super) fn add_unusual(profile: &Profile, line: ReleaseLine, init: &mut Value, rng: &mut Rng) {
+/// Adds random properties, feature levels and start options to `init`, the command that creates the cluster.
+pub(super) fn randomize(profile: &Profile, line: ReleaseLine, init: &mut Value, rng: &mut Rng) {
     add_unusual_properties(line, &mut init["props"], rng);
     if rng.chance(3, 10) {
-        let names = [
+        let versions = [
             "3.9-IV0", "3.8-IV0", "3.7-IV4", "3.3-IV3", "4.0-IV3", "4.0-IV1", "4.1-IV1", "4.2-IV1",
             "4.3-IV0",
         ];
         let supported_versions = match line {
-            ReleaseLine::V3_9 => &names[..4],
-            ReleaseLine::V4_0 => &names[..5],
-            ReleaseLine::V4_1 => &names[..7],
-            _ if line < ReleaseLine::V3_9 => &names[2..4],
-            _ => &names[..],
+            ReleaseLine::V3_9 => &versions[..4],
+            ReleaseLine::V4_0 => &versions[..5],
+            ReleaseLine::V4_1 => &versions[..7],
+            _ if line < ReleaseLine::V3_9 => &versions[2..4],
+            _ => &versions[..],
         };
         init["release_version"] = (*rng.pick(supported_versions).unwrap_or(&"3.9-IV0")).into();
         if let Some(init) = init.as_object_mut() {
-            // Older levels are not compatible with newer features.
+            // An old metadata.version is not compatible with the features that the profile may have set.
             init.remove("features");
         }
     } else if rng.chance(3, 10) && profile.is_dynamic {
@@ -73,8 +73,8 @@ pub(super) fn add_unusual(profile: &Profile, line: ReleaseLine, init: &mut Value
 }
 
 fn add_unusual_properties(line: ReleaseLine, props: &mut Value, rng: &mut Rng) {
-    let mut set = |chance: u64, key: &str, values: &[&str], rng: &mut Rng| {
-        if rng.chance(chance, 10) {
+    let mut set = |times_in_ten: u64, key: &str, values: &[&str], rng: &mut Rng| {
+        if rng.chance(times_in_ten, 10) {
             props[key] = (*rng.pick(values).unwrap_or(&"1")).into();
         }
     };

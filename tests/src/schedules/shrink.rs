@@ -43,7 +43,7 @@ mod tests {
     fn irrelevant_commands_are_removed() {
         let schedule: Vec<Value> = (0..40).map(|n| json!(n)).collect();
         let contains_both =
-            |shortest: &[Value]| shortest.contains(&json!(7)) && shortest.contains(&json!(31));
+            |commands: &[Value]| commands.contains(&json!(7)) && commands.contains(&json!(31));
         let shrunk = shrink(&schedule, 1000, contains_both);
         assert_eq!(shrunk, [json!(0), json!(7), json!(31)]);
         assert_eq!(shrink(&schedule, 0, contains_both).len(), 40);

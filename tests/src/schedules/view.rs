@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::recorded::driver::{DriverResponse, MessageKind, NodeState, OperationResult};
 
-/// The generator's knowledge of a run: the last state of every node, and the undelivered messages.
+/// The last state of every node, and the undelivered messages.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ClusterView {
     pub states: BTreeMap<i32, NodeState>,
@@ -29,7 +29,7 @@ pub(super) struct InFlight {
 }
 
 impl ClusterView {
-    /// Updates the view from the response to `command`.
+    /// Updates the view from the response to `command`, and returns the parsed response.
     pub(super) fn observe(&mut self, command: &Value, response: &Value) -> DriverResponse {
         let response =
             DriverResponse::deserialize(response).expect("kraftsim answers in the driver's form");
@@ -131,7 +131,7 @@ impl ClusterView {
         failed.map(|(node, _)| *node).collect()
     }
 
-    /// The nodes with work to do.
+    /// The nodes that need a poll: they were woken up, or have unhandled messages.
     pub(super) fn busy_nodes(&self) -> Vec<i32> {
         self.running_where(|state| state.woken || !state.inbox.is_empty())
     }

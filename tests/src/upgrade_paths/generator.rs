@@ -1,4 +1,4 @@
-//! Generates upgrade paths that real servers can run.
+//! Generates upgrade paths (sequences of restarts, feature updates and voter changes) that real servers can run.
 
 use std::collections::BTreeMap;
 
@@ -57,6 +57,7 @@ pub fn generate_path(seed: u64) -> Path {
     steps.insert(rng.below(steps.len() as u64 + 1) as usize, kill);
     path.legs = path_steps(steps);
     path.checkpoints = Checkpoints::Hourly;
+    // `tool` is the release of the `kafka-storage` that formats the nodes.
     path.tool = recorded_release(path.tool);
     path.start = Start {
         release: recorded_release(path.start.release),
@@ -70,14 +71,14 @@ fn supports_admin_requests(path: &Path) -> bool {
     let table = path.tool.rules().features;
     let accepts_admin_requests =
         |version| table.supports(version, Capability::ControllerRegistration);
-    let is_request = |step: &Step| {
+    let is_admin_request = |step: &Step| {
         matches!(
             step,
             Step::UpdateFeature { .. } | Step::AddVoter(_) | Step::RemoveVoter(_)
         )
     };
     path.metadata_version.is_none_or(accepts_admin_requests)
-        || !path.legs.iter().any(|entry| is_request(&entry.step))
+        || !path.legs.iter().any(|entry| is_admin_request(&entry.step))
 }
 
 pub(super) fn path_steps(steps: Vec<Step>) -> Vec<PathStep> {

@@ -23,7 +23,6 @@ const PHASE_LIMIT: Time = Time::from_secs(40);
 #[derive(Clone, Debug)]
 pub struct PathVerdict {
     pub path: Path,
-    /// The outcome on real Kafka.
     pub recorded_outcome: PathOutcome,
     /// The first timing whose simulated outcome matches the recording, or `None` if none does.
     pub predicted_by: Option<Timing>,
@@ -61,8 +60,7 @@ impl PathVerdict {
     }
 }
 
-/// Rehearses a recorded path under seeds 1 to `max_seed`, first without and then with network faults, until one has the recorded
-/// outcome.
+/// Rehearses a recorded path under seeds 1 to `max_seed`, first without and then with network faults, until the outcomes match.
 ///
 /// # Errors
 ///
@@ -70,7 +68,7 @@ impl PathVerdict {
 pub fn compare_path(recording: &Recording, max_seed: u64) -> Result<PathVerdict, String> {
     let invalid_path = || format!("{}: its actions are no path", recording.id());
     let (path, phases) = path_of(recording).ok_or_else(invalid_path)?;
-    let (mut plan, id_placeholders) = plan(&path, recording)?;
+    let (mut plan, id_placeholders) = build_plan(&path, recording)?;
     let mut verdict = PathVerdict {
         path,
         recorded_outcome: PathOutcome::from_recording(recording, &phases),
@@ -79,7 +77,8 @@ pub fn compare_path(recording: &Recording, max_seed: u64) -> Result<PathVerdict,
     };
     for network in [Network::Healthy, Network::IsolatesFirstLeaders] {
         if network == Network::IsolatesFirstLeaders {
-            plan.troubles.insert(0, PhaseFault::LeadersCutOff);
+            let faults_by_phase = &mut plan.troubles;
+            faults_by_phase.insert(0, PhaseFault::LeadersCutOff);
         }
         for seed in 1..=max_seed {
             plan.seed = seed;
@@ -98,20 +97,21 @@ pub fn compare_path(recording: &Recording, max_seed: u64) -> Result<PathVerdict,
     Ok(verdict)
 }
 
-/// Builds the rehearsal plan for a path, with the recorded format options and addresses. Also returns its directory id placeholders.
-fn plan(path: &Path, recording: &Recording) -> Result<(Plan, IdPlaceholders), String> {
+/// Builds the rehearsal plan for a path, with the recorded format options and addresses. Also returns the names, such as
+/// `<dir-1>`, that replace its random directory ids in the comparison.
+fn build_plan(path: &Path, recording: &Recording) -> Result<(Plan, IdPlaceholders), String> {
     let mut load = |file: &str| Err(format!("{file}: a path gives no files"));
-    let mut format = "format all".to_owned();
+    let mut format_command = "format all".to_owned();
     if path.quorum == QuorumKind::Dynamic {
-        format.push_str(" initial-controllers");
+        format_command.push_str(" initial-controllers");
     }
     if let Some(version) = path.metadata_version {
-        format.push_str(" metadata-version ");
-        format.push_str(&level_name(METADATA_VERSION, version.0));
+        format_command.push_str(" metadata-version ");
+        format_command.push_str(&level_name(METADATA_VERSION, version.0));
     }
     let session = Session::begin(&header(recording), &mut load);
     let format_result = session.and_then(|mut session| {
-        session.execute(&format)?;
+        session.execute(&format_command)?;
         let machines = session.world().machines().cloned();
         Ok(machines.collect::<Vec<Machine>>())
     });

@@ -1,7 +1,7 @@
 //! Checks that rehearsals (simulated upgrades) predict the outcome of random upgrade paths on real servers.
 //!
-//! [`generate_path`] generates a path, [`spec`](spec()) converts it to the input format of `oracle/`, [`PathOutcome`] is the recorded or
-//! simulated result, [`compare_path`] compares the results, and `page` renders docs/generated/agreement-paths.md.
+//! [`generate_path`] generates a path, [`spec`](spec()) converts it to the input format of the recorder in `oracle/`, [`PathOutcome`] is
+//! the recorded or simulated result, [`compare_path`] compares the results, and `page` renders the report.
 
 mod generator;
 mod judge;

@@ -20,7 +20,7 @@ pub struct PathOutcome {
     pub phases: Vec<String>,
     /// The nodes on which a process exited.
     pub exited_nodes: BTreeSet<NodeId>,
-    /// The finalized levels above 0 at the end, as the quorum reports them. kraft.version is read from the log instead.
+    /// The finalized feature levels above 0 at the end, as the quorum reports them. kraft.version is read from the log instead.
     pub features: BTreeMap<String, String>,
     /// The final voters, in ascending order.
     pub voters: Vec<NodeId>,
@@ -60,11 +60,11 @@ impl PathOutcome {
             log.push(&placeholders.resolve_batch(batch));
         }
         PathOutcome {
-            phases: last_actions.map(recorded_phase).collect(),
+            phases: last_actions.map(recorded_summary).collect(),
             exited_nodes: exited_nodes.map(|server| NodeId(server.node)).collect(),
             features: comparable_levels(levels),
             voters: voters.iter().map(|voter| NodeId(voter.id)).collect(),
-            log: records(&log),
+            log: comparable_records(&log),
         }
     }
 
@@ -76,6 +76,7 @@ impl PathOutcome {
             id_placeholders.add_disk(*id, &node.disk);
         }
         let nodes = phases.iter().flat_map(|phase| &phase.nodes);
+        // `refusal` is the error with which a process exited.
         let exited_nodes = nodes.filter(|(_, node)| node.refusal.is_some());
         let last_phase = phases.last();
         let quorum = last_phase.and_then(|phase| phase.facts.as_ref());
@@ -92,15 +93,14 @@ impl PathOutcome {
             log.push(&simulated_batch(&id_placeholders, &batch));
         }
         PathOutcome {
-            phases: phases.iter().map(rehearsed_phase).collect(),
+            phases: phases.iter().map(simulated_summary).collect(),
             exited_nodes: exited_nodes.map(|(id, _)| *id).collect(),
             features: comparable_levels(levels),
             voters: quorum.map(|state| state.voters.clone()).unwrap_or_default(),
-            log: records(&log),
+            log: comparable_records(&log),
         }
     }
 
-    /// The differences from the predicted outcome.
     pub fn differences_from(&self, predicted: &PathOutcome) -> Vec<String> {
         let mut differences = Vec::new();
         let mut compare = |label: &str, recorded: String, simulated: String| {
@@ -125,37 +125,37 @@ impl PathOutcome {
         });
         compare_field("features", |side| format!("{:?}", side.features));
         compare_field("voters", |side| format!("{:?}", side.voters));
-        let common_prefix = self.log.iter().zip(&predicted.log);
-        let common_prefix = common_prefix
+        let pairs = self.log.iter().zip(&predicted.log);
+        let common_len = pairs
             .take_while(|(recorded, simulated)| recorded == simulated)
             .count();
         let next = |log: &[String]| {
-            log.get(common_prefix)
+            log.get(common_len)
                 .cloned()
                 .unwrap_or("nothing more".to_owned())
         };
-        let position = format!("record {} of the log", common_prefix + 1);
+        let position = format!("record {} of the log", common_len + 1);
         compare(&position, next(&self.log), next(&predicted.log));
         differences
     }
 }
 
-fn recorded_phase(action: &RecordedAction) -> String {
+fn recorded_summary(action: &RecordedAction) -> String {
     let is_request = matches!(&action.action.operation, Operation::Tool(_));
-    phase(action.leader.is_some(), is_request.then_some(action.ok))
+    phase_summary(action.leader.is_some(), is_request.then_some(action.ok))
 }
 
-fn rehearsed_phase(outcome: &PhaseOutcome) -> String {
-    let response = outcome.answers.last();
-    phase(
+fn simulated_summary(outcome: &PhaseOutcome) -> String {
+    let last_admin_response = outcome.answers.last();
+    phase_summary(
         outcome.leader.is_some(),
-        response.map(|(_, error_code)| error_code == "NONE"),
+        last_admin_response.map(|(_, error_code)| error_code == "NONE"),
     )
 }
 
-/// Summarizes a phase. `succeeded` is whether the phase's admin request succeeded; `None` if there was no request.
-fn phase(is_active: bool, succeeded: Option<bool>) -> String {
-    let text = match (is_active, succeeded) {
+/// `succeeded` is whether the phase's admin request succeeded; `None` if there was no request.
+fn phase_summary(has_leader: bool, succeeded: Option<bool>) -> String {
+    let text = match (has_leader, succeeded) {
         (true, Some(false)) => "active, refused",
         (true, Some(true)) => "active, granted",
         (true, None) => "active",
@@ -183,7 +183,7 @@ fn comparable_levels(levels: impl Iterator<Item = (String, String)>) -> BTreeMap
         .collect()
 }
 
-fn records(log: &Log) -> Vec<String> {
+fn comparable_records(log: &Log) -> Vec<String> {
     let timing_dependent = ["LeaderChange", "NO_OP_RECORD"];
     let entries = log.entries.iter().filter(|entry| {
         let kind = entry.record["type"].as_str();

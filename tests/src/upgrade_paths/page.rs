@@ -15,11 +15,11 @@ pub fn known_differences() -> KnownDifferences {
 
 pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> String {
     let matching_paths = verdicts.iter().filter(|(_, verdict)| verdict.agrees());
-    let matching_paths = matching_paths.count();
+    let match_count = matching_paths.count();
     let mut text = String::from(INTRODUCTION);
     let _ = writeln!(
         text,
-        "**{matching_paths} of {} paths agree.**\n",
+        "**{match_count} of {} paths agree.**\n",
         verdicts.len()
     );
     text.push_str("| path | steps | outcome | schedule |\n|---|---|---|--:|\n");
@@ -56,7 +56,7 @@ pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> Str
     text
 }
 
-/// Describes the path, and merges consecutive rolls to the same release.
+/// Describes the path, and merges consecutive single-node restarts on the same release into one rolling restart.
 pub fn describe_path(path: &Path) -> String {
     let mut path = path.clone();
     path.legs.dedup_by(|next, roll| {

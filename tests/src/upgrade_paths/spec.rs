@@ -1,5 +1,5 @@
-//! Converts a path to and from the format of the oracle, the tool that records real Kafka (`oracle/README.md`, "Cluster histories"),
-//! so that recordings stay readable when the generator changes.
+//! Converts an upgrade path to and from the format of the oracle, the tool that records real Kafka (`oracle/README.md`,
+//! "Cluster histories"), so that recordings stay readable when the generator changes.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ const ADMIN_CONFIG_ARGS: [&str; 2] = ["--command-config", "@FILES@/admin.propert
 /// The number of actions at the end of a recording that query the quorum and the finalized features.
 const FINAL_QUERIES: usize = 2;
 
-/// The specification for the oracle. Its title describes the path.
+/// The specification for the oracle. In an action, `quiet` is the number of seconds for which the log must then be idle.
 pub fn spec(id: &str, path: &Path) -> Value {
     let quorum = match path.quorum {
         QuorumKind::Static => "static",
@@ -92,14 +92,14 @@ fn actions_of(
         Step::Kill(id) => vec![stop(*id, "kill9"), start(vec![id.0], None)],
         Step::Reformat(id) => {
             directories.entry(*id).0 += 1;
-            let voters = match quorum {
+            let quorum_option = match quorum {
                 QuorumKind::Static => "static",
                 QuorumKind::Dynamic => "no-initial-controllers",
             };
             vec![
                 stop(*id, "term"),
                 json!({"wipe": [id.0]}),
-                json!({"format": [id.0], "quorum": voters}),
+                json!({"format": [id.0], "quorum": quorum_option}),
                 start(vec![id.0], None),
             ]
         }
@@ -180,7 +180,7 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[RecordedActi
         rest = later;
     }
     phases.push(rest);
-    let tool: Release = recording.version().parse().ok()?;
+    let tool_release: Release = recording.version().parse().ok()?;
     let path = Path {
         quorum: match recording.spec.quorum.as_str() {
             "static" => QuorumKind::Static,
@@ -188,9 +188,9 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[RecordedActi
         },
         voters: recording.voters().len(),
         observers: 0,
-        tool,
+        tool: tool_release,
         metadata_version: match &format.release_version {
-            Some(name) => Some(version_named(name, tool)?),
+            Some(name) => Some(parse_metadata_version(name, tool_release)?),
             None => None,
         },
         checkpoints: Checkpoints::Hourly,
@@ -205,8 +205,8 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[RecordedActi
 
 /// Parses the step at the start of `actions`. Returns it with the number of actions that it spans, or `None` if no step matches.
 fn step_of(actions: &[RecordedAction]) -> Option<(Step, usize)> {
-    let kind_at = |index: usize| actions.get(index).map(|entry| &entry.action.operation);
-    Some(match (kind_at(0)?, kind_at(1)) {
+    let operation_at = |index: usize| actions.get(index).map(|entry| &entry.action.operation);
+    Some(match (operation_at(0)?, operation_at(1)) {
         (Operation::Stop(stopped), Some(Operation::Wipe(_))) => {
             (Step::Reformat(stopped_node(stopped)?), 4)
         }
@@ -234,8 +234,8 @@ fn release_of(start: &StartNodes) -> Option<Release> {
     start.version.as_ref()?.parse().ok()
 }
 
-fn version_named(name: &str, tool: Release) -> Option<MetadataVersion> {
-    let table = FeatureTable::for_line(tool.rule_set().line());
+fn parse_metadata_version(name: &str, release: Release) -> Option<MetadataVersion> {
+    let table = FeatureTable::for_line(release.rule_set().line());
     Some(table.metadata_version_named(name)?.version)
 }
 
@@ -283,8 +283,8 @@ mod tests {
                 outcome: serde_json::from_value(file.clone()).unwrap(),
                 file,
             };
-            let (read, phases) = path_of(&recording).unwrap();
-            assert_eq!(read, path);
+            let (parsed, phases) = path_of(&recording).unwrap();
+            assert_eq!(parsed, path);
             assert_eq!(phases.len(), path.legs.len() + 2);
             let kills = path
                 .legs

@@ -1,5 +1,5 @@
-//! `agree [OPTIONS] DIR…` compares kraftsim with real Kafka on any folders of cases. `agree --lived [OPTIONS] DIR…` does the same for
-//! cluster histories.
+//! `agree [OPTIONS] DIR…` compares kraftsim with real Kafka on folders of recorded restarts. With `--lived`, the folders hold cluster
+//! histories: recorded sequences of operator actions.
 
 use std::io::{self, Write as _};
 use std::path::PathBuf;

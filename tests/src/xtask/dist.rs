@@ -20,7 +20,7 @@ const COMPLETIONS: [(&str, &str); 3] = [
 ];
 
 /// The standard output of a command that must succeed in the root of the repository.
-fn output(command: &mut Command) -> Result<String, Box<dyn Error>> {
+fn stdout_of(command: &mut Command) -> Result<String, Box<dyn Error>> {
     let output = command
         .current_dir(root())
         .stderr(Stdio::inherit())
@@ -39,7 +39,7 @@ const PGO_WORKLOAD: [&str; 3] = [
     "rehearse --path simulations/upgrades/to-4.4.path",
 ];
 
-/// Builds the program for the `host` target, with an optional extra rustc `flag`.
+/// Builds the program for the `host` target, with an optional extra rustc `flag`. `.ci/page` embeds the WebAssembly simulator in it.
 fn build(host: &str, flag: Option<String>) -> Result<(), String> {
     let mut flags = Vec::from_iter(flag);
     flags.extend(cfg!(target_os = "linux").then(|| "-Ctarget-feature=+crt-static".to_owned()));
@@ -51,7 +51,7 @@ fn build(host: &str, flag: Option<String>) -> Result<(), String> {
     command
         .env_remove("RUSTFLAGS")
         .env_remove("CARGO_ENCODED_RUSTFLAGS");
-    output(&mut command).map(drop).map_err(|error| {
+    stdout_of(&mut command).map(drop).map_err(|error| {
         format!("{error}; the in-page simulator needs `rustup target add wasm32-unknown-unknown`")
     })
 }
@@ -59,7 +59,7 @@ fn build(host: &str, flag: Option<String>) -> Result<(), String> {
 fn rustc_print(property: &str) -> Result<String, Box<dyn Error>> {
     let mut rustc = Command::new("rustc");
     rustc.args(["--print", property]).env_remove("RUSTC");
-    Ok(output(&mut rustc)?.trim().to_owned())
+    Ok(stdout_of(&mut rustc)?.trim().to_owned())
 }
 
 /// Builds the program with profile-guided optimisation, if `llvm-profdata` is installed.
@@ -77,13 +77,13 @@ fn build_optimised(host: &str, program: &Path) -> Result<(), Box<dyn Error>> {
     let generate_flag = format!("-Cprofile-generate={}", profiles.display());
     build(host, Some(generate_flag))?;
     for line in PGO_WORKLOAD {
-        output(
+        stdout_of(
             Command::new(program)
                 .args(line.split(' '))
                 .env("LLVM_PROFILE_FILE", raw_profiles.path().join("%p.profraw")),
         )?;
     }
-    output(
+    stdout_of(
         Command::new(profdata)
             .args(["merge", "-o"])
             .arg(&merged_profile)
@@ -109,7 +109,7 @@ pub(super) fn run() -> TaskResult {
     let (target, host) = (root().join(target), rustc_print("host-tuple")?);
     let dist = target.join("dist");
     let program = format!("kraftsim{}", std::env::consts::EXE_SUFFIX);
-    let kraftsim = |args: &[&str]| output(Command::new(dist.join(&program)).args(args));
+    let kraftsim = |args: &[&str]| stdout_of(Command::new(dist.join(&program)).args(args));
     let built_program = target.join(&host).join("dist").join(&program);
     build_optimised(&host, &built_program)?;
     fs::create_dir_all(&dist)?;

@@ -1,4 +1,4 @@
-//! `museum` prints docs/generated/known-bugs.md, and searches for Kafka's known bugs with random runs.
+//! `cargo xtask museum` prints docs/generated/known-bugs.md, and searches for Kafka's known bugs with random runs.
 
 use std::fs;
 

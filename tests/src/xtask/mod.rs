@@ -33,9 +33,8 @@ enum Task {
     Dist,
 }
 
-/// Runs the task of the command line.
 pub fn main() -> ExitCode {
-    exit(match Task::parse() {
+    exit_code(match Task::parse() {
         Task::Agree(args) => agree::run(&args),
         Task::Paths(args) => paths::run(&args),
         Task::Schedules(args) => schedules::run(&args),
@@ -46,12 +45,12 @@ pub fn main() -> ExitCode {
     })
 }
 
-/// Runs the program `agree`. Like `cargo xtask agree`, it compares the model with recordings of Kafka.
+/// The entry point of the `agree` binary. Like `cargo xtask agree`, it compares kraftsim with recordings of Kafka.
 pub fn agree() -> ExitCode {
-    exit(agree::run(&agree::Args::parse()))
+    exit_code(agree::run(&agree::Args::parse()))
 }
 
-fn exit(outcome: TaskResult) -> ExitCode {
+fn exit_code(outcome: TaskResult) -> ExitCode {
     match outcome {
         Ok(passed) => ExitCode::from(u8::from(!passed)),
         Err(error) => {

@@ -1,4 +1,4 @@
-//! `mutants` prints docs/generated/mutants.md, and searches for injected bugs with random runs.
+//! `cargo xtask mutants` prints docs/generated/mutants.md, and searches for injected bugs with random runs.
 
 use releases::Mutant;
 

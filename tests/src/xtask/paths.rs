@@ -1,4 +1,4 @@
-//! `paths` checks that the simulator predicts random upgrades of real servers. Recording an upgrade needs Java and `oracle/`.
+//! `cargo xtask paths` checks that the simulator predicts random upgrades of real servers. Recording an upgrade needs Java and `oracle/`.
 
 use std::error::Error;
 use std::fs;
@@ -41,7 +41,7 @@ fn case_name(seed: u64) -> String {
     format!("path-{seed:03}")
 }
 
-/// Runs the path of a seed on real servers, and stores the recording.
+/// Runs the upgrade path of a seed on real servers and stores the recording, unless it already exists.
 fn record_path(seed: u64, folder: &Path) -> Result<(), Box<dyn Error>> {
     let id = case_name(seed);
     let case = folder.join(&id);

@@ -1,4 +1,4 @@
-//! `release` records a release of Kafka, and lists its differences from the nearest model. It needs Java and Maven.
+//! `cargo xtask release` records a Kafka release, and compares it with the nearest simulated one (`model`). It needs Java and Maven.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ type BoxError = Box<dyn std::error::Error>;
 #[derive(clap::Args)]
 pub(super) struct Args {
     /// A release on Maven Central, such as 4.2.2. kraftsim does not have to know it
-    #[arg(value_name = "RELEASE", value_parser = version)]
+    #[arg(value_name = "RELEASE", value_parser = parse_version)]
     version: String,
     /// Compare with the model of this release; by default the nearest modelled release
     #[arg(long = "like", value_name = "RELEASE")]
@@ -51,7 +51,7 @@ fn version_parts(version: &str) -> Option<[i64; 3]> {
     version_parts.collect::<Option<Vec<_>>>()?.try_into().ok()
 }
 
-fn version(text: &str) -> Result<String, &'static str> {
+fn parse_version(text: &str) -> Result<String, &'static str> {
     let valid_version = version_parts(text).map(|_| text.to_owned());
     valid_version.ok_or("expected three numbers, such as 4.2.2")
 }
@@ -88,7 +88,7 @@ pub(super) fn run(args: &Args) -> TaskResult {
     Ok(cases_agree && schedules_agree)
 }
 
-/// Fetches the release, prints the differences of its tables, and records the golden cases.
+/// Fetches the release, prints how its definitions, such as those of properties, differ from the model's, and records the golden cases.
 fn record(args: &Args, out: &Path) -> Result<(), BoxError> {
     let mut oracle = Command::new(repository::root().join("oracle/kafka-oracle"));
     oracle.arg("release").arg(&args.version).arg(out);
@@ -135,7 +135,7 @@ fn compare_cases(version: &str, model: Release, folder: &Path) -> TaskResult {
     Ok(differed == 0)
 }
 
-/// The profile of a seed, without the features that the release lacks.
+/// The cluster and event kinds for a seed, without voter changes and observers if `model` lacks dynamic quorums.
 fn profile(seed: u64, model: Release) -> Profile {
     let mut profile = Profile::from_seed(seed, &[]);
     if model.rules().raft.voter_records == VoterRecords::Unsupported {
@@ -191,7 +191,7 @@ fn compare_schedules(args: &Args, model: Release, folder: &Path) -> TaskResult {
         // After a failed format, Kafka's driver keeps some of its nodes, and kraftsim none.
         if [&responses, &simulated]
             .iter()
-            .all(|all| all.first().is_some_and(|init| init["ok"] == false))
+            .all(|side| side.first().is_some_and(|init| init["ok"] == false))
         {
             format_failures += 1;
             continue;
@@ -225,6 +225,6 @@ mod tests {
         ] {
             assert_eq!(nearest_release(version), Some(model), "{version}");
         }
-        assert!(version("4.2").is_err() && version("../4.2.2").is_err());
+        assert!(parse_version("4.2").is_err() && parse_version("../4.2.2").is_err());
     }
 }

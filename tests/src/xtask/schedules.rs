@@ -1,4 +1,4 @@
-//! `schedules` compares kraftsim with real Kafka classes on random schedules. It needs Java and `oracle/`.
+//! `cargo xtask schedules` compares kraftsim with real Kafka classes on random schedules (lists of commands). It needs Java and `oracle/`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -59,7 +59,7 @@ fn parse_event_kind(name: &str) -> Result<EventKind, &'static str> {
     EventKind::from_name(name).ok_or("there is no such family")
 }
 
-/// The commands of a file. Its lines contain only commands, or commands with their responses.
+/// The commands of a file. Its lines contain only commands, or `{"c": command, "a": response}`.
 fn commands(path: &Path) -> Result<Vec<Value>, String> {
     let lines = read_json_lines(path).map_err(|error| format!("{}: {error}", path.display()))?;
     let command = |line: Value| line.get("c").cloned().unwrap_or(line);
@@ -87,7 +87,7 @@ struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    /// Runs one schedule on both sides, and returns the first difference.
+    /// Runs one schedule on kraftsim and on Kafka. Returns the first difference, if any, and how Kafka's run ended.
     fn compare(
         &mut self,
         name: &str,
@@ -181,12 +181,12 @@ fn compare_with_jvm(args: &Args, out: &mut impl io::Write) -> TaskResult {
             }
         }
         all_agree &= tally.differed == 0 && tally.unfinished == 0;
-        writeln!(out, "{}", tally.line(*release))?;
+        writeln!(out, "{}", tally.summary(*release))?;
     }
     Ok(all_agree)
 }
 
-/// The number of recordings of a release that agree, differ, or do not reach their end.
+/// The number of schedules of a release that agree, differ, or do not reach their end.
 #[derive(Default)]
 struct Tally {
     agreed: usize,
@@ -196,7 +196,7 @@ struct Tally {
 }
 
 impl Tally {
-    fn line(&self, release: Release) -> String {
+    fn summary(&self, release: Release) -> String {
         format!(
             "{release}: {} schedules agree, {} differ, {} did not end; {} commands",
             self.agreed, self.differed, self.unfinished, self.commands
@@ -207,7 +207,7 @@ impl Tally {
 /// Compares kraftsim with all recordings in a folder.
 fn compare_recorded(
     folder: &Path,
-    differing: Option<&PathBuf>,
+    differing_dir: Option<&PathBuf>,
     out: &mut impl io::Write,
 ) -> TaskResult {
     let mut tallies: BTreeMap<Release, Tally> = BTreeMap::new();
@@ -238,11 +238,11 @@ fn compare_recorded(
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             let name = name.split(['@', '.']).next().unwrap_or_default();
             let name = format!("{name}-{index}@{}", recording.release);
-            save_recording(differing, &name, recording)?;
+            save_recording(differing_dir, &name, recording)?;
         }
     }
     for (release, tally) in &tallies {
-        writeln!(out, "{}", tally.line(*release))?;
+        writeln!(out, "{}", tally.summary(*release))?;
     }
     Ok(tallies.values().all(|tally| tally.differed == 0))
 }

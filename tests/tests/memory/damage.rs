@@ -1,4 +1,4 @@
-//! Changes, truncates and lengthens the files of real Kafka at every byte. A reader must never panic, must use memory
+//! Changes, truncates and lengthens the files of real Kafka at every byte. A reader (file parser) must never panic, must use memory
 //! in proportion to the file, and must report a position inside the file.
 
 use std::collections::BTreeMap;
@@ -12,9 +12,9 @@ use rayon::prelude::*;
 /// Selects the byte positions at which a file is damaged.
 #[derive(Clone, Copy)]
 enum Coverage {
-    /// All bytes of the smallest files of each kind, and some bytes of all others. This is for normal test runs.
+    /// All bytes of files up to `SMALL_FILE_BYTES`, and some bytes of all others. This is for normal test runs.
     Sample,
-    /// All bytes of all files. This is for release builds on request.
+    /// All bytes of all files. This takes minutes, so its test is ignored by default.
     Everything,
 }
 
@@ -35,9 +35,9 @@ fn distinct_by_size(name_filter: fn(&str) -> bool) -> Vec<KafkaFile> {
         .into_iter()
         .filter(|file| name_filter(&file.name) && !file.tampered)
     {
-        let kind = file.name.rsplit('.').next().unwrap_or_default().to_owned();
+        let extension = file.name.rsplit('.').next().unwrap_or_default().to_owned();
         distinct_by_size
-            .entry((kind, file.content.len()))
+            .entry((extension, file.content.len()))
             .or_insert(file);
     }
     distinct_by_size.into_values().collect()
@@ -62,7 +62,7 @@ fn positions(file: &KafkaFile, coverage: Coverage) -> impl Iterator<Item = usize
 }
 
 /// Runs one reader, checks its memory use and the fields of its errors, and returns the errors.
-fn read((name, reader): &Reader, bytes: &Bytes, context: &str) -> Vec<Corrupt> {
+fn read_and_check((name, reader): &Reader, bytes: &Bytes, context: &str) -> Vec<Corrupt> {
     let mut errors = Vec::new();
     let allocations = allocation_counter::measure(|| errors = reader(bytes));
     let size = bytes.len() as u64;
@@ -93,7 +93,7 @@ fn warm_up(file: &KafkaFile) {
 
 fn read_all(readers: &[Reader], bytes: &Bytes, context: &str) {
     for reader in readers {
-        read(reader, bytes, context);
+        read_and_check(reader, bytes, context);
     }
 }
 
@@ -114,7 +114,7 @@ fn check_bit_flips(coverage: Coverage) {
             let flipped_bytes = Bytes::from(bytes);
             read_damaged_batches(&flipped_bytes, &context);
             // The checksum does not cover the offset and epoch of a batch. All other changes must be found.
-            let errors = read(&readers::by_name("batches"), &flipped_bytes, &context);
+            let errors = read_and_check(&readers::by_name("batches"), &flipped_bytes, &context);
             assert_eq!(
                 errors.is_empty(),
                 is_outside_checksum(file, position),
@@ -146,7 +146,7 @@ fn check_truncations(coverage: Coverage) {
         for position in positions(file, coverage) {
             let context = format!("{} cut at byte {position}", file.origin);
             let truncated = file.content.slice(..position);
-            let errors = read(&readers::by_name("batches"), &truncated, &context);
+            let errors = read_and_check(&readers::by_name("batches"), &truncated, &context);
             assert_eq!(
                 errors.is_empty(),
                 batch_boundaries.contains(&position),

@@ -7,7 +7,7 @@ use simulator::explore::{BugOverrides, Exploration, Profile};
 fn allocations_per_event_are_bounded() {
     let releases = [Release::V4_4_0];
     let bug_overrides = || BugOverrides::default().without_known_bugs(&releases);
-    let built_in = |profile| Exploration::new(profile, &releases, bug_overrides()).unwrap();
+    let from_profile = |profile| Exploration::new(profile, &releases, bug_overrides()).unwrap();
     let with_clients = Exploration::from_recipe(
         kraftsim::command::explore::bundled_recipe("chaos3"),
         &releases,
@@ -15,9 +15,9 @@ fn allocations_per_event_are_bounded() {
     )
     .unwrap();
     let allocations_per_event = [
-        built_in(Profile::Bootstrap),
+        from_profile(Profile::Bootstrap),
         with_clients,
-        built_in(Profile::Metadata),
+        from_profile(Profile::Metadata),
     ]
     .map(|exploration| {
         let mut events = 0;

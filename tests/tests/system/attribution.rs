@@ -19,7 +19,7 @@ use simulator::world::TraceEvent;
 
 use crate::support::{Workdir, assert_exit, elements, list, split_args};
 
-/// Runs `check`, which returns an error message or `None`, on each mutant. The quick test tier checks every sixth mutant.
+/// Runs `check`, which returns an error message or `None`, on each mutant. Without `KRAFTSIM_LONG`, checks only every sixth.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
     let describe_error = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), check(*mutant)?));
     let mutants = searched_mutants();
@@ -36,13 +36,13 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
         let name = mutant.name();
         let hit = searches[name].median.as_ref().expect(name);
         let releases = mutant_target(mutant).releases(&hit.profile);
-        let release = releases
+        let release_list = releases
             .iter()
             .map(|release| release.name())
             .collect::<Vec<_>>()
             .join(",");
         let line = format!(
-            "explore --profile {} --seeds {} --kafka {release} --with {name} --no-failures --jobs 1 --json",
+            "explore --profile {} --seeds {} --kafka {release_list} --with {name} --no-failures --jobs 1 --json",
             hit.profile, hit.seed
         );
         let causes = |output: &CliOutput| -> Vec<serde_json::Value> {
@@ -85,6 +85,7 @@ fn no_known_bug_is_blamed_for_a_mutant_on_an_upgrade_path() {
             is_excused.then(|| format!("seed {seed}: {:?}", outcome.causes()))
         })
     });
+    // `--beyond` adds operations that Kafka does not support.
     for scope in ["", " --beyond"] {
         let line = format!("explore --profile upgrade --seeds 1..6{scope}");
         assert_exit(&line, 0);
@@ -143,7 +144,7 @@ fn journal_with_messages(scenario: &simulator::scenario::Scenario) -> Vec<Journa
 }
 
 /// The causal slice lists the events that led to a violation. It must include the last message that the violating node
-/// received.
+/// received. `JournalEvent::Saw` wraps a trace event, such as the arrival of a message.
 #[test]
 fn the_causal_slice_has_the_triggering_event() {
     let searches = read_searches(RESULTS).unwrap();
@@ -152,11 +153,11 @@ fn the_causal_slice_has_the_triggering_event() {
         let journal = journal_with_messages(&mutant_target(mutant).scenario_of(hit));
         let slice = cause_of_violation(&journal);
         let violation = *slice.last().expect("the run has a violation");
-        let is_input = |entry: &JournalEntry| {
+        let is_message_arrival = |entry: &JournalEntry| {
             entry.node == journal[violation].node
                 && matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. }))
         };
-        let trigger = journal[..violation].iter().rposition(is_input);
+        let trigger = journal[..violation].iter().rposition(is_message_arrival);
         (slice.len() < 2 || trigger.is_some_and(|index| !slice.contains(&index)))
             .then(|| format!("{slice:?} lacks {trigger:?}"))
     });
@@ -182,7 +183,7 @@ fn other_seeds_expose_a_timing_dependency() {
     run_cli(&["run", "--seeds", "100", scenarios.to_str().unwrap()]).assert_code(0);
 
     let folder = Workdir::new();
-    let codes = |leader: u8| {
+    let exit_codes = |leader: u8| {
         let file = folder.write(
             "lucky.scenario",
             format!("controllers 1 2 3\nformat all\nstart all\nrun 9s\nexpect active {leader}\n"),
@@ -193,7 +194,7 @@ fn other_seeds_expose_a_timing_dependency() {
             run_cli(&["run", "--seeds", "20", &file]).code,
         )
     };
-    assert!((1..=3).map(codes).any(|codes| codes == (0, 1)));
+    assert!((1..=3).map(exit_codes).any(|codes| codes == (0, 1)));
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn formatted_folder(case: &UnpackedCase) -> Option<std::path::PathBuf> {
     });
     let succeeded = formats
         .iter()
-        .all(|format| format.exit_code == 0 && format.into == "node");
+        .all(|format| format.exit_code == 0 && format.folder == "node");
     if !only_formats || is_edited || has_repeated_format || !succeeded || formats.is_empty() {
         return None;
     }

@@ -4,7 +4,9 @@ use std::path::PathBuf;
 
 use kraftsim::drive::{ScheduleLine, ScheduleSession};
 use kraftsim_tests::repository;
-use kraftsim_tests::schedules::{Recording, first_difference, is_unavailable, simulate_schedule};
+use kraftsim_tests::schedules::{
+    Recording, first_difference, is_unsupported_command, simulate_schedule,
+};
 use kraftsim_tests::tier::sample_or_full;
 use rayon::prelude::*;
 use releases::Release;
@@ -13,7 +15,7 @@ use serde_json::{Value, json};
 /// Replays a schedule (a list of `drive` commands), and asserts that the responses match the recording. Returns the response count.
 fn check(name: &str, recording: &Recording) -> usize {
     let actual = simulate_schedule(recording.release, &recording.schedule);
-    let first_unsupported = actual.iter().position(is_unavailable);
+    let first_unsupported = actual.iter().position(is_unsupported_command);
     assert_eq!(
         first_unsupported.map(|index| &recording.schedule[index]),
         None,

@@ -1,4 +1,4 @@
-//! Synthetic logs and checkpoints, long enough that runs process their batches in bulk.
+//! Synthetic logs and checkpoints, long enough that the simulator processes their batches in bulk instead of one by one.
 
 use bytes::Bytes;
 use config::ServerConfig;
@@ -140,8 +140,8 @@ impl History {
     }
 
     /// Appends filler batches. Every hundredth batch is an ISR change, and the others are no-ops.
-    pub(super) fn append_filler(&mut self, batches: usize) -> &mut Self {
-        for number in 1..=batches {
+    pub(super) fn append_filler(&mut self, count: usize) -> &mut Self {
+        for number in 1..=count {
             self.append(&[match number % 200 {
                 0 => isr_change(0, 1, vec![11, 12]),
                 100 => isr_change(0, 1, vec![11]),
@@ -153,18 +153,18 @@ impl History {
 
     /// The path and the content of a checkpoint of the first `batch_count` batches.
     fn checkpoint(&self, batch_count: usize) -> (String, Bytes) {
-        let dialect = Dialect::from_rules(&Release::V3_9_2.rules());
+        let image_rules = Dialect::from_rules(&Release::V3_9_2.rules());
         let mut image = MetadataImage::empty();
         for batch in &self.batches[..batch_count] {
             for record in batch.data_records().expect("the batch was built here") {
                 // A history may have invalid records on purpose.
-                let _ = image.apply(&record, &dialect, &mut Delta::default());
+                let _ = image.apply(&record, &image_rules, &mut Delta::default());
             }
         }
         let last = &self.batches[batch_count - 1];
         let id = OffsetAndEpoch::new(last.next_offset(), last.leader_epoch());
         let records = image
-            .snapshot_records(MetadataVersion(METADATA_VERSION), &dialect)
+            .snapshot_records(MetadataVersion(METADATA_VERSION), &image_rules)
             .expect("a known version");
         let mut writer =
             CheckpointWriter::new(id, TIME_MS, KRaftRecords::Absent, TIME_MS).expect("a header");
@@ -176,7 +176,7 @@ impl History {
         )
     }
 
-    /// Creates one of three voters with this log. `starts` has the index of each segment's first batch. `checkpoint` is the
+    /// Creates voter `id` of three, with this log. `starts` has the index of each segment's first batch. `checkpoint` is the
     /// number of batches that the node's checkpoint covers, or `None` for no checkpoint.
     pub(super) fn node(&self, id: i32, starts: &[usize], checkpoint: Option<usize>) -> PlannedNode {
         let mut disk = SimDisk::new();

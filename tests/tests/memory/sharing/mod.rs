@@ -115,9 +115,9 @@ fn random_node(id: i32, mut history: History, rng: &mut Rng) -> PlannedNode {
         5 => _ = history.abort_transaction().append_filler(below(3)),
         _ => {}
     }
-    let first = below(2) * below(500);
-    let segment_starts = [first, first + 1 + below(1500)];
-    let checkpoint = (first > 0 || below(2) == 0).then(|| 600 + below(1400));
+    let first_batch = below(2) * below(500);
+    let segment_starts = [first_batch, first_batch + 1 + below(1500)];
+    let checkpoint = (first_batch > 0 || below(2) == 0).then(|| 600 + below(1400));
     let mut node = history.node(id, &segment_starts[..=below(2)], checkpoint);
     let files = node.disk.files_below(PARTITION_DIR);
     let (name, content) = &files[below(files.len())];
@@ -136,12 +136,13 @@ fn random_node(id: i32, mut history: History, rng: &mut Rng) -> PlannedNode {
 fn damaged_and_diverged_logs_give_equal_results() {
     let history = History::new(1000);
     let mut outcomes = BTreeSet::new();
-    // In case 97, a log that starts late hides the first difference between the other two.
+    // In case 97, a log with a high start offset lacks the first difference between the other two.
     for case in (0..24).chain([97]) {
         let mut rng = Rng::from_seed(case);
         let mut plan = roll_plan([1, 2, 3].map(|id| random_node(id, history.clone(), &mut rng)));
         match case % 4 {
             0 => plan.steps.insert(0, Step::Reformat(NodeId(2))),
+            // Also roll back after each phase.
             1 => plan.way_back = RollbackCheck::Tried,
             _ => {}
         }
@@ -149,6 +150,7 @@ fn damaged_and_diverged_logs_give_equal_results() {
         let first = &rehearsal.phases[0];
         outcomes.extend(violation_ids(&rehearsal));
         let is_upgraded = rehearsal.phases.iter().all(|phase| phase.leader.is_some());
+        // `refusal` is the error with which a process exited.
         let has_exit = first.nodes.values().any(|node| node.refusal.is_some());
         let has_loss = !first.losses.is_empty();
         outcomes.extend(is_upgraded.then_some("upgraded"));
@@ -171,7 +173,7 @@ fn mutants_are_found_after_a_correct_run_on_the_same_files() {
         ("MUTANT-LOADER-SKIPS-A-RECORD", "SNAP-3"),
         ("MUTANT-OLD-REGISTRATION-STAYS", "BOOT-2"),
     ] {
-        plan.quirks.with = vec![mutant.to_owned()];
+        plan.quirks.with = vec![mutant.to_owned()]; // Injects the bug.
         assert!(
             violation_ids(&assert_sharing_is_neutral(mutant, &plan)).contains(&invariant),
             "{mutant}"
@@ -189,13 +191,13 @@ fn one_diverged_batch_deep_in_a_log_is_detected() {
     };
     let mut nodes = voters_with(&history_with(isr_change(0, 1, vec![11])));
     nodes[2] = history_with(isr_change(0, 2, vec![11])).node(3, &[0], None);
-    let actual = violation_ids(&assert_sharing_is_neutral(
+    let violations = violation_ids(&assert_sharing_is_neutral(
         "another batch",
         &roll_plan(nodes),
     ));
     assert!(
-        actual.contains(&"LOG-1") && actual.contains(&"LOG-2"),
-        "{actual:?}"
+        violations.contains(&"LOG-1") && violations.contains(&"LOG-2"),
+        "{violations:?}"
     );
 
     let too_new_plan = roll_plan(voters_with(&history_with(isr_change(2, 1, vec![11]))));
@@ -260,12 +262,12 @@ fn a_file_that_changes_after_a_run_is_read_again() {
 
 #[test]
 fn allocations_of_a_second_run_do_not_grow_with_the_log() {
-    let allocated_bytes = |filler_count: usize, disk: fn(&SimDisk) -> SimDisk| {
+    let allocated_bytes = |filler_count: usize, copy_disk: fn(&SimDisk) -> SimDisk| {
         let history = History::new(filler_count);
         let mut plan =
             roll_plan([1, 2, 3].map(|id| history.node(id, &[0], Some(3 * filler_count - 200))));
         for node in &mut plan.nodes {
-            node.disk = disk(&node.disk);
+            node.disk = copy_disk(&node.disk);
         }
         rehearse(&plan);
         allocation_counter::measure(|| drop(rehearse(&plan))).bytes_total
@@ -277,7 +279,7 @@ fn allocations_of_a_second_run_do_not_grow_with_the_log() {
 }
 
 #[test]
-fn a_feature_upgrade_restarts_the_brokers_of_any_cluster() {
+fn a_feature_upgrade_restarts_the_brokers_of_small_and_large_clusters() {
     for partitions in [500, 5_001] {
         let mut history = History::new(0);
         let mut plan = roll_plan(voters_with(
