@@ -46,7 +46,6 @@ impl ResumeFile {
         rest
     }
 
-    /// The seeds that failed, in order.
     pub(super) fn failed_in(&self, seeds: Seeds) -> Vec<Seeds> {
         let failed = self
             .ranges

@@ -304,7 +304,6 @@ impl Summary {
         self.hashes.values().map(|hashes| hashes.len() as u64).sum()
     }
 
-    /// The number of seeds that are not greater than `seed`.
     pub(crate) fn seed_count_up_to(&self, seed: u64) -> u64 {
         let ranges = self.hashes.range(..=seed);
         ranges

@@ -42,7 +42,6 @@ impl CallRecorder {
 }
 
 impl RaftObserver for CallRecorder {
-    /// Records a callback from the replica to its listener.
     fn on_listener_event(&mut self, listener: Listener, event: &Event) {
         let (call, mut batches) = Call::from_event(event);
         if matches!(event, Event::LoadSnapshot(_))
@@ -63,7 +62,6 @@ impl RaftObserver for CallRecorder {
         self.callbacks.push((call, handling));
     }
 
-    /// Records a call from the controller to the replica.
     fn on_raft_call(&mut self, call: RaftCall<'_>) {
         self.calls.push(match call {
             RaftCall::PrepareAppend {

@@ -37,7 +37,6 @@ pub(super) fn port(node: NodeId) -> i32 {
     9000 + node.0
 }
 
-/// Builds and parses the `server.properties` of a node.
 pub(super) fn node_config(setup: &Setup, node: NodeId) -> Result<NodeConfig, CommandRefusal> {
     let (quorum_key, voter_prefix): (_, fn(NodeId) -> String) = match setup.quorum {
         QuorumKind::Static => ("controller.quorum.voters", |id| format!("{id}@")),
@@ -114,7 +113,6 @@ pub(super) fn format_disk(
     Ok(disk)
 }
 
-/// Reads the batches of all metadata log segments.
 pub(super) fn read_log_batches(disk: &mut SimDisk) -> Result<Vec<Batch>, CommandRefusal> {
     let mut batches = Vec::new();
     for name in segment_names(disk) {

@@ -132,7 +132,6 @@ impl PlanRunner<'_> {
     }
 }
 
-/// Removes a file or folder if it exists.
 fn remove(disk: &mut SimDisk, name: &str) {
     let _ = disk.remove(name).or_else(|_| disk.remove_dir(name));
 }

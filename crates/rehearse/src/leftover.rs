@@ -9,21 +9,21 @@ use crate::facts::{max_level, requested_levels, supported_range};
 use crate::plan::Step;
 use crate::plan_runner::PlanRunner;
 
-/// The registration of a controller or broker that may be gone.
+/// The registration of a controller or broker that is stopped or may no longer exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LeftoverRegistration {
     pub id: NodeId,
-    pub(crate) owner: Owner,
+    pub(crate) owner: NodeKind,
     /// Whether a step has stopped the node. If `false`, the input has no node with this id and role.
     pub(crate) is_stopped: bool,
-    /// The feature whose upgrade this registration blocks, and the highest level that the registration supports.
+    /// The feature whose upgrade this registration blocks, and the highest level that it supports; `None` if it blocks none.
     pub(crate) blocks: Option<(String, i16)>,
 }
 
 /// The kind of node that registered, which determines the remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Owner {
+pub(crate) enum NodeKind {
     Voter,
     /// A controller outside the voter set.
     Controller {
@@ -36,7 +36,7 @@ pub(crate) enum Owner {
 impl LeftoverRegistration {
     /// Whether the node is a voter that is only missing from the input, and presumably runs.
     pub(crate) fn is_absent_voter(&self) -> bool {
-        self.owner == Owner::Voter && !self.is_stopped
+        self.owner == NodeKind::Voter && !self.is_stopped
     }
 }
 
@@ -67,7 +67,7 @@ impl PlanRunner<'_> {
         for controller in cluster.controllers() {
             let id = NodeId(controller.controller_id);
             if self.stopped.contains(&id) || !self.is_controller(id) {
-                leftovers.push(leftover(id, controller_owner(active, id), &|name| {
+                leftovers.push(leftover(id, controller_kind(active, id), &|name| {
                     let mut features = controller.features.iter();
                     let feature = features.find(|feature| feature.name == name);
                     feature.map_or(0, |feature| feature.max_supported_version)
@@ -80,7 +80,9 @@ impl PlanRunner<'_> {
             let lost_role =
                 machine.is_some_and(|machine| !machine.has_role(config::ProcessRole::Broker));
             if lost_role || self.stopped.contains(&id) || self.unused_brokers.contains(&id) {
-                leftovers.push(leftover(id, Owner::Broker, &|name| max_level(broker, name)));
+                leftovers.push(leftover(id, NodeKind::Broker, &|name| {
+                    max_level(broker, name)
+                }));
             }
         }
         leftovers.retain(|leftover| leftover.blocks.is_some() || !leftover.is_absent_voter());
@@ -88,13 +90,13 @@ impl PlanRunner<'_> {
     }
 }
 
-fn controller_owner(active: NodeView<'_>, id: NodeId) -> Owner {
+fn controller_kind(active: NodeView<'_>, id: NodeId) -> NodeKind {
     if active.voters().voter(id).is_some() {
-        return Owner::Voter;
+        return NodeKind::Voter;
     }
     let table = active.rules().features;
     let version = active.image().features().metadata_version();
-    Owner::Controller {
+    NodeKind::Controller {
         can_unregister: version
             .is_some_and(|version| table.supports(version, Capability::ControllerUnregistration)),
         is_quorum_static: active.log_kraft_version() == 0,

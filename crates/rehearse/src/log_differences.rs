@@ -11,7 +11,7 @@ use super::inventory::{Inventory, Relation, StoredLog};
 use super::loss::changes_state;
 use super::plan::Plan;
 
-/// [`Inventory::differences`] of the plan's directories.
+/// Describes how the metadata logs of the plan's nodes differ: see [`Inventory::differences`].
 pub fn differences(plan: &Plan) -> Vec<String> {
     Inventory::of(plan).differences()
 }
@@ -88,6 +88,7 @@ impl Inventory {
             .collect()
     }
 
+    /// The first offset since `from` of a state change that may be committed. `from` itself if only a snapshot covers that offset.
     fn first_state_change(&self, log: &StoredLog, from: i64) -> Option<i64> {
         if from < log.start() {
             return Some(from);

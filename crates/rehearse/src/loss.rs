@@ -1,4 +1,4 @@
-//! Metadata records that a log held before a phase and that are lost after it.
+//! Metadata records that a log held before a phase (the first start, or one step of a plan) and that are lost after it.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +39,7 @@ impl LossCause {
 
 pub(super) type LogsByNode = BTreeMap<NodeId, LogBatches>;
 
-/// Whether a batch changes state that the next start would not write again.
+/// Whether a batch has more than no-ops, leader changes and controller registrations, which every start writes again.
 pub(super) fn changes_state(batch: &Batch) -> bool {
     if batch.is_control() {
         let records = batch.control_records().unwrap_or_default();

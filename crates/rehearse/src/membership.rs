@@ -33,7 +33,7 @@ impl PlanRunner<'_> {
 
     pub(super) fn reformat(&mut self, id: NodeId) {
         self.stop(&[id]);
-        self.replication.wipe(id);
+        self.replication.record_wipe(id);
         self.format(id, self.cluster.machine(id).rules().release);
         self.stopped.remove(&id);
         self.start(&[id], &StartOrder::default());
@@ -43,6 +43,7 @@ impl PlanRunner<'_> {
         let server = self.cluster.machine(id).config().server();
         let is_static = !server.quorum_voters.is_empty();
         let voters = (!is_static).then_some(FormatVoters::NoInitialControllers);
+        // `Again` empties a directory that is already formatted.
         self.cluster.act(DiskAction::Format(Format {
             formatted: Some(ReformatPolicy::Again),
             ..Format::new([id], Some(release), voters)

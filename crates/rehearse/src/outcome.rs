@@ -24,9 +24,7 @@ use super::tools::ToolOutput;
 #[derive(Clone, Debug, Default)]
 pub struct Rehearsal {
     pub seed: u64,
-    /// The point at which a process was killed, if any.
     pub crash: Option<CrashPoint>,
-    /// The phases in the order in which they ran.
     pub phases: Vec<PhaseOutcome>,
     /// The executed actions as scenario commands, preceded by the nodes' configurations and directories.
     pub script: Vec<Command>,
@@ -44,7 +42,7 @@ pub struct Rehearsal {
 #[derive(Clone, Debug)]
 pub struct PhaseOutcome {
     pub verdict: PhaseVerdict,
-    /// The node that was active at the end.
+    /// The active controller at the end, if there is one.
     pub leader: Option<NodeId>,
     pub end: PhaseEnd,
     /// The duration of the phase, in simulated time.
@@ -80,7 +78,7 @@ pub struct PhaseOutcome {
 /// The state of the quorum at the end of a phase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PhaseVerdict {
-    /// A node is active.
+    /// A controller is active.
     Active,
     /// Some processes are running, but none of them is active.
     NoLeader,
@@ -114,11 +112,11 @@ pub struct NodeOutcome {
     pub release: Release,
     /// The exit message of the process, including Kafka's error, or `None` if it did not exit with an error.
     pub refusal: Option<String>,
-    /// The category of the exit (`refusal`) or of the endless loop (`hangs`), if either occurred.
+    /// The category of the error exit or of the endless loop, if either occurred.
     pub exit: Option<ExitReason>,
     /// The Java exception that Kafka logs for `refusal`, if it is known.
     pub exception: Option<&'static str>,
-    /// The leader that its replica knows at the end of the phase, or `None` if it knows none or is not running.
+    /// The leader that its Raft replica knows at the end of the phase, or `None` if it knows none or is not running.
     pub leader: Option<NodeId>,
     /// A description of the endless loop that the process is in. Kafka's process stays alive but makes no progress.
     pub hangs: Option<String>,
@@ -140,7 +138,6 @@ pub struct Rollback {
 }
 
 impl Rehearsal {
-    /// Whether any phase lost records, entities or committed messages.
     pub fn has_losses(&self) -> bool {
         self.phases.iter().any(PhaseOutcome::has_losses)
     }
@@ -175,7 +172,6 @@ impl PhaseOutcome {
 }
 
 impl NodeOutcome {
-    /// Whether the process has exited or hangs.
     pub(crate) fn is_down(&self) -> bool {
         self.refusal.is_some() || self.hangs.is_some()
     }
@@ -196,7 +192,6 @@ impl NodeOutcome {
 pub struct ActivationOutcome {
     /// The leader epoch in which the controller became active.
     pub epoch: i32,
-    /// Where the bootstrap records came from.
     pub source: SourceKind,
     /// The bootstrap records that were appended, transaction markers not counted.
     pub records: Vec<VersionedRecord>,

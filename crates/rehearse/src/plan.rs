@@ -29,7 +29,6 @@ pub struct Plan {
     pub phase_limit: Time,
     /// The initial wall-clock time of the nodes, in milliseconds since 1970.
     pub clock_ms: i64,
-    /// The point at which a process is killed, if any.
     pub crash: Option<CrashPoint>,
     /// The rollback check: whether each phase tries a rollback to the earlier releases.
     pub way_back: RollbackCheck,
@@ -48,7 +47,7 @@ pub enum CrashPoint {
     Message { node: NodeId, at: Time },
 }
 
-/// A node that is to be rehearsed.
+/// A node with its configuration and disk before the first start.
 #[derive(Clone, Debug)]
 pub struct PlannedNode {
     pub config: NodeConfig,
@@ -79,7 +78,7 @@ pub enum Step {
     CreateTopic(String, u32),
     /// Updates a feature level. In a plan without [`Step::RollBrokers`], the brokers that do not support the level are rolled first.
     ///
-    /// The feature `release-version` with a level of metadata.version means `kafka-features --release-version`.
+    /// If `feature` is `release-version`, the step is `kafka-features --release-version`, and `level` is a metadata.version level.
     UpdateFeature {
         feature: String,
         level: i16,
@@ -110,22 +109,17 @@ pub enum Edit {
         key: String,
         value: Option<String>,
     },
-    /// Writes a file.
+    /// Writes the file with this full path.
     Put {
         node: NodeId,
-        /// The full path.
         file: String,
         content: Bytes,
     },
     /// Replaces the metadata log and snapshots of one node with those of another. Each node keeps its own `quorum-state`.
     CopyLog { from: NodeId, to: NodeId },
-    /// A file or folder is moved out of the directories.
-    Remove {
-        node: NodeId,
-        /// The full path.
-        file: String,
-    },
-    /// `kafka-storage format`
+    /// Moves the file or folder with this full path out of the directories.
+    Remove { node: NodeId, file: String },
+    /// Runs `kafka-storage format`.
     Format(Format),
     /// Renames a file or folder. Anything at the target path is moved out of the directories.
     Move {
@@ -144,7 +138,7 @@ pub enum Edit {
 pub enum PhaseFault {
     /// The process crashes at a disk operation, counted from the beginning of the phase, and restarts after a second.
     Crash(NodeId, DiskPoint),
-    /// Half of the nodes that have just become leader or active are isolated from all others, each for up to six seconds.
+    /// A node that has just become leader or active is, in half of the cases, isolated from all others for up to six seconds.
     LeadersCutOff,
 }
 
@@ -198,7 +192,6 @@ impl Step {
 }
 
 impl NodeChanges {
-    /// Switches the nodes to `release`, and keeps their configurations.
     pub(crate) fn for_release(ids: &[NodeId], release: Release) -> Self {
         NodeChanges {
             releases: ids.iter().map(|id| (*id, release)).collect(),
@@ -208,7 +201,6 @@ impl NodeChanges {
 }
 
 impl Edit {
-    /// Sets a property, or removes it if `value` is `None`.
     pub(crate) fn set(node: NodeId, key: &str, value: Option<String>) -> Self {
         let key = key.to_owned();
         Edit::Set { node, key, value }

@@ -50,7 +50,7 @@ pub(super) struct PlanRunner<'a> {
     pub(super) abandoned_brokers: Vec<NodeId>,
     /// The nodes that are down because the plan has stopped them or not yet started them.
     pub(super) stopped: BTreeSet<NodeId>,
-    /// Brokers that are simulated from their registrations, although they may be gone.
+    /// Brokers that look decommissioned, but are still simulated from their registrations.
     pub(super) unused_brokers: Vec<NodeId>,
     pub(super) audit: Option<StepAudit>,
 }
@@ -196,7 +196,6 @@ impl<'a> PlanRunner<'a> {
         }
     }
 
-    /// Sends the request of a step, if it has one.
     pub(super) fn request(&mut self, step: &Step) {
         match step {
             Step::CreateTopic(name, partitions) => self.send(ClientAction::CreateTopic {
@@ -256,7 +255,7 @@ impl<'a> PlanRunner<'a> {
             let pause = delays.get(&id).copied().unwrap_or(elapsed);
             self.cluster.director.allow_restart(now + pause, id);
         }
-        // This is needed even if all nodes start at once: before its start, a cluster looks as if every process had exited.
+        // This is needed even if all nodes start at once: until the starts are processed, every process appears to have exited.
         let last = delays.into_values().max().unwrap_or(elapsed);
         self.run_until(last, |_| false);
     }
@@ -391,7 +390,7 @@ impl<'a> PlanRunner<'a> {
         }
     }
 
-    /// Stops injecting a fault. Returns whether it fired.
+    /// Stops injecting a fault. Returns whether it fired. `faults_before` is the fault count at the start of the phase.
     pub(super) fn end_fault(&mut self, fault: &PhaseFault, faults_before: u64) -> bool {
         match fault {
             PhaseFault::Crash(node, _) => {
@@ -414,7 +413,7 @@ impl<'a> PlanRunner<'a> {
         let planned_ids = self.plan.node_ids();
         let known: Vec<NodeId> = planned_ids.chain(self.abandoned_brokers.clone()).collect();
         let mut is_quiet = false;
-        // Only an active controller knows which other brokers there are.
+        // The registered brokers that are not in the plan can be started only once an active controller has loaded the metadata.
         self.run_until(limit, |run| {
             is_quiet = quiet.is_reached(run);
             is_quiet || !brokers_to_start(run, &known).is_empty()
@@ -429,8 +428,8 @@ impl<'a> PlanRunner<'a> {
             quiet = QuiescenceDetector::default();
             is_quiet = self.run_until(limit, |run| quiet.is_reached(run));
         }
-        if let Some(more) = time_to_register(self.run()).filter(|_| !is_quiet) {
-            is_quiet = self.run_until(more, |run| quiet.is_reached(run));
+        if let Some(extra_time) = time_to_register(self.run()).filter(|_| !is_quiet) {
+            is_quiet = self.run_until(extra_time, |run| quiet.is_reached(run));
         }
         self.quiet_since = quiet.since();
         is_quiet

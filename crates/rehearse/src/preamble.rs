@@ -11,10 +11,9 @@ use scenario::action::{Declaration, QuorumKind};
 
 use super::plan::Plan;
 
-/// The lines of a `server.properties`, by key.
-type Lines = BTreeMap<String, String>;
+/// The values in a `server.properties`, by key.
+type Settings = BTreeMap<String, String>;
 
-/// Declares the nodes, their configurations and the clocks.
 pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
     let ids = |role| {
         let configs = plan.all_configs();
@@ -52,7 +51,7 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
 
 /// The declarations that change a node's `server.properties` from `before` to `after`. Secrets and unknown properties are omitted, so a
 /// written scenario does not reproduce a failure that a wrong password causes.
-pub(super) fn config_changes(id: NodeId, before: &Lines, after: &Lines) -> Vec<Declaration> {
+pub(super) fn config_changes(id: NodeId, before: &Settings, after: &Settings) -> Vec<Declaration> {
     let node = Some(Spanned::unspanned(id));
     let spanned = |key: &str| Spanned::unspanned(key.to_owned());
     let unset = before.keys().filter(|key| !after.contains_key(*key));

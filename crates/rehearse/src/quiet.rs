@@ -36,7 +36,7 @@ impl QuiescenceDetector {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct ClusterState {
     digest: u64,
-    /// A node is active, and all running nodes are registered and have no pending work.
+    /// A controller is active, and all running nodes are registered and have no pending work.
     settled: bool,
     /// No process is running, and none will be restarted.
     all_exited: bool,
@@ -71,7 +71,7 @@ impl ClusterState {
     }
 }
 
-/// The brokers that are known only from the metadata and have not been started yet.
+/// The brokers that are known only from the metadata and have not been started yet, other than those in `except`.
 pub(super) fn brokers_to_start(run: &Run, except: &[NodeId]) -> Vec<NodeId> {
     let active = run
         .active_process()
@@ -83,8 +83,8 @@ pub(super) fn brokers_to_start(run: &Run, except: &[NodeId]) -> Vec<NodeId> {
         .into_iter()
         .flat_map(|loader| loader.image.cluster().brokers())
         .map(|broker| NodeId(broker.broker_id));
-    let is_in_input = |id: NodeId| run.world().machine(id).is_some() || except.contains(&id);
-    ids.filter(|id| !is_in_input(*id)).collect()
+    let is_excluded = |id: NodeId| run.world().machine(id).is_some() || except.contains(&id);
+    ids.filter(|id| !is_excluded(*id)).collect()
 }
 
 /// The extra time that a broker may need after a phase: it cannot register until the session of its previous process expires.

@@ -43,14 +43,14 @@ pub(super) fn rollbacks<'a>(
 
 /// Why a restart of all nodes on `release` fails, or `None` if it succeeds and loses nothing.
 fn rollback_obstacle(
-    mut trial: PlanRunner<'_>,
+    mut runner: PlanRunner<'_>,
     release: Release,
     mut auditor: Auditor<'_>,
 ) -> Option<String> {
-    let before = trial.logs();
-    let changes = NodeChanges::for_release(&trial.cluster.ids(), release);
-    trial.run_phase(Some(&Step::Restart(changes, StartOrder::default())));
-    let run = &trial.cluster.run;
+    let before = runner.logs();
+    let changes = NodeChanges::for_release(&runner.cluster.ids(), release);
+    runner.run_phase(Some(&Step::Restart(changes, StartOrder::default())));
+    let run = &runner.cluster.run;
     let exit = |machine: &Machine| {
         let down = machine.down_reason().filter(|down| down.is_error_exit())?;
         Some(format!("node {} exits: {down}", machine.id()))
@@ -72,6 +72,6 @@ fn rollback_obstacle(
         return Some(format!("it loses {}", entity_list(&missing)));
     }
     let is_lost = !losses(&before, run, Some(active), auditor.inventory).is_empty()
-        || !trial.replication.compare(run).losses.is_empty();
+        || !runner.replication.compare(run).losses.is_empty();
     is_lost.then(|| "records are lost".to_owned())
 }

@@ -74,7 +74,6 @@ impl Assumption {
         }
     }
 
-    /// Whether `other` implies this assumption.
     pub(crate) fn follows_from(&self, other: &Assumption) -> bool {
         match (self, other) {
             (

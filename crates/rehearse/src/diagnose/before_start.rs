@@ -15,7 +15,7 @@ use super::finding::{Finding, RecoveryProcedure};
 use super::logs::{copy_log, log_difference_findings, restore_log};
 use super::quorum::Quorum;
 use super::shared_procedures::{move_away, newest_release};
-use crate::inventory::{DamageKind, Inventory, StoredLog, original_segment};
+use crate::inventory::{DamageKind, Inventory, StoredLog, original_segment_name};
 use crate::plan::{Edit, Plan, PlannedNode};
 use crate::plan_runner::PlanRunner;
 
@@ -162,7 +162,7 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
         let move_aside = is_snapshot.then(|| move_away(log.node, &damage.file, why));
         let source = newest_intact.filter(|_| kind != FileKind::Legacy);
         let replacements = source.map(|from| [copy_log(from.node, &[log.node]), resync(machine)]);
-        let rename_back = original_segment(path::file_name(&damage.file)).map(|name| {
+        let rename_back = original_segment_name(path::file_name(&damage.file)).map(|name| {
             let (node, from) = (log.node, damage.file.clone());
             let to = path::join(&log.folder(), name);
             RecoveryProcedure::new(

@@ -285,7 +285,6 @@ fn remove_damaged_file(facts: &NodeFacts, location: &FileLocation) -> Option<Rec
     Some(move_away(facts.node, &location.file, why))
 }
 
-/// Whether Kafka would give this name to a snapshot.
 fn is_snapshot_name(name: &str) -> bool {
     let parsed = parse_name(name).ok().flatten();
     parsed.is_some_and(|parsed| snapshot_file_name(parsed.id) == name)

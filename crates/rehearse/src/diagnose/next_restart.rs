@@ -75,7 +75,7 @@ fn absent_nodes_warning(
         let bugs = [
             (!hazards.inherited.is_empty(), RETURNING_CONFIG),
             (!hazards.lost_users.is_empty(), LOST_USERS),
-            (hazards.fails, FAILED_REPLAY),
+            (hazards.replay_fails, FAILED_REPLAY),
         ];
         bugs.into_iter()
             .find_map(|(applies, bug)| applies.then_some(bug))
@@ -196,7 +196,7 @@ impl NextRestart {
                 ),
             ));
         }
-        if hazards.fails {
+        if hazards.replay_fails {
             self.faults.push(finding(
                 "a restart cannot replay the metadata log",
                 format!("cannot replay the log on {release} ({FAILED_REPLAY}): start on 4.2 or later, or {SNAPSHOT_ADVICE}"),

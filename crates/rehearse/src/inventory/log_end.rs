@@ -23,12 +23,12 @@ pub(super) fn evidence_of_later_records(
         return None;
     }
     let (last_epoch, end) = logs.iter().map(StoredLog::position).max()?;
-    let intact = voter_logs.filter(|log| log.end > 0 && !log.lacks_last_segment);
+    let intact = voter_logs.filter(|log| log.end > 0 && !log.may_lack_last_segment);
     let has_intact_majority = intact.count() > voters.len() / 2;
     // A leader flushes the first record of its epoch before any other node can follow it in that epoch.
     let log = logs.iter().find(|log| {
         log.followed_epoch > Some(last_epoch)
-            || log.end == end && log.lacks_last_segment && !has_intact_majority
+            || log.end == end && log.may_lack_last_segment && !has_intact_majority
     });
     log.map(|log| (log.node, log.folder()))
         .or_else(|| partitions.newer_than_metadata())

@@ -45,7 +45,7 @@ pub use self::live::{Skew, catch_up};
 pub(crate) use self::obligation::{Obligation, ObligationScope};
 pub(crate) use self::relation::Relation;
 pub use self::salvage::{DamageKind, FileDamage};
-pub(super) use self::stored_log::{StoredLog, original_segment};
+pub(super) use self::stored_log::{StoredLog, original_segment_name};
 use super::messages::{CopySummaries, Metadata, Partitions, Segments};
 use super::plan::{Plan, PlannedNode};
 
@@ -63,7 +63,7 @@ pub struct Inventory {
     obligations: Vec<Obligation>,
     /// The node and path of a folder that refers to newer records than any metadata log has, if there is one.
     pub(crate) later_records: Option<(NodeId, String)>,
-    /// The offset from which the runs check metadata images. Known bugs can corrupt earlier images, which later input records correct.
+    /// Runs check metadata images only from this offset on: below it, a known bug may cause damage that a later input record repairs.
     pub(crate) first_checked_image: i64,
     folders: Vec<Folder>,
     /// The folders of topics that disappear at offsets that no input log covers.
@@ -94,7 +94,7 @@ fn logs_of(node: &PlannedNode) -> BTreeSet<(String, String)> {
 
 impl Inventory {
     /// Reads every metadata log, bootstrap file and partition folder on the disks of the plan's nodes. Those disks have no segments
-    /// of topics, so messages count as unchecked unless they are lost.
+    /// of topics, so topic messages are reported as unchecked, unless the other files prove a loss.
     pub fn of(plan: &Plan) -> Self {
         Self::with_segments(plan, &Segments::new())
     }
@@ -305,7 +305,6 @@ impl Inventory {
         self.partition_dirs(node).is_empty() && self.expected.iter().any(has_topic)
     }
 
-    /// The directories in which a node has partition folders.
     pub(crate) fn partition_dirs(&self, node: NodeId) -> BTreeSet<&str> {
         let local = self.folders.iter().filter(|folder| folder.node == node);
         local.map(|folder| folder.dir.as_str()).collect()

@@ -8,7 +8,7 @@ use super::comparison::{LogStatus, Uncertainty};
 use super::contents::Contents;
 use super::stored_log::StoredLog;
 use crate::Plan;
-use crate::messages::other_owner;
+use crate::messages::mismatched_disk_owner;
 
 /// A proof obligation: a part of the metadata whose survival must be verified, and the result.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,7 +54,7 @@ impl Obligation {
     }
 }
 
-/// The voters listed in the configurations and in the logs. If all logs are empty, the bootstrap files replace them.
+/// The voters listed in the configurations and in the logs. If all logs are empty, the bootstrap files are read instead.
 pub(super) fn voters(plan: &Plan, logs: &[StoredLog], contents: &[Contents]) -> BTreeSet<NodeId> {
     let listed = plan.servers().flat_map(|server| &server.quorum_voters);
     let mut voters: BTreeSet<NodeId> = listed.map(|(id, _)| *id).collect();
@@ -68,12 +68,12 @@ pub(super) fn voters(plan: &Plan, logs: &[StoredLog], contents: &[Contents]) -> 
     voters
 }
 
-/// Whether the disk of a voter is missing from the input. A node with a wrong `node.id` counts as the voter whose disk it has.
+/// Whether the disk of a voter is missing from the input. A disk under a wrong `node.id` is attributed to its real owner.
 pub(super) fn lacks_voter(plan: &Plan, voters: &BTreeSet<NodeId>) -> bool {
-    let is_unconfigured = |id: &NodeId| voters.contains(id) && plan.node(*id).is_none();
+    let is_absent_voter = |id: &NodeId| voters.contains(id) && plan.node(*id).is_none();
     let owner = |node| {
-        other_owner(node)
-            .filter(is_unconfigured)
+        mismatched_disk_owner(node)
+            .filter(is_absent_voter)
             .unwrap_or(node.id())
     };
     !voters.is_subset(&plan.nodes.iter().map(owner).collect())

@@ -32,15 +32,16 @@ pub(super) enum Evidence {
     Identical,
     /// A log is corrupt, and what can be read of it is identical.
     ReadablePart,
-    /// The metadata is equal on both sides of a gap.
+    /// One log ends before the other begins, and the metadata is equal on both sides of that gap.
     EqualAcrossGap,
-    /// The metadata after a gap has every change of the log before it, and more.
+    /// One log ends before the other begins, and the later one has every change of the earlier one, and more.
     ExtendedAcrossGap,
 }
 
 /// The cached comparisons of one log. A comparison can replay a whole snapshot, and every run needs the same results.
 #[derive(Debug, Default)]
 pub(super) struct Cache {
+    /// By the node and the folder of the other log.
     pub(super) relations: Mutex<BTreeMap<(NodeId, String), Arc<Relation>>>,
-    pub(super) last_state: Mutex<Option<(i64, Arc<State>)>>,
+    pub(super) state_at_offset: Mutex<Option<(i64, Arc<State>)>>,
 }

@@ -19,7 +19,7 @@ pub(crate) const RETURNING_CONFIG: &str = "CONFIG-OF-A-DELETED-TOPIC";
 pub(crate) const LOST_USERS: &str = "LOST-SCRAM-USERS";
 pub(crate) const FAILED_REPLAY: &str = "KAFKA-19497";
 
-/// The effects of these three bugs on one log.
+/// The effects on one log of the three known bugs whose ids are above.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReplayHazards {
     /// The topic and key of each config that an existing topic wrongly inherits from a deleted topic of the same name.
@@ -27,7 +27,7 @@ pub(crate) struct ReplayHazards {
     /// The configs of deleted topics, which a new topic of the same name would inherit.
     pub(crate) orphaned: BTreeSet<(String, String)>,
     pub(crate) lost_users: BTreeSet<String>,
-    pub(crate) fails: bool,
+    pub(crate) replay_fails: bool,
 }
 
 impl ReplayHazards {
@@ -157,7 +157,7 @@ pub(crate) fn snapshot_differences(log: &StoredLog, other: &StoredLog) -> Option
         .then(|| entities.clone())
 }
 
-/// A snapshot, and the batches after it.
+/// What a node replays: a snapshot, its configs of deleted topics (`orphans`), and the batches after it.
 pub(crate) struct Replay<'a> {
     snapshot: Vec<VersionedRecord>,
     orphans: Vec<VersionedRecord>,
@@ -165,7 +165,7 @@ pub(crate) struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// The records that the node of `log` replays at startup, including those fetched from `newest`. `None` if there is no hazard.
+    /// The records that the node of `log` replays at startup, and those it fetches from `newest`. `None` if there is no hazard.
     pub(crate) fn of(log: &'a StoredLog, newest: &'a StoredLog) -> Option<Self> {
         let latest = log.latest_snapshot();
         let is_prefix = log.end >= newest.start()
@@ -205,7 +205,7 @@ impl<'a> Replay<'a> {
         )
     }
 
-    /// The replay of all that `log` has retained. `None` if no snapshot lies within it, or it has no hazard.
+    /// The replay of all that `log` has retained. `None` if it has no hazard, or a restart would replay just as much.
     pub(crate) fn of_whole_log(log: &'a StoredLog) -> Option<Self> {
         let usable = log
             .intact_snapshots()
@@ -281,7 +281,8 @@ impl<'a> Replay<'a> {
             inherited,
             orphaned,
             lost_users: lost.map(|user| user.name.clone()).collect(),
-            fails: rules.safeguards != non_failing.safeguards && self.image(rules, &[]).is_none(),
+            replay_fails: rules.safeguards != non_failing.safeguards
+                && self.image(rules, &[]).is_none(),
         })
     }
 }

@@ -50,7 +50,6 @@ pub(super) struct Gap {
     pub(super) is_torn_tail: bool,
 }
 
-/// The batches and gaps of a file, in order.
 pub(super) fn batches_and_gaps<'a>(
     file: &'a str,
     bytes: &'a Bytes,
@@ -77,16 +76,16 @@ pub(super) fn batches_and_gaps<'a>(
     })
 }
 
-/// The header's length field. The CRC does not cover it.
-const LENGTH: std::ops::Range<usize> = 8..LOG_OVERHEAD;
-const MAGIC_OFFSET: usize = 16;
+/// The bytes of the batch length in the header. The CRC does not cover them.
+const LENGTH_FIELD: std::ops::Range<usize> = 8..LOG_OVERHEAD;
+const MAGIC_POSITION: usize = 16;
 /// Producer id, producer epoch and base sequence, which are all -1 in a metadata log.
 const PRODUCER: std::ops::Range<usize> = 43..57;
 
 /// Whether a valid batch begins at byte `at`. The fixed fields are compared first, to avoid a checksum at each position.
 fn begins_batch(bytes: &Bytes, at: usize) -> bool {
     bytes.get(at..at + BATCH_OVERHEAD).is_some_and(|header| {
-        header[MAGIC_OFFSET] == 2
+        header[MAGIC_POSITION] == 2
             && header[PRODUCER].iter().all(|byte| *byte == 0xff)
             && matches!(read_batches("", bytes, at as u64).next(), Some(Ok(_)))
     })
@@ -97,7 +96,7 @@ fn begins_batch(bytes: &Bytes, at: usize) -> bool {
 fn is_torn(corrupt: &Corrupt, tail: &[u8]) -> bool {
     let is_complete = || {
         let mut batch = tail.to_vec();
-        batch[LENGTH].copy_from_slice(&((tail.len() - LOG_OVERHEAD) as i32).to_be_bytes());
+        batch[LENGTH_FIELD].copy_from_slice(&((tail.len() - LOG_OVERHEAD) as i32).to_be_bytes());
         matches!(read_batches("", &batch.into(), 0).next(), Some(Ok(_)))
     };
     corrupt.damage == Damage::Torn

@@ -35,7 +35,7 @@ pub(crate) struct StoredLog {
     pub(crate) is_configured: bool,
     pub(crate) is_controller: bool,
     pub(crate) cluster_id: Option<String>,
-    /// The offsets of all valid batches, with their epochs.
+    /// The contiguous offset ranges of the valid batches, each with its leader epoch.
     pub(super) epochs: Vec<(Range<i64>, i32)>,
     /// The valid batches other than no-ops, by base offset.
     pub(crate) batches: BTreeMap<i64, Batch>,
@@ -44,13 +44,13 @@ pub(crate) struct StoredLog {
     /// The offset that the log is known to have reached, although its last records may be unreadable.
     pub(crate) end: i64,
     /// Whether an index, a snapshot or an empty segment suggests that records followed the last batch. A crash can cause that too.
-    pub(super) lacks_last_segment: bool,
+    pub(super) may_lack_last_segment: bool,
     /// The epoch in `quorum-state`, if that file records another node as the leader.
     pub(super) followed_epoch: Option<i32>,
     /// Append time of the last valid batch, in ms since 1970.
     pub(super) last_append_ms: i64,
     pub(super) snapshots: Vec<(OffsetAndEpoch, Snapshot)>,
-    /// `bootstrap.checkpoint` and the zero checkpoint.
+    /// `bootstrap.checkpoint`, and the snapshot file at offset 0, which also holds bootstrap records.
     pub(super) bootstrap: Vec<Snapshot>,
     pub(crate) damage: Vec<FileDamage>,
     pub(super) cache: Arc<Cache>,
@@ -81,7 +81,7 @@ pub(super) fn files_by_offset(
 }
 
 /// The original name of a renamed segment such as `00000000000000000000.log.bak`. Suffixes that Kafka itself adds are ignored.
-pub(crate) fn original_segment(name: &str) -> Option<&str> {
+pub(crate) fn original_segment_name(name: &str) -> Option<&str> {
     let offset = name.split_once(".log")?.0;
     let is_renamed = FileKind::from_name(name) == FileKind::Unknown
         && offset.parse::<u64>().is_ok()
@@ -123,7 +123,7 @@ impl StoredLog {
         log.check_offset_range(disk, &folder, segments.first().map(|(base, ..)| *base));
         if let Some((base, _, bytes)) = segments.last() {
             let last_index = files_by_offset(disk, &folder, ".index").pop();
-            log.lacks_last_segment = last_index.is_some_and(|(offset, ..)| offset > *base)
+            log.may_lack_last_segment = last_index.is_some_and(|(offset, ..)| offset > *base)
                 || log.snapshot_end() > log_end.max(*base)
                 || bytes.is_empty() && log.snapshot_end() < *base;
         }
@@ -256,7 +256,7 @@ impl StoredLog {
     fn read_renamed_segments(&mut self, disk: &SimDisk, folder: &str, mut log_end: i64) {
         for file in disk
             .files_in(folder)
-            .filter(|file| original_segment(file.name).is_some())
+            .filter(|file| original_segment_name(file.name).is_some())
         {
             let (name, bytes) = (path::join(folder, file.name), file.content());
             let new_batches = || {
@@ -370,10 +370,10 @@ impl StoredLog {
             .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
         // A leader writes the entry of its epoch before the first batch, so a crash can leave an entry at the end of the log. For an
         // empty log, that is indistinguishable from a truncated segment.
-        let epoch = epochs.and_then(|epochs| Some(epochs.last()?.start_offset));
-        let epoch = epoch
+        let epoch_start = epochs.and_then(|epochs| Some(epochs.last()?.start_offset));
+        let epoch_start = epoch_start
             .map(|start| start.saturating_add(i64::from(first_segment.is_none() || self.end == 0)));
-        let traces = producers
+        let hints = producers
             .map(|(offset, file, _)| (offset, file))
             .into_iter();
         let state_file = path::join(folder, quorum_state::FILE_NAME);
@@ -385,8 +385,8 @@ impl StoredLog {
         let was_leader = leader.is_some_and(|(id, _)| id == self.node);
         self.followed_epoch = leader.filter(|_| !was_leader).map(|(_, epoch)| epoch);
         // A new leader appends a record immediately, so a former leader's log must have reached offset 1.
-        let traces = traces.chain(was_leader.then_some((1, state_file)));
-        let reached = traces.chain(epoch.map(|offset| (offset, file))).max();
+        let hints = hints.chain(was_leader.then_some((1, state_file)));
+        let reached = hints.chain(epoch_start.map(|offset| (offset, file))).max();
         if let Some((offset, file)) = reached.filter(|(offset, _)| *offset > self.end) {
             let (name, end) = (path::file_name(&file), self.end);
             if !self.is_corrupt() {
@@ -397,8 +397,8 @@ impl StoredLog {
             }
             self.end = offset;
         }
-        let covered = self.snapshots.last().map_or(0, |(id, _)| id.offset);
-        if let Some(start) = first_segment.filter(|start| *start > covered) {
+        let snapshot_end = self.snapshots.last().map_or(0, |(id, _)| id.offset);
+        if let Some(start) = first_segment.filter(|start| *start > snapshot_end) {
             let reason = format!(
                 "the log begins at offset {start}, and no snapshot holds the records before it"
             );

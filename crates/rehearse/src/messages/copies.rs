@@ -16,14 +16,14 @@ pub(crate) struct CopySummaries {
     pub(crate) segments: Segments,
     /// For each node and folder path, why the log end offset could not be read from the segments.
     pub(crate) unread: BTreeMap<NodeId, BTreeMap<String, UnreadFolder>>,
-    /// The nodes whose copies are declared to omit no file.
+    /// The nodes whose copies are known to omit no file.
     pub(crate) complete: BTreeSet<NodeId>,
-    /// The nodes that are declared not to have been running.
+    /// The nodes that are known to have been stopped when they were copied.
     pub(crate) stopped: BTreeSet<NodeId>,
 }
 
 impl CopySummaries {
-    /// Whether the copy was declared complete, or includes topic segments.
+    /// Whether the copy is known to be complete, or includes topic segments.
     pub(super) fn is_assumed_complete(&self, node: NodeId) -> bool {
         let (read, unread) = (self.segments.get(&node), self.unread.get(&node));
         self.complete.contains(&node)

@@ -14,7 +14,7 @@ use super::copies::CopySummaries;
 use super::log::Log;
 use super::partition::{Folder, Partition, ReplicaFiles};
 use super::placement::has_tiered_storage;
-use super::shutdown::MARKER;
+use super::shutdown::CLEAN_SHUTDOWN_FILE;
 use super::{UnknownReason, UnreadFolder};
 use crate::plan::PlannedNode;
 
@@ -29,7 +29,7 @@ pub(crate) struct FileAnomalies {
     pub(crate) renamed: Vec<(NodeId, String, String)>,
 }
 
-struct Directory<'a> {
+struct DirectoryReader<'a> {
     node: &'a PlannedNode,
     dir: &'a str,
     copies: &'a CopySummaries,
@@ -48,7 +48,7 @@ pub(super) fn read_directory(
     anomalies: &mut FileAnomalies,
 ) {
     let (id, checkpoints) = (node.id(), BTreeMap::new());
-    let mut directory = Directory {
+    let mut directory = DirectoryReader {
         node,
         dir,
         copies,
@@ -107,7 +107,7 @@ pub(super) fn read_directory(
     }
 }
 
-/// The assigned partition, now without a folder, that this folder was renamed from. Suffixes that Kafka itself adds are ignored.
+/// The assigned partition, now without a folder, that this folder was renamed from. `None` if Kafka itself renamed the folder.
 fn original_partition<'a>(
     partitions: &'a mut BTreeMap<String, Partition>,
     (node, folder, topic_id): (NodeId, &str, Uuid),
@@ -126,7 +126,7 @@ fn original_partition<'a>(
     (!seen.contains(name) && partition.record.replicas.contains(&node.0)).then_some(partition)
 }
 
-impl Directory<'_> {
+impl DirectoryReader<'_> {
     /// Parses a file, and records any damage. Returns `None` if the file is missing or damaged.
     fn parse_file<T>(
         &mut self,
@@ -210,7 +210,10 @@ impl Directory<'_> {
             self.anomalies.damaged.push((self.node.id(), path, damage));
         }
         // Recovery truncates the last segment, but it runs only after an unclean shutdown.
-        let is_clean = self.node.disk.has_entry(&path::join(self.dir, MARKER));
+        let is_clean = self
+            .node
+            .disk
+            .has_entry(&path::join(self.dir, CLEAN_SHUTDOWN_FILE));
         for (file, bytes, is_last) in &segments.excess {
             if !is_last || is_clean {
                 let path = path::join(&path::join(self.dir, name), file);
@@ -242,7 +245,7 @@ impl Directory<'_> {
         let [high_watermark, mut start, cleaned] = [HIGH_WATERMARKS, LOG_STARTS, CLEANER_OFFSETS]
             .map(|file| self.checkpoints[file].get(&partition_name).copied());
         let end = segments.as_ref().ok().map(|segments| segments.offsets.end);
-        let is_outdated = self.recreated.contains(&partition_name) && high_watermark > end;
+        let is_of_old_topic = self.recreated.contains(&partition_name) && high_watermark > end;
         let (mut compacted_gaps, mut skips_offsets, mut samples) = (Vec::new(), false, Vec::new());
         if let Ok(segments) = &mut segments {
             self.record_anomalies(name, segments);
@@ -261,8 +264,8 @@ impl Directory<'_> {
                 start = start.max(Some(segments.offsets.start));
             }
         }
-        let high_watermark = high_watermark.filter(|_| !is_outdated);
-        // A recovery point beyond the end proves no loss, because a recreated topic can inherit it. But the end is doubtful then.
+        let high_watermark = high_watermark.filter(|_| !is_of_old_topic);
+        // A recovery point beyond the end proves no loss, because a recreated topic can inherit it. It only makes the end uncertain.
         let flushed = self.checkpoints[RECOVERY_POINTS].get(&partition_name);
         let is_contradicted = flushed
             .zip(end)
@@ -278,7 +281,7 @@ impl Directory<'_> {
                 ) => Folder::Present,
                 _ => folder,
             },
-            has_high_watermarks: high_watermark.is_some() && !is_contradicted,
+            has_high_watermark: high_watermark.is_some() && !is_contradicted,
             compacted_gaps,
             skips_offsets,
             samples,

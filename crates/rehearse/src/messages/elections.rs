@@ -22,6 +22,7 @@ pub(crate) struct Stage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Candidacy {
     InSync,
+    /// The replica is among the eligible leader replicas (ELR).
     Eligible,
     /// The replica is in the ELR, but stays there only after a clean shutdown, which the input does not show.
     EligibleIfClean,
@@ -147,10 +148,10 @@ impl Partitions {
         }
         // The start of a broker that is not in the input cannot be delayed.
         let replicas = unresolved.iter().flat_map(|risk| risk.partition.replicas());
-        let others: BTreeSet<NodeId> = replicas
+        let absent: BTreeSet<NodeId> = replicas
             .filter(|id| !waiting.contains(id) && !placement.emptied.contains(id))
             .collect();
-        let (mut others, mut started) = (Vec::from_iter(others), BTreeSet::new());
+        let (mut absent, mut started) = (Vec::from_iter(absent), BTreeSet::new());
         loop {
             let harmed_count = |id: &NodeId| {
                 unresolved
@@ -163,7 +164,7 @@ impl Partitions {
                 .copied()
                 .filter(|id| harmed_count(id) == 0)
                 .collect();
-            brokers.append(&mut others);
+            brokers.append(&mut absent);
             if brokers.is_empty() {
                 brokers.extend(waiting.iter().copied().min_by_key(harmed_count));
                 if brokers.is_empty() {

@@ -1,8 +1,8 @@
-//! Brokers that load their partitions with an outdated image.
+//! Brokers that load their partitions with an outdated metadata image.
 //!
-//! A broker renames every folder that its first image does not assign to it. If its process waits for a leader and then fetches a
+//! A broker renames to `-stray` every folder that its first image does not assign to it. If it waits for a leader and then fetches a
 //! snapshot, Kafka can publish that snapshot before the later records arrive (`4.4:metadata/…/loader/MetadataLoader.java`,
-//! `stillNeedToCatchUp`). Real 4.4.0 brokers lose this race, so a rehearsal assumes that they do.
+//! `stillNeedToCatchUp`). Real 4.4.0 brokers do publish it early, so a rehearsal assumes that every broker does.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,8 +22,8 @@ impl FirstImages {
         let brokers = run.world().machines().filter_map(|machine| {
             let (id, node) = (machine.id(), machine.process()?);
             let is_starting = node.broker()?.state() == BrokerState::Starting;
-            let (process, is_at_risk) = self.0.entry(id).or_default();
-            if std::mem::replace(process, machine.starts()) != machine.starts() {
+            let (start_count, is_at_risk) = self.0.entry(id).or_default();
+            if std::mem::replace(start_count, machine.starts()) != machine.starts() {
                 *is_at_risk = run.active().is_none();
             }
             let snapshot = node

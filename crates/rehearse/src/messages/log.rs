@@ -21,10 +21,11 @@ pub(super) struct Log {
     /// The offset that the log may have reached, if its last batch is incomplete.
     torn_end: Option<i64>,
     /// Whether the log was copied from a running broker, so that a torn end is no sign of a loss.
-    pub(super) is_growing: bool,
+    pub(super) is_live_copy: bool,
     /// Whether the replica is in the ISR or ELR, and so should have every committed record, and no file contradicts that.
     pub(super) is_in_sync: bool,
-    evidence: Result<(), UnknownReason>,
+    /// `Err` with the reason if the offsets or the epochs are unknown.
+    known: Result<(), UnknownReason>,
     /// The checkpointed high watermark, which is a lower bound of the real one.
     pub(super) high_watermark: i64,
 }
@@ -35,9 +36,9 @@ pub(super) static EMPTY: Log = Log {
     segments: Some(0..0),
     gaps: Vec::new(),
     torn_end: None,
-    is_growing: false,
+    is_live_copy: false,
     is_in_sync: false,
-    evidence: Ok(()),
+    known: Ok(()),
     high_watermark: 0,
 };
 
@@ -47,9 +48,9 @@ pub(super) static UNKNOWN: Log = Log {
     segments: None,
     gaps: Vec::new(),
     torn_end: None,
-    is_growing: false,
+    is_live_copy: false,
     is_in_sync: false,
-    evidence: Err(UnknownReason::BrokerNotGiven),
+    known: Err(UnknownReason::BrokerNotGiven),
     high_watermark: 0,
 };
 
@@ -78,13 +79,13 @@ impl Log {
         let has_epochs = epochs.as_ref().is_some_and(|epochs| !epochs.is_empty());
         let epochs =
             epochs.filter(|epochs| !has_records || !(epochs.is_empty() || is_start_wrong(epochs)));
-        let evidence = match read_error {
+        let known = match read_error {
             Some(reason) => Err(reason),
             None if epochs.is_some() || segments.as_ref().is_some_and(Range::is_empty) => Ok(()),
             None if has_epochs => Err(UnknownReason::WrongLogStart),
             None => Err(UnknownReason::NoLeaderEpochs),
         };
-        // Retention advances the first epoch. Segments that are missing after its start were deleted by something else.
+        // Retention advances the start offset of the first epoch, so it does not explain segments that are missing after that offset.
         let first_epoch = epochs.as_ref().and_then(|epochs| epochs.first());
         let retained = first_epoch.map(|entry| entry.start_offset);
         let retained = retained.or(segments.as_ref().map(|stored| stored.start));
@@ -94,20 +95,19 @@ impl Log {
             segments,
             gaps,
             torn_end,
-            is_growing: false,
+            is_live_copy: false,
             is_in_sync: false,
-            evidence,
+            known,
             high_watermark,
         }
     }
 
-    /// `Ok` if the log's offsets and epochs are known, or else the reason why they are not.
-    pub(super) fn evidence(&self) -> Result<(), UnknownReason> {
-        self.evidence
+    pub(super) fn ensure_known(&self) -> Result<(), UnknownReason> {
+        self.known
     }
 
     pub(super) fn is_known(&self) -> bool {
-        self.evidence.is_ok()
+        self.known.is_ok()
     }
 
     pub(super) fn has_epoch_after(&self, epoch: i32) -> bool {
@@ -117,7 +117,7 @@ impl Log {
             .any(|entry| entry.epoch > epoch)
     }
 
-    pub(super) fn is_end_read(&self) -> bool {
+    pub(super) fn has_segment_offsets(&self) -> bool {
         self.segments.is_some()
     }
 
@@ -173,7 +173,7 @@ impl Log {
         let last_epoch = self.epochs.iter().flatten().last();
         let known = [
             self.end(),
-            self.torn_end.filter(|_| !self.is_growing),
+            self.torn_end.filter(|_| !self.is_live_copy),
             last_epoch.map(|entry| entry.start_offset),
         ];
         known
@@ -196,7 +196,7 @@ impl Log {
             let peer_index = peer.iter().position(|other| other.epoch == entry.epoch)?;
             let end = end_of(local, index, self.max_known_offset())
                 .min(end_of(peer, peer_index, leader_end));
-            // An epoch without records says nothing about the records before it.
+            // A shared epoch without records does not prove that the earlier records match.
             (end.min(leader_end) > entry.start_offset).then_some(end)
         });
         common.unwrap_or(self.start).min(leader_end)

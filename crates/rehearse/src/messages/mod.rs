@@ -1,8 +1,8 @@
 //! Tracks what happens to the messages of topics. No message is read, produced or consumed: a replica is a summary of its log.
 //!
-//! Reading order: `log` (the summary, and Kafka's epoch rule), `partition`, `directory`, `shutdown` and `partitions` (the input replicas),
-//! `placement` (each broker's directories), `replication` (followers take their leader's log), `obligations` (kept, lost or `unknown`),
-//! [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
+//! Reading order: `log` (the summary, and log truncation), `partition`, `directory`, `shutdown` and `partitions` (the input replicas),
+//! `placement` (each broker's directories), `replication` (followers take their leader's log), `obligations` (kept or lost),
+//! `unknown` (why neither is proven), [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
 
 mod copies;
 mod directory;
@@ -26,7 +26,9 @@ use records::NodeId;
 pub(crate) use self::copies::CopySummaries;
 pub use self::copies::Segments;
 pub(crate) use self::elections::{Candidacy, Stage};
-pub(crate) use self::partitions::{Metadata, Partitions, has_new_disks, other_owner, owner_of};
+pub(crate) use self::partitions::{
+    Metadata, Partitions, has_new_disks, mismatched_disk_owner, owner_of,
+};
 pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;
 pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};
@@ -97,7 +99,7 @@ impl Messages {
     }
 
     /// The number of partitions that lose records which an input directory still holds.
-    pub(crate) fn destroyed(&self) -> usize {
+    pub(crate) fn lossy_partition_count(&self) -> usize {
         let held = self.losses.iter().filter(|loss| !loss.held_by.is_empty());
         let names: BTreeSet<&str> = held.map(|loss| loss.partition.as_str()).collect();
         names.len()

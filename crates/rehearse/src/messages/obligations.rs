@@ -22,10 +22,9 @@ pub(super) struct Comparison<'a> {
     pub(super) partition: &'a Partition,
     /// The log of its leader; `None` if no leader serves.
     pub(super) leader: Option<Origin>,
-    /// The log of each assigned replica.
     pub(super) logs: Vec<(NodeId, Origin)>,
     /// Whether the folder of a replica in the ISR was renamed to `-stray`.
-    pub(super) is_at_risk: bool,
+    pub(super) has_stray_in_isr: bool,
     /// The replicas that lack committed records, and that could have been elected with different timing.
     pub(super) behind: &'a [(NodeId, Candidacy)],
     /// Whether eligible leader replicas are enabled.
@@ -49,7 +48,7 @@ impl Messages {
         // A recovery procedure can give a node its registered id back.
         let is_absent = |id| !placement.brokers.contains_key(id);
         // If the input has no broker, the partitions are counted as unchecked, and are not listed individually.
-        let unlisted = input.unlisted.iter().filter(|_| input.without_brokers == 0);
+        let unlisted = input.unlisted.iter().filter(|_| input.skipped_count == 0);
         let names: BTreeSet<&String> = unlisted.clone().map(|(_, name)| name).collect();
         let unknown = unlisted.map(|(node, name)| UnknownReplica {
             partition: name.clone(),
@@ -57,7 +56,7 @@ impl Messages {
             reason: UnknownReason::NotInMetadata,
         });
         let mut messages = Messages {
-            unchecked: input.without_brokers + names.len(),
+            unchecked: input.skipped_count + names.len(),
             unknown: unknown.collect(),
             lacks_broker: input.absent_brokers.iter().any(is_absent),
             is_compared: !input.lacks_metadata,
@@ -93,8 +92,8 @@ impl Comparison<'_> {
             .iter()
             .filter(|(_, log)| self.containment(log) != Ok(Containment::Contained));
         unknown.extend(strays.map(|(node, _)| (*node, UnknownReason::StrayFolder)));
-        let undecided = self.depending_on_shutdown_marker();
-        for id in &undecided {
+        let marker_dependent = self.depending_on_shutdown_marker();
+        for id in &marker_dependent {
             unknown.insert((*id, UnknownReason::ShutdownMarkerNotGiven));
         }
         // `LeaderLogUnknown` is a consequence of another replica's reason, and differs between seeds, so the other reasons take priority.
@@ -105,7 +104,7 @@ impl Comparison<'_> {
         }
         // An incomplete log can prove a loss too, by its high watermark or its epochs.
         let mut losses = self.losses();
-        losses.retain(|loss| undecided.is_empty() || loss.held_by.is_empty());
+        losses.retain(|loss| marker_dependent.is_empty() || loss.held_by.is_empty());
         debug_assert!(
             !is_lacking || !losses.is_empty() || !unknown.is_empty(),
             "records that a leader lacks are reported"
@@ -115,7 +114,7 @@ impl Comparison<'_> {
                 unknown.insert((*id, UnknownReason::ReplicaBehind));
             }
         }
-        if undecided.is_empty() {
+        if marker_dependent.is_empty() {
             losses.extend(self.losses_after_another_election());
         }
         messages.losses.extend(losses);
@@ -135,11 +134,13 @@ impl Comparison<'_> {
     }
 
     fn containment(&self, log: &Log) -> Result<Containment, UnknownReason> {
-        log.evidence()?;
+        log.ensure_known()?;
         let leader = self
             .partition
             .log(self.leader.ok_or(UnknownReason::NoLeader)?);
-        leader.evidence().or(Err(UnknownReason::LeaderLogUnknown))?;
+        leader
+            .ensure_known()
+            .or(Err(UnknownReason::LeaderLogUnknown))?;
         Ok(if log.missing_from(leader).is_empty() {
             Containment::Contained
         } else {
@@ -174,12 +175,12 @@ impl Comparison<'_> {
         if !partition
             .on_disk
             .iter()
-            .any(|other| other.has_high_watermarks)
+            .any(|other| other.has_high_watermark)
         {
             Err(UnknownReason::NoHighWatermarks)
         } else if partition.has_conflicting_batch(replica) {
             Err(UnknownReason::OtherRecords)
-        } else if !replica.log.is_growing
+        } else if !replica.log.is_live_copy
             && replica.log.has_epoch_after(partition.record.leader_epoch)
         {
             Err(UnknownReason::NewerThanMetadata)
@@ -190,18 +191,18 @@ impl Comparison<'_> {
             .is_some_and(|leader| partition.has_uncommitted_tail(replica, partition.log(leader)))
         {
             Err(UnknownReason::UncommittedRecords)
-        } else if self.is_gone() && self.input.shutdown(replica.node).is_unknown() {
+        } else if self.are_all_empty() && self.input.shutdown(replica.node).is_unknown() {
             Err(UnknownReason::ShutdownMarkerNotGiven)
         } else {
             Ok(containment)
         }
     }
 
-    /// The replicas that lack records of another one, and that can lead only if their copies omit a shutdown marker.
+    /// The replicas that lack records of another one, and that can lead only if they shut down cleanly, which their copies do not show.
     fn depending_on_shutdown_marker(&self) -> Vec<NodeId> {
         let partition = self.partition;
         let is_behind = |origin| losses(partition, partition.log(origin)).iter().any(is_held);
-        let undecided = self.initial_logs().filter(|(id, origin)| {
+        let marker_dependent = self.initial_logs().filter(|(id, origin)| {
             self.has_elr
                 && self.input.shutdown(*id).is_unknown()
                 && !self.placement.emptied.contains(id)
@@ -211,10 +212,10 @@ impl Comparison<'_> {
                     .initial_logs()
                     .any(|(other, log)| partition.is_electable(other) && !is_behind(log))
         });
-        undecided.map(|(id, _)| id).collect()
+        marker_dependent.map(|(id, _)| id).collect()
     }
 
-    /// The records that would be truncated if a replica that is behind had won. A real cluster's timing can differ from every seed's.
+    /// The records that would be truncated if a lagging replica had been elected. A real cluster's timing can differ from every seed's.
     fn losses_after_another_election(&self) -> Vec<MessageLoss> {
         let partition = self.partition;
         let candidates = self
@@ -233,12 +234,13 @@ impl Comparison<'_> {
             .collect()
     }
 
-    /// Whether no replica starts with a folder.
-    fn is_gone(&self) -> bool {
+    /// Whether every replica starts with an empty log, because it has no usable folder.
+    fn are_all_empty(&self) -> bool {
         self.initial_logs()
             .all(|(_, origin)| origin == Origin::Empty)
     }
 
+    /// Whether the only replicas that may have records are on absent brokers whose addresses a node with new disks has taken.
     fn is_only_on_displaced_brokers(&self) -> bool {
         let is_displaced = |id| self.input.displaced.contains(&id);
         self.partition.on_disk.is_empty()
@@ -272,18 +274,18 @@ impl Comparison<'_> {
             replica.folder == Folder::Gone && self.input.shutdown(replica.node) == Shutdown::Unclean
         };
         if result.is_empty()
-            && self.is_gone()
+            && self.are_all_empty()
             && (partition.on_disk.is_empty() || partition.on_disk.iter().any(is_outdated))
         {
             result.push(loss(partition, Vec::new(), None, true));
         }
-        if result.is_empty() && self.is_at_risk {
+        if result.is_empty() && self.has_stray_in_isr {
             result = losses(partition, &EMPTY);
             for loss in &mut result {
                 loss.certain = false;
             }
         }
-        // Kafka moves leaderships automatically, so a replica with a hole will eventually lead.
+        // Kafka moves leaderships automatically, so a replica with missing segments will eventually lead.
         result.extend(
             self.initial_logs()
                 .flat_map(|(_, origin)| losses_in_holes(partition, partition.log(origin))),

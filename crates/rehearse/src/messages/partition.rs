@@ -26,8 +26,8 @@ pub(super) struct ReplicaFiles {
     pub(super) dir: String,
     pub(super) folder: Folder,
     pub(super) log: Log,
-    /// Whether its directory has `replication-offset-checkpoint`. Without it, nothing shows that the last segments are gone.
-    pub(super) has_high_watermarks: bool,
+    /// Whether `replication-offset-checkpoint` has a plausible entry for it. Without one, a loss of the last segments cannot be detected.
+    pub(super) has_high_watermark: bool,
     /// The gaps between the segments of a compacted topic. `log` does not count them as holes.
     pub(super) compacted_gaps: Vec<Range<i64>>,
     /// Whether its segments skip offsets. False if compaction may have rewritten them.
@@ -36,7 +36,7 @@ pub(super) struct ReplicaFiles {
     pub(super) samples: Vec<((i64, i32), u16)>,
     /// The offset up to which the cleaner has compacted the log.
     pub(super) cleaned: i64,
-    /// The index of a longer log of the ISR, which this replica would have fetched by the time of the last copy.
+    /// The index in `Partition::on_disk` of a longer log of the ISR, which this replica would have fetched by the time of the last copy.
     pub(super) catches_up_with: Option<usize>,
 }
 
@@ -83,8 +83,8 @@ impl Partition {
     }
 
     /// Whether `leader` lacks only records that were in flight when a broker stopped: they are above the high watermark, and an in-sync
-    /// replica never got them or a later epoch has replaced them. Only a producer with `acks=1` can have seen them acknowledged, unless
-    /// a fault has left no trace.
+    /// replica never got them or a later epoch has replaced them. They can have been acknowledged only with `acks=1`, unless
+    /// the files have damage that cannot be detected.
     pub(super) fn has_uncommitted_tail(&self, replica: &ReplicaFiles, leader: &Log) -> bool {
         let log = &replica.log;
         let is_above_high_watermark = log
@@ -101,7 +101,7 @@ impl Partition {
         for index in 0..self.on_disk.len() {
             let replica = &self.on_disk[index];
             self.on_disk[index].log.is_in_sync = replica.folder == Folder::Present
-                && replica.has_high_watermarks
+                && replica.has_high_watermark
                 && self.is_electable(replica.node)
                 && !distrusted.contains(&replica.node)
                 && replica.log.is_undamaged();
@@ -135,14 +135,14 @@ impl Partition {
         })
     }
 
-    /// Lets the running in-sync replicas that are undamaged prefixes of the longest one start with its log. Their own logs remain
-    /// what the leader is compared with.
+    /// Lets the running in-sync replicas that are undamaged prefixes of the longest one start with its log. The leader is still
+    /// compared with their own logs.
     pub(super) fn catch_up(&mut self, was_running: impl Fn(NodeId) -> bool) {
         let is_in_sync = |replica: &ReplicaFiles| {
             replica.folder == Folder::Present && self.record.isr.contains(&replica.node.0)
         };
         for replica in &mut self.on_disk {
-            replica.log.is_growing = was_running(replica.node);
+            replica.log.is_live_copy = was_running(replica.node);
         }
         let in_sync = self
             .on_disk
@@ -162,13 +162,13 @@ impl Partition {
             let is_prefix =
                 log.position() < longest.position() && log.missing_from(&longest).is_empty();
             replica.catches_up_with =
-                (log.is_growing && log.is_undamaged() && is_prefix).then_some(index);
+                (log.is_live_copy && log.is_undamaged() && is_prefix).then_some(index);
         }
     }
 
-    /// The replicas that never received records that another replica saw committed. Their files do not distinguish a restored disk from a
-    /// broker that was stopped early.
-    pub(super) fn older_copies(&self) -> impl Iterator<Item = NodeId> {
+    /// The replicas that never received records below the high watermark of another replica. Their files do not distinguish a restored
+    /// disk from a broker that was stopped early.
+    pub(super) fn lagging_nodes(&self) -> impl Iterator<Item = NodeId> {
         let committed = self
             .on_disk
             .iter()

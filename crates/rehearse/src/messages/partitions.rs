@@ -12,18 +12,16 @@ use super::copies::CopySummaries;
 use super::directory::{FileAnomalies, read_directory};
 use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::placement::Placement;
-use super::shutdown::{MARKER, Shutdown};
+use super::shutdown::{CLEAN_SHUTDOWN_FILE, Shutdown};
 use super::{UnknownReason, UnreadFolder};
 use crate::plan::{Plan, PlannedNode};
 
 /// The partitions and broker registrations in the input metadata logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Metadata {
-    /// The partitions by topic name and partition index.
     pub(crate) partitions: BTreeMap<(String, i32), PartitionRecord>,
     /// The directory ids in the registration of each broker.
     pub(crate) directories: BTreeMap<NodeId, Vec<Uuid>>,
-    /// The hosts and ports in the registration of each broker.
     pub(crate) addresses: BTreeMap<NodeId, Vec<(String, u16)>>,
     /// The offset of the last registration of each broker.
     pub(crate) broker_epochs: BTreeMap<NodeId, i64>,
@@ -31,7 +29,6 @@ pub(crate) struct Metadata {
     pub(crate) log_ends: BTreeMap<NodeId, i64>,
     /// The topics whose own `cleanup.policy` contains `compact`.
     pub(crate) compacted: BTreeSet<String>,
-    /// The topics with `remote.storage.enable`.
     pub(crate) tiered: BTreeSet<String>,
 }
 
@@ -39,10 +36,10 @@ pub(crate) struct Metadata {
 pub(crate) struct Partitions {
     pub(super) all: Vec<Partition>,
     /// The number of partitions, if no broker is in the input and so `all` is empty.
-    pub(super) without_brokers: usize,
+    pub(super) skipped_count: usize,
     /// The registered brokers that are not in the input.
     pub(crate) absent_brokers: BTreeSet<NodeId>,
-    /// Brokers of which only the metadata was copied.
+    /// The nodes that have their registered disks, if no node has partition files. Only their metadata was copied.
     pub(crate) not_copied: BTreeSet<NodeId>,
     /// Nodes that have their registered disks and a metadata log, but no partition files. If other brokers have partition files, the
     /// replicas of these nodes count as lost, although they may only be missing from the copy.
@@ -57,12 +54,13 @@ pub(crate) struct Partitions {
     /// The brokers whose metadata logs end before their own registrations.
     before_registration: BTreeSet<NodeId>,
     shutdowns: BTreeMap<NodeId, Shutdown>,
-    /// The nodes that were not running when they were copied, by their shutdown markers or their archives.
+    /// The nodes that were not running when they were copied, as their shutdown markers or their archives show.
     stopped: BTreeSet<NodeId>,
     /// The node and name of each folder whose partition is unknown to the metadata, and was not deleted either.
     pub(crate) unlisted: Vec<(NodeId, String)>,
     /// Whether a voter is missing from the input. Its log may have partitions or leaders that the other logs lack.
     pub(crate) lacks_metadata: bool,
+    /// Whether the directories were copied while the cluster was running.
     is_live: bool,
 }
 
@@ -109,7 +107,7 @@ impl Partitions {
         let has_log = |id: &NodeId| metadata.log_ends.get(id).is_some_and(|end| *end > 0);
         let owners = dirs
             .iter()
-            .filter_map(|(node, _)| Some((other_owner(node)?, node.id())));
+            .filter_map(|(node, _)| Some((mismatched_disk_owner(node)?, node.id())));
         let misplaced: BTreeMap<NodeId, NodeId> = owners.collect();
         let original_id = |id| misplaced.get(&id).copied().unwrap_or(id);
         // A broker fetches its own registration before it serves.
@@ -157,7 +155,7 @@ impl Partitions {
     fn mark_restored(&mut self) {
         let (mut distrusted, mut older) = (self.before_registration.clone(), BTreeSet::new());
         for partition in &self.all {
-            for node in partition.older_copies() {
+            for node in partition.lagging_nodes() {
                 if partition.is_electable(node) {
                     distrusted.insert(node);
                 } else if self.shutdown(node) != Shutdown::Clean {
@@ -189,7 +187,8 @@ impl Partitions {
             {
                 for dir in &node.config.server().log_dirs {
                     let content = format!("{{\"version\":0,\"brokerEpoch\":{epoch}}}");
-                    node.disk.put(&path::join(dir, MARKER), content.into());
+                    node.disk
+                        .put(&path::join(dir, CLEAN_SHUTDOWN_FILE), content.into());
                 }
             }
         }
@@ -197,7 +196,7 @@ impl Partitions {
 
     pub(crate) fn without_brokers(count: usize) -> Self {
         Partitions {
-            without_brokers: count,
+            skipped_count: count,
             ..Partitions::default()
         }
     }
@@ -275,7 +274,8 @@ impl Partitions {
         let mut unread = Vec::new();
         for partition in &self.all {
             let on_disk = partition.on_disk.iter().map(|replica| {
-                let is_read = replica.log.is_end_read() && replica.catches_up_with.is_none();
+                let is_read =
+                    replica.log.has_segment_offsets() && replica.catches_up_with.is_none();
                 (replica.node, is_read)
             });
             let assigned = partition.replicas().filter_map(|broker| {
@@ -344,9 +344,9 @@ impl Partitions {
         let mut names: BTreeMap<_, Vec<String>> = BTreeMap::new();
         for partition in &self.all {
             for files in &partition.on_disk {
-                let reason = match files.log.evidence() {
+                let reason = match files.log.ensure_known() {
                     // The files of a running broker can contradict each other without any damage.
-                    Err(reason @ UnknownReason::WrongLogStart) if !files.log.is_growing => reason,
+                    Err(reason @ UnknownReason::WrongLogStart) if !files.log.is_live_copy => reason,
                     Err(reason @ UnknownReason::Unread(UnreadFolder::WrongChecksum)) => reason,
                     _ => continue,
                 };
@@ -423,7 +423,7 @@ pub(crate) fn owner_of(disk: &SimDisk, dir: &str) -> Option<NodeId> {
 }
 
 /// The node id in the first readable `meta.properties`, if it differs from the configured id.
-pub(crate) fn other_owner(node: &PlannedNode) -> Option<NodeId> {
+pub(crate) fn mismatched_disk_owner(node: &PlannedNode) -> Option<NodeId> {
     let mut dirs = node.server().log_dirs.iter();
     let owner = dirs.find_map(|dir| owner_of(&node.disk, dir))?;
     (owner != node.id()).then_some(owner)

@@ -19,9 +19,9 @@ pub(crate) struct Placement {
     retention: BTreeMap<NodeId, BTreeMap<String, String>>,
     /// The brokers whose retention settings a later configuration changes.
     pub(super) retention_changed: BTreeSet<NodeId>,
-    /// The brokers that cannot read remote segments with one of their configurations.
+    /// The brokers that have tiered storage disabled in at least one of their configurations.
     pub(super) without_tiered_storage: BTreeSet<NodeId>,
-    /// Files and folders that are moved into the backup.
+    /// The node and path of the files and folders that an edit moves out of the log directories.
     pub(super) removed: BTreeSet<(NodeId, String)>,
     /// Brokers whose disks were replaced, or that are declared lost.
     pub(crate) emptied: BTreeSet<NodeId>,

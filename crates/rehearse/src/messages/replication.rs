@@ -29,10 +29,10 @@ pub(crate) struct Replication {
     differing: Vec<usize>,
     /// The digest of the metadata and the broker states at the last observation.
     last_digest: u64,
-    reported: BTreeSet<MessageLoss>,
+    reported_losses: BTreeSet<MessageLoss>,
     first_images: FirstImages,
     /// The partitions with an in-sync replica that was renamed as stray. The order of session expiry decides if that replica leads.
-    at_risk: BTreeSet<usize>,
+    stray_in_isr: BTreeSet<usize>,
     /// For each partition name, the replicas that lack committed records but can still be elected.
     behind: BTreeMap<String, Vec<(NodeId, Candidacy)>>,
 }
@@ -61,16 +61,16 @@ impl Replication {
         let id = server.node_id;
         let original_id = self.placement.original_id(id);
         if server.has_role(ProcessRole::Broker) && self.placement.add_broker(original_id, server) {
-            self.forget(id);
+            self.forget_fetched(id);
         }
     }
 
-    pub(crate) fn wipe(&mut self, id: NodeId) {
+    pub(crate) fn record_wipe(&mut self, id: NodeId) {
         self.placement.emptied.insert(id);
-        self.forget(id);
+        self.forget_fetched(id);
     }
 
-    fn forget(&mut self, id: NodeId) {
+    fn forget_fetched(&mut self, id: NodeId) {
         self.fetched.retain(|(_, broker), _| *broker != id);
         self.update_differing();
     }
@@ -105,7 +105,7 @@ impl Replication {
                     let has_records = !self.input.all[index]
                         .log(self.origin(index, broker))
                         .is_empty();
-                    self.at_risk
+                    self.stray_in_isr
                         .extend((has_records && record.isr.contains(&broker.0)).then_some(index));
                     self.fetched.insert((index, broker), Origin::Empty);
                 }
@@ -170,7 +170,7 @@ impl Replication {
                     .replicas()
                     .map(|id| (id, self.origin(index, id)))
                     .collect(),
-                is_at_risk: self.at_risk.contains(&index),
+                has_stray_in_isr: self.stray_in_isr.contains(&index),
                 behind: self
                     .behind
                     .get(&partition.name())
@@ -181,7 +181,7 @@ impl Replication {
         let mut messages = Messages::of(&self.input, &self.placement, partitions);
         messages
             .losses
-            .retain(|loss| self.reported.insert(loss.clone()));
+            .retain(|loss| self.reported_losses.insert(loss.clone()));
         messages
     }
 }

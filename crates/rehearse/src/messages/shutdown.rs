@@ -5,7 +5,7 @@ use raft_log::offset_checkpoint::HIGH_WATERMARKS;
 
 use crate::plan::PlannedNode;
 
-pub(super) const MARKER: &str = ".kafka_cleanshutdown";
+pub(super) const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shutdown {
@@ -21,20 +21,22 @@ impl Shutdown {
     pub(super) fn of(node: &PlannedNode, epoch: i64, is_complete: bool) -> Self {
         let dirs = || node.server().log_dirs.iter();
         let has_file = |dir: &str, name| node.disk.has_entry(&path::join(dir, name));
-        let marked_epoch = |dir: &str| {
-            let bytes = node.disk.peek(&path::join(dir, MARKER))?;
+        let epoch_in_marker = |dir: &str| {
+            let bytes = node.disk.peek(&path::join(dir, CLEAN_SHUTDOWN_FILE))?;
             let (_, rest) = std::str::from_utf8(&bytes)
                 .ok()?
                 .split_once("\"brokerEpoch\":")?;
             rest.split([',', '}']).next()?.trim().parse::<i64>().ok()
         };
         // A broker creates its checkpoints at startup, and deletes its locks in a clean shutdown.
-        let may_be_marked = |dir: &String| {
-            has_file(dir, HIGH_WATERMARKS) && !has_file(dir, ".lock") && !has_file(dir, MARKER)
+        let may_omit_marker = |dir: &String| {
+            has_file(dir, HIGH_WATERMARKS)
+                && !has_file(dir, ".lock")
+                && !has_file(dir, CLEAN_SHUTDOWN_FILE)
         };
-        if dirs().all(|dir| marked_epoch(dir) == Some(epoch)) {
+        if dirs().all(|dir| epoch_in_marker(dir) == Some(epoch)) {
             Shutdown::Clean
-        } else if !is_complete && dirs().all(may_be_marked) {
+        } else if !is_complete && dirs().all(may_omit_marker) {
             Shutdown::Unknown(epoch)
         } else {
             Shutdown::Unclean

@@ -22,7 +22,7 @@ pub enum UnreadFolder {
     WrongChecksum,
 }
 
-/// Why a replica's messages could not be verified.
+/// Why a replica's messages could not be verified. "Not given" means missing from the input; `Display` describes every variant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -39,7 +39,7 @@ pub enum UnknownReason {
     Gap,
     /// The leader lacks records that, according to all files, were never committed.
     UncommittedRecords,
-    /// Two replicas have different batches at the same offset and leader epoch.
+    /// Conflicting records: two replicas have different batches at the same offset and leader epoch.
     OtherRecords,
     /// The replica has a leader epoch that the input metadata has not reached.
     NewerThanMetadata,

@@ -17,7 +17,7 @@ pub(super) fn collect(
     verdict: &Verdict<'_>,
     baseline: &Trial,
 ) -> (Vec<Finding>, bool) {
-    let (plan, inventory) = (verdict.plan, &inputs.inventory);
+    let (plan, inventory, results) = (verdict.plan, &inputs.inventory, verdict.timings);
     let exits = inputs.nodes.iter().filter_map(|(id, node)| {
         let exit = node.exit.as_ref()?;
         let fact = format!("exits before Kafka starts: {}", exit.text);
@@ -32,7 +32,7 @@ pub(super) fn collect(
         Some(Finding::for_node(Cause::DamagedFile, *id, &fact))
     }));
     findings.extend(new_disks(inputs).filter(|_| verdict.status() >= Status::Unhealthy));
-    findings.extend(findings_of(verdict.timings).cloned());
+    findings.extend(findings_of(results).cloned());
     let file_findings = diagnose::before_start(plan, inventory);
     let logs_agree = file_findings.is_empty() && inventory.differences().is_empty();
     findings.extend(file_findings);
@@ -44,7 +44,7 @@ pub(super) fn collect(
         findings.extend(diagnose::causes_of_loss(plan, inventory));
     }
     findings.extend(fenced_brokers(verdict, baseline));
-    if baseline.messages.destroyed() > 0 {
+    if baseline.messages.lossy_partition_count() > 0 {
         findings.extend(diagnose::brokers_without_log(plan, inventory));
     }
     findings.extend(lost_messages(baseline, &findings));
@@ -58,7 +58,7 @@ pub(super) fn collect(
     findings.extend_from_slice(&inputs.next_restart.warnings);
     // Adding voters repairs nothing else, so it must not be offered as the recovery procedure of a broken cluster.
     if verdict.status() < Status::Unhealthy {
-        findings.extend(inputs.observers(plan, verdict.timings));
+        findings.extend(inputs.observers(plan, results));
     }
     (findings, logs_agree)
 }
@@ -76,7 +76,7 @@ pub(super) fn ordered(
     if !logs_matter && is_healthy(verdict.timings) {
         shown.retain(|finding| finding.cause != Cause::LOGS_DIFFER);
     }
-    // If nodes exit one after the other, a different node is the last in each run.
+    // If nodes exit one after the other, each run reports too few voters on a different node, which is only a consequence.
     let is_too_few = |finding: &Finding| finding.cause == Cause::TooFewVoters;
     if shown.iter().filter(|finding| is_too_few(finding)).count() > 1
         && !shown.iter().all(is_too_few)
@@ -93,7 +93,7 @@ pub(super) fn ordered(
     shown
 }
 
-/// The nodes whose directories are empty, and the brokers whose directories were formatted again.
+/// Findings for the nodes whose directories are empty, and for the brokers whose directories were formatted again.
 fn new_disks(inputs: &Inputs) -> impl Iterator<Item = Finding> {
     let (plan, inventory) = (&inputs.plans[0], &inputs.inventory);
     let empty_brokers = inventory.partitions.empty_brokers(&Placement::of(plan));

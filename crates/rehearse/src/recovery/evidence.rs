@@ -53,9 +53,9 @@ pub(super) fn remove_unverifiable(
         });
         // An unclean election picks the first live replica, and the log of a replica that is not in the input is unknown.
         missing.extend(partitions.absent_replicas(&schedule.placement, &affected.elected));
-        let is_supported = missing.is_empty();
+        let is_verifiable = missing.is_empty();
         unread.extend(missing);
-        is_supported
+        is_verifiable
     });
     let mut by_node = BTreeMap::<_, BTreeSet<_>>::new();
     for (node, partition) in unread {
@@ -64,8 +64,8 @@ pub(super) fn remove_unverifiable(
     by_node
 }
 
-/// The precondition of a procedure. Once a controller is active again, it can elect a damaged replica on a broker that is not in the input.
-pub(super) fn condition(verified: &VerifiedProcedure, baseline: &Trial) -> Option<String> {
+/// What the operator must check first. A recovered controller can elect a damaged replica on a broker that is not in the input.
+pub(super) fn precondition(verified: &VerifiedProcedure, baseline: &Trial) -> Option<String> {
     let unknown = verified.trial.messages.unknown.iter();
     let absent = unknown.filter(|replica| {
         replica.reason == UnknownReason::BrokerNotGiven && !baseline.always_has_leader()
@@ -94,7 +94,7 @@ struct AffectedPartitions {
 impl AffectedPartitions {
     fn new(schedule: &Schedule) -> Self {
         let (plan, mut affected) = (&schedule.plan, AffectedPartitions::default());
-        affected.nodes.extend(schedule.delayed(0));
+        affected.nodes.extend(schedule.delayed_brokers(0));
         for step in &schedule.steps {
             if let ProcedureStep::Elect(partitions) = step {
                 let names = partitions

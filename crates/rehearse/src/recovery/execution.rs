@@ -21,16 +21,17 @@ use crate::quiet::time_to_register;
 struct Execution<'a, 'b> {
     runner: &'a mut PlanRunner<'b>,
     plan: &'b Plan,
-    /// The configuration file of each node.
+    /// The properties of each node, including the edits so far.
     lines: BTreeMap<NodeId, BTreeMap<String, String>>,
     /// The plan's start order, which applies only to the first start.
     order: StartOrder,
+    /// The partitions of the elections since the last wait.
     elected: Vec<(String, i32)>,
     /// The end offset of each node's newest snapshot at the time of the last request.
-    snapshots: BTreeMap<NodeId, i64>,
+    snapshot_ends: BTreeMap<NodeId, i64>,
 }
 
-/// Starts the nodes that are `running` before the procedure, and executes the steps until one fails. Returns whether all succeeded.
+/// Starts `running` (the nodes that are up beforehand), and executes the steps until one fails. Returns whether all succeeded.
 pub(super) fn execute(
     runner: &mut PlanRunner<'_>,
     running: &[NodeId],
@@ -51,7 +52,7 @@ pub(super) fn execute(
         lines: lines.collect(),
         order: plan.order.clone(),
         elected: Vec::new(),
-        snapshots: BTreeMap::new(),
+        snapshot_ends: BTreeMap::new(),
     };
     steps.iter().all(|step| execution.execute_step(step))
 }
@@ -84,7 +85,7 @@ impl Execution<'_, '_> {
             ProcedureStep::Request(step) => {
                 let run = self.runner.run();
                 let ids = self.runner.cluster.ids().into_iter();
-                self.snapshots = ids.map(|id| (id, snapshot_end(run, id))).collect();
+                self.snapshot_ends = ids.map(|id| (id, snapshot_end(run, id))).collect();
                 self.runner.request(step);
                 let succeeded = self.runner.run().last_request_succeeded();
                 self.runner.settle();
@@ -143,7 +144,7 @@ impl Execution<'_, '_> {
     }
 
     fn wait(&mut self, condition: Condition, ids: &[NodeId]) -> bool {
-        let (elected, snapshots) = (std::mem::take(&mut self.elected), &self.snapshots);
+        let (elected, old_ends) = (std::mem::take(&mut self.elected), &self.snapshot_ends);
         let holds = |run: &Run| {
             let Some(image) = run.active_process().map(node::NodeView::image) else {
                 return false;
@@ -161,7 +162,7 @@ impl Execution<'_, '_> {
                     .cluster()
                     .broker(*id)
                     .is_none_or(|broker| broker.fenced),
-                Condition::Checkpoint => snapshots
+                Condition::Checkpoint => old_ends
                     .get(id)
                     .is_some_and(|old| snapshot_end(run, *id) > *old),
                 Condition::PartitionLeaders => true,

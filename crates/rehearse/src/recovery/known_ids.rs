@@ -14,9 +14,9 @@ use crate::verdict::Inputs;
 /// The cluster ids and directory ids in the input files.
 pub(super) struct KnownIds {
     ids: BTreeSet<String>,
-    /// Nodes whose files exist only in memory.
+    /// Nodes that the simulator has formatted, so that their files do not exist on the real hosts.
     in_memory: Vec<NodeId>,
-    /// Maps the `meta.properties` of a broker's only directory with partitions to its registered id, if no input file has that id.
+    /// Registered directory ids that no input file has, by broker and `meta.properties` path. Only for brokers with one data directory.
     registered: BTreeMap<(NodeId, String), Uuid>,
 }
 
@@ -28,7 +28,7 @@ fn ids_in(content: &bytes::Bytes) -> Vec<String> {
 }
 
 impl KnownIds {
-    /// Collects the ids. `facts` has one entry for each node of the plan, in the same order.
+    /// `facts` has one entry for each node of the plan, in the same order.
     pub(super) fn of(inputs: &Inputs, facts: &[NodeFacts]) -> Self {
         let in_memory = inputs.nodes_with(|node| node.is_formatted_in_memory);
         let mut ids = BTreeSet::from([UNKNOWN_CLUSTER_ID.to_owned()]);

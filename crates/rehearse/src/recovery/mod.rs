@@ -71,7 +71,7 @@ pub struct Procedure {
 }
 
 impl<'a> Diagnosis<'a> {
-    /// Diagnoses `results`, the runs of the first plan of `inputs`, which must have no steps. Procedures get the same number of runs.
+    /// Diagnoses `results`, the runs of the first plan of `inputs`, which must have no steps. Each procedure is run as many times.
     pub fn of(
         inputs: &'a Inputs,
         results: &'a RunResults,
@@ -118,13 +118,13 @@ impl<'a> Diagnosis<'a> {
                 .iter()
                 .filter(|problem| survives_recovery(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
-            let text = Some(procedure.words.clone()).filter(|text| !text.is_empty());
+            let title = Some(procedure.words.clone()).filter(|title| !title.is_empty());
             let elections = schedule.describe_elections();
-            let title: Vec<_> = text.into_iter().chain(elections).collect();
+            let title: Vec<_> = title.into_iter().chain(elections).collect();
             Procedure {
                 kind: candidate.kind(),
                 title: title.join("; "),
-                only_if: evidence::condition(candidate, &baseline),
+                only_if: evidence::precondition(candidate, &baseline),
                 commands: commands(&schedule.plan, &steps),
                 steps,
                 trial: trial.clone(),
@@ -152,7 +152,7 @@ impl<'a> Diagnosis<'a> {
         }
     }
 
-    /// The state in a few words.
+    /// A one-line summary of the state of the cluster.
     pub fn headline(&self) -> String {
         self.verdict.headline_with_assumptions(&[self.state()])
     }
@@ -199,7 +199,7 @@ impl<'a> Diagnosis<'a> {
         }
     }
 
-    /// The end of the metadata that a majority of the voters is known to hold.
+    /// The end offset of the metadata log that a majority of the voters is known to hold.
     pub fn majority_end(&self) -> i64 {
         let nodes = self.verdict.plan.nodes.iter().zip(&self.facts);
         let controllers =
@@ -224,7 +224,6 @@ impl Procedure {
             && self.trial.offline == 0
     }
 
-    /// Whether the procedure keeps the metadata.
     pub fn metadata(&self) -> MetadataState {
         self.claim.metadata
     }

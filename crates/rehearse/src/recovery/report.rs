@@ -11,6 +11,7 @@ use crate::verdict::{EntityReport, MessagesReport, MetadataReport, VerdictReport
 #[derive(Serialize)]
 struct Report<'a> {
     verdict: VerdictReport,
+    /// The runs without any repair.
     now: TrialReport,
     findings: Vec<FindingReport<'a>>,
     /// The older name of `procedures`.
@@ -34,8 +35,10 @@ struct FindingReport<'a> {
 
 #[derive(Serialize)]
 struct ProcedureReport<'a> {
-    r#do: &'a str,
+    #[serde(rename = "do")]
+    title: &'a str,
     only_if: Option<&'a str>,
+    /// The runs after the procedure.
     then: TrialReport,
     kind: &'static str,
     lossless: bool,
@@ -48,7 +51,8 @@ struct ProcedureReport<'a> {
 struct TrialReport {
     runs: usize,
     led_by: BTreeMap<String, usize>,
-    left_out: Vec<i32>,
+    #[serde(rename = "left_out")]
+    unhealthy_nodes: Vec<i32>,
     without_metadata_version: usize,
     missing: Vec<EntityReport>,
     losses: Vec<LossReport>,
@@ -128,7 +132,7 @@ fn raw_ids<'a>(ids: impl IntoIterator<Item = &'a records::NodeId>) -> Vec<i32> {
 
 fn procedure_report(procedure: &Procedure) -> ProcedureReport<'_> {
     ProcedureReport {
-        r#do: &procedure.title,
+        title: &procedure.title,
         only_if: procedure.only_if.as_deref(),
         then: trial_report(&procedure.trial),
         kind: procedure.kind.name(),
@@ -153,7 +157,7 @@ fn trial_report(trial: &Trial) -> TrialReport {
             .iter()
             .map(|(id, count)| (id.to_string(), *count))
             .collect(),
-        left_out: raw_ids(&trial.left_out),
+        unhealthy_nodes: raw_ids(&trial.left_out),
         without_metadata_version: trial.without_version,
         missing: trial.missing.iter().map(EntityReport::of).collect(),
         losses: losses.collect(),
@@ -232,7 +236,7 @@ mod tests {
             ["the log is empty"; 2]
         );
         assert_eq!(
-            [report.ways_out[0].r#do, report.procedures[0].r#do],
+            [report.ways_out[0].title, report.procedures[0].title],
             ["copy the log"; 2]
         );
     }

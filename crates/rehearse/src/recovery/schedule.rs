@@ -1,4 +1,4 @@
-//! Turns the changes that a finding proposes into steps, with an order of starts that endangers no replica.
+//! Turns the changes that a finding proposes into steps. Brokers start in an order that keeps lagging replicas from leading.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -92,7 +92,7 @@ impl Schedule {
         for step in &procedure.steps {
             schedule.add_request(procedure, step);
         }
-        schedule.finish_with_brokers(&partitions_on_new_disks);
+        schedule.add_final_steps(&partitions_on_new_disks);
         Some(schedule)
     }
 
@@ -104,7 +104,7 @@ impl Schedule {
     /// Describes the elections and the start order of the brokers. Returns `None` if there is no election and no broker is delayed.
     pub(super) fn describe_elections(&self) -> Option<String> {
         let count: usize = self.stages.iter().map(|stage| stage.elect.len()).sum();
-        let (partitions, delayed) = (counted(count as u64, "partition"), self.delayed(0));
+        let (partitions, delayed) = (counted(count as u64, "partition"), self.delayed_brokers(0));
         let is_election = |step: &ProcedureStep| matches!(step, ProcedureStep::Elect(_));
         Some(match (count, delayed.is_empty()) {
             (0, true) if self.steps.iter().any(is_election) => {
@@ -121,7 +121,7 @@ impl Schedule {
     }
 
     /// The brokers that must still wait during `stage`.
-    pub(super) fn delayed(&self, stage: usize) -> Vec<NodeId> {
+    pub(super) fn delayed_brokers(&self, stage: usize) -> Vec<NodeId> {
         let later = self.stages.iter().skip(stage + 1);
         later.flat_map(|stage| stage.brokers.clone()).collect()
     }
@@ -151,8 +151,8 @@ impl Schedule {
             .extend(sets.into_iter().chain(others).map(ProcedureStep::Edit));
     }
 
-    /// The brokers that must start after the election. A broker with partitions and an empty metadata log can rename them as stray if it
-    /// starts before a leader. If a node is not in the input, a trial cannot show who wins that race.
+    /// The brokers that must start after the election. A broker with an empty metadata log can rename its partitions as stray if it
+    /// starts before the quorum has a leader. A simulation cannot rule that out if a node is not in the input.
     fn brokers_that_need_a_leader(&self, inputs: &Inputs) -> Vec<NodeId> {
         let inventory = &inputs.inventory;
         let is_at_risk = |id: &NodeId| {
@@ -178,13 +178,14 @@ impl Schedule {
         ids.filter(|id| is_at_risk(id) && lacks_node()).collect()
     }
 
+    /// Adds the starts, waits and elections of all stages. `None` if `delay` is `AsController` but no delayed broker is a controller.
     fn start_all(
         &mut self,
         procedure: &RecoveryProcedure,
         delay: BrokerDelay,
         late: &[NodeId],
     ) -> Option<()> {
-        let waiting = self.delayed(0);
+        let waiting = self.delayed_brokers(0);
         let is_last =
             |id: &NodeId| late.contains(id) || procedure.edits.contains(&Edit::StartLast(*id));
         let mut voting = waiting.clone();
@@ -217,7 +218,7 @@ impl Schedule {
                 let stopped = stage.brokers.iter().filter(|id| !voting.contains(id));
                 self.start(stopped.copied().collect());
             }
-            let absent = [self.delayed(index), self.abandoned_brokers.clone()].concat();
+            let absent = [self.delayed_brokers(index), self.abandoned_brokers.clone()].concat();
             if !absent.is_empty() {
                 self.wait_for_brokers(stage.brokers);
                 self.steps
@@ -251,7 +252,7 @@ impl Schedule {
         }
     }
 
-    fn finish_with_brokers(&mut self, leaderless: &[(String, i32)]) {
+    fn add_final_steps(&mut self, leaderless: &[(String, i32)]) {
         let last_step = self.steps.last();
         let awaits_leader = matches!(last_step, Some(ProcedureStep::Wait(Condition::Leader, _)));
         if !leaderless.is_empty() || awaits_leader {
@@ -311,7 +312,7 @@ impl Schedule {
         }
     }
 
-    /// Reverts the settings that the procedure needed only temporarily.
+    /// Adds a restart of all nodes, which reverts the settings that the procedure needed only temporarily.
     fn restart(&mut self, procedure: &RecoveryProcedure, changes: &NodeChanges) {
         let all: Vec<NodeId> = self.releases.keys().copied().collect();
         self.steps.push(ProcedureStep::Stop(all.clone()));
@@ -329,7 +330,7 @@ impl Schedule {
     }
 
     /// The input nodes that must not run while the procedure changes or copies their files, or that it starts in a certain order.
-    pub(super) fn affected(&self, original_plan: &Plan) -> BTreeSet<NodeId> {
+    pub(super) fn affected_nodes(&self, original_plan: &Plan) -> BTreeSet<NodeId> {
         let mut affected = BTreeSet::new();
         for edit in &self.plan.edits {
             affected.extend(edit.nodes());
@@ -337,7 +338,7 @@ impl Schedule {
                 affected.insert(*from);
             }
         }
-        affected.extend(self.delayed(0));
+        affected.extend(self.delayed_brokers(0));
         let mut steps = self.plan.steps.iter();
         let is_restarted = steps.any(|step| matches!(step, Step::Restart(..)));
         let nodes = original_plan.nodes.iter().zip(&self.plan.nodes);
@@ -348,7 +349,7 @@ impl Schedule {
     }
 }
 
-/// The combined nodes that are dropped when the quorum shrinks.
+/// The combined nodes (voter and broker) that are not in the input, if the procedure shrinks the quorum and so drops them.
 fn abandoned_brokers(inputs: &Inputs, procedure: &RecoveryProcedure) -> Vec<NodeId> {
     let servers = || inputs.plans[0].servers();
     let mut brokers = inputs.inventory.brokers();

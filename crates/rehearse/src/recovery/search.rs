@@ -1,4 +1,4 @@
-//! Tries the procedures that the findings propose, alone and combined.
+//! Tries the procedures that the findings propose (`Finding::ways_out`), alone and combined.
 
 use std::collections::BTreeSet;
 
@@ -39,9 +39,9 @@ impl VerifiedProcedure {
     }
 }
 
-/// The data that a trial destroys: the number of entities, whether metadata records are lost, and the number of partitions.
+/// What the runs destroy: the number of entities, whether metadata records are lost, and the number of partitions that lose messages.
 fn cost(trial: &Trial) -> (usize, bool, usize) {
-    let partitions = trial.messages.destroyed();
+    let partitions = trial.messages.lossy_partition_count();
     (trial.missing.len(), !trial.losses.is_empty(), partitions)
 }
 
@@ -49,7 +49,6 @@ fn is_harmless(trial: &Trial) -> bool {
     cost(trial) == (0, false, 0)
 }
 
-/// The findings at the end of all runs.
 pub(super) fn findings_of(results: &RunResults) -> impl Iterator<Item = &Finding> {
     results.last_phases().flat_map(|phase| &phase.findings)
 }
@@ -106,9 +105,9 @@ impl Search<'_> {
                 .flat_map(|procedure| procedure.affected_nodes(self.plan()))
                 .collect();
             let are_disjoint = affected.iter().collect::<BTreeSet<_>>().len() == affected.len();
-            let is_joined =
+            let can_combine =
                 candidates.len() > 1 && are_disjoint && kind != ProcedureKind::StartLater;
-            if is_joined && let Some(candidate) = self.verify(&combine(&candidates)) {
+            if can_combine && let Some(candidate) = self.verify(&combine(&candidates)) {
                 verified.push(candidate);
             } else {
                 let of_kind = proposals
@@ -122,7 +121,7 @@ impl Search<'_> {
                 && candidate.procedure.kind() < ProcedureKind::ShrinkQuorum
         };
         if !proposals.is_empty() && !verified.iter().any(is_low_risk) {
-            // A rare fault can escape the screening seeds, and then fail the whole procedure.
+            // If the screening seeds miss a rare fault, the combination fails verification, so combine again with all seeds.
             let all_seeds = (self.seed_count > SCREENING_SEED_COUNT).then_some(self.seed_count);
             let mut procedures = [SCREENING_SEED_COUNT]
                 .into_iter()
@@ -164,6 +163,7 @@ impl Search<'_> {
             return None;
         }
         let candidate = self.best_schedule(procedure, self.seed_count)?;
+        // A procedure without a title (`words`) only orders the starts and the elections.
         if procedure.words.is_empty() && candidate.schedule.describe_elections().is_none() {
             return None;
         }
@@ -235,13 +235,13 @@ impl Search<'_> {
             }
             let candidates = best
                 .into_iter()
-                .chain(self.trial(procedure, &schedule, seed_count));
+                .chain(self.try_schedule(procedure, &schedule, seed_count));
             best = candidates.min_by_key(|candidate| cost(&candidate.trial));
         }
         best
     }
 
-    fn trial(
+    fn try_schedule(
         &self,
         procedure: &RecoveryProcedure,
         schedule: &Schedule,
@@ -306,22 +306,22 @@ impl Search<'_> {
     pub(super) fn preparation(&self, candidate: &VerifiedProcedure) -> Vec<ProcedureStep> {
         let (schedule, trial) = (&candidate.schedule, &candidate.trial);
         let procedure = &candidate.procedure;
-        let (affected, plan) = (schedule.affected(self.plan()), self.plan());
+        let (affected, plan) = (schedule.affected_nodes(self.plan()), self.plan());
         let all = || plan.node_ids();
         let is_safe = is_harmless(trial) && !schedule.has_stages();
         let others: Vec<NodeId> = all().filter(|id| !affected.contains(id)).collect();
-        let may_run =
+        let is_unharmed =
             |results: RunResults| is_healthy(&results) && is_harmless(&Trial::of(&results));
-        let is_partial = is_safe
+        let can_others_run = is_safe
             && !others.is_empty()
             && self
                 .run(schedule, &schedule.plan, &others, self.seed_count)
-                .is_some_and(may_run);
+                .is_some_and(is_unharmed);
         let stopped: Vec<NodeId> = all()
-            .filter(|id| !is_partial || affected.contains(id))
+            .filter(|id| !can_others_run || affected.contains(id))
             .collect();
         // If the messages could not be verified, a procedure that changes files needs a backup of the partitions too.
-        let is_unknown = trial.messages.state() != MessageState::Kept
+        let is_unverified = trial.messages.state() != MessageState::Kept
             && procedure.kind() >= ProcedureKind::MoveDirectory;
         let writes_partition = |edit: &Edit| match edit {
             Edit::Put { file, .. } => file.ends_with(raft_log::partition_metadata::FILE_NAME),
@@ -330,7 +330,7 @@ impl Search<'_> {
         let scope = |id: &NodeId| {
             let is_broker = !self.inputs.inventory.partition_dirs(*id).is_empty();
             if !is_safe
-                || (is_broker && (is_unknown || procedure.edits.iter().any(writes_partition)))
+                || (is_broker && (is_unverified || procedure.edits.iter().any(writes_partition)))
             {
                 BackupScope::WholeDirectories
             } else {
@@ -417,11 +417,11 @@ impl Search<'_> {
                 .edits
                 .iter()
                 .any(|edit| matches!(edit, Edit::StartLast(_)));
-            let is_gone = !findings_after
+            let is_resolved = !findings_after
                 .iter()
                 .any(|remaining| remaining.is_same(finding))
                 && (!waits || Trial::of(&results).always_has_leader());
-            is_gone.then(|| (procedure.clone(), findings_after))
+            is_resolved.then(|| (procedure.clone(), findings_after))
         })
     }
 }

@@ -51,6 +51,6 @@ pub enum Condition {
     Fenced,
     /// The partitions of the preceding elections have leaders.
     PartitionLeaders,
-    /// The nodes have written a snapshot since the last request.
+    /// The nodes have written a metadata snapshot (a `.checkpoint` file) since the last request.
     Checkpoint,
 }

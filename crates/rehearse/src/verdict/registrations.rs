@@ -1,14 +1,14 @@
 //! Describes leftover registrations and their remedies.
 
-use crate::leftover::{LeftoverRegistration, Owner};
+use crate::leftover::{LeftoverRegistration, NodeKind};
 use crate::level_name;
 
 impl LeftoverRegistration {
     fn name(&self) -> String {
         match self.owner {
-            Owner::Voter => format!("voter {}", self.id),
-            Owner::Controller { .. } => format!("controller {}", self.id),
-            Owner::Broker => format!("broker {}", self.id),
+            NodeKind::Voter => format!("voter {}", self.id),
+            NodeKind::Controller { .. } => format!("controller {}", self.id),
+            NodeKind::Broker => format!("broker {}", self.id),
         }
     }
 
@@ -18,8 +18,8 @@ impl LeftoverRegistration {
             _ if self.is_absent_voter() => {
                 format!("step {step} cannot be rehearsed without {name}")
             }
-            (Owner::Voter, None) => format!("{name} stays stopped"),
-            (Owner::Voter, Some(_)) => {
+            (NodeKind::Voter, None) => format!("{name} stays stopped"),
+            (NodeKind::Voter, Some(_)) => {
                 format!("the request is refused: the stopped {name} blocks step {step}")
             }
             (_, Some(_)) => format!(
@@ -31,11 +31,11 @@ impl LeftoverRegistration {
 
     pub(super) fn explanation(&self) -> String {
         let state = match (self.owner, self.is_stopped) {
-            (Owner::Controller { .. }, true) => "is stopped and not a voter",
-            (Owner::Controller { .. }, false) => "is neither a voter nor a given controller",
+            (NodeKind::Controller { .. }, true) => "is stopped and not a voter",
+            (NodeKind::Controller { .. }, false) => "is neither a voter nor a given controller",
             (_, true) => "is stopped",
-            (Owner::Voter, false) => "is not given, so no step has upgraded it",
-            (Owner::Broker, false) => "is not a given broker, and seems to be out of use",
+            (NodeKind::Voter, false) => "is not given, so no step has upgraded it",
+            (NodeKind::Broker, false) => "is not a given broker, and seems to be out of use",
         };
         let effect = match &self.blocks {
             Some((feature, level)) => format!("it is still registered with {feature} up to {}", level_name(feature, *level)),
@@ -49,20 +49,20 @@ impl LeftoverRegistration {
         let unregister =
             format!("unregister it (kafka-cluster.sh unregister-controller --id {id})");
         let removal = match self.owner {
-            Owner::Voter if self.is_stopped => {
+            NodeKind::Voter if self.is_stopped => {
                 return format!(
                     "start {name} on the release of the others; to retire it, also remove it from the voters"
                 );
             }
-            Owner::Voter => return format!("give {name} with -c, and rehearse again"),
-            Owner::Broker => format!(
+            NodeKind::Voter => return format!("give {name} with -c, and rehearse again"),
+            NodeKind::Broker => format!(
                 "reassign any replicas, and unregister it (kafka-cluster.sh unregister --id {id})"
             ),
-            Owner::Controller {
+            NodeKind::Controller {
                 can_unregister: true,
                 ..
             } => unregister,
-            Owner::Controller {
+            NodeKind::Controller {
                 is_quorum_static, ..
             } => {
                 // An observer of a static quorum knows no voters, and so never registers.

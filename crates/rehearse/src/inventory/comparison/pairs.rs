@@ -202,7 +202,7 @@ fn have_same_base(log: &StoredLog, other: &StoredLog, end: i64) -> bool {
 }
 
 fn state_at(log: &StoredLog, offset: i64) -> Arc<State> {
-    let cache = &log.cache.last_state;
+    let cache = &log.cache.state_at_offset;
     let mut cache = cache.lock().unwrap_or_else(PoisonError::into_inner);
     cache.take_if(|(known, _)| *known != offset);
     let replay = || (offset, Arc::new(log.contents_at(offset).into_state()));

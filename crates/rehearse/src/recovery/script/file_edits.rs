@@ -1,6 +1,6 @@
 //! The commands that copy, move and write files.
 
-use config::meta_properties::{FILE_NAME as META, MetaProperties};
+use config::meta_properties::{FILE_NAME as META_FILE, MetaProperties};
 use disk::{Disk, path};
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
 use raft_log::{legacy, quorum_state};
@@ -37,7 +37,7 @@ impl Script<'_> {
         })
     }
 
-    fn edit(&mut self, id: NodeId, text: String, shell: String) {
+    fn add_edit(&mut self, id: NodeId, text: String, shell: String) {
         self.add(Some(id), Action::Edit, text, Some(shell));
     }
 
@@ -58,7 +58,7 @@ impl Script<'_> {
         let has_links = input.is_some_and(|node| node.has_links);
         let link_flag = if has_links { 'L' } else { 'H' };
         for (number, dir) in (1..).zip(&dirs) {
-            let files = [META, legacy::FILE_NAME, LOG].map(|name| path::join(dir, name));
+            let files = [META_FILE, legacy::FILE_NAME, LOG].map(|name| path::join(dir, name));
             let files = files.iter().filter(|file| self.exists(id, file));
             let mut files: Vec<String> = files.map(|file| self.host_path(id, file)).collect();
             if with_partitions && self.exists(id, dir) {
@@ -108,7 +108,7 @@ impl Script<'_> {
                 self.backup_dir(id),
                 self.instructions.len()
             );
-            self.edit(
+            self.add_edit(
                 id,
                 format!("move {name} aside"),
                 format!("mv {} {}", self.host_path(id, file), quoted(&aside)),
@@ -124,7 +124,7 @@ impl Script<'_> {
             let [source, dir, target] =
                 [from, path::parent(to), to].map(|path| self.host_path(id, path));
             let text = format!("move {}", path::file_name(from));
-            self.edit(id, text, format!("mkdir -p {dir} && mv {source} {target}"));
+            self.add_edit(id, text, format!("mkdir -p {dir} && mv {source} {target}"));
             self.changed
                 .extend([((id, from.to_owned()), false), ((id, to.to_owned()), true)]);
         }
@@ -133,7 +133,7 @@ impl Script<'_> {
     fn create_dir(&mut self, id: NodeId, dir: &str) {
         if !self.exists(id, dir) {
             let shell = format!("mkdir -p {}", self.host_path(id, dir));
-            self.edit(id, "create the directory".to_owned(), shell);
+            self.add_edit(id, "create the directory".to_owned(), shell);
             self.changed.insert((id, dir.to_owned()), true);
         }
     }
@@ -153,7 +153,7 @@ impl Script<'_> {
             "(set -C; printf '%s\\n' {lines} > {})",
             self.host_path(id, file)
         );
-        self.edit(id, format!("write {}", path::file_name(file)), shell);
+        self.add_edit(id, format!("write {}", path::file_name(file)), shell);
         self.changed.insert((id, file.to_owned()), true);
     }
 
@@ -166,7 +166,7 @@ impl Script<'_> {
                 "(umask 077; tar -chf {archive} --exclude {state_file} -C {} {LOG})",
                 self.host_path(from, &source)
             );
-            self.edit(from, "pack the metadata log".to_owned(), shell);
+            self.add_edit(from, "pack the metadata log".to_owned(), shell);
         }
         let text = format!("fetch {archive} from the host of node {from}");
         self.add(Some(to), Action::Transfer, text, None);
@@ -175,13 +175,13 @@ impl Script<'_> {
         let aside = self.move_aside(to, &folder);
         self.create_dir(to, &target);
         let shell = format!("tar -xf {archive} -C {}", self.host_path(to, &target));
-        self.edit(to, "unpack the metadata log".to_owned(), shell);
+        self.add_edit(to, "unpack the metadata log".to_owned(), shell);
         if let Some(aside) = aside.filter(|_| has_state_file) {
             let shell = format!(
                 "cp -p {aside}/{state_file} {}/",
                 self.host_path(to, &folder)
             );
-            self.edit(to, "keep the node's own votes".to_owned(), shell);
+            self.add_edit(to, "keep the node's own votes".to_owned(), shell);
         }
         self.changed.extend([
             ((to, path::join(&folder, state_file)), has_state_file),
@@ -192,24 +192,24 @@ impl Script<'_> {
     pub(super) fn create(&mut self, created: &CreatedNode) {
         let CreatedNode {
             node,
-            like,
+            like: template,
             address,
             ..
         } = created;
         let text = format!(
-            "on a new host, use the configuration of node {like} with node.id={node}, the controller listener at {address}, and that host's other listeners"
+            "on a new host, use the configuration of node {template} with node.id={node}, the controller listener at {address}, and that host's other listeners"
         );
         self.add(Some(*node), Action::Edit, text, None);
         let dir = self.server(*node).metadata_log_dir;
         self.stopped.insert(*node);
         let meta = MetaProperties::v1(&created.cluster_id, *node, created.directory);
-        self.put(*node, &path::join(&dir, META), &meta.to_bytes(""));
+        self.put(*node, &path::join(&dir, META_FILE), &meta.to_bytes(""));
     }
 }
 
-/// Removes every line of a property, and appends the new one. `-i` with a suffix is the form that GNU and BSD sed share.
+/// The shell command that removes every line of a property, and appends the new one. A `value` of `None` only removes.
 fn set_property(setting: &Setting, key: &str, value: Option<&str>) -> String {
-    let join = if setting.syntax == Syntax::PropertiesWithContinuations {
+    let join_lines = if setting.syntax == Syntax::PropertiesWithContinuations {
         r" -e :a -e '/^[^#!]*\\[[:cntrl:]]\{0,1\}$/{N;ba' -e '}'"
     } else {
         ""
@@ -223,7 +223,7 @@ fn set_property(setting: &Setting, key: &str, value: Option<&str>) -> String {
     let file = operand(&setting.file);
     // `sed -i` would replace a symbolic link, or a file that is mounted into a container.
     let remove = format!(
-        "cp -p {file} {file}.kraftsim-tmp && sed{join} -e '/^[[:blank:]]*{pattern}[[:blank:]=:]/d' {file}.kraftsim-tmp > {file} && rm {file}.kraftsim-tmp"
+        "cp -p {file} {file}.kraftsim-tmp && sed{join_lines} -e '/^[[:blank:]]*{pattern}[[:blank:]=:]/d' {file}.kraftsim-tmp > {file} && rm {file}.kraftsim-tmp"
     );
     let Some(value) = value else {
         return remove;

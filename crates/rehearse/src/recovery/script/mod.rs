@@ -70,7 +70,7 @@ struct Script<'a> {
     releases: BTreeMap<NodeId, Release>,
     /// The nodes that an instruction has stopped or created.
     stopped: BTreeSet<NodeId>,
-    /// The brokers that earlier instructions have waited for to be unfenced.
+    /// The brokers that are known to be unfenced, because an earlier instruction waits for that.
     serving: Vec<NodeId>,
     /// Paths that earlier instructions created (true) or moved away (false).
     changed: BTreeMap<(NodeId, String), bool>,
@@ -118,7 +118,7 @@ pub(super) fn instructions(
         instructions: Vec::new(),
     };
     for step in steps {
-        script.step(step);
+        script.add_step(step);
     }
     script.instructions
 }
@@ -159,7 +159,7 @@ impl<'a> Script<'a> {
         self.config(id).server().clone()
     }
 
-    fn step(&mut self, step: &ProcedureStep) {
+    fn add_step(&mut self, step: &ProcedureStep) {
         match step {
             ProcedureStep::Stop(ids) => self.stop(ids),
             ProcedureStep::Backup(id, scope) => self.back_up(*id, *scope),

@@ -28,7 +28,7 @@ impl Script<'_> {
         )
     }
 
-    fn address(&self, id: NodeId) -> String {
+    fn endpoint(&self, id: NodeId) -> String {
         let config = self.config(id);
         let first = config.endpoints().iter().next();
         first
@@ -67,7 +67,7 @@ impl Script<'_> {
     pub(super) fn request(&mut self, step: &Step) {
         let mut controllers: Vec<NodeId> = self.releases.keys().copied().collect();
         controllers.retain(|id| self.server(*id).has_role(config::ProcessRole::Controller));
-        let addresses: Vec<String> = controllers.iter().map(|id| self.address(*id)).collect();
+        let addresses: Vec<String> = controllers.iter().map(|id| self.endpoint(*id)).collect();
         let bootstrap = format!("--bootstrap-controller {}", quoted(&addresses.join(",")));
         let node = match step {
             Step::AddVoter(id) | Step::RemoveVoter(id) => *id,
@@ -123,7 +123,7 @@ impl Script<'_> {
     }
 }
 
-/// The first listener of a broker that needs no credentials, or else its first.
+/// The address of a broker's first PLAINTEXT client listener, or else of its first client listener.
 fn client_address(server: &config::ServerConfig) -> Option<String> {
     let all = server
         .advertised_listeners
