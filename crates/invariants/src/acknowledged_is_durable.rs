@@ -1,4 +1,4 @@
-//! DUR-1: a process acknowledges only votes and records that are durable.
+//! Invariant DUR-1: a process acknowledges only votes and records that are durable.
 
 use node::HandledRequest;
 use records::NodeId;
@@ -44,8 +44,8 @@ impl Checker for AcknowledgedIsDurable {
     }
 }
 
-/// Checks that a replica that grants a vote also records a vote for that epoch. DUR-2 compares the recorded vote with quorum-state, and
-/// LDR-1 compares it with the candidate.
+/// Checks that a replica that grants a vote also records one. `epoch` and `stored` are its epoch and vote after the request.
+/// Other invariants compare the recorded vote with the `quorum-state` file (DUR-2) and with the candidate (LDR-1).
 fn check_vote_recorded(
     request: &HandledRequest,
     epoch: i32,

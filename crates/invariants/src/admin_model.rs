@@ -45,14 +45,13 @@ pub enum Request {
         id: NodeId,
         epoch: i64,
     },
-    /// A topic creation or config change as a full controller request. A custom invariant sees [`Self::CreateTopic`] or
-    /// [`Self::SetTopicConfig`] for its first item instead.
+    /// A topic creation or config change as a full controller request. Custom invariants instead receive a [`Self::CreateTopic`] or
+    /// [`Self::SetTopicConfig`] for the first topic or config in the request.
     Controller(ControllerRequest),
 }
 
 impl Request {
-    /// Converts [`Self::CreateTopic`] or [`Self::SetTopicConfig`] to the full controller request. Returns `None` for
-    /// other variants.
+    /// Converts [`Self::CreateTopic`] or [`Self::SetTopicConfig`] to the full controller request. Returns `None` for other variants.
     pub(crate) fn to_controller_request(&self) -> Option<Request> {
         let request = match self {
             Request::CreateTopic { name, partitions } => {
@@ -74,8 +73,7 @@ impl Request {
         request.to_general_variant().map(Request::Controller)
     }
 
-    /// The inverse of [`Self::to_controller_request`], for the first topic or config. Returns `None` for a dry run or any other
-    /// request.
+    /// The inverse of [`Self::to_controller_request`], for the first topic or config. `None` for a dry run or any other request.
     pub(crate) fn to_single_item(&self) -> Option<Request> {
         match self {
             Request::Controller(ControllerRequest::CreateConfiguredTopics(request))
@@ -103,7 +101,7 @@ impl Request {
     }
 }
 
-/// The configuration of the process that receives a request, as far as the model needs it.
+/// What the model needs besides the log to predict a response: the configuration of the receiving process, and facts about its peers.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Server {
@@ -146,7 +144,7 @@ impl Server {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Response {
-    /// The first error code.
+    /// The first error code in the response.
     Code(Errors),
     Quorum {
         leader: NodeId,

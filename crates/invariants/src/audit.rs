@@ -56,8 +56,7 @@ fn state_at(logs: &Logs, offset: i64) -> Option<State> {
     Some(replay.stable().clone())
 }
 
-/// Loads a snapshot with each release that supports its feature levels. Returns the first error or difference from
-/// `state`.
+/// Loads a snapshot with each release that supports its feature levels. Returns the first error or difference from `state`.
 fn find_snapshot_difference(
     state: &State,
     values: &[Vec<u8>],
@@ -71,18 +70,18 @@ fn find_snapshot_difference(
         Ok(records) => records,
         Err(error) => return Some(format!("a record cannot be decoded: {error}")),
     };
-    let mut capable_readers = readers.iter().filter(|rules| supports(rules, state));
-    // A custom Kafka build and a later release may use the same level for different features, so only the build must load its records.
+    let mut capable_readers = readers.iter().filter(|rules| supports_levels(rules, state));
+    // A custom Kafka build and a later release may give one level different meanings, so check custom records only with that build.
     let is_custom_record = |record: &VersionedRecord| {
         record.as_opaque().is_some() || introducing_builds(record).next().is_some()
     };
     if let Some(rules) = custom_build_rules(state, readers)
         && (capable_readers.clone().next().is_none() || records.iter().any(is_custom_record))
     {
-        return load_with_custom_build(state, &records, &rules);
+        return difference_in_custom_build(state, &records, &rules);
     }
     capable_readers.find_map(|rules| {
-        let difference = load_with_release(state, &records, rules).err()?;
+        let difference = check_release_loads(state, &records, rules).err()?;
         Some(format!("as {} reads it, {difference}", rules.release))
     })
 }
@@ -95,11 +94,11 @@ fn custom_build_rules(state: &State, readers: &[Rules]) -> Option<Rules> {
             .rfind(|rules| rules.features.line == build.features.line)?;
         let mut rules = base_rules.clone();
         rules.features = &build.features;
-        (supports(&rules, state) && !supports(base_rules, state)).then_some(rules)
+        (supports_levels(&rules, state) && !supports_levels(base_rules, state)).then_some(rules)
     })
 }
 
-fn load_with_custom_build(
+fn difference_in_custom_build(
     state: &State,
     records: &[VersionedRecord],
     rules: &Rules,
@@ -115,7 +114,7 @@ fn load_with_custom_build(
 }
 
 /// Whether the release supports all finalized levels, in which case a rollback to it must work (KIP-778).
-fn supports(rules: &Rules, state: &State) -> bool {
+fn supports_levels(rules: &Rules, state: &State) -> bool {
     let supported = rules
         .features
         .supported_features(UnstableFeatureVersions::Disabled);
@@ -125,7 +124,7 @@ fn supports(rules: &Rules, state: &State) -> bool {
     })
 }
 
-fn load_with_release(
+fn check_release_loads(
     state: &State,
     records: &[VersionedRecord],
     rules: &Rules,

@@ -77,6 +77,7 @@ breaches! {
          has no metadata.version");
     RecordBeforeVersion "record-before-version" { record: &'static str, offset: i64 } => (
         "{record} at offset {offset} is committed before any metadata.version");
+    // In a variant name, `Other` means a mismatch: the observed value is not the expected one.
     OtherBootstrapSource "other-bootstrap-source" { epoch: i32, used: SourceKind, expected: SourceKind } => (
         "the bootstrap records of epoch {epoch} have the source {used}, and on this disk the release takes {expected}")
         standard ("the bootstrap records of epoch {epoch} have the source {used}, but on this disk the release uses {expected}");
@@ -214,6 +215,7 @@ breaches! {
     RequestNotRefused "request-not-refused" { api: ApiKey, found: Errors, reason: &'static str } => (
         "it responds to {api} with {found}, although {reason}");
     RequestRefused "request-refused" { api: ApiKey, found: Errors } => ("it refuses {api} with {found} without a reason");
+    // The response, or the effect of the request, does not match the reference model.
     OtherResponse "other-response" { request: String, found: String, expected: String } => (
         "`{request}`: the response is {found}, and the model gives {expected}");
     OtherEffect "other-effect" { request: String, difference: String } => ("after `{request}`, {difference}")
@@ -244,7 +246,7 @@ breaches! {
     RaftSpins "raft-spins" { millis: u64 } => ("its raft thread has polled without waiting for more than {millis} ms");
     SlowHandover "slow-handover" { epoch: i32 } => ("it refuses a pre-vote, although it knows that the leader of epoch {epoch} has resigned");
     FetchWaits "fetch-waits" { epoch: i32 } => ("it does not lead epoch {epoch}, and leaves a fetch waiting until its timeout");
-    OtherFactor "other-replication-factor" { topic: String, found: usize, expected: usize } => (
+    ReplicationFactorMismatch "other-replication-factor" { topic: String, found: usize, expected: usize } => (
         "a new partition of {topic} has the replication factor {found}, and partition 0 has {expected}");
 }
 

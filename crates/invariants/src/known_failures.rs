@@ -225,7 +225,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
         .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]),
     bugs(&["KAFKA-20895"]).symptoms(&[&[SlowHandover]]),
     bugs(&["KAFKA-20914"]).symptoms(&[&[FetchWaits]]),
-    bugs(&["KAFKA-21252"]).symptoms(&[&[OtherFactor]]),
+    bugs(&["KAFKA-21252"]).symptoms(&[&[ReplicationFactorMismatch]]),
     bugs(&["KAFKA-21657"]).symptoms(&[&[RaftSpins]]),
     bugs(&["KAFKA-19964"]).symptoms(&[&[FeaturesGuessed]]),
 ];

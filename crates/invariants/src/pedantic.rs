@@ -133,7 +133,7 @@ impl Process {
                     .partition(old.partitions().count() as i32)
                     .filter(|added| added.partition_epoch == 0)?;
                 let (found, expected) = (added.replicas.len(), first.replicas.len());
-                (found != expected).then(|| Breach::OtherFactor {
+                (found != expected).then(|| Breach::ReplicationFactorMismatch {
                     topic: name.to_owned(),
                     found,
                     expected,

@@ -11,16 +11,16 @@ pub struct Failure {
     /// The invariant's id.
     pub id: &'static str,
     pub symptom: Symptom,
-    /// The reason, for [`Symptom::ProcessExits`].
+    /// Why the process exited; `None` unless the symptom is [`Symptom::ProcessExits`].
     pub exit: Option<ExitReason>,
-    /// The violation's message with its numbers removed.
+    /// A label for reports: the violation's message with its numbers removed.
     pub place: String,
 }
 
 impl Failure {
     /// The failure that a violation is an instance of.
     pub fn of(violation: &Violation) -> Self {
-        // The message of a liveness violation has the awaited condition first, and then the state of the cluster.
+        // A violation without a node is about liveness. Keep the awaited condition, and drop the cluster state that follows it.
         let label = match violation.node {
             Some(_) => &violation.what,
             None => violation.what.split([':', ';']).next().unwrap_or_default(),
@@ -33,7 +33,7 @@ impl Failure {
         }
     }
 
-    /// Whether `row` lists this failure's symptom or exit reason.
+    /// Whether `row`, an entry in the table of known failures, lists this failure's symptom or exit reason.
     #[doc(hidden)]
     pub fn matches_known(&self, row: &KnownFailure) -> bool {
         row.matches(self.symptom, self.exit)

@@ -53,9 +53,9 @@ fn action_without(action: &Action, removed: NodeId) -> Option<Action> {
     let touches_removed = |link: &LinkEnds| is_removed(&link.from) || is_removed(&link.to);
     let mut action = action.clone();
     let is_kept = match &mut action {
-        Action::Disk(DiskAction::Format(format)) => keep_others(&mut format.nodes, removed),
-        Action::Disk(DiskAction::Wipe(nodes)) => keep_others(nodes, removed),
-        Action::Process(process) => keep_others(process.nodes_mut(), removed),
+        Action::Disk(DiskAction::Format(format)) => retain_others(&mut format.nodes, removed),
+        Action::Disk(DiskAction::Wipe(nodes)) => retain_others(nodes, removed),
+        Action::Process(process) => retain_others(process.nodes_mut(), removed),
         Action::Network(network) => match network {
             NetworkAction::Cut(a, b) | NetworkAction::Break(a, b) | NetworkAction::Mend(a, b) => {
                 !is_removed(a) && !is_removed(b)
@@ -68,30 +68,32 @@ fn action_without(action: &Action, removed: NodeId) -> Option<Action> {
                 link: Some(link), ..
             } => !touches_removed(link),
             NetworkAction::Resolve { name, to, on } => {
-                let has_resolvers = on.as_mut().is_none_or(|nodes| keep_others(nodes, removed));
+                let has_resolvers = on
+                    .as_mut()
+                    .is_none_or(|nodes| retain_others(nodes, removed));
                 has_resolvers && !is_removed(name) && !to.as_ref().is_some_and(is_removed)
             }
-            NetworkAction::Isolate(nodes) => keep_others(nodes, removed),
+            NetworkAction::Isolate(nodes) => retain_others(nodes, removed),
             NetworkAction::Split(sides) => {
-                sides.retain_mut(|side| keep_others(side, removed));
+                sides.retain_mut(|side| retain_others(side, removed));
                 sides.len() > 1
             }
             NetworkAction::Heal | NetworkAction::Single { link: None, .. } => true,
         },
-        Action::Machine(machine) => keep_others(machine.nodes_mut(), removed),
+        Action::Machine(machine) => retain_others(machine.nodes_mut(), removed),
         Action::Client(
             ClientAction::AddVoter(node)
             | ClientAction::RemoveVoter { node, .. }
             | ClientAction::DescribeFeatures(node),
         ) => !is_removed(node),
-        // Other disk actions target one or two nodes. If they target the removed node, the scenario is rejected.
+        // Other disk actions target one or two nodes. If they target the removed node, the smaller scenario is invalid and is discarded.
         Action::Disk(_) | Action::Client(_) => true,
     };
     is_kept.then_some(action)
 }
 
-/// Removes the node from the list, and returns whether any node is left.
-fn keep_others(nodes: &mut Nodes, removed: NodeId) -> bool {
+/// Removes `removed` from `nodes` in place, and returns whether any node is left.
+fn retain_others(nodes: &mut Nodes, removed: NodeId) -> bool {
     nodes
         .0
         .retain(|node| node.value != NodeSelector::Number(removed));

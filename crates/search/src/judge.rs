@@ -1,4 +1,4 @@
-//! Adds known causes to a [`Judgement`]. Finding them takes reruns.
+//! Attributes the violations in a [`Judgement`] (the verdict on a run) to known Kafka bugs, by rerunning with each bug fixed.
 
 use engine::judge::{Judgement, Status};
 use engine::playback::{InputFiles, Options};
@@ -19,7 +19,6 @@ pub struct ScenarioInputs<'a> {
 }
 
 impl<'a> ScenarioInputs<'a> {
-    /// Bundles a scenario with its options and the files that it loads.
     pub fn new(scenario: &'a Scenario, options: &'a Options, files: &'a InputFiles) -> Self {
         ScenarioInputs {
             scenario,
@@ -30,28 +29,28 @@ impl<'a> ScenarioInputs<'a> {
 
     /// Runs the scenario until a command cannot be executed, and attributes its violations. Fails if the scenario is invalid.
     pub fn judge_up_to_error(self) -> Result<Judgement, Problem> {
-        let (mut judgement, events) = self.attempt()?;
+        let (mut judgement, events) = self.run_once()?;
         self.attribute(&mut judgement, events);
         self.attribute_status(&mut judgement, Status::Expected, events);
         Ok(judgement)
     }
 
-    /// Runs the scenario, and returns the known causes of the first violation that matches `end`; `None` if it has none.
+    /// Runs the scenario, and returns the known causes of the first violation that matches `end`; `None` if no violation matches.
     pub fn causes_of(self, end: TrialEnd) -> Option<Vec<&'static str>> {
-        let (judgement, events) = self.attempt().ok()?;
+        let (judgement, events) = self.run_once().ok()?;
         let entry = judgement
             .violations()
             .find(|entry| end.matches(&entry.violation))?;
-        let run = (std::slice::from_ref(&entry.violation), events);
-        named_causes(self.scenario, self.options, self.files, run).pop()
+        let original_run = (std::slice::from_ref(&entry.violation), events);
+        named_causes(self.scenario, self.options, self.files, original_run).pop()
     }
 
-    fn attempt(self) -> Result<(Judgement, u64), Problem> {
+    /// Returns the verdict, without causes, and the number of simulated events.
+    fn run_once(self) -> Result<(Judgement, u64), Problem> {
         judge_until_error(self.scenario, self.options, &mut file_loader(self.files))
     }
 
-    /// Finds the known causes of the failures and unexpected exits in `judgement`. `events` is the event count of the
-    /// judged run.
+    /// Finds the known causes of the failures and unexpected exits in `judgement`. `events` is the event count of the judged run.
     pub fn attribute(self, judgement: &mut Judgement, events: u64) {
         for status in [Status::Failed, Status::Warning] {
             self.attribute_status(judgement, status, events);
@@ -80,8 +79,8 @@ impl<'a> ScenarioInputs<'a> {
             .cloned()
             .collect();
         judgement.attribute(status, &injected, |violations| {
-            let run = (violations, events);
-            named_causes(self.scenario, self.options, self.files, run)
+            let original_run = (violations, events);
+            named_causes(self.scenario, self.options, self.files, original_run)
         });
     }
 }

@@ -25,8 +25,8 @@ struct RerunnableScenario<'a> {
     files: &'a InputFiles,
     /// The process exits and other observations of the original run, computed lazily by repeating it.
     remarks: OnceCell<Remarks>,
-    /// The excused exits, such as those after a disk fault, whose causes the caller wants. Reruns ignore all other excused exits.
-    excused: Vec<Failure>,
+    /// The justified process exits (after a disk fault, for example) whose causes the caller wants. Reruns ignore other justified exits.
+    justified_exits: Vec<Failure>,
 }
 
 /// For each violation of a run, the known bugs that cause it. A violation without a cause is new.
@@ -46,8 +46,8 @@ pub fn known_causes(
     attribute(&rerun, &evidence(violations, events))
 }
 
-/// Like [`known_causes`], with the ids of the bugs, and with the names of findings that have no fix. The violation of any
-/// [`ProcessExit`](invariants::ProcessExit) of the run can be among `violations`. A run with jars has no causes.
+/// Like [`known_causes`], but returns names: the ids of bugs, and the names of findings (Kafka problems that have no fix to rerun with).
+/// `violations` may include any [`ProcessExit`](invariants::ProcessExit) of the run. A run on real Kafka jars gets no causes.
 pub fn named_causes(
     scenario: &Scenario,
     options: &Options,
@@ -58,15 +58,15 @@ pub fn named_causes(
     if rerun.has_jars() {
         return vec![Vec::new(); violations.len()];
     }
-    let (excused, others): (Vec<_>, Vec<_>) = violations
+    let (justified, others): (Vec<_>, Vec<_>) = violations
         .iter()
-        .partition(|violation| rerun.is_excused(violation));
+        .partition(|violation| rerun.is_justified_exit(violation));
     let mut other_causes = causes(&rerun, &evidence(others, events)).into_iter();
-    rerun.excused = excused.iter().copied().map(Failure::of).collect();
-    let mut excused_causes = causes(&rerun, &evidence(excused, events)).into_iter();
+    rerun.justified_exits = justified.iter().copied().map(Failure::of).collect();
+    let mut justified_causes = causes(&rerun, &evidence(justified, events)).into_iter();
     let causes = violations.iter().filter_map(|violation| {
-        if rerun.is_excused(violation) {
-            excused_causes.next()
+        if rerun.is_justified_exit(violation) {
+            justified_causes.next()
         } else {
             other_causes.next()
         }
@@ -78,19 +78,20 @@ pub fn named_causes(
 pub fn triage(scenario: &Scenario, files: &InputFiles) -> Vec<(Failure, Vec<&'static KnownBug>)> {
     let options = &Options::default();
     let rerun = RerunnableScenario::new(scenario, options, files);
-    let Some((run, _)) = rerun.attempt(&[], None) else {
+    let Some((run, _)) = rerun.run_without(&[], None) else {
         return Vec::new();
     };
-    let run = evidence(run.observer().reported_violations(), run.world().events());
-    let causes = attribute(&rerun, &run);
-    run.failures
+    let original = evidence(run.observer().reported_violations(), run.world().events());
+    let causes = attribute(&rerun, &original);
+    original
+        .failures
         .into_iter()
         .map(|(failure, _)| failure)
         .zip(causes)
         .collect()
 }
 
-/// Runs a scenario, and returns the [causes](named_causes) of the violation of an invariant; `None` if it holds.
+/// Runs a scenario, and returns the [causes](named_causes) of the violation of invariant `id`; `None` if it is not violated.
 pub fn causes_of_violation(
     scenario: &Scenario,
     id: &str,
@@ -98,7 +99,7 @@ pub fn causes_of_violation(
 ) -> Option<Vec<&'static str>> {
     let options = &Options::default();
     let rerun = RerunnableScenario::new(scenario, options, files);
-    let (run, _) = rerun.attempt(&[], None)?;
+    let (run, _) = rerun.run_without(&[], None)?;
     let violation = run
         .observer()
         .reported_violations()
@@ -144,7 +145,7 @@ impl Rerunnable for RerunnableScenario<'_> {
     }
 
     fn loses_unsynced_tail(&self) -> bool {
-        self.attempt(&[], None)
+        self.run_without(&[], None)
             .is_some_and(|(run, _)| run.world().has_lost_unsynced_tail())
     }
 
@@ -155,10 +156,11 @@ impl Rerunnable for RerunnableScenario<'_> {
     }
 
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
-        let (run, is_complete) = self.attempt(without, schedule)?;
+        let (run, is_complete) = self.run_without(without, schedule)?;
         let invariants = run.observer().invariants();
         let exits = invariants.process_exits().iter().filter(|exit| {
-            exit.justification.is_none() || self.excused.contains(&Failure::of(&exit.violation))
+            exit.justification.is_none()
+                || self.justified_exits.contains(&Failure::of(&exit.violation))
         });
         let violations = invariants
             .all_violations()
@@ -174,7 +176,7 @@ impl Rerunnable for RerunnableScenario<'_> {
     }
 
     fn additions(&self) -> Vec<&'static str> {
-        let run = self.attempt(&[], None);
+        let run = self.run_without(&[], None);
         let journal = run.iter().flat_map(|(run, _)| run.observer().journal());
         let releases = journal.filter_map(|entry| match &entry.what {
             JournalEvent::Started(release) => release.parse().ok(),
@@ -201,19 +203,19 @@ impl<'a> RerunnableScenario<'a> {
             options,
             files,
             remarks: OnceCell::new(),
-            excused: Vec::new(),
+            justified_exits: Vec::new(),
         }
     }
 
     fn remarks(&self) -> &Remarks {
         self.remarks.get_or_init(|| {
-            self.attempt(&[], None)
+            self.run_without(&[], None)
                 .map(|(run, _)| run.remarks())
                 .unwrap_or_default()
         })
     }
 
-    fn is_excused(&self, violation: &Violation) -> bool {
+    fn is_justified_exit(&self, violation: &Violation) -> bool {
         violation.breach.exit_reason().is_some()
             && self.remarks().process_exits.iter().any(|exit| {
                 exit.justification.is_some()
@@ -221,7 +223,7 @@ impl<'a> RerunnableScenario<'a> {
             })
     }
 
-    /// The bugs and mutants that the options or the scenario add.
+    /// The known bugs and mutants (artificial bugs) that the options or the scenario add.
     fn injected_bugs(&self) -> impl Iterator<Item = &'static str> {
         let declared =
             self.scenario
@@ -234,8 +236,8 @@ impl<'a> RerunnableScenario<'a> {
         names.filter_map(|name| Rules::known_bug(name).ok())
     }
 
-    /// Runs the scenario without these bugs. Returns the run, and whether it executed every command.
-    fn attempt(&self, without: &[&str], schedule: Option<u64>) -> Option<(Run, bool)> {
+    /// Runs with the bugs in `without` fixed. Returns the run and whether it executed every command; `None` if it cannot run.
+    fn run_without(&self, without: &[&str], schedule: Option<u64>) -> Option<(Run, bool)> {
         let mut options = Options {
             release: self.options.release,
             quirks: self.options.quirks.clone(),

@@ -2,8 +2,8 @@
 //!
 //! [`explore`] generates the random runs that fail in the first place.
 //!
-//! This crate starts no threads. Its caller decides how the candidates are tried ([`FindFirst`]): one after the other, or several at
-//! once. The result is the same.
+//! This crate starts no threads. Its caller decides how shrinking candidates are tried ([`FindFirst`]): one after the other, or
+//! several at once. The result is the same.
 //!
 //! Reading order: [`Failure`] (the identity of a failure), [`shrink`](fn@shrink) (fewer commands), `script` (the commands, and
 //! smaller versions of them), `fewer_nodes` (the commands without one node), `removable` (the commands that may be removed),

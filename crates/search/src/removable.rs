@@ -16,7 +16,7 @@ use super::script::{Script, action_of};
 /// The commands that shrinking may remove.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Removable {
-    /// All commands except those that select the release and its bugs.
+    /// All commands except those that select the release, its bugs, and whether connection errors are simulated.
     Anything,
     /// Only faults. Removing a command that ends a fault, or a request, could make a liveness condition unreachable.
     Faults,
@@ -88,7 +88,7 @@ pub(super) fn is_fault(action: &Action) -> bool {
     }
 }
 
-/// Whether at most a minority of the voters loses data on disk.
+/// Whether only a minority of the voters loses data on disk; `false` if a damaged node is not named by its id.
 pub(super) fn majority_keeps_its_disks(script: &Script) -> bool {
     let mut damaged = BTreeSet::new();
     let mut formatted = BTreeSet::new();

@@ -23,7 +23,7 @@ const DEFAULT_SEED: u64 = 1;
 /// Shrinking tries to shorten a gap between two commands that is at least twice this long.
 const SHORT_GAP: Time = Time::from_secs(1);
 
-/// The commands of a scenario that its failure may need.
+/// The commands of a scenario that can affect its run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Script {
     commands: Vec<Command>,
@@ -53,7 +53,7 @@ impl Script {
         }
     }
 
-    /// Like [`Self::scenario`], but in the specified language version. Commands that have no effect are tolerated.
+    /// Like [`Self::scenario`], but in this version of the scenario language. A command that has no effect does not fail the run.
     pub(super) fn scenario_in(&self, version: u32) -> Scenario {
         let mut scenario = self.scenario();
         if version > 1 {
@@ -65,13 +65,16 @@ impl Script {
     }
 
     pub(super) fn voters(&self) -> Vec<NodeId> {
-        self.nodes(|declaration| match declaration {
+        self.declared_nodes(|declaration| match declaration {
             Declaration::Controllers(ids) => Some(ids),
             _ => None,
         })
     }
 
-    fn nodes(&self, ids: fn(&Declaration) -> Option<&Vec<Spanned<NodeId>>>) -> Vec<NodeId> {
+    fn declared_nodes(
+        &self,
+        ids: fn(&Declaration) -> Option<&Vec<Spanned<NodeId>>>,
+    ) -> Vec<NodeId> {
         let declared = self.commands.iter().filter_map(|command| match command {
             Command::Declaration(declaration) => ids(declaration),
             _ => None,
@@ -80,7 +83,7 @@ impl Script {
     }
 
     pub(super) fn all_nodes(&self) -> Vec<NodeId> {
-        self.nodes(|declaration| match declaration {
+        self.declared_nodes(|declaration| match declaration {
             Declaration::Controllers(ids)
             | Declaration::Observers(ids)
             | Declaration::Brokers(ids) => Some(ids),
@@ -155,8 +158,8 @@ impl Script {
     pub(super) fn size(&self) -> (usize, Time) {
         let is_seed =
             |command: &&Command| matches!(command, Command::Declaration(Declaration::Seed(_)));
-        let seeds = self.commands.iter().filter(is_seed).count();
-        (self.len() - seeds, self.last_command_time())
+        let seed_count = self.commands.iter().filter(is_seed).count();
+        (self.len() - seed_count, self.last_command_time())
     }
 
     /// The time of the last `at` command.
@@ -206,19 +209,19 @@ impl Script {
     /// Moves the first start of every node to the beginning.
     pub(super) fn with_simultaneous_start(&self) -> Self {
         let mut started = BTreeSet::new();
-        let mut at = None;
+        let mut first_start = None;
         let mut commands = Vec::new();
         for command in &self.commands {
             if let Some(Action::Process(ProcessAction::Start(nodes, _))) = action_of(command)
                 && let [node] = nodes.0.as_slice()
                 && started.insert(node.to_string())
             {
-                at.get_or_insert((commands.len(), command));
+                first_start.get_or_insert((commands.len(), command));
             } else {
                 commands.push(command.clone());
             }
         }
-        if let Some((at, first)) = at
+        if let Some((at, first)) = first_start
             && let Some(Action::Process(ProcessAction::Start(_, release))) = action_of(first)
         {
             let start = ProcessAction::Start(Nodes::all(), *release);
@@ -227,7 +230,7 @@ impl Script {
         Script { commands }
     }
 
-    /// Replaces one `mend` command with `heal`, and removes the others.
+    /// Replaces the `mend` (restores one link) at `index` with `heal` (restores all), and removes the others; `None` if it is no `mend`.
     fn with_heal_at(&self, index: usize) -> Option<Self> {
         let is_mend = |command: &Command| {
             let action = action_of(command);
@@ -252,14 +255,14 @@ impl Script {
         self.without(0..self.len(), is_delays)
     }
 
-    /// Removes the lines that disable the delta bugs; `None` if a command could trigger one of them.
+    /// Removes the lines that disable the known `MetadataDelta` bugs; `None` if there are none, or if a command could trigger such a bug.
     pub(super) fn with_delta_bugs(&self) -> Option<Self> {
         let is_safe = !self.commands.iter().any(delta_bugs::is_deletion);
         (is_safe && self.commands.iter().any(delta_bugs::is_removal))
             .then(|| self.without(0..self.len(), delta_bugs::is_removal))
     }
 
-    // ── Rounder values ──────────────────────────────────────────────────────────────────────────────────────────────
+    // ── Simpler values ──────────────────────────────────────────────────────────────────────────────────────────────
 
     pub(super) fn with_seed(&self, seed: u64) -> Self {
         let mut commands = self.commands.clone();
@@ -279,7 +282,7 @@ impl Script {
             if let Command::Timing(Timing::At(at, _)) = command {
                 *at = Time::from_micros(nearest(*at) * step);
             }
-            if let Some(length) = action_mut(command).and_then(length_mut) {
+            if let Some(length) = action_mut(command).and_then(duration_mut) {
                 *length = Time::from_micros(nearest(*length).max(1) * step);
             }
         }
@@ -341,7 +344,7 @@ fn action_mut(command: &mut Command) -> Option<&mut Action> {
 }
 
 /// How long an action lasts, or how much it changes a time.
-fn length_mut(action: &mut Action) -> Option<&mut Time> {
+fn duration_mut(action: &mut Action) -> Option<&mut Time> {
     match action {
         Action::Process(ProcessAction::Pause(_, Some(length)))
         | Action::Network(

@@ -11,11 +11,11 @@ use super::failure::Failure;
 use super::removable::{Removable, majority_keeps_its_disks};
 use super::script::{Script, command_count};
 
-/// The default budget of a search, in events. It takes a few seconds on one core.
+/// The default budget of a search, in simulated events. Using it up takes a few seconds on one core.
 pub const DEFAULT_EVENT_BUDGET: u64 = 15_000_000;
 /// The number of seeds with which a simpler scenario is tried. Its schedule differs from the original, and failures are rare.
 const MAX_SEEDS: usize = 100;
-/// The number of seeds that are tried when reducing randomness, which is optional.
+/// The number of seeds that are tried when reducing randomness. It is low because shrinking works without that step.
 const MAX_SEEDS_TO_DERANDOMIZE: usize = 15;
 /// Times are rounded to the first of these steps that preserves the failure.
 const ROUNDING_STEPS: [Time; 5] = [
@@ -28,11 +28,10 @@ const ROUNDING_STEPS: [Time; 5] = [
 /// How much longer a candidate may run than the last failing run.
 const EXTRA_TIME: Time = Time::from_secs(2);
 
-/// Finds the first of a number of candidates that reproduces the failure. An implementation may try several in parallel.
+/// Takes a candidate count and a test, and returns the lowest index that reproduces the failure. It may test several in parallel.
 pub type FindFirst<'a> =
     dyn Fn(usize, &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> + Sync + 'a;
 
-/// Tries one candidate after the other.
 pub fn find_sequentially(count: usize, fails: &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> {
     (0..count).find(|at| fails(*at))
 }
@@ -54,7 +53,7 @@ pub struct ShrunkScenario {
 
 /// Shrinks a scenario that violates an invariant, and preserves its first violation. Returns `None` if there is no violation.
 ///
-/// `event_budget` is the budget in events. When it is used up, the best scenario so far is returned.
+/// `event_budget` limits the simulated events of all runs together. When it is used up, the best scenario so far is returned.
 ///
 /// # Errors
 ///
@@ -97,7 +96,7 @@ pub fn shrink_until(
         let trial = run(&script, (end, u64::MAX, version), files)?;
         Ok::<_, Problem>((FailingRun::of(&trial, end), version))
     };
-    // Prefer version 1 of the scenario language, whose commands need no `try` prefix. Some exits are only reported by later versions.
+    // Prefer version 1 of the scenario language, in which commands may fail. Fall back to the declared one, which reports more exits.
     let declared = scenario.version().unwrap_or(1);
     let lowest = if scenario.has_default(VersionDefault::Strict) {
         declared
@@ -157,7 +156,7 @@ struct FailingRun {
     events: u64,
     hash: u64,
     /// Whether every command before the violation succeeded.
-    is_clean: bool,
+    commands_succeeded: bool,
     /// Whether real Kafka jars ran. Shrinking must not remove the line that selects them.
     has_real_node: bool,
     start_times: Vec<Time>,
@@ -170,7 +169,7 @@ impl FailingRun {
             violation: violations.find(|violation| end.matches(violation))?.clone(),
             events: trial.run.world().events(),
             hash: trial.run.world().hash(),
-            is_clean: trial.failures.is_empty(),
+            commands_succeeded: trial.failures.is_empty(),
             has_real_node: trial.run.has_real_node(),
             start_times: trial.began.clone(),
         })
@@ -219,7 +218,7 @@ impl Search<'_> {
     fn minimize(&mut self) {
         if self.removable == Removable::Faults {
             self.remove_ranges();
-            return self.remove_ineffective();
+            return self.remove_no_op_commands();
         }
         self.end_at_failure();
         self.reduce_randomness();
@@ -228,7 +227,7 @@ impl Search<'_> {
             self.end_at_failure();
             self.remove_ranges();
         }
-        self.round();
+        self.round_times();
         self.remove_ranges();
         if let Some(script) = self.script.with_delta_bugs() {
             self.try_candidates(1, &|_, _| Some(script.clone()));
@@ -271,7 +270,8 @@ impl Search<'_> {
         let failing_run = FailingRun::of(&trial, self.end)?;
         let is_same = Failure::of(&failing_run.violation) == self.failure
             && failing_run.has_real_node == self.failing_run.has_real_node;
-        (is_same && (failing_run.is_clean || !self.failing_run.is_clean)).then_some(failing_run)
+        (is_same && (failing_run.commands_succeeded || !self.failing_run.commands_succeeded))
+            .then_some(failing_run)
     }
 
     /// Tries to remove halves, quarters and so on, down to single commands.
@@ -297,7 +297,7 @@ impl Search<'_> {
         }
     }
 
-    fn remove_ineffective(&mut self) {
+    fn remove_no_op_commands(&mut self) {
         for at in (0..self.script.len()).rev() {
             let max_events = self.failing_run.events;
             let Some(event_budget) = self.event_budget.checked_sub(max_events) else {
@@ -314,7 +314,7 @@ impl Search<'_> {
         }
     }
 
-    /// Ends the scenario in the second in which it fails.
+    /// Tries to end the scenario at the first whole second after its failure.
     fn end_at_failure(&mut self) {
         let end = next_whole_second(self.failing_run.violation.at);
         let timed = self.script.with_fixed_times(&self.failing_run.start_times);
@@ -342,10 +342,10 @@ impl Search<'_> {
     }
 
     /// Rounds the times as far as the failure allows.
-    fn round(&mut self) {
+    fn round_times(&mut self) {
         for step in ROUNDING_STEPS {
-            let round = self.script.rounded_to(step);
-            if round == self.script || self.try_with_seeds(&[round], MAX_SEEDS) {
+            let rounded = self.script.rounded_to(step);
+            if rounded == self.script || self.try_with_seeds(&[rounded], MAX_SEEDS) {
                 return;
             }
         }

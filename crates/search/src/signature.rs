@@ -11,12 +11,11 @@ use super::failure::Failure;
 pub struct Signature(Option<&'static KnownFailure>);
 
 impl Signature {
-    /// The signature of a bug. It is empty if the bug violates no invariant, for example because it only costs time.
+    /// The signature of a bug. It is empty if the bug violates no invariant, for example because it only causes a delay.
     pub fn of(bug: &KnownBug) -> Self {
         Signature(KnownFailure::named(bug.id))
     }
 
-    /// Whether the bug can cause this failure.
     pub fn matches(&self, failure: &Failure) -> bool {
         self.0.is_some_and(|row| failure.matches_known(row))
     }

@@ -34,7 +34,7 @@ pub enum SweepOutcome {
     Held,
     /// An invariant was violated that the scenario does not expect to be violated.
     Violated(Failure),
-    /// An expectation of the scenario did not hold. Numbers in the text are `#`.
+    /// An expectation of the scenario did not hold. Each number in the message is replaced with `#`.
     Unmet(String),
     /// The scenario cannot continue with this fault.
     Stuck(String),
@@ -45,9 +45,9 @@ pub enum SweepOutcome {
 /// The result of a run with one fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SweepRun {
-    /// The outcome without the details of this run.
+    /// The outcome without run-specific numbers, so that runs can be grouped by it.
     pub ending: SweepOutcome,
-    /// A description of the outcome, with the numbers of this run.
+    /// A description of the outcome, with the actual times, offsets and ids.
     pub text: String,
 }
 
@@ -66,6 +66,7 @@ pub struct SweepTrial {
     pub recovery: Vec<Command>,
     /// The source position at which [`Self::recovery`] is inserted; `None` for the end of the scenario.
     pub recovery_position: Option<usize>,
+    /// Where a crash coincided with a shutdown, or blocked a command of the scenario.
     overlaps: CrashOverlaps,
 }
 
@@ -75,8 +76,8 @@ pub struct Sweep<'a> {
     scenario: &'a Scenario,
     files: &'a InputFiles,
     options: Options,
-    /// The line that starts the first process. The commands that schedule a fault are inserted before this line.
-    line: usize,
+    /// The index of the line that starts the first process. The commands that schedule a fault are inserted before this line.
+    start_line: usize,
     pub points: Vec<SweepPoint>,
     /// The baseline: the result of the scenario without an injected fault.
     pub without: SweepRun,
@@ -108,7 +109,7 @@ impl<'a> Sweep<'a> {
         files: &'a InputFiles,
         options: &Options,
     ) -> Result<Self, Problem> {
-        let starts = |line: &ScenarioLine| {
+        let is_start = |line: &ScenarioLine| {
             let ScenarioLine::Statement(statement) = line else {
                 return false;
             };
@@ -117,7 +118,7 @@ impl<'a> Sweep<'a> {
                 Some(Action::Process(ProcessAction::Start(..)))
             )
         };
-        let line = scenario.lines.iter().position(starts).ok_or_else(|| {
+        let start_line = scenario.lines.iter().position(is_start).ok_or_else(|| {
             Problem::new(0..0, "no process starts, so no fault can be injected")
                 .with_suggestion("`start all`")
         })?;
@@ -138,7 +139,7 @@ impl<'a> Sweep<'a> {
             scenario,
             files,
             options: options.clone(),
-            line,
+            start_line,
             points: points(&outcome.journal),
             without: classify(&outcome.judgement),
             recovery: Recovery::of(scenario, options, files, &outcome)?,
@@ -155,19 +156,17 @@ impl<'a> Sweep<'a> {
         self.recovery.unmet_property()
     }
 
-    /// The files that the scenario loads.
     pub fn files(&self) -> &InputFiles {
         self.files
     }
 
-    /// The options of every run.
     pub fn options(&self) -> &Options {
         &self.options
     }
 
     /// The byte offset in the scenario's text at which the fault commands are inserted.
     pub fn position(&self) -> usize {
-        match &self.scenario.lines[self.line] {
+        match &self.scenario.lines[self.start_line] {
             ScenarioLine::Statement(statement) => statement.command.span.start,
             _ => 0,
         }
@@ -182,7 +181,7 @@ impl<'a> Sweep<'a> {
         let mut lines = self.scenario.lines.clone();
         let fault = fault.into_iter();
         let fault = fault.map(|command| ScenarioLine::Statement(Statement::new(command)));
-        lines.splice(self.line..self.line, fault);
+        lines.splice(self.start_line..self.start_line, fault);
         Scenario { lines }
     }
 
@@ -201,7 +200,7 @@ impl<'a> Sweep<'a> {
         (trial.run, trial.outcome)
     }
 
-    /// Like [`Self::run`], with the known causes and with the scenario that repeats the run.
+    /// Like [`Self::run`], but also attributes violations to known bugs, and returns a scenario that repeats the run.
     pub fn judge(&self, point: &SweepPoint) -> SweepTrial {
         let mut trial = self.trial(point, &self.options);
         if let Some(outcome) = &mut trial.outcome {
@@ -216,6 +215,7 @@ impl<'a> Sweep<'a> {
             return self.run_with_recovery(point, None, 0, options);
         };
         let trial = self.run_with_recovery(point, Some(at + DOWNTIME), 0, options);
+        // `Removable::Faults` identifies the liveness violations.
         let has_no_safety_violation = trial
             .outcome
             .iter()
@@ -250,19 +250,21 @@ impl<'a> Sweep<'a> {
         }
     }
 
-    /// Runs the scenario with a fault and its restart. The wait for recovery is inserted before the given number of final lines.
+    /// Runs with the fault; a crashed node restarts at `restart`. Waits for recovery before the last `trailing_line_count` lines.
     fn run_with_recovery(
         &self,
         point: &SweepPoint,
         restart: Option<Time>,
-        last_lines: usize,
+        trailing_line_count: usize,
         options: &Options,
     ) -> SweepTrial {
         let fault = point.commands_with(restart);
         let (scenario, mut overlaps) =
             (self.with_commands(fault.clone()), CrashOverlaps::default());
-        let (before, after) = scenario.lines.split_at(scenario.lines.len() - last_lines);
-        let (count, load) = (statements(before).count(), &mut file_loader(self.files));
+        let (before, after) = scenario
+            .lines
+            .split_at(scenario.lines.len() - trailing_line_count);
+        let (statement_count, load) = (statements(before).count(), &mut file_loader(self.files));
         let recover = |cluster: &mut Continuation<'_, '_, '_>| {
             if after.is_empty() && cluster.has_failed() {
                 return Ok(());
@@ -274,7 +276,7 @@ impl<'a> Sweep<'a> {
             &scenario,
             (options, &self.policy),
             load,
-            count,
+            statement_count,
             &mut overlaps,
             recover,
         );

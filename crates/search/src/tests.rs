@@ -6,7 +6,7 @@ use super::{DEFAULT_EVENT_BUDGET, Failure, InputFiles, ShrunkScenario, find_sequ
 use crate::explore::{BugOverrides, Exploration, Profile};
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
-fn failing_seed() -> Scenario {
+fn failing_scenario() -> Scenario {
     let releases = [Release::V4_0_2];
     let exploration = Exploration::new(Profile::Bootstrap, &releases, BugOverrides::default());
     exploration
@@ -27,7 +27,7 @@ fn run_shrink(scenario: &Scenario, event_budget: u64) -> ShrunkScenario {
 
 #[test]
 fn a_failing_seed_becomes_a_short_scenario() {
-    let result = run_shrink(&failing_seed(), DEFAULT_EVENT_BUDGET / 30);
+    let result = run_shrink(&failing_scenario(), DEFAULT_EVENT_BUDGET / 30);
     let text = result.scenario.to_string();
     assert!(result.commands <= 15, "{text}");
     assert_eq!(result.violation.id, "BOOT-1");
@@ -49,17 +49,20 @@ fn a_failing_seed_becomes_a_short_scenario() {
 
 #[test]
 fn an_exhausted_budget_preserves_the_failure() {
-    let scenario = failing_seed();
-    let (first, other) = (run_shrink(&scenario, 0), run_shrink(&scenario, 20_000));
-    assert_eq!(Failure::of(&first.violation), Failure::of(&other.violation));
-    assert!(other.commands < first.commands);
+    let scenario = failing_scenario();
+    let (unshrunk, partly_shrunk) = (run_shrink(&scenario, 0), run_shrink(&scenario, 20_000));
+    assert_eq!(
+        Failure::of(&unshrunk.violation),
+        Failure::of(&partly_shrunk.violation)
+    );
+    assert!(partly_shrunk.commands < unshrunk.commands);
 }
 
 #[test]
 fn the_result_is_never_longer_than_the_input() {
     // Unrolled, this `repeat` has 40 commands.
     let repeated = "repeat 20\ncut 1 2\nmend 1 2\nend\n";
-    let text = run_shrink(&failing_seed(), DEFAULT_EVENT_BUDGET / 30)
+    let text = run_shrink(&failing_scenario(), DEFAULT_EVENT_BUDGET / 30)
         .scenario
         .to_string();
     let start = text.find("start").expect("a node starts");
@@ -71,12 +74,9 @@ fn the_result_is_never_longer_than_the_input() {
         assert!(result.commands <= result.commands_before, "{event_budget}");
         let lines = result.scenario.to_string().lines().count();
         assert!(lines <= text.lines().count(), "{event_budget}");
-        assert_eq!(
-            result.is_given,
-            result.scenario == scenario,
-            "{event_budget}"
-        );
-        assert!(event_budget > 0 || result.is_given);
+        let is_original = result.is_given;
+        assert_eq!(is_original, result.scenario == scenario, "{event_budget}");
+        assert!(event_budget > 0 || is_original);
     }
 }
 

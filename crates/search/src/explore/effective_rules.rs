@@ -25,6 +25,7 @@ impl SeedOutcome {
                 ..Options::default()
             };
             let mut load = |_: &str| Err("a seed loads no files".to_owned());
+            // `trial` runs the scenario until its first violation, for at most `self.events` events.
             let result = trial(&scenario, &options, (None, self.events), &mut load);
             result.ok().map(|result| result.run.hash())
         };

@@ -1,5 +1,5 @@
-//! Profile `metadata`: sends one request at a time, so that invariant LIN-3 can check its exact effect. Failovers test the state that
-//! the next controller has replayed, loaded from a snapshot or reverted.
+//! Profile `metadata`: sends one request at a time, so that invariant LIN-3 can compare its effect with a reference model. Failovers
+//! test the state that the next controller has replayed, loaded from a snapshot or reverted.
 
 use determinism::{Rng, Time};
 use quorum_controller::request::Execution;
@@ -28,7 +28,7 @@ const SETTINGS: [(&str, &[&str]); 6] = [
 ];
 /// Metadata versions that predate SCRAM, directory assignments, and eligible leader replicas, respectively.
 const OLD_VERSIONS: [&str; 3] = ["3.4-IV0", "3.6-IV2", "3.9-IV0"];
-/// Raft deletes old segments once a minute.
+/// Long enough for one log cleanup: Raft deletes old segments once a minute.
 pub(super) const CLEANING_INTERVAL: Time = Time::from_secs(61);
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
@@ -77,13 +77,13 @@ pub(super) fn register_brokers(cluster: &mut Cluster, rng: &mut Rng) -> Option<(
 
 fn run_workload(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     register_brokers(cluster, rng)?;
-    // Each seed omits some kinds, so that the others interact more often. Heartbeats bring brokers back, and topics are needed.
+    // Each seed omits some request kinds, so that the rest interact more often. Topic creations and heartbeats are always included.
     let mut kinds: Vec<u64> = (0..MetadataRequests::KINDS)
         .filter(|_| rng.chance(1, 2))
         .collect();
     kinds.extend([MetadataRequests::TOPIC, MetadataRequests::PLAIN_HEARTBEAT]);
     for _ in 0..rng.range(60, 200) {
-        let request = draw_request(cluster, rng, &kinds)?;
+        let request = random_request(cluster, rng, &kinds)?;
         match rng.below(80) {
             0 | 1 => failover(cluster, rng, request)?,
             2 => send_and_wait(cluster, feature_update(rng))?,
@@ -91,14 +91,14 @@ fn run_workload(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
         };
         cluster.await_controller()?;
     }
-    // Only with real nodes, because further steps would change the hashes of existing modelled seeds.
+    // Only if a node runs real Kafka jars: the hashes of fully simulated runs must stay stable, and more steps would change them.
     if cluster.run.has_real_node() && cluster.ids().len() >= 3 {
         force_snapshot_load(cluster, rng, &kinds)?;
     }
     Some(())
 }
 
-fn draw_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<ClientAction> {
+fn random_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<ClientAction> {
     let image = cluster.run.leading_process()?.image();
     let kind = if image.topics().is_empty() && rng.chance(1, 2) {
         MetadataRequests::TOPIC
@@ -110,23 +110,23 @@ fn draw_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<Clien
 
 /// Isolates a follower until it needs a snapshot to catch up. Then crashes the leader, so that the follower may have to serve requests.
 fn force_snapshot_load(cluster: &mut Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<()> {
-    let mut requests = |cluster: &mut Cluster| {
+    let mut send_requests = |cluster: &mut Cluster| {
         (0..40).try_for_each(|_| {
             cluster.await_controller()?;
-            let request = draw_request(cluster, rng, kinds)?;
+            let request = random_request(cluster, rng, kinds)?;
             send_and_wait(cluster, request).map(drop)
         })
     };
     let follower = *cluster.others(cluster.run.leader()?).first()?;
     cluster.act(NetworkAction::Isolate(Nodes::single(follower)));
-    requests(cluster)?;
+    send_requests(cluster)?;
     cluster.run_for(CLEANING_INTERVAL);
     cluster.act(NetworkAction::Heal);
     liveness::await_catch_up(cluster)?;
     cluster.await_controller()?;
     cluster.act(ProcessAction::Crash(Nodes::single(cluster.run.leader()?)));
     cluster.run_for(Time::from_secs(4));
-    requests(cluster)
+    send_requests(cluster)
 }
 
 fn feature_update(rng: &mut Rng) -> ClientAction {

@@ -8,10 +8,10 @@
 //! controller must become active (LIVE-1).
 //!
 //! Reading order: [`Exploration`] (runs one seed of a profile), [`Profile`], [`Recipe`] (a profile from a file), `cluster` (the generated
-//! cluster, its director and its faults), [`Situation`] (the situations of profile `quorum`), `situation_runner` (sets up a situation and
+//! cluster and its fault injection), [`Situation`] (the failure patterns of profile `quorum`), `situation_runner` (sets up a situation and
 //! checks the recovery), `membership` (voter changes), `rejoin` (an isolated follower returns), [`Selection`] (parameters that are fixed
 //! instead of random), `liveness` (the fault-free phase), [`SeedOutcome`], [`CoverageEvent`] (coverage points), `effective_rules` (the
-//! rules that affected a run), [`Workload`] (benchmarks).
+//! release-specific behaviors that affected a run), [`Workload`] (benchmarks).
 //!
 //! ```
 //! use releases::Release;

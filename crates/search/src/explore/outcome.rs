@@ -24,12 +24,12 @@ pub struct SeedOutcome {
     pub recovered_in: Option<Time>,
     /// The coverage points that the run reached.
     pub reached: BTreeSet<CoverageEvent>,
-    /// The determinism hash.
+    /// A hash of the run's events, which is equal whenever the run is repeated.
     pub hash: u64,
     pub events: u64,
     pub messages: u64,
     pub simulated: Time,
-    /// The skipped checks, and further violations that are kept apart from `violations` so that the hash does not cover them.
+    /// Check results that `hash` does not cover: the skipped checks, and further violations, which are mostly process exits.
     pub remarks: Remarks,
     /// The commands after `script`, which wait until the nodes have caught up. The hash does not cover them.
     #[doc(hidden)]

@@ -14,20 +14,19 @@ pub enum Profile {
     Brokers,
     /// Like `Brokers`, with combined nodes.
     Combined,
-    /// Options of the storage tool, configurations, directories of older releases, and requests during the first activation.
+    /// Unusual `kafka-storage` options and configurations, directories of older releases, and requests while the controller activates.
     Setup,
     /// Valid and invalid admin requests while faults are injected, followed by leader handovers.
     Admin,
-    /// Snapshots, retention and clock jumps, with files that are damaged anywhere.
+    /// Snapshots, retention and clock jumps, with files that are damaged at random positions.
     Storage,
     /// Requests about brokers, partitions, configs and security, one at a time, with failovers between them.
     Metadata,
     /// Changes of the voters, each with a fault at the same moment.
     Voters,
-    /// Like `Bootstrap`, with directories in all states of KIP-1170, which can differ between nodes, and with different storage
-    /// tool options.
+    /// Like `Bootstrap`, but nodes can differ in where their bootstrap records are stored (KIP-1170), and in their `kafka-storage` options.
     Directories,
-    /// Requests at the limits, entities that are deleted and recreated, restarts and handovers. Some seeds add the `pedantic` checks.
+    /// Boundary-value requests, deleted and recreated entities, restarts and leader handovers. Some seeds add the opt-in `pedantic` checks.
     Limits,
 }
 
@@ -46,7 +45,6 @@ impl Profile {
         Profile::Voters,
     ];
 
-    /// Iterates over every profile.
     pub fn all() -> impl Iterator<Item = Profile> {
         Self::ALL
             .into_iter()
@@ -78,7 +76,6 @@ impl fmt::Display for Profile {
     }
 }
 
-/// The error for a name that is not a built-in profile.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "unknown profile `{0}`: there are bootstrap, quorum, membership, brokers, combined, setup, admin, storage, metadata, voters, directories and limits"

@@ -13,7 +13,7 @@ use crate::cluster::{
     Supervision, UnknownFault,
 };
 
-/// The parameters of a profile. Each seed starts a cluster, injects faults for some time, and then checks recovery.
+/// A test profile that is defined by data. Each seed starts a cluster, injects faults for some time, and then checks recovery.
 ///
 /// `kraftsim explore` reads recipes from files.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,9 +34,9 @@ pub struct Recipe {
     pub longest_pause_ms: u64,
     /// Whether faults also happen shortly after a node became leader or its controller became active.
     pub at_activations: bool,
-    /// Whether an administrator changes the voters and the features meanwhile.
+    /// Whether an administrator changes the voters and the features during the fault phase.
     pub changes: bool,
-    /// Whether clients create topics and ask for the finalized features meanwhile.
+    /// Whether clients create topics and query the finalized features during the fault phase.
     pub clients: bool,
     /// Whether the faults are limited so that the cluster must recover. If not, only safety is checked.
     pub contract: FaultContract,
@@ -44,17 +44,17 @@ pub struct Recipe {
     pub faults: BTreeMap<String, u32>,
 }
 
-/// Why a recipe is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RecipeError {
     #[error(transparent)]
     Fault(#[from] UnknownFault),
+    /// A bug to inject or to fix has an unknown name.
     #[error(transparent)]
     Quirk(#[from] UnknownBug),
     /// The value `found` of the parameter that `what` describes is outside the range `least..=most`.
     #[error("{what} is {found}, and must be {least} to {most}")]
     Number {
-        /// The name in a profile file.
+        /// The parameter's key in a profile file.
         key: &'static str,
         what: &'static str,
         found: u64,
@@ -179,8 +179,8 @@ impl Recipe {
                 recovered_in = damage.inject(&mut cluster);
             }
             // The rejoin check needs a stable and complete voter set, which voter changes and disk damage rule out.
-            let has_all_voters = !self.changes && !had_damage;
-            if recovered_in.is_some() && has_all_voters && rng.chance(1, 2) {
+            let has_intact_voter_set = !self.changes && !had_damage;
+            if recovered_in.is_some() && has_intact_voter_set && rng.chance(1, 2) {
                 rejoin::check_minority_rejoin(&mut cluster);
             }
         }

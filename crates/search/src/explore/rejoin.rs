@@ -22,7 +22,7 @@ const SETTLE_TIME: Time = Time::from_secs(5);
 const STABLE_FOR: Time = Time::from_secs(5);
 
 /// Partitions the largest minority from a working quorum, and heals the partition. The partitioned followers still reach each
-/// other, so they get some pre-votes. Releases without pre-vote give no guarantee here.
+/// other, so they get some pre-votes. Skipped if a release lacks pre-vote, because a rejoining node may then force an election.
 pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
     let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
     if !cluster.machines().all(has_pre_vote) {
@@ -48,7 +48,8 @@ pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
         // The only voter is its own majority.
         return cluster.run_while(is_leader(), STABLE_FOR, STABLE_LEADER);
     }
-    if followers.len() < 2 || followers.len() == voters.len() {
+    let leader_is_voter = followers.len() < voters.len();
+    if followers.len() < 2 || !leader_is_voter {
         return;
     }
     let mut rng = cluster.rng("a follower returns");

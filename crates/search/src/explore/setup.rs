@@ -22,14 +22,15 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         .map(|(_, release)| release)
         .min()
         .unwrap_or(Release::V4_4_0);
-    let may_predate_release = shape.quorum() == QuorumKind::Static && oldest >= Release::V3_9_0;
+    let can_start_on_older_release =
+        shape.quorum() == QuorumKind::Static && oldest >= Release::V3_9_0;
     let description = shape.to_string();
     let (mut cluster, variant) = match rng.below(12) {
-        0 | 1 if may_predate_release => (
+        0 | 1 if can_start_on_older_release => (
             with_wildcard_listener(shape, bugs, &mut rng),
             "listeners on every address, formatted by 3.8.1",
         ),
-        2 if may_predate_release && oldest.base() > Release::V3_9_2 => {
+        2 if can_start_on_older_release && oldest.base() > Release::V3_9_2 => {
             (upgraded_cluster(shape, bugs), "created at 3.3-IV0 by 3.9.2")
         }
         3 => (
@@ -72,7 +73,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
 /// The time limit for an election. It is long because most elections on slow links end with split votes.
 const ELECTION_BOUND: Time = Time::from_secs(180);
 
-/// Formats a cluster with random storage tool options, and retries until they give a usable quorum.
+/// Formats with random options for the `kafka-storage` of release `tool`. Uses the defaults if eight attempts give no usable quorum.
 fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
     let mut cluster = shape.cluster(Supervision::RESTART_ALL);
     let default_voters =
@@ -82,7 +83,7 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
         ..Format::new(cluster.ids(), Some(tool), default_voters)
     };
     for _ in 0..8 {
-        let format = draw_format(default_format.clone(), tool, rng);
+        let format = randomize_format(default_format.clone(), tool, rng);
         let is_usable = format.voters == default_voters
             && format
                 .features
@@ -116,8 +117,8 @@ fn can_start(release: Release, format: &Format, tool: Release) -> bool {
             .all(|(name, level)| supports(release, name, *level))
 }
 
-fn draw_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
-    let table = tool.rules().features;
+fn randomize_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
+    let feature_table = tool.rules().features;
     if rng.chance(1, 2) {
         let options = [
             None,
@@ -127,7 +128,7 @@ fn draw_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
         ];
         format.voters = rng.pick(&options).copied().flatten();
     }
-    let version = rng.pick(table.metadata_versions);
+    let version = rng.pick(feature_table.metadata_versions);
     if rng.chance(1, 2) {
         format.metadata_version = version.map(|info| info.name.to_owned());
     }
@@ -136,7 +137,7 @@ fn draw_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
             .features
             .extend(version.map(|info| (METADATA_VERSION.to_owned(), info.version.0)));
     }
-    for feature in table.features {
+    for feature in feature_table.features {
         if feature.name != KRAFT_VERSION && rng.chance(1, 6) {
             let levels = [
                 0,
@@ -150,8 +151,8 @@ fn draw_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
             );
         }
     }
-    let users = if rng.chance(1, 6) { rng.range(1, 3) } else { 0 };
-    format.scram = ["alice", "bob"].map(str::to_owned)[..users as usize].to_vec();
+    let user_count = if rng.chance(1, 6) { rng.range(1, 3) } else { 0 };
+    format.scram = ["alice", "bob"].map(str::to_owned)[..user_count as usize].to_vec();
     format
 }
 
@@ -177,13 +178,13 @@ fn with_wildcard_listener(shape: ClusterShape, bugs: &BugOverrides, rng: &mut Rn
 
 /// A cluster that was upgraded from its initial metadata.version, has a snapshot with the new one, and is down for a release upgrade.
 fn upgraded_cluster(shape: ClusterShape, bugs: &BugOverrides) -> Cluster {
-    let (first, releases) = (Release::V3_9_2, shape.releases().collect::<Vec<_>>());
+    let (old_release, releases) = (Release::V3_9_2, shape.releases().collect::<Vec<_>>());
     let shape = shape
-        .formatted_by(first, Some("3.3-IV0".to_owned()))
+        .formatted_by(old_release, Some("3.3-IV0".to_owned()))
         .with_settings(&[("metadata.log.max.record.bytes.between.snapshots", "1")]);
-    let mut cluster = cluster_on_release(shape, first, bugs);
+    let mut cluster = cluster_on_release(shape, old_release, bugs);
     for (id, _) in &releases {
-        cluster.director.set_next_release(*id, first);
+        cluster.director.set_next_release(*id, old_release);
     }
     cluster.start_all(|| Time::ZERO);
     cluster.await_controller();

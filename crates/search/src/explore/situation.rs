@@ -7,7 +7,7 @@ use determinism::Rng;
 
 /// A failure pattern that is applied to a working quorum.
 ///
-/// Killing the leader and shutting it down are one test in Kafka's simulation, but two situations.
+/// Killing the leader and shutting it down are one test in Kafka's simulation, but two situations here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Situation {
     /// A leader is elected, and its controller becomes active.
@@ -22,9 +22,9 @@ pub enum Situation {
     LeaderCutOff,
     /// A minority is partitioned from the majority, which makes progress. Then the partition heals.
     Split,
-    /// Links are cut before the first election, and the first leader must remain leader.
+    /// Network links are cut before the first election, and the first leader must remain leader.
     CutFromTheStart,
-    /// Links around the leader are cut. It still reaches a majority, and must remain leader.
+    /// Network links are cut while there is a leader. It still reaches a majority, and must remain leader.
     CutWhileLed,
     /// The leader is isolated, and then its successor.
     TwoLeadersInARow,
@@ -58,24 +58,24 @@ const fn row(
     }
 }
 
-const ANY: &[u64] = &[1, 2, 3, 4, 5];
+const ONE_TO_FIVE: &[u64] = &[1, 2, 3, 4, 5];
 const MOSTLY_THREE: &[u64] = &[3, 3, 5];
-const AT_LEAST_THREE: &[u64] = &[3, 4, 5];
+const THREE_TO_FIVE: &[u64] = &[3, 4, 5];
 const FIVE: &[u64] = &[5];
 const THREE_AND_FIVE: &[u64] = &[3, 5];
 
 #[rustfmt::skip]
 const ROWS: [Row; 10] = [
-    row(Situation::FirstElection, "first-election", ANY, ANY, "first election"),
-    row(Situation::LeaderKilled, "leader-killed", MOSTLY_THREE, AT_LEAST_THREE, "the leader is killed, and comes back"),
-    row(Situation::LeaderStopped, "leader-stopped", MOSTLY_THREE, AT_LEAST_THREE, "the leader is shut down, and comes back"),
-    row(Situation::AllKilled, "all-killed", MOSTLY_THREE, AT_LEAST_THREE, "all are killed, and a majority comes back"),
-    row(Situation::LeaderCutOff, "leader-cut-off", MOSTLY_THREE, AT_LEAST_THREE, "the leader is cut off"),
-    row(Situation::Split, "split", FIVE, AT_LEAST_THREE, "a minority is split from the majority, and joins it again"),
+    row(Situation::FirstElection, "first-election", ONE_TO_FIVE, ONE_TO_FIVE, "first election"),
+    row(Situation::LeaderKilled, "leader-killed", MOSTLY_THREE, THREE_TO_FIVE, "the leader is killed, and comes back"),
+    row(Situation::LeaderStopped, "leader-stopped", MOSTLY_THREE, THREE_TO_FIVE, "the leader is shut down, and comes back"),
+    row(Situation::AllKilled, "all-killed", MOSTLY_THREE, THREE_TO_FIVE, "all are killed, and a majority comes back"),
+    row(Situation::LeaderCutOff, "leader-cut-off", MOSTLY_THREE, THREE_TO_FIVE, "the leader is cut off"),
+    row(Situation::Split, "split", FIVE, THREE_TO_FIVE, "a minority is split from the majority, and joins it again"),
     row(Situation::CutFromTheStart, "cut-from-the-start", FIVE, THREE_AND_FIVE, "links missing from the start"),
     row(Situation::CutWhileLed, "cut-while-led", FIVE, THREE_AND_FIVE, "links cut around a leader"),
-    row(Situation::TwoLeadersInARow, "two-leaders-in-a-row", MOSTLY_THREE, AT_LEAST_THREE, "two leaders are lost in a row"),
-    row(Situation::DiskLost, "disk-lost", MOSTLY_THREE, AT_LEAST_THREE, "a node loses its disk"),
+    row(Situation::TwoLeadersInARow, "two-leaders-in-a-row", MOSTLY_THREE, THREE_TO_FIVE, "two leaders are lost in a row"),
+    row(Situation::DiskLost, "disk-lost", MOSTLY_THREE, THREE_TO_FIVE, "a node loses its disk"),
 ];
 
 impl Situation {
@@ -124,7 +124,6 @@ impl Situation {
         self.row().supported_sizes.contains(&voters)
     }
 
-    /// The quorum sizes that a seed chooses from if none is selected.
     pub(super) fn default_sizes(self) -> &'static [u64] {
         self.row().default_sizes
     }
@@ -142,7 +141,6 @@ impl fmt::Display for Situation {
     }
 }
 
-/// The error for a name that is not a situation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("unknown situation `{found}`: perhaps {nearest}; there are {}", Situation::ALL.map(Situation::name).join(", "))]
 pub struct UnknownSituation {

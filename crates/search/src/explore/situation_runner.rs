@@ -126,7 +126,7 @@ fn split(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     await_progress_on_all(cluster)
 }
 
-/// Waits until one of these nodes is active and commits a new record.
+/// Waits until one of these nodes is the active controller and commits a new record.
 fn await_progress(cluster: &mut Cluster, nodes: &[NodeId]) -> Option<Time> {
     let nodes = Nodes::from_ids(nodes.iter().copied());
     let has_progress = Fact::MovedOn(nodes, cluster.run.high_watermark());
@@ -147,14 +147,14 @@ fn await_progress_on_all(cluster: &mut Cluster) -> Option<Time> {
 /// Checks that the leader remains leader and commits, if all nodes have pre-vote. Older releases give no such guarantee.
 fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
-    let pre_vote = cluster.machines().all(has_pre_vote);
+    let all_have_pre_vote = cluster.machines().all(has_pre_vote);
     let epoch = cluster.machine(leader).process()?.epoch();
     let next_offset = greater_than(cluster.run.high_watermark());
-    if pre_vote {
-        let before = cluster.violations().len();
+    if all_have_pre_vote {
+        let violations_before = cluster.violations().len();
         let is_leader = Fact::Leads(Spanned::unspanned(leader), epoch);
         cluster.run_while(is_leader, STABLE_FOR, STABLE_LEADER);
-        if cluster.violations().len() == before {
+        if cluster.violations().len() == violations_before {
             cluster.expect(
                 Fact::Committed(next_offset, Some(selector(leader))),
                 CLUSTER_RECOVERS,
@@ -195,7 +195,7 @@ pub(super) fn lose_disk(cluster: &mut Cluster, id: NodeId) {
     cluster.act(new_disk(cluster, id, None));
 }
 
-/// Formats an empty disk, for this cluster or for another one.
+/// The action that gives node `id` a newly formatted disk. `cluster_id` overrides the id of this cluster.
 pub(super) fn new_disk(cluster: &Cluster, id: NodeId, cluster_id: Option<&str>) -> DiskAction {
     let spec = cluster.run.spec();
     let voters = match spec.quorum {

@@ -116,7 +116,7 @@ fn inject_errors(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     Some(())
 }
 
-/// Lets the cluster idle, sometimes until the deadline for log cleaning (invariant SNAP-6).
+/// Lets the cluster idle, sometimes for so long that invariant SNAP-6 requires the log to have been cleaned.
 fn idle(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     cluster.run_for(Time::from_secs(*rng.pick(&[10, 10, 150])?));
     Some(())
@@ -152,7 +152,7 @@ fn damage_files(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     cluster.crash_without_restart(id);
     cluster.act(back_up(id));
     cluster.run_for(Time::ZERO);
-    for action in draw_damage(cluster.machine(id), rng).unwrap_or_default() {
+    for action in random_damage(cluster.machine(id), rng).unwrap_or_default() {
         cluster.act(action);
     }
     run_temporarily(cluster, &[id], Time::from_secs(1));
@@ -174,7 +174,7 @@ fn position_in_batch(batches: BatchReader, byte: u64) -> Option<u64> {
     (position == 0 && byte > 0).then_some(0)
 }
 
-fn draw_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction>> {
+fn random_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction>> {
     let disk = machine.disk();
     let root_files = disk
         .files_in(machine.metadata_dir())
@@ -211,21 +211,21 @@ fn draw_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction
     let byte = rng.below(content.len() as u64);
     let is_segment = raft_log::log::is_segment_file(disk::path::file_name(path));
     let position = position_in_batch(read_batches("", &content, 0), byte);
-    // Kafka does not notice that whole batches are missing between two segments.
+    // Never truncate at a batch boundary: Kafka cannot detect that whole batches are missing between two segments.
     if is_segment && rng.chance(1, 4) && byte > 0 && position != Some(0) {
         return Some(vec![DiskAction::Truncate {
             file: file(path),
             keep: TruncateTo::Bytes(byte),
         }]);
     }
-    // No checksum covers the offset and the epoch of a batch, so Kafka cannot notice a change there. A snapshot whose batch seems to
-    // end beyond the file counts as complete.
-    let is_unprotected = if is_segment {
+    // No checksum covers the offset and the epoch of a batch, so Kafka cannot detect a change there. In a snapshot, a corrupt
+    // length that points beyond the end of the file makes Kafka stop reading without an error.
+    let is_undetectable = if is_segment {
         matches!(position, Some(0..8 | 12..16)) // baseOffset, partitionLeaderEpoch
     } else {
         matches!(position, Some(8..12)) // batchLength
     };
-    (!is_unprotected).then(|| {
+    (!is_undetectable).then(|| {
         vec![DiskAction::Corrupt {
             file: file(path),
             byte,

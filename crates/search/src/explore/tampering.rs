@@ -14,7 +14,7 @@ use world::SimDisk;
 use crate::cluster::{Cluster, ClusterShape, Supervision};
 
 const LOG_DIR: &str = "/data/__cluster_metadata-0";
-const LOG: &str = "00000000000000000000.log";
+const FIRST_SEGMENT: &str = "00000000000000000000.log";
 
 fn running_cluster(seed: u64) -> Cluster {
     let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
@@ -26,7 +26,7 @@ fn running_cluster(seed: u64) -> Cluster {
     cluster
 }
 
-/// Modifies the disk of a node, and has the observer check it.
+/// Modifies the disk of a node, and then runs the invariant checks on that node.
 fn tamper(cluster: &mut Cluster, id: NodeId, edit: impl Fn(&mut SimDisk)) {
     edit(cluster.run.world_mut().disk_mut(id).unwrap());
     cluster.run.observe(id);
@@ -57,14 +57,14 @@ fn an_unsynced_vote_is_reported() {
 #[test]
 fn an_unsynced_batch_is_reported() {
     let mut cluster = running_cluster(1);
-    let path = format!("{LOG_DIR}/{LOG}");
-    let other = running_cluster(2)
+    let path = format!("{LOG_DIR}/{FIRST_SEGMENT}");
+    let foreign_log = running_cluster(2)
         .machine(NodeId(1))
         .disk()
         .peek(&path)
         .unwrap();
     tamper(&mut cluster, NodeId(2), |disk| {
-        disk.append(&path, &other).unwrap();
+        disk.append(&path, &foreign_log).unwrap();
     });
     assert!(violated_ids(&cluster).contains(&"DUR-1"));
 }
@@ -86,7 +86,8 @@ fn truncation_below_the_high_watermark_is_reported() {
     for id in cluster.ids() {
         if id != leader {
             tamper(&mut cluster, id, |disk| {
-                disk.truncate(&format!("{LOG_DIR}/{LOG}"), 0).unwrap();
+                disk.truncate(&format!("{LOG_DIR}/{FIRST_SEGMENT}"), 0)
+                    .unwrap();
             });
         }
     }
@@ -157,21 +158,21 @@ fn a_change_to_a_pruned_batch_is_reported() {
 fn rewrite_pruned_batch(epoch_delta: i32) -> Vec<&'static str> {
     let mut cluster = long_running_cluster();
     let mut log = log_reader::batches(cluster.machine(NodeId(2)));
-    let mut other = BatchBuilder::data(
+    let mut replacement = BatchBuilder::data(
         log[500].base_offset(),
         log[500].leader_epoch() + epoch_delta,
         1,
     );
-    other
+    replacement
         .append_data(&log[500].data_records().unwrap()[0])
         .unwrap();
-    log[500] = other.finish();
+    log[500] = replacement.finish();
     let bytes: Bytes = log
         .iter()
         .flat_map(|batch| batch.bytes().to_vec())
         .collect();
     tamper(&mut cluster, NodeId(2), |disk| {
-        disk.put(&format!("{LOG_DIR}/{LOG}"), bytes.clone());
+        disk.put(&format!("{LOG_DIR}/{FIRST_SEGMENT}"), bytes.clone());
     });
     restart(&mut cluster, NodeId(2));
     violated_ids(&cluster)

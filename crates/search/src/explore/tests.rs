@@ -7,7 +7,7 @@ use super::{BugOverrides, Exploration, Profile, QuorumKind, Selection, Situation
 /// A range that contains a seed that triggers the injected bug. About one seed in 750 does.
 const INJECTED_BUG_SEEDS: std::ops::Range<u64> = 440..460;
 
-/// About one seed in two hundred of profile `membership` triggers this bug.
+/// About one seed in two hundred of profile `membership` triggers the known bug VOTERS-AFTER-TRUNCATION. This is one.
 const SEED_OF_VOTERS_AFTER_TRUNCATION: u64 = 92;
 
 fn with_injected_bug() -> BugOverrides {
@@ -145,7 +145,7 @@ fn every_situation_passes_with_three_voters_and_with_five() {
     }
 }
 
-/// The run of a seed, written as a scenario and run as one, has the same events and the same hash.
+/// Asserts that each seed, exported as a scenario and replayed, gives the same events and the same hash.
 fn assert_seeds_replay(profile: Profile, seed_count: u64) {
     let releases = [Release::V4_3_1, Release::V4_4_0];
     let exploration = explore(profile, &releases, with_injected_bug());

@@ -53,8 +53,9 @@ fn crash_at_append(nodes: Nodes) -> Action {
     ProcessAction::CrashAt(nodes, DiskPoint { what, nth: 1 }).into()
 }
 
-fn recover(cluster: &mut Cluster, after: Time) -> Option<Time> {
-    cluster.run_for(after);
+/// Ends all faults after `delay`, and waits for recovery. Returns the time until a controller was active; `None` on a timeout.
+fn recover(cluster: &mut Cluster, delay: Time) -> Option<Time> {
+    cluster.run_for(delay);
     cluster.director.end_faults(&cluster.run);
     let recovered_in = cluster.await_controller()?;
     liveness::await_catch_up(cluster)?;

@@ -14,23 +14,22 @@ pub const DEFAULT_VOTERS: u64 = 3;
 /// A benchmark: the same work for every seed, with all invariants checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Workload {
-    /// Three controllers from formatted directories until a controller is active and the cluster is quiet.
+    /// Starts three newly formatted controllers, and runs until one is active and all are registered.
     Activate3,
     /// Three controllers for 120 simulated seconds, without faults.
     Idle3,
     /// Three controllers for ten simulated hours, without faults.
     Long,
-    /// The situations of profile `quorum` except the lost disk, with the timing and load of Kafka's `RaftEventSimulationTest`.
+    /// Every [`Situation`] except the lost disk, with the timing and load of Kafka's `RaftEventSimulationTest`.
     Rig,
 }
 
-/// The counters and the hash of a run.
+/// The counters of a run, and the hash of its events.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RunMetrics {
     pub events: u64,
     pub messages: u64,
     pub simulated: Time,
-    /// The determinism hash.
     pub hash: u64,
 }
 
@@ -87,7 +86,7 @@ impl Workload {
         }
     }
 
-    /// Runs one seed to its end, with this number of controllers.
+    /// Runs one seed to its end, with `voters` controllers. [`Workload::Rig`] ignores `voters`.
     pub fn run(self, seed: u64, voters: u64) -> RunMetrics {
         let shape = |voters| {
             ClusterShape::plain(seed, QuorumKind::Dynamic, voters, &Release::V4_4_0.rules())

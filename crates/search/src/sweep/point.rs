@@ -33,7 +33,7 @@ pub enum SweepPoint {
         from: NodeId,
         to: NodeId,
         kind: &'static str,
-        /// The number of the message among all messages, from 1.
+        /// The one-based index of the message among all messages of the run.
         number: u32,
         at: Time,
     },
@@ -41,23 +41,23 @@ pub enum SweepPoint {
 
 /// Lists the fault injection points of a run. The run's journal must include messages and disk operations.
 pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
-    let mut operations: BTreeMap<NodeId, u32> = BTreeMap::new();
-    let (mut messages, mut points) = (0, Vec::new());
-    let mut edited_nodes: Vec<NodeId> = Vec::new();
+    let mut operation_counts: BTreeMap<NodeId, u32> = BTreeMap::new();
+    let (mut message_count, mut points) = (0, Vec::new());
+    let mut edited_by_scenario: Vec<NodeId> = Vec::new();
     for entry in journal {
         if entry.what == JournalEvent::DiskChanged {
-            edited_nodes.extend(entry.node);
+            edited_by_scenario.extend(entry.node);
         }
-        let (Some(node), JournalEvent::Saw(event)) = (entry.node, &entry.what) else {
+        let (Some(node), JournalEvent::Saw(trace_event)) = (entry.node, &entry.what) else {
             continue;
         };
         let at = entry.at;
-        match event {
+        match trace_event {
             TraceEvent::Disk { operation, path } if operation.changes_disk() => {
-                let number = operations.entry(node).or_default();
+                let number = operation_counts.entry(node).or_default();
                 *number += 1;
-                // Skips a `remove` command of the scenario. A process always reads its disk before it removes a file.
-                if *operation == disk::Operation::Remove && edited_nodes.contains(&node) {
+                // A removal by the scenario is no crash point. It is recognized because a process would have read the disk first.
+                if *operation == disk::Operation::Remove && edited_by_scenario.contains(&node) {
                     continue;
                 }
                 let (number, operation) = (*number, format!("{} of {path}", operation.name()));
@@ -69,8 +69,8 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
                 });
             }
             TraceEvent::Sent { to, kind, .. } => {
-                messages += 1;
-                let (from, to, number) = (node, *to, messages);
+                message_count += 1;
+                let (from, to, number) = (node, *to, message_count);
                 points.push(SweepPoint::Loss {
                     from,
                     to,
@@ -79,8 +79,8 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
                     at,
                 });
             }
-            TraceEvent::Lost { .. } => messages += 1,
-            TraceEvent::Disk { .. } => edited_nodes.retain(|other| *other != node),
+            TraceEvent::Lost { .. } => message_count += 1,
+            TraceEvent::Disk { .. } => edited_by_scenario.retain(|other| *other != node),
             TraceEvent::Arrived { .. } => {}
         }
     }
@@ -88,7 +88,6 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
 }
 
 impl SweepPoint {
-    /// The time at which the fault is injected.
     pub fn at(&self) -> Time {
         match self {
             SweepPoint::Crash { at, .. } | SweepPoint::Loss { at, .. } => *at,

@@ -22,40 +22,40 @@ use crate::timeouts::{ALL_TIMEOUTS, detection_time};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
-    Quorum,
-    Nodes,
-    Brokers,
+    Writable,
+    CaughtUp,
+    Unfenced,
 }
 
 impl Stage {
-    const ALL: [Stage; 3] = [Stage::Quorum, Stage::Nodes, Stage::Brokers];
+    const ALL: [Stage; 3] = [Stage::Writable, Stage::CaughtUp, Stage::Unfenced];
 
     fn invariant(self) -> &'static str {
         match self {
-            Stage::Quorum => "LIVE-1",
-            Stage::Nodes => "LIVE-3",
-            Stage::Brokers => "LIVE-2",
+            Stage::Writable => "LIVE-1",
+            Stage::CaughtUp => "LIVE-3",
+            Stage::Unfenced => "LIVE-2",
         }
     }
 
-    fn else_clause(self) -> Spanned<String> {
+    fn violated_id(self) -> Spanned<String> {
         Spanned::unspanned(self.invariant().to_owned())
     }
 
     /// The condition that completes this stage; `None` if no node takes part in it.
     fn condition(self, run: &Run) -> Option<Condition> {
         let mut ids = healthy_nodes(run);
-        ids.retain(|id| self != Stage::Brokers || run.has_role(*id, ProcessRole::Broker));
+        ids.retain(|id| self != Stage::Unfenced || run.has_role(*id, ProcessRole::Broker));
         let nodes = match ids.len() {
-            0 if self != Stage::Quorum => return None,
+            0 if self != Stage::Writable => return None,
             count if count == run.world().machines().count() => Nodes::all(),
             _ => Nodes::from_ids(ids),
         };
         Some(match self {
-            Stage::Quorum => Condition::all([Fact::READY, Fact::Writable]),
-            Stage::Brokers => Fact::Unfenced(nodes).into(),
-            Stage::Nodes => {
-                // `caught-up` alone holds for a node that does not know that it lags.
+            Stage::Writable => Condition::all([Fact::READY, Fact::Writable]),
+            Stage::Unfenced => Fact::Unfenced(nodes).into(),
+            Stage::CaughtUp => {
+                // `Fact::CaughtUp` also holds for a node with a stale high watermark, so require the current one too.
                 let offset = Count::AtLeast(run.high_watermark());
                 let committed = nodes
                     .0
@@ -90,7 +90,7 @@ pub(super) struct Recovery {
     stages: BTreeSet<Stage>,
     /// The exit reason of each node that exits and stays down.
     exits: Vec<ExitReason>,
-    /// The `never` assertions that would fail even without a fault if the scenario ran longer.
+    /// The source spans of the `never` assertions that would fail even without a fault if the scenario ran longer.
     expiring_assertions: Vec<Span>,
 }
 
@@ -154,7 +154,7 @@ impl Recovery {
         }
         for stage in &self.stages {
             // Allow time for the exits that the fault-free run also has, so that those nodes are not awaited.
-            if *stage == Stage::Nodes && self.compare_exits(cluster.run()).1 > 0 {
+            if *stage == Stage::CaughtUp && self.compare_exits(cluster.run()).1 > 0 {
                 cluster.execute(Timing::RunFor(ALL_TIMEOUTS).into())?;
             }
             if !wait_for(*stage, cluster)? {
@@ -168,7 +168,7 @@ impl Recovery {
         let running = Fact::Running(Nodes::from_ids(exited)).into();
         cluster.execute(Command::Judging(Assertion::Expect(
             running,
-            Some(Stage::Nodes.else_clause()),
+            Some(Stage::CaughtUp.violated_id()),
         )))
     }
 
@@ -193,7 +193,7 @@ fn wait_for(stage: Stage, cluster: &mut Continuation<'_, '_, '_>) -> Result<bool
     let Some(condition) = stage.condition(cluster.run()) else {
         return Ok(true);
     };
-    let wait = Timing::RunUntil(condition.clone(), LIVENESS_BOUND, Some(stage.else_clause()));
+    let wait = Timing::RunUntil(condition.clone(), LIVENESS_BOUND, Some(stage.violated_id()));
     cluster.execute(wait.into())?;
     Ok(cluster.run().holds(&condition))
 }

@@ -11,8 +11,8 @@ fn every_point_injects_its_fault() {
     let (scenario, files) = (parse(BOOTSTRAP).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
     assert_eq!(sweep.without.ending, SweepOutcome::PASSED);
-    let crashes = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
-    let crashes = sweep.points.iter().filter(crashes).count();
+    let is_crash = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
+    let crashes = sweep.points.iter().filter(is_crash).count();
     assert!(
         crashes > 30 && sweep.points.len() > 3 * crashes,
         "{crashes}"
@@ -20,8 +20,8 @@ fn every_point_injects_its_fault() {
     // A process that crashes in the last second does not start again before the end.
     let play = |scenario: &Scenario| run(scenario, &Options::default(), &mut file_loader(&files));
     let fault_free = play(&scenario).unwrap();
-    let in_time = |point: &&SweepPoint| point.at() + DOWNTIME < fault_free.simulated;
-    for point in sweep.points.iter().filter(in_time).step_by(7) {
+    let restarts_before_end = |point: &&SweepPoint| point.at() + DOWNTIME < fault_free.simulated;
+    for point in sweep.points.iter().filter(restarts_before_end).step_by(7) {
         let outcome = play(&sweep.scenario_with_fault(point)).unwrap();
         assert_eq!(outcome.warnings, [], "{point}");
         if let SweepPoint::Crash { node, at, .. } = point {
@@ -80,11 +80,12 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
         "release 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until working within 20s\n";
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    let unmet = |point: &&SweepPoint| matches!(sweep.run(point).ending, SweepOutcome::Unmet(_));
+    let fails_expectation =
+        |point: &&SweepPoint| matches!(sweep.run(point).ending, SweepOutcome::Unmet(_));
     let fatal_points: Vec<String> = sweep
         .points
         .iter()
-        .filter(unmet)
+        .filter(fails_expectation)
         .map(ToString::to_string)
         .collect();
     // A crash is fatal after the node has written its own vote to quorum-state, and before it has recorded its leadership.

@@ -21,7 +21,7 @@ pub struct UpgradePathBuilder {
 }
 
 impl UpgradePath {
-    /// Begins a path with seed 1: a static quorum of three on this release, with [`History::Metadata`] and clients.
+    /// Begins a path on this release. The defaults are seed 1, a static quorum of three, [`History::Metadata`] and random client requests.
     pub fn builder(release: Release) -> UpgradePathBuilder {
         UpgradePathBuilder {
             path: UpgradePath::new(1, Setup::new(release)),
@@ -31,16 +31,17 @@ impl UpgradePath {
 }
 
 impl FeatureLevel {
-    /// Reads a level as scenarios write it: `("group.version", "1")`, `("metadata.version", "4.1-IV1")` or
+    /// Parses a feature and its level in scenario syntax: `("group.version", "1")`, `("metadata.version", "4.1-IV1")` or
     /// `("release-version", "4.4")`.
     pub fn parse(feature: &str, level: &str) -> Result<Self, Error> {
         let newest_features = ReleaseLine::ALL
             .last()
             .into_iter()
             .flat_map(|line| FeatureTable::for_line(*line).features);
-        let jar_features = Build::all().filter_map(|build| build.features.feature(feature));
+        let custom_build_features =
+            Build::all().filter_map(|build| build.features.feature(feature));
         let names: Vec<_> = newest_features
-            .chain(jar_features)
+            .chain(custom_build_features)
             .map(|known| known.name)
             .chain([METADATA_VERSION, RELEASE_VERSION])
             .collect();
@@ -59,13 +60,11 @@ impl FeatureLevel {
 }
 
 impl UpgradePathBuilder {
-    /// Sets [`UpgradePath::seed`].
     pub fn seed(mut self, seed: u64) -> Self {
         self.path.seed = seed;
         self
     }
 
-    /// Sets the number of voters.
     pub fn voters(mut self, voters: usize) -> Self {
         self.path.setup.voters = voters;
         self
@@ -77,7 +76,6 @@ impl UpgradePathBuilder {
         self
     }
 
-    /// Sets the broker layout.
     pub fn brokers(mut self, brokers: Brokers) -> Self {
         self.path.setup.brokers = brokers;
         self
@@ -119,7 +117,6 @@ impl UpgradePathBuilder {
         })
     }
 
-    /// Adds a downgrade of a feature.
     pub fn downgrade(self, feature: &str, level: &str) -> Self {
         self.with_level(feature, level, |path, parsed| {
             path.push(Step::Downgrade(parsed));

@@ -17,7 +17,7 @@ use super::verdict::Verdict;
 use crate::attribution::causes;
 use crate::known_bugs::evidence;
 
-/// The cause of a violation whose signature was passed to [`Checker::accept_signature`].
+/// The placeholder cause that is reported for a violation whose signature was passed to [`Checker::accept_signature`].
 const ACCEPTED_SIGNATURE: &str = "an accepted signature";
 
 /// Runs upgrade paths with all built-in invariants, and audits the metadata after each step. Invalid arguments of the builder methods are
@@ -44,7 +44,7 @@ impl Checker {
         Checker::of(AcceptedBugs::All, BugOverrides::default())
     }
 
-    /// Creates a checker from names that the caller has already validated.
+    /// Creates a checker without validating the bug names in `accepted` and `bugs`.
     #[doc(hidden)]
     pub fn of(accepted: AcceptedBugs, bugs: BugOverrides) -> Self {
         let accepted = if accepted == AcceptedBugs::Standard {
@@ -61,19 +61,19 @@ impl Checker {
         }
     }
 
-    /// Also accepts the known bug or finding of this name, such as `first-level-too-old`.
+    /// Also accepts the hazard (a known Kafka bug, or a finding: a problem without a fix) of this name, such as `first-level-too-old`.
     pub fn accept(mut self, hazard: &str) -> Self {
         match (Hazard::named(hazard), &mut self.accepted) {
             (Some(known), AcceptedBugs::Only(names)) => names.extend([known.name.to_owned()]),
             (Some(_), _) => {}
-            (None, _) => self.reject(format!(
+            (None, _) => self.record_error(format!(
                 "`{hazard}` is no known bug or finding; `kraftsim explain` lists them"
             )),
         }
         self
     }
 
-    /// Also accepts the violations with exactly this signature, on paths with real nodes. Known bugs cannot be identified in jars.
+    /// Also accepts the violations with this [`invariants::signature`] on paths that run real Kafka jars, where causes are unknown.
     pub fn accept_signature(mut self, signature: &str) -> Self {
         self.signatures.push(signature.to_owned());
         if let AcceptedBugs::Only(names) = &mut self.accepted {
@@ -82,7 +82,7 @@ impl Checker {
         self
     }
 
-    /// Injects a known bug or a mutant into every release. A failure that it causes is never accepted.
+    /// Injects a known bug or a mutant (an artificial bug) into every release. A failure that it causes is never accepted.
     pub fn with_bug(mut self, bug: &str) -> Self {
         let id = self.resolve_bug(bug);
         self.bugs.with.extend(id);
@@ -99,7 +99,7 @@ impl Checker {
     /// Checks a fresh copy of this invariant on each path. Its violation is never accepted.
     pub fn with_invariant(mut self, invariant: impl CustomInvariant + 'static) -> Self {
         if invariants::Invariants::required_input(invariant.id()).is_some() {
-            self.reject(format!(
+            self.record_error(format!(
                 "{} is a built-in invariant; give yours another id",
                 invariant.id()
             ));
@@ -150,7 +150,7 @@ impl Checker {
         Ok(Execution::of(path, &self.bugs, &self.invariants()))
     }
 
-    /// Checks that the bugs and changed rules fit these releases.
+    /// Checks that the injected bugs and rule overrides (`rule=value`) can be applied to each of these releases.
     #[doc(hidden)]
     pub fn validate(
         &self,
@@ -192,7 +192,9 @@ impl Checker {
             let mut all_causes = causes(&execution, &evidence(violations, execution.events()));
             for (causes, violation) in all_causes.iter_mut().zip(violations) {
                 if execution.cluster.run.has_real_node()
-                    && self.signatures.contains(&invariants::signature(violation))
+                    && self
+                        .accepted_signatures
+                        .contains(&invariants::signature(violation))
                 {
                     *causes = vec![ACCEPTED_SIGNATURE];
                 }
@@ -205,13 +207,13 @@ impl Checker {
     fn resolve_bug(&mut self, name: &str) -> Option<String> {
         match Rules::known_bug(name).map(str::to_owned) {
             Ok(id) if self.bugs.with.contains(&id) || self.bugs.without.contains(&id) => {
-                self.reject(format!("{id} is named twice; either inject it or fix it"));
+                self.record_error(format!("{id} is named twice; either inject it or fix it"));
             }
             Ok(id) => return Some(id),
-            Err(_) if Hazard::named(name).is_some() => self.reject(format!(
+            Err(_) if Hazard::named(name).is_some() => self.record_error(format!(
                 "{name} is a finding, which cannot be injected or fixed"
             )),
-            Err(error) => self.reject(
+            Err(error) => self.record_error(
                 error
                     .hint()
                     .map_or(error.to_string(), |hint| format!("{error}; {hint}")),
@@ -220,7 +222,7 @@ impl Checker {
         None
     }
 
-    fn reject(&mut self, message: String) {
+    fn record_error(&mut self, message: String) {
         self.error.get_or_insert(Error::InvalidArgument(message));
     }
 }

@@ -9,10 +9,10 @@ use super::verdict::Verdict;
 #[derive(Clone, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The path has run, and failed.
+    /// The path ran, and had a violation that the checker does not accept.
     #[error("{0}")]
     Failed(Box<Verdict>),
-    /// A path of the profile `upgrade` has run, and failed.
+    /// Like `Failed`, for a path that the exploration profile `upgrade` generated.
     #[error("{0}")]
     ProfilePathFailed(Box<Judgement>),
     /// Kafka's documentation does not support a step.
@@ -20,10 +20,8 @@ pub enum Error {
     UnsupportedStep {
         /// The number of the step, from 1.
         step: usize,
-        /// Why the step is not supported.
         reason: Unsupported,
     },
-    /// The cluster's configuration is not supported.
     #[error("this cluster is not supported: {0}")]
     UnsupportedCluster(Unsupported),
     /// Every target release is older than every source release.

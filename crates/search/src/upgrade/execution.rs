@@ -1,4 +1,4 @@
-//! One run of a path, and the reruns that find the causes of its failures.
+//! One run of an upgrade path, and the reruns that find the causes of its failures.
 
 use std::collections::BTreeSet;
 
@@ -42,7 +42,7 @@ impl<'a> Execution<'a> {
     }
 
     fn run_steps(
-        steps: usize,
+        max_steps: usize,
         path: &'a UpgradePath,
         bugs: &'a BugOverrides,
         invariants: &[&dyn CustomInvariant],
@@ -55,7 +55,7 @@ impl<'a> Execution<'a> {
             cluster.run.stop_at_endless_loop();
         }
         let mut executed = Vec::new();
-        for (planned, goal) in path.steps.iter().zip(&states).take(steps) {
+        for (planned, goal) in path.steps.iter().zip(&states).take(max_steps) {
             let rng = path.rng(*planned);
             let mut operator = Operator { cluster, goal, rng };
             let mut fault = None;
@@ -96,8 +96,8 @@ impl<'a> Execution<'a> {
         evidence(violations, self.events())
     }
 
-    /// The injected bugs, and everything that a rule set changes. A failure that needs one of them is never excused.
-    pub(super) fn injected(&self) -> Vec<&'static str> {
+    /// The ids of the injected bugs, and of a custom release's behavior changes. A failure that one of them causes is never accepted.
+    pub(super) fn injected_ids(&self) -> Vec<&'static str> {
         let changes = self
             .path
             .releases()
@@ -134,7 +134,8 @@ fn run_step(
             return None;
         }
         let mut rng = operator.rng.fork("fault");
-        let fault = InjectedFault::draw(kind, &operator.cluster.run, &trial.cluster.run, &mut rng);
+        let fault =
+            InjectedFault::random(kind, &operator.cluster.run, &trial.cluster.run, &mut rng);
         injected.insert(fault).begin(&mut operator.cluster);
     }
     operator.execute(planned.step)?;
@@ -164,7 +165,7 @@ impl Rerunnable for Execution<'_> {
     }
 
     fn mutants(&self) -> Vec<&'static str> {
-        let mut injected = self.injected();
+        let mut injected = self.injected_ids();
         injected.retain(|id| KnownBug::named(id).is_err());
         injected
     }
@@ -182,13 +183,13 @@ impl Rerunnable for Execution<'_> {
     }
 
     fn additions(&self) -> Vec<&'static str> {
-        self.injected()
+        self.injected_ids()
     }
 
     fn as_released(&self) -> Option<Evidence> {
-        let injected = Some(self.injected()).filter(|ids| !ids.is_empty())?;
+        let injected = Some(self.injected_ids()).filter(|ids| !ids.is_empty())?;
         let (mut released, original) = (self.rerun(&injected, None)?, self.evidence());
-        // An injected bug can cause an exit with the same reason as a finding, so the messages must match too.
+        // An injected bug can cause an exit with the same reason as a known Kafka problem, so the messages must match too.
         released.failures.retain(|(failure, _)| {
             original
                 .failures

@@ -31,15 +31,15 @@ pub(super) struct ExpectedState {
     pub(super) levels: BTreeMap<&'static str, i16>,
     pub(super) voters: BTreeSet<NodeId>,
     /// The highest id of any controller so far.
-    pub(super) controllers: usize,
+    pub(super) highest_controller_id: usize,
     pub(super) has_bootstrap_servers: bool,
     /// The kafka-storage release and the metadata.version level of each `format` command so far.
     formats: Vec<(Release, i16)>,
-    /// `None` while all nodes run the first release.
+    /// How far the upgrade has progressed; `None` while all nodes run the initial release.
     pub(super) stage: Option<Stage>,
 }
 
-/// The last step in a release's upgrade guide. `--release-version` was introduced together with atomic feature updates.
+/// The feature update that ends a release's upgrade guide. Only releases with atomic feature updates have `--release-version`.
 pub(super) fn finalization(release: Release) -> FeatureLevel {
     let feature = match release.rules().controller.feature_updates {
         FeatureUpdates::AllOrNothing => RELEASE_VERSION,
@@ -84,7 +84,7 @@ impl ExpectedState {
             partial_release: None,
             levels,
             voters: setup.voter_ids().into_iter().collect(),
-            controllers: setup.voters,
+            highest_controller_id: setup.voters,
             has_bootstrap_servers: is_dynamic,
             formats: Vec::new(),
             stage: None,
@@ -119,7 +119,7 @@ impl ExpectedState {
             .supports(MetadataVersion(self.level(METADATA_VERSION)), capability)
     }
 
-    /// The nodes that run, by id.
+    /// The running voters and brokers, sorted by id.
     pub(super) fn nodes(&self) -> Vec<NodeId> {
         let mut nodes = self.voters.clone();
         nodes.extend(self.setup.broker_ids());
@@ -151,11 +151,11 @@ impl ExpectedState {
                     (Some(release), self.stage.max(Some(Stage::PartialRoll)));
             }
             Step::Upgrade(update) => {
-                next.update(update, true)?;
+                next.apply_update(update, true)?;
                 next.stage = self.stage.map(|stage| stage.max(self.stage_of(update)));
             }
             Step::Downgrade(update) => {
-                next.update(update, false)?;
+                next.apply_update(update, false)?;
                 if self.has_newer_levels() && !next.has_newer_levels() {
                     next.stage = Some(Stage::FeatureDowngrade);
                 }
@@ -176,9 +176,13 @@ impl ExpectedState {
             }
             Step::AddController => {
                 require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
-                require(self.controllers < MAX_CONTROLLERS, Unsupported::Size)?;
-                next.controllers += 1;
-                next.voters.insert(NodeId(next.controllers as i32));
+                require(
+                    self.highest_controller_id < MAX_CONTROLLERS,
+                    Unsupported::Size,
+                )?;
+                next.highest_controller_id += 1;
+                next.voters
+                    .insert(NodeId(next.highest_controller_id as i32));
                 next.record_format()?;
             }
             Step::RetireController(id) => {
@@ -206,14 +210,14 @@ impl ExpectedState {
         }
     }
 
-    /// Whether a finalized level is too new for the first release.
+    /// Whether a finalized level is too new for the initial release.
     pub(super) fn has_newer_levels(&self) -> bool {
         self.levels
             .iter()
             .any(|(feature, level)| !supports(self.setup.release, feature, *level))
     }
 
-    /// The downgrades after which the first release can run again; `None` if Kafka supports no rollback.
+    /// The downgrades after which the initial release can run again; `None` if Kafka supports no rollback.
     pub(super) fn downgrades_for_rollback(&self) -> Option<Vec<Step>> {
         let first = self.setup.release;
         let mut too_new: Vec<_> = self
@@ -241,12 +245,12 @@ impl ExpectedState {
     /// Records that a node is formatted. Fails for a dynamic quorum at a metadata.version that predates that feature, which some tools
     /// refuse (KAFKA-19719).
     fn record_format(&mut self) -> Result<(), Unsupported> {
-        let dynamic = self
+        let dynamic_quorum_level = self
             .release
             .features()
             .feature(KRAFT_VERSION)
             .and_then(|feature| feature.level(1));
-        let needed = dynamic
+        let needed = dynamic_quorum_level
             .filter(|_| self.has_bootstrap_servers)
             .map_or(0, |level| level.bootstrap_metadata_version.0);
         let version = self.level(METADATA_VERSION);
@@ -255,12 +259,12 @@ impl ExpectedState {
     }
 
     fn check_roll_is_complete(&self, step: Step) -> Result<(), Unsupported> {
-        let allows_mix = matches!(
+        let allows_mixed_releases = matches!(
             step,
             Step::Roll(..) | Step::Restart(_) | Step::RefusedUpdate(_)
         );
         require(
-            allows_mix || self.partial_release.is_none(),
+            allows_mixed_releases || self.partial_release.is_none(),
             Unsupported::RollIncomplete,
         )
     }
@@ -288,10 +292,10 @@ impl ExpectedState {
         )
     }
 
-    fn update(&mut self, update: FeatureLevel, is_upgrade: bool) -> Result<(), Unsupported> {
+    fn apply_update(&mut self, update: FeatureLevel, is_upgrade: bool) -> Result<(), Unsupported> {
         let features = self.release.features();
         let too_old = Unsupported::ReleaseTooOld(self.release);
-        let keeps_kraft_version =
+        let kraft_version_is_fixed =
             self.release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent;
         let mut updates = vec![(update.feature, update.level)];
         if update.feature == RELEASE_VERSION {
@@ -304,11 +308,11 @@ impl ExpectedState {
                 .collect();
             // The tool requests no upgrade to level 0, and before 4.1 an upgrade of kraft.version has no effect.
             updates.retain(|(feature, level)| {
-                !is_upgrade || *level > 0 && !(keeps_kraft_version && *feature == KRAFT_VERSION)
+                !is_upgrade || *level > 0 && !(kraft_version_is_fixed && *feature == KRAFT_VERSION)
             });
             updates.insert(0, (METADATA_VERSION, update.level));
         }
-        // After a roll, the guide's last step is taken even if a patch release has no new levels.
+        // After a roll, operators finalize the upgrade even if the release has no new levels, so that no-op is supported.
         let is_needed = is_upgrade && self.stage.is_some()
             || updates
                 .iter()
@@ -323,7 +327,7 @@ impl ExpectedState {
                 feature == METADATA_VERSION || features.feature(feature).is_some(),
                 too_old,
             )?;
-            require(feature != KRAFT_VERSION || !keeps_kraft_version, too_old)?;
+            require(feature != KRAFT_VERSION || !kraft_version_is_fixed, too_old)?;
             let before = self.level(feature);
             require(
                 level == before || (level > before) == is_upgrade,
@@ -368,8 +372,7 @@ impl ExpectedState {
         require(self.level(feature) >= minimum, error)
     }
 
-    /// Whether Kafka must refuse this update. The active controller knows the other nodes' releases only from their
-    /// registrations.
+    /// Whether Kafka must refuse this update. It can detect an incomplete roll only if controllers register their features.
     fn refuses(&self, update: FeatureLevel) -> bool {
         let feature = if update.sets_metadata_version() {
             METADATA_VERSION

@@ -35,9 +35,8 @@ enum Moment {
 }
 
 impl InjectedFault {
-    /// Picks a random target and moment. `before` is the run before the step, and `after` is a copy that has run the step without a
-    /// fault.
-    pub(super) fn draw(kind: Fault, before: &Run, after: &Run, rng: &mut Rng) -> Self {
+    /// Picks a random target and moment. `before` is the run before the step, and `after` a copy that has run it without a fault.
+    pub(super) fn random(kind: Fault, before: &Run, after: &Run, rng: &mut Rng) -> Self {
         let mut targets = Vec::new();
         if kind == Fault::Crash {
             for (old, new) in before.world().machines().zip(after.world().machines()) {
@@ -52,20 +51,20 @@ impl InjectedFault {
             // The journal has the starts, elections, activations and responses, around which a fault does the most harm.
             let entries = &after.observer().journal()[before.observer().journal().len()..];
             let length = Time::from_millis(rng.range(1_000, 8_000));
-            let lead = Time::from_millis(rng.below(2) * 30);
-            let lag = Time::from_millis(rng.below(30));
-            let live_entries = entries
+            let earlier_by = Time::from_millis(rng.below(2) * 30);
+            let later_by = Time::from_millis(rng.below(30));
+            let non_exit_entries = entries
                 .iter()
                 .filter(|entry| !matches!(entry.data, EventData::Exit(_)));
-            targets.extend(live_entries.filter_map(|entry| {
-                let lead = if kind == Fault::Pause {
+            targets.extend(non_exit_entries.filter_map(|entry| {
+                let earlier_by = if kind == Fault::Pause {
                     Time::ZERO
                 } else {
-                    lead
+                    earlier_by
                 };
-                let start = (entry.at + lag)
-                    .max(lead)
-                    .since(lead)
+                let start = (entry.at + later_by)
+                    .max(earlier_by)
+                    .since(earlier_by)
                     .clamp(before.now(), after.now());
                 Some((entry.node?, Moment::Period { start, length }))
             }));
@@ -95,17 +94,17 @@ impl InjectedFault {
         run: &Run,
         rng: &mut Rng,
     ) -> Self {
-        let restarts =
+        let restarts_nodes =
             step.release().is_some() || matches!(step, Step::Start | Step::UseBootstrapServers);
-        let (operations, millis) = if restarts {
+        let (max_operations, window_ms) = if restarts_nodes {
             (40, 1_000 * nodes.len() as u64)
         } else {
             (3, 100)
         };
         let moment = match kind {
-            Fault::Crash => Moment::DiskOperation(rng.range(1, operations) as u32),
+            Fault::Crash => Moment::DiskOperation(rng.range(1, max_operations) as u32),
             _ => Moment::Period {
-                start: run.now() + Time::from_millis(rng.below(millis)),
+                start: run.now() + Time::from_millis(rng.below(window_ms)),
                 length: Time::from_millis(rng.range(1_000, 8_000)),
             },
         };
@@ -116,7 +115,6 @@ impl InjectedFault {
         }
     }
 
-    /// The target node of the fault.
     pub fn node(&self) -> Option<NodeId> {
         self.target.map(|(node, _)| node)
     }

@@ -29,7 +29,7 @@ pub struct Generator {
 }
 
 impl Generator {
-    /// Paths from one of the releases `from` to one of `to`, and back. They can pass through a second release of `to`.
+    /// Generates upgrades from a release in `from` to one in `to`, and rollbacks. A path may pass through another release in `to`.
     pub fn new(
         from: impl IntoIterator<Item = Release>,
         to: impl IntoIterator<Item = Release>,
@@ -64,7 +64,7 @@ impl Generator {
         self
     }
 
-    /// The kind of quorum at the first start. The default is both.
+    /// The kind of quorum at the first start. By default, each seed chooses one.
     pub fn quorum(mut self, quorum: QuorumKind) -> Self {
         self.quorum = Some(quorum);
         self
@@ -129,7 +129,7 @@ impl Generator {
         intermediates.retain(|release| from.base() < release.base() && release.base() < to.base());
         // Few attempts are rejected: most of those are dynamic quorums at an old metadata.version.
         for _ in 0..10_000 {
-            let Ok(state) = ExpectedState::new(self.setup(from, &mut rng)) else {
+            let Ok(state) = ExpectedState::new(self.random_setup(from, &mut rng)) else {
                 continue;
             };
             let intermediate = rng
@@ -141,7 +141,7 @@ impl Generator {
                 state,
                 rng: &mut rng,
             };
-            draft.upgrade(intermediate, to);
+            draft.add_upgrade_steps(intermediate, to);
             let mut path = draft.path;
             path.steps.truncate(self.max_steps.saturating_add(1));
             let mut faults = self.faults.clone();
@@ -155,15 +155,16 @@ impl Generator {
                     .filter(|fault| faults.contains(fault))
                     .or(random_fault);
             }
-            let needs_model = path.has_jars() && path.setup.brokers == Brokers::Combined;
-            if !needs_model && path.steps().iter().any(|step| step.release() == Some(to)) {
+            let has_combined_jar_nodes = path.has_jars() && path.setup.brokers == Brokers::Combined;
+            if !has_combined_jar_nodes && path.steps().iter().any(|step| step.release() == Some(to))
+            {
                 return Ok(path);
             }
         }
         Err(Error::NoUpgrade)
     }
 
-    fn setup(&self, release: Release, rng: &mut Rng) -> Setup {
+    fn random_setup(&self, release: Release, rng: &mut Rng) -> Setup {
         use History::{DeletedLogStart, Metadata, Snapshots};
         let features = release.features();
         let (oldest, latest) = (features.minimum_bootstrap.0, features.latest_production.0);
@@ -192,7 +193,7 @@ fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
     *rng.pick(choices).expect("no list of choices is empty")
 }
 
-/// An upgrade path under construction.
+/// An upgrade path under construction. Unless documented otherwise, a method that returns `bool` reports whether it added its steps.
 struct Draft<'a> {
     path: UpgradePath,
     state: ExpectedState,
@@ -200,7 +201,7 @@ struct Draft<'a> {
 }
 
 impl Draft<'_> {
-    /// Adds `step` if the current state supports it, and returns whether it was added.
+    /// Adds `step` if the current state supports it.
     fn add(&mut self, step: Step) -> bool {
         let Ok(next) = self.state.after(step) else {
             return false;
@@ -210,7 +211,7 @@ impl Draft<'_> {
         true
     }
 
-    fn upgrade(&mut self, intermediate: Option<Release>, to: Release) {
+    fn add_upgrade_steps(&mut self, intermediate: Option<Release>, to: Release) {
         let (from, version) = (self.state.release, self.state.level(METADATA_VERSION));
         let latest = from.features().latest_production.0;
         if version < latest && (self.rng.chance(1, 3) || !supports(to, METADATA_VERSION, version)) {
@@ -254,7 +255,7 @@ impl Draft<'_> {
         }
     }
 
-    fn order(&mut self) -> RollOrder {
+    fn random_order(&mut self) -> RollOrder {
         use RollOrder::{BrokersFirst, LeaderFirst, LeaderLast, Random};
         let extra_order = match self.state.setup.brokers {
             Brokers::Separate(_) => BrokersFirst,
@@ -267,7 +268,7 @@ impl Draft<'_> {
         let step = if self.rng.chance(1, 6) {
             Step::Restart(release)
         } else {
-            Step::Roll(release, self.order())
+            Step::Roll(release, self.random_order())
         };
         self.add(step)
     }
@@ -276,7 +277,7 @@ impl Draft<'_> {
         let nodes = self
             .rng
             .range(1, (self.state.nodes().len() as u64 - 1).max(1));
-        let step = Step::PartialRoll(to, self.order(), nodes as usize);
+        let step = Step::PartialRoll(to, self.random_order(), nodes as usize);
         let is_added = self.add(step);
         if self.rng.chance(1, 3) {
             self.add(Step::RefusedUpdate(finalization(to)));

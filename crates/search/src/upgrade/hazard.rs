@@ -3,7 +3,7 @@
 use invariants::known_failures::findings;
 use releases::KnownBug;
 
-/// A known bug or finding of Kafka. `kraftsim explain NAME` has its details.
+/// A known Kafka bug, or a finding (a Kafka problem for which no fix is modelled). `kraftsim explain NAME` has its details.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Hazard {
@@ -16,7 +16,7 @@ pub struct Hazard {
 }
 
 const RESTART: &str = "Start the process again.";
-const ONE_BY_ONE: &str = "Until every controller runs 4.1 or later, upgrade features one by one, and leave out kraft.version.";
+const UPGRADE_ONE_BY_ONE: &str = "Until every controller runs 4.1 or later, upgrade features one by one, and leave out kraft.version.";
 
 /// The hazards whose trigger during an upgrade differs from their general description.
 #[rustfmt::skip]
@@ -40,11 +40,11 @@ const WORKAROUNDS: &[(&str, &str)] = &[
     ("leader-with-an-empty-disk", "Start the process again after the others have elected a leader."),
     ("vote-left-by-4.x", "Start the process again after the others have elected a leader."),
     ("voter-of-a-lost-directory", "Wait a minute between the start of a reformatted controller and the upgrade of kraft.version."),
-    ("kraft-version-only-pretends", ONE_BY_ONE),
+    ("kraft-version-only-pretends", UPGRADE_ONE_BY_ONE),
     ("retired-controller-blocks-upgrade", "Run an observer with the retired id on the new release during the update. From 4.4-IV2 on, unregister it."),
     ("cleared-elr", "Do not set min.insync.replicas during a roll. An affected partition needs an unclean election."),
     ("KAFKA-18281", "Skip 3.9.0, or leave the host of the listener empty."),
-    ("KAFKA-18979", ONE_BY_ONE),
+    ("KAFKA-18979", UPGRADE_ONE_BY_ONE),
     ("KAFKA-19192", "Skip 4.0.0, or move bootstrap.checkpoint away."),
     ("KAFKA-19354", "List every controller in controller.quorum.bootstrap.servers."),
     ("KAFKA-19497", "After changing the cluster's min.insync.replicas, let every node write a snapshot before it restarts."),
@@ -67,7 +67,7 @@ const WORKAROUNDS: &[(&str, &str)] = &[
 ];
 
 impl Hazard {
-    /// Looks up a known bug or a finding.
+    /// Looks up a bug by its id, or a finding by its name.
     pub fn named(name: &str) -> Option<Self> {
         let finding = findings().find(|(known, _)| known.eq_ignore_ascii_case(name));
         let (name, precondition) =

@@ -1,4 +1,4 @@
-//! Executes upgrade steps. Every wait is recorded with its invariant, so the recorded scenario reproduces any failure.
+//! Executes upgrade steps. Each wait is recorded with the invariant that its timeout violates, so the scenario reproduces any failure.
 
 use std::convert::Infallible;
 
@@ -21,15 +21,15 @@ use super::step::{FeatureLevel, RollOrder, Step};
 use super::{preamble, workload};
 use crate::cluster::{Cluster, add_voter, remove_voter, selector, update_feature};
 
-/// The time limit of each wait: the liveness bound plus the longest fault.
+/// The time limit of each wait: the time allowed for recovery, plus the duration of the longest fault.
 const TIMEOUT: Time = Time::from_secs(70);
 const QUORUM_LIVENESS: &str = "LIVE-1";
 const BROKER_LIVENESS: &str = "LIVE-2";
 const CATCH_UP_LIVENESS: &str = "LIVE-3";
 /// The backoff in milliseconds before each retry of a request. A leader rejects kraft.version 1 for some seconds after its election.
-const BACKOFFS: [u64; 7] = [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000];
+const BACKOFFS_MS: [u64; 7] = [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000];
 
-/// Executes the steps of a path. Methods return `None` if a violation or an exit ends the path.
+/// Executes the steps of a path. Methods return `None` if a violation or a process exit ends the path.
 #[derive(Clone, Debug)]
 pub(super) struct Operator<'a> {
     pub(super) cluster: Cluster,
@@ -38,7 +38,7 @@ pub(super) struct Operator<'a> {
     pub(super) rng: Rng,
 }
 
-fn response(code: &str) -> Fact {
+fn response_is(code: &str) -> Fact {
     Fact::Response(code.to_owned())
 }
 
@@ -52,11 +52,11 @@ impl Operator<'_> {
                 self.commit_probe()?;
                 let mut others = self.goal.nodes();
                 others.retain(|other| *other != id);
-                self.catch_up(&others)?;
+                self.await_catch_up(&others)?;
                 self.format(id, Some(ReformatPolicy::Again));
             }
             Step::Upgrade(_) | Step::Downgrade(_) | Step::RefusedUpdate(_) => {
-                for registration in workload::broker_upgrades(&self.cluster.run) {
+                for registration in workload::broker_reregistrations(&self.cluster.run) {
                     self.cluster.perform(registration);
                 }
                 self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
@@ -74,7 +74,7 @@ impl Operator<'_> {
             Step::PartialRoll(release, order, nodes) => self.roll(release, order, nodes),
             Step::Restart(_) => {
                 self.send_client_request();
-                // A controlled shutdown needs the quorum.
+                // Stop the brokers first, because their controlled shutdown needs the quorum.
                 let (controllers, brokers): (Vec<_>, Vec<_>) = self
                     .goal
                     .nodes()
@@ -115,20 +115,20 @@ impl Operator<'_> {
             }
             Step::ReplaceController(id) => {
                 self.cluster.start(id, release);
-                self.recover(&[id])
+                self.await_recovery(&[id])
             }
         }
     }
 
-    /// Checks that a step has succeeded: a write commits, and every node has the expected state and passes the audit.
+    /// Checks that a step has succeeded: a write commits, and every node has the expected state and the metadata of the reference model.
     pub(super) fn verify(&mut self) -> Option<()> {
         self.commit_probe()?;
-        self.recover(&self.goal.nodes())?;
+        self.await_recovery(&self.goal.nodes())?;
         if !self.goal.setup.broker_ids().is_empty() {
             let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
             self.wait([in_sync], BROKER_LIVENESS)?;
         }
-        self.wait(self.levels(), QUORUM_LIVENESS)?;
+        self.wait(self.feature_level_facts(), QUORUM_LIVENESS)?;
         let voters = &self.goal.voters;
         let membership = (1..=self.newest_controller().0).map(NodeId).map(|id| {
             if voters.contains(&id) {
@@ -153,7 +153,7 @@ impl Operator<'_> {
             return Some(());
         }
         self.verify()?;
-        for request in workload::history(self.goal, has_jars) {
+        for request in workload::initial_requests(self.goal, has_jars) {
             self.commit(&request)?;
         }
         for _ in 0..if self.goal.setup.has_clients { 8 } else { 0 } {
@@ -177,10 +177,10 @@ impl Operator<'_> {
     }
 
     fn newest_controller(&self) -> NodeId {
-        NodeId(self.goal.controllers as i32)
+        NodeId(self.goal.highest_controller_id as i32)
     }
 
-    fn levels(&self) -> Vec<Fact> {
+    fn feature_level_facts(&self) -> Vec<Fact> {
         self.goal
             .levels
             .iter()
@@ -194,15 +194,15 @@ impl Operator<'_> {
             .then_some(())
     }
 
-    fn format(&mut self, id: NodeId, formatted: Option<ReformatPolicy>) {
+    fn format(&mut self, id: NodeId, reformat_policy: Option<ReformatPolicy>) {
         let voters = Some(FormatVoters::NoInitialControllers);
         let mut format = preamble::format(self.goal, vec![id], voters);
-        format.formatted = formatted;
+        format.formatted = reformat_policy;
         self.cluster.perform(DiskAction::Format(format));
     }
 
     fn stop(&mut self, nodes: &[NodeId]) -> Option<()> {
-        // A suspended process ignores the signal.
+        // A suspended process cannot handle the shutdown signal, so wait until it resumes.
         let is_paused = |run: &Run| {
             run.world()
                 .machines()
@@ -231,7 +231,7 @@ impl Operator<'_> {
                     .run_for(Time::from_millis(self.rng.below(1_500)));
             }
         }
-        self.recover(&self.goal.nodes())
+        self.await_recovery(&self.goal.nodes())
     }
 
     fn roll(&mut self, release: Release, order: RollOrder, limit: usize) -> Option<()> {
@@ -256,7 +256,7 @@ impl Operator<'_> {
         let Ok(stopped_at) = RollingRestart::in_order(nodes).run::<_, Infallible>(
             self,
             |operator, id| Ok(operator.restart(id, release).is_some()),
-            |operator, id| Ok(operator.recover(&[id]).is_some()),
+            |operator, id| Ok(operator.await_recovery(&[id]).is_some()),
         );
         stopped_at.is_none().then_some(())
     }
@@ -280,9 +280,9 @@ impl Operator<'_> {
         Some(())
     }
 
-    fn recover(&mut self, nodes: &[NodeId]) -> Option<()> {
+    fn await_recovery(&mut self, nodes: &[NodeId]) -> Option<()> {
         self.wait([Fact::Writable], QUORUM_LIVENESS)?;
-        self.catch_up(nodes)?;
+        self.await_catch_up(nodes)?;
         let brokers: Vec<Fact> = nodes
             .iter()
             .flat_map(|id| RollingRestart::broker_recovery_facts(&self.cluster.run, *id))
@@ -294,23 +294,23 @@ impl Operator<'_> {
         }
     }
 
-    fn catch_up(&mut self, nodes: &[NodeId]) -> Option<()> {
+    fn await_catch_up(&mut self, nodes: &[NodeId]) -> Option<()> {
         let offset = Count::AtLeast(self.cluster.run.high_watermark());
         let committed = nodes
             .iter()
             .map(|id| Fact::Committed(offset, Some(selector(*id))));
-        // The address that a wildcard listener registers is wrong with or without an upgrade (KAFKA-20380).
-        let is_ready = if self.goal.setup.has_wildcard_listener {
+        // A wildcard listener always registers a wrong address (KAFKA-20380), so only wait until the cluster is idle.
+        let ready_fact = if self.goal.setup.has_wildcard_listener {
             Fact::QUIESCENT
         } else {
             Fact::CaughtUp(Nodes::from_ids(nodes.to_vec()))
         };
-        self.wait(committed.chain([is_ready]), CATCH_UP_LIVENESS)
+        self.wait(committed.chain([ready_fact]), CATCH_UP_LIVENESS)
     }
 
     fn join(&mut self, id: NodeId) -> Option<()> {
         self.cluster.start(id, self.goal.release);
-        self.recover(&[id])?;
+        self.await_recovery(&[id])?;
         self.change_voters(&add_voter(id), Fact::Voter(Spanned::unspanned(id)))
     }
 
@@ -320,7 +320,7 @@ impl Operator<'_> {
         if self.goal.has(Capability::ControllerUnregistration) {
             self.send_with_retries(
                 &ClientAction::UnregisterController(selector(id)),
-                &response("NONE").into(),
+                &response_is("NONE").into(),
             )?;
         }
         Some(())
@@ -335,34 +335,37 @@ impl Operator<'_> {
     fn update(&mut self, update: FeatureLevel, change: UpgradeType, code: &str) -> Option<()> {
         let level = update.level_name();
         let request = update_feature(update.feature, &level, change, Execution::Apply);
-        let mut changes = self.levels();
+        let mut changes = self.feature_level_facts();
         changes.retain(|level| !self.cluster.run.holds(&level.clone().into()));
         self.send_client_request();
-        self.send_with_retries(&request, &response(code).into())?;
-        self.wait([response(code)].into_iter().chain(changes), QUORUM_LIVENESS)?;
+        self.send_with_retries(&request, &response_is(code).into())?;
+        self.wait(
+            [response_is(code)].into_iter().chain(changes),
+            QUORUM_LIVENESS,
+        )?;
         self.send_client_request();
         Some(())
     }
 
     fn commit_probe(&mut self) -> Option<()> {
         self.wait([Fact::Writable], QUORUM_LIVENESS)?;
-        self.commit(&workload::probe(&self.cluster.run))
+        self.commit(&workload::probe_write(&self.cluster.run))
     }
 
     fn commit(&mut self, request: &ClientAction) -> Option<()> {
-        self.send_with_retries(request, &response("NONE").into())?;
-        self.wait([response("NONE")], QUORUM_LIVENESS)
+        self.send_with_retries(request, &response_is("NONE").into())?;
+        self.wait([response_is("NONE")], QUORUM_LIVENESS)
     }
 
     /// Sends a request until it succeeds or `goal` holds, but only a few times. The caller checks the result.
     fn send_with_retries(&mut self, request: &ClientAction, goal: &Condition) -> Option<()> {
-        for backoff in BACKOFFS {
+        for backoff in BACKOFFS_MS {
             if !self.cluster.run.holds(&Fact::Writable.into()) {
                 self.wait([Fact::Writable], QUORUM_LIVENESS)?;
             }
             self.cluster.perform(request.clone());
             self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
-            if self.cluster.run.holds(goal) || self.cluster.run.holds(&response("NONE").into()) {
+            if self.cluster.run.holds(goal) || self.cluster.run.holds(&response_is("NONE").into()) {
                 break;
             }
             self.cluster.run_for(Time::from_millis(backoff));
@@ -373,7 +376,7 @@ impl Operator<'_> {
     /// Sends a random request without awaiting the response, so that it overlaps with the next action.
     fn send_client_request(&mut self) {
         if self.goal.setup.has_clients
-            && let Some(request) = workload::random(&self.cluster.run, &mut self.rng)
+            && let Some(request) = workload::random_request(&self.cluster.run, &mut self.rng)
         {
             self.cluster.perform(request);
             self.cluster.run_for(Time::from_millis(self.rng.below(50)));

@@ -19,7 +19,7 @@ pub struct UpgradePath {
     /// Decides delays, elections, client requests and the moments of faults.
     pub seed: u64,
     pub(super) setup: Setup,
-    /// The first is [`Step::Start`].
+    /// The first element is always [`Step::Start`].
     pub(super) steps: Vec<PlannedStep>,
 }
 
@@ -27,7 +27,7 @@ pub struct UpgradePath {
 pub(super) struct PlannedStep {
     pub(super) step: Step,
     pub(super) fault: Option<Fault>,
-    /// Keeps the random choices of this step the same when shrinking removes another one.
+    /// Seeds this step's random choices. Unlike the step's index, it stays the same when shrinking removes another step.
     salt: usize,
 }
 
@@ -43,7 +43,6 @@ pub struct Setup {
     pub quorum: QuorumKind,
     /// The number of voters. Their ids begin at 1.
     pub voters: usize,
-    /// The nodes that have the broker role.
     pub brokers: Brokers,
     /// What happens between the first start and step 1.
     pub history: History,
@@ -53,7 +52,6 @@ pub struct Setup {
     pub has_wildcard_listener: bool,
 }
 
-/// The brokers of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Brokers {
@@ -65,7 +63,7 @@ pub enum Brokers {
     Combined,
 }
 
-/// What happened to a cluster before its upgrade. Each value includes those before it.
+/// What happened to a cluster before its upgrade. Each variant includes what the earlier ones add.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum History {
@@ -129,7 +127,6 @@ impl UpgradePath {
         Rng::from_seed(self.seed).fork(&format!("step {}", planned.salt))
     }
 
-    /// The cluster before its upgrade.
     pub fn setup(&self) -> &Setup {
         &self.setup
     }

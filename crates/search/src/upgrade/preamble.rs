@@ -17,8 +17,8 @@ fn set(key: &str, value: &str) -> Declaration {
     set_config(None, key, value)
 }
 
-/// Declares the bootstrap servers. They must include controllers that are added later, because up to 4.1 an observer discovers the
-/// leader only through them.
+/// Declares the bootstrap servers. They must include controllers that are added later, because in Kafka 4.1 and older an observer
+/// discovers the leader only through them.
 pub(super) fn bootstrap_servers(controllers: impl Iterator<Item = NodeId>) -> Declaration {
     set(
         "controller.quorum.bootstrap.servers",
@@ -26,7 +26,7 @@ pub(super) fn bootstrap_servers(controllers: impl Iterator<Item = NodeId>) -> De
     )
 }
 
-/// Formats with the running release at the finalized metadata.version, which keeps a rollback possible.
+/// The `format` action for `nodes`. It uses the running release at the finalized metadata.version, which keeps a rollback possible.
 pub(super) fn format(
     state: &ExpectedState,
     nodes: Vec<NodeId>,
@@ -39,26 +39,26 @@ pub(super) fn format(
     }
 }
 
-/// The formatted nodes, none of which runs.
+/// Creates the path's cluster, with its initial nodes formatted but not started.
 pub(super) fn cluster(
     path: &UpgradePath,
     initial_state: &ExpectedState,
     bugs: &BugOverrides,
 ) -> Cluster {
     let setup = &path.setup;
-    let added = path
+    let added_count = path
         .steps()
         .iter()
         .filter(|step| **step == Step::AddController)
         .count();
-    let controllers: Vec<NodeId> = (1..).take(setup.voters + added).map(NodeId).collect();
+    let controllers: Vec<NodeId> = (1..).take(setup.voters + added_count).map(NodeId).collect();
     let ((voters, observers), brokers) = (controllers.split_at(setup.voters), setup.broker_ids());
     let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
     let mut declarations = vec![
         Declaration::Seed(path.seed),
         Declaration::Controllers(spanned(voters)),
     ];
-    declarations.extend((added > 0).then(|| Declaration::Observers(spanned(observers))));
+    declarations.extend((added_count > 0).then(|| Declaration::Observers(spanned(observers))));
     if !brokers.is_empty() {
         declarations.extend([
             Declaration::Brokers(spanned(&brokers)),
@@ -76,7 +76,7 @@ pub(super) fn cluster(
         Declaration::Strict,
     ]);
     declarations.extend(bugs.declarations());
-    if initial_state.has_bootstrap_servers && added > 0 {
+    if initial_state.has_bootstrap_servers && added_count > 0 {
         declarations.push(bootstrap_servers(controllers.iter().copied()));
     }
     if setup.has_wildcard_listener {

@@ -108,7 +108,7 @@ fn simplify_step(step: Step) -> Step {
     }
 }
 
-fn signature(verdict: &Verdict) -> Option<(Failure, Option<Vec<&'static str>>)> {
+fn failure_and_causes(verdict: &Verdict) -> Option<(Failure, Option<Vec<&'static str>>)> {
     verdict
         .decisive_violation()
         .map(|entry| (Failure::of(&entry.violation), entry.causes.clone()))
@@ -135,7 +135,7 @@ impl Checker {
         event_budget: u64,
         should_stop: &dyn Fn() -> bool,
     ) -> Verdict {
-        let Some(target) = signature(&verdict) else {
+        let Some(target) = failure_and_causes(&verdict) else {
             return verdict;
         };
         self.search(verdict, event_budget, should_stop, |execution| {
@@ -143,11 +143,11 @@ impl Checker {
                 .evidence()
                 .has(&target.0)
                 .then(|| self.judge(execution));
-            verdict.filter(|verdict| signature(verdict).as_ref() == Some(&target))
+            verdict.filter(|verdict| failure_and_causes(verdict).as_ref() == Some(&target))
         })
     }
 
-    /// Like [`Self::shrink`], but keeps the violation with this signature, whatever else happens on the path.
+    /// Like [`Self::shrink`], but only preserves a violation whose [`invariants::signature`] is `target`.
     #[doc(hidden)]
     pub fn shrink_to(
         &self,
@@ -173,26 +173,27 @@ impl Checker {
         should_stop: &dyn Fn() -> bool,
         reproduce: impl Fn(Execution<'_>) -> Option<Verdict>,
     ) -> Verdict {
-        let mut attempt = 0;
-        'search: while attempt <= OTHER_SEEDS || best.path.steps().len() > TARGET_STEPS {
+        let mut seed_offset = 0;
+        'search: while seed_offset <= OTHER_SEEDS || best.path.steps().len() > TARGET_STEPS {
             let mut candidates = best.path.simpler();
-            candidates
-                .retain(|path| attempt <= OTHER_SEEDS || path.steps.len() < best.path.steps.len());
+            candidates.retain(|path| {
+                seed_offset <= OTHER_SEEDS || path.steps.len() < best.path.steps.len()
+            });
             for mut path in candidates {
                 if event_budget == 0 || should_stop() {
                     break 'search;
                 }
-                path.seed = path.seed.wrapping_add(attempt);
+                path.seed = path.seed.wrapping_add(seed_offset);
                 let execution = self
                     .execute(&path)
                     .expect("the arguments were valid for the longer path");
                 event_budget = event_budget.saturating_sub(execution.events().max(1));
                 if let Some(simpler) = reproduce(execution).filter(|_| !should_stop()) {
-                    (best, attempt) = (simpler, 0);
+                    (best, seed_offset) = (simpler, 0);
                     continue 'search;
                 }
             }
-            attempt += 1;
+            seed_offset += 1;
         }
         best
     }

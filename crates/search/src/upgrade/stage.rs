@@ -2,15 +2,15 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Stage {
-    /// Some nodes run the new release.
+    /// A rolling restart (roll) has moved some nodes to the new release.
     PartialRoll,
     /// All nodes run the new release.
     Roll,
     /// Individual features were upgraded on the new release.
     FeatureUpgrade,
-    /// The upgrade was finalized: `upgrade --release-version`, or before 4.0 `upgrade --metadata`.
+    /// The upgrade was finalized: `upgrade --release-version`, or `upgrade --metadata` before Kafka 4.0.
     Finalization,
-    /// Levels that the first release does not support were finalized, and downgraded again.
+    /// Levels that the initial release does not support were finalized, and downgraded again.
     FeatureDowngrade,
 }
 

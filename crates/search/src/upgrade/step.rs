@@ -14,7 +14,7 @@ use scenario::action::RELEASE_VERSION;
 pub enum Step {
     /// The first start of the formatted nodes. It is step 0 of every path.
     Start,
-    /// A rolling restart of the nodes that run another release, or of all if none does. With an older release it is a rollback.
+    /// A rolling restart onto this release, which may be older. It skips nodes that already run the release, unless all do.
     Roll(Release, RollOrder),
     /// A roll that stops after this number of nodes.
     PartialRoll(Release, RollOrder, usize),
@@ -50,7 +50,7 @@ pub enum RollOrder {
     Random,
 }
 
-/// The argument of `kafka-features`.
+/// A feature and its target level, as passed to `kafka-features`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FeatureLevel {
@@ -72,7 +72,6 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// Every kind of fault.
     pub const ALL: &[Fault] = &[Fault::Crash, Fault::Partition, Fault::Pause];
 
     /// The name in summaries.

@@ -28,10 +28,9 @@ pub enum Unsupported {
     /// A directory was formatted by a release, or at a level, that an older server cannot read.
     #[error("a directory was formatted for a newer release")]
     NewerFormat,
-    /// An upgrade lowers a level, or a downgrade raises one.
     #[error("an upgrade cannot lower a level, and a downgrade cannot raise one")]
     WrongDirection,
-    /// The levels in between change the metadata records, or the feature is `kraft.version`.
+    /// The downgrade crosses a metadata.version that changes the record formats, or it lowers `kraft.version`.
     #[error("Kafka refuses this downgrade, because it could lose metadata")]
     LossyDowngrade,
     /// The nodes run different releases.
@@ -40,7 +39,7 @@ pub enum Unsupported {
     /// Voters can change only in a dynamic quorum.
     #[error("it needs kraft.version 1 and a configuration with bootstrap servers")]
     StaticQuorum,
-    /// Only a separate controller among at least three voters can be retired or replaced.
+    /// A voter can be retired or replaced only if it is not also a broker, and if there are at least three voters.
     #[error("node {0} must be one of at least three voters, and no broker")]
     NotRemovable(NodeId),
     /// The step does not apply to the current state, such as a partial roll of all nodes.

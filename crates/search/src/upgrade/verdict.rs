@@ -1,4 +1,4 @@
-//! [`Verdict`]: the result of one path.
+//! [`Verdict`]: the result of running one upgrade path.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -43,15 +43,14 @@ impl Outcome {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StepReport {
-    /// What the operator did.
     pub step: Step,
     /// The step's result. An invariant is reported only in the step that violates it first.
     pub outcome: Outcome,
     /// The injected fault; `None` if none was planned, or if the step fails even without a fault.
     pub fault: Option<InjectedFault>,
-    /// For a rollback to the first release, the stage that the upgrade had reached.
+    /// For a rollback to the initial release, the stage that the upgrade had reached.
     pub rolls_back: Option<Stage>,
-    /// For a feature upgrade that leaves a level too new for the first release, the stage that the step reaches.
+    /// For a feature upgrade that leaves a level too new for the initial release, the stage that the step reaches.
     pub prevents_rollback: Option<Stage>,
     /// Whether the step is an `upgrade --release-version` that makes a static quorum dynamic permanently (KAFKA-21426).
     pub makes_quorum_dynamic: bool,
@@ -61,7 +60,6 @@ pub struct StepReport {
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Verdict {
-    /// The path that has run.
     pub path: UpgradePath,
     /// The violations with their causes, and the result of each invariant.
     pub judgement: Judgement,
@@ -69,9 +67,7 @@ pub struct Verdict {
     pub steps: Vec<StepReport>,
     /// The determinism hash of the run.
     pub hash: u64,
-    /// The number of simulated events.
     pub events: u64,
-    /// The number of messages between nodes.
     pub messages: u64,
     /// The simulated time.
     pub duration: std::time::Duration,
@@ -131,7 +127,7 @@ impl Verdict {
         worst_outcome(&self.judgement, |_| true)
     }
 
-    /// The known bugs and findings that the path has hit, accepted or not.
+    /// The known Kafka problems that the path has hit, accepted or not.
     pub fn hazards(&self) -> Vec<Hazard> {
         let names: BTreeSet<_> = self
             .judgement
@@ -159,7 +155,7 @@ impl Verdict {
         })
     }
 
-    /// The run as a scenario for `kraftsim run` and `kraftsim step`, with the same hash. It lacks the caller's invariants.
+    /// The run as a scenario for `kraftsim run` and `kraftsim step`, with the same hash. It does not check custom invariants.
     pub fn scenario(&self) -> Scenario {
         Scenario::from_commands(&self.path.to_string(), &self.script).in_version(scenario::VERSION)
     }

@@ -11,7 +11,7 @@ use super::expected::ExpectedState;
 use super::path::Brokers;
 use crate::cluster::{MetadataRequests, SCRIPTED_BROKERS};
 
-const ENTITIES: [&str; 8] = [
+const ENTITY_COMMANDS: [&str; 8] = [
     "create-topic orders partitions 2 config retention.ms 86400000 config cleanup.policy compact",
     // This topic has no config, because deleting it would then trigger the known bug CONFIG-OF-A-DELETED-TOPIC on most paths.
     "create-topic obsolete",
@@ -22,18 +22,18 @@ const ENTITIES: [&str; 8] = [
     "delete-topic obsolete",
     "delete-acls principal User:bob",
 ];
-const USERS: [&str; 3] = [
+const SCRAM_COMMANDS: [&str; 3] = [
     "set-credential alice SCRAM-SHA-256",
     "set-credential bob SCRAM-SHA-512",
     "delete-credential bob SCRAM-SHA-512",
 ];
 
 /// The requests that create a cluster's initial metadata. Each of them must succeed.
-pub(super) fn history(state: &ExpectedState, has_jars: bool) -> Vec<ClientAction> {
-    let is_scripted = state.setup.brokers == Brokers::None;
+pub(super) fn initial_requests(state: &ExpectedState, has_jars: bool) -> Vec<ClientAction> {
+    let has_scripted_brokers = state.setup.brokers == Brokers::None;
     let brokers = SCRIPTED_BROKERS
         .into_iter()
-        .filter(|_| is_scripted)
+        .filter(|_| has_scripted_brokers)
         .flat_map(|broker| {
             let registration = MetadataRequest::RegisterBroker {
                 broker,
@@ -45,12 +45,12 @@ pub(super) fn history(state: &ExpectedState, has_jars: bool) -> Vec<ClientAction
                 ClientAction::BrokerHeartbeat(broker),
             ]
         });
-    let mut lines = ENTITIES.to_vec();
+    let mut lines = ENTITY_COMMANDS.to_vec();
     if state.has(Capability::Scram) {
-        lines.extend(USERS);
+        lines.extend(SCRAM_COMMANDS);
     }
-    // Real Kafka nodes run too few paths for random requests to produce reassignments and offline directories.
-    if has_jars && is_scripted {
+    // Runs on real Kafka jars are too few to reach reassignments and offline directories at random, so request them explicitly.
+    if has_jars && has_scripted_brokers {
         lines.push("reassign orders 0 to 101 102 103");
         if state.has(Capability::DirectoryAssignment) {
             lines.push("broker-heartbeat 104 offline 2");
@@ -64,7 +64,7 @@ pub(super) fn history(state: &ExpectedState, has_jars: bool) -> Vec<ClientAction
 }
 
 /// A write that every controller must accept, and that differs from all earlier ones.
-pub(super) fn probe(run: &Run) -> ClientAction {
+pub(super) fn probe_write(run: &Run) -> ClientAction {
     ClientAction::Metadata(MetadataRequest::AlterQuota {
         key: "producer_byte_rate".to_owned(),
         value: Some(f64::from(run.high_watermark() as u32 + 1).into()),
@@ -74,7 +74,7 @@ pub(super) fn probe(run: &Run) -> ClientAction {
 }
 
 /// A random request, which may be refused; `None` while there is no leader.
-pub(super) fn random(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
+pub(super) fn random_request(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
     let image = run.leading_process()?.image();
     let kind = if run.spec().brokers.is_empty() {
         rng.below(MetadataRequests::KINDS)
@@ -84,9 +84,9 @@ pub(super) fn random(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
     Some(MetadataRequests { rng, image }.generate(kind))
 }
 
-/// Re-registers the scripted brokers with the leader's features. They have no process, so a roll does not upgrade them.
-pub(super) fn broker_upgrades(run: &Run) -> Vec<ClientAction> {
-    let upgrades = SCRIPTED_BROKERS.into_iter().filter_map(|broker| {
+/// Requests that re-register the scripted brokers with the leader's features. These brokers have no process for a roll to upgrade.
+pub(super) fn broker_reregistrations(run: &Run) -> Vec<ClientAction> {
+    let requests = SCRIPTED_BROKERS.into_iter().filter_map(|broker| {
         let registration = run.leading_process()?.image().cluster().broker(broker)?;
         let directories = registration.log_dirs.len().max(1) as u32;
         Some(MetadataRequest::RegisterBroker {
@@ -95,5 +95,5 @@ pub(super) fn broker_upgrades(run: &Run) -> Vec<ClientAction> {
             incarnation: Incarnation::Same,
         })
     });
-    upgrades.map(ClientAction::Metadata).collect()
+    requests.map(ClientAction::Metadata).collect()
 }
