@@ -1,8 +1,7 @@
 //! Observes a world: it records the events on every machine and checks the invariants.
 //!
 //! Every kind of run has an observer. After each event, it inspects the machine that the event changed, reports the
-//! differences to the [invariants], and writes them to the journal. Its work is proportional to the changes. It never
-//! changes the world.
+//! differences to the [invariants], and writes them to the journal. Its work is proportional to the changes. It never changes the world.
 //!
 //! Reading order: [`Observer`], [`JournalEntry`] and [`JournalEvent`] (the journal), `state_checks` (durability,
 //! snapshots, metadata), `listing` and `log_reader` (follow the files and the log), [`LogBatches`] (a log at one

@@ -114,7 +114,7 @@ impl PendingChecks {
                 .with_suggestion("`kraftsim run` shows how; if a last line expects an exit, put `run 0s` after it"));
         }
         let untriggered = agent
-            .waiting
+            .deferred
             .first()
             .map(|waiting| waiting.never_reached(&run));
         if let Some(problem) = agent.failures.first().cloned().or(untriggered) {

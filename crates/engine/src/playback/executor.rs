@@ -162,7 +162,7 @@ impl<'l, 's> Executor<'l, 's> {
         let span = &statement.command.span;
         self.agent.requirements.begin(statement);
         let result = self.dispatch(&statement.command.value, span);
-        self.agent.take_effects(&mut self.run);
+        self.agent.collect_effects(&mut self.run);
         let point = match &statement.command.value {
             Command::Declaration(_)
             | Command::Timing(

@@ -25,12 +25,12 @@ impl ScenarioAgent {
         }
         self.finish_never(run);
         run.resolve_all_effects();
-        self.take_effects(run);
-        for waiting in std::mem::take(&mut self.waiting) {
-            self.warn_if_unevaluated(&waiting.command, &waiting.span);
+        self.collect_effects(run);
+        for deferred in std::mem::take(&mut self.deferred) {
+            self.warn_if_unevaluated(&deferred.command, &deferred.span);
             self.failures.extend(
                 self.requirements
-                    .record_effect(Effect::None, waiting.never_reached(run)),
+                    .record_effect(Effect::None, deferred.never_reached(run)),
             );
         }
         let unmet = self.requirements.take_unmet();
@@ -68,7 +68,7 @@ impl ScenarioAgent {
     pub(super) fn exit_warnings(&self, judgement: &Judgement) -> Vec<Problem> {
         let warnings = judgement.with_status(Status::Warning).filter_map(|entry| {
             let Violation { id, node, at, .. } = &entry.violation;
-            let mut lines = judgement.exits().iter().zip(&self.exit_lines);
+            let mut lines = judgement.exits().iter().zip(&self.exit_spans);
             let line = lines.find(|(exit, _)| (exit.violation.node, exit.violation.at) == (*node, *at));
             let (node, message) = ((*node)?, entry.violation.message());
             let expectation = line.map_or(format!("violation {id}"), |_| format!("exited {node}"));

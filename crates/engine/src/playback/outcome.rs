@@ -25,9 +25,9 @@ pub struct ScenarioOutcome {
     pub mismatches: Vec<Mismatch>,
     /// Expectations that did not hold.
     pub failures: Vec<Problem>,
-    /// Warnings about skipped or weak checks and, in version 1, about commands without effect.
+    /// Warnings about skipped or weak checks and, in scenario version 1, about commands without effect.
     pub warnings: Vec<Problem>,
-    /// The commands that were refused or had no effect. They are among the failures too, or in version 1 among the warnings.
+    /// The commands that were refused or had no effect. Each is also in `failures`, or in scenario version 1 in `warnings`.
     pub ineffective: Vec<super::IneffectiveCommand>,
     /// All violated invariants, expected or not.
     pub violations: Vec<Violation>,
@@ -41,15 +41,16 @@ pub struct ScenarioOutcome {
     pub hash: u64,
     /// A hash that also covers the names and sizes of the remaining files.
     pub hash_with_files: u64,
-    /// How the committed bootstrap records compare with the formatted ones, and the nodes that exited.
+    /// How the committed bootstrap records compare with those that the storage tool wrote, and which nodes exited.
     pub bootstrap: crate::observer::BootstrapOutcome,
     pub events: u64,
+    /// The simulated time at the end of the run.
     pub simulated: Time,
     /// The final state of every node, voters first.
     pub left: Vec<FinalNodeState>,
     /// The changes of files and metadata in order, if they were recorded.
     pub changes: Vec<StateChange>,
-    /// The step number (events plus actions) of each journal entry up to the last step. Empty unless states were recorded.
+    /// For each journal entry, its step: the number of events and actions so far. Empty unless `changes` were recorded.
     pub steps: Vec<u64>,
 }
 
@@ -64,11 +65,11 @@ pub struct FinalNodeState {
     pub disk: SimDisk,
 }
 
-/// A difference between the expected and the printed output.
+/// A difference between the expected and the printed output of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mismatch {
     pub span: Span,
-    /// The command's `|` lines in the scenario.
+    /// The expected output, which the scenario lists after the command in lines that start with `|`.
     pub expected: Vec<String>,
     pub printed: Vec<String>,
 }
@@ -93,7 +94,7 @@ impl ScenarioOutcome {
         self.judgement.failures().map(|entry| &entry.violation)
     }
 
-    /// Stops comparing the output, for a run that differs from the one in the transcript.
+    /// Discards the output mismatches, for a run to which the scenario's expected output (its transcript) does not apply.
     pub fn ignore_transcript(&mut self) {
         self.mismatches.clear();
         self.judgement.policy.transcript = Transcript::Ignored;

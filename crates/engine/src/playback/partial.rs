@@ -9,7 +9,7 @@ use super::trial_end::TrialEnd;
 use crate::judge::Judgement;
 use crate::run::Run;
 
-/// A run that ended with its first violation, or at the end of the scenario.
+/// A run that was stopped at its first matching violation, or that reached the end of the scenario.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Trial {
@@ -22,7 +22,7 @@ pub struct Trial {
     pub judgement: Judgement,
 }
 
-/// Runs a scenario up to `end`. It is an error if that takes more than `max_events` events.
+/// Runs a scenario until the stop condition `end` is met. Fails if that takes more than `max_events` events.
 pub fn run_partially(
     scenario: &Scenario,
     options: &Options,

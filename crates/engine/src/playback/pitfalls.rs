@@ -1,4 +1,4 @@
-//! Warns of lines that pass although they check less than they seem to.
+//! Warns of scenario lines that pass although they check less than they seem to.
 
 use config::ProcessRole;
 use image::parts::configs::TOPIC;
@@ -32,7 +32,7 @@ pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     run.tolerated_settings().filter(requires_effect).collect()
 }
 
-/// Warns of the lines that version 3 rejects because they lack a quantifier (`any of` or `all of`).
+/// Warns of the lines that scenario version 3 rejects because they lack a quantifier (`any of` or `all of`).
 pub(super) fn missing_quantifiers(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let has_group = run.spec().nodes().len() > 1;
     let statements = scenario.all_statements().into_iter().filter(|_| has_group);
@@ -41,7 +41,7 @@ pub(super) fn missing_quantifiers(scenario: &Scenario, run: &Run) -> Vec<Problem
         group::missing_quantifier(command, span)
             .or_else(|| group::missing_quantifier(command.deferred()?, span))
     });
-    // Warnings are printed without their suggestion.
+    // A warning prints only its message, so move the suggestion into the message.
     problems
         .map(|problem| Problem::new(problem.span.clone(), problem.to_string()))
         .collect()
@@ -151,12 +151,12 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
     }
 }
 
-/// Warns if a passing assertion checks less than it appears to. The assertion requires a fact to be false if its clause has the polarity
-/// `excluded`, and true otherwise.
+/// Warns if a passing assertion checks less than it appears to. `forbidden` is the polarity of the clauses whose fact must be false:
+/// `Holds` for `never`, and `HoldsNot` for `expect` and for waits.
 pub(super) fn weak_assertion(
     run: &Run,
     condition: &Condition,
-    excluded: Polarity,
+    forbidden: Polarity,
     span: &Span,
 ) -> Option<Problem> {
     let checks_writable = condition
@@ -165,7 +165,7 @@ pub(super) fn weak_assertion(
         .any(|clause| clause.fact == Fact::Writable);
     let message = condition.clauses.iter().find_map(|clause| {
         trimmed_log_warning(run, &clause.fact).or_else(|| {
-            if clause.sense == excluded {
+            if clause.sense == forbidden {
                 partial_group_warning(run, &clause.fact)
             } else {
                 no_quorum_warning(run, &clause.fact).filter(|_| !checks_writable)
@@ -218,14 +218,14 @@ fn trimmed_log_warning(run: &Run, fact: &Fact) -> Option<String> {
     ))
 }
 
-/// Warns if a release with modified rules committed different bootstrap records than were formatted, which no invariant forbids.
+/// Warns if a release with modified rules committed other bootstrap records than the storage tool wrote. No invariant forbids that.
 pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
     let mut activations = run.observer().activations().iter();
-    let uses_rule_set = activations.any(|activation| !activation.release.changes().is_empty())
+    let is_modified = activations.any(|activation| !activation.release.changes().is_empty())
         || run
             .machines()
             .any(|machine| !machine.rules().release.changes().is_empty());
-    let parts = run.observer().bootstrap_outcome().describe_differences();
+    let differences = run.observer().bootstrap_outcome().describe_differences();
     let last_format = scenario.all_statements().into_iter().rfind(|statement| {
         matches!(
             statement.command.value,
@@ -234,9 +234,9 @@ pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Proble
     });
     let message = format!(
         "under this rule set, the committed records are not the formatted ones; {}",
-        parts.join("; ")
+        differences.join("; ")
     );
-    (uses_rule_set && !parts.is_empty()).then(|| {
+    (is_modified && !differences.is_empty()).then(|| {
         Problem::new(
             last_format.map_or(0..0, |statement| statement.command.span.clone()),
             message,

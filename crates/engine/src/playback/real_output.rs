@@ -1,12 +1,12 @@
 //! Compares the output of real nodes (Kafka's jars) with the model's transcript, ignoring error wording and thread races.
 //!
-//! A transcript is stored text, so this works on its lines.
+//! A transcript is the expected output in a scenario file. It has no structure, so the comparison parses its lines.
 
 use scenario::secrets::is_same_output;
 
-/// The start of the line for a fault that Kafka has logged. The model has no such line.
+/// Marks a line that reports a fault from Kafka's own log. The model has no such line.
 const LOG_MARKER: &str = " warns: Kafka logs ";
-const EXITS: &str = " exits with ";
+const EXIT_MARKER: &str = " exits with ";
 const EXITS_AT_STARTUP: &str = " exits at startup";
 /// After each of these markers, the text that follows the next colon is an exception message.
 const EXCEPTION_MESSAGE_MARKERS: [&str; 7] = [
@@ -54,7 +54,7 @@ pub(super) fn normalize(lines: &[String]) -> Vec<String> {
     lines.iter().map(normalize_line).collect()
 }
 
-/// Like [`normalize`], but first replaces each exit line with the transcript's equivalent.
+/// Like [`normalize`], but first replaces each printed line about a process exit with the line of `expected` for the same exit, if any.
 pub(super) fn normalize_like(expected: &[String], printed: &[String]) -> Vec<String> {
     let lines = printed.iter().map(|line| {
         expected
@@ -90,7 +90,7 @@ fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
         // The model omits the exception class if Kafka could throw one of several.
         return rest.starts_with(':') && real.starts_with(&format!("{node}{EXITS_AT_STARTUP}"));
     }
-    let Some((node, rest)) = model.split_once(EXITS) else {
+    let Some((node, rest)) = model.split_once(EXIT_MARKER) else {
         return false;
     };
     // The controller and the loader can both fail at the same record, and either can be first.
@@ -99,7 +99,7 @@ fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
         .iter()
         .filter_map(|line| line.strip_prefix(&logged))
         .collect();
-    real.starts_with(&format!("{node}{EXITS}"))
+    real.starts_with(&format!("{node}{EXIT_MARKER}"))
         && faults.len() > 1
         && faults
             .iter()

@@ -1,4 +1,4 @@
-//! Accepts differences from a transcript if the model also shows them under other schedules.
+//! Accepts a difference between real nodes (Kafka's jars) and the expected output if the model also shows it under another schedule.
 //!
 //! Real nodes use different random numbers, so the same seed gives them a different schedule. Only schedules in which all assertions
 //! hold are used, so a scenario that expects a bug is compared with runs that hit it.
@@ -105,7 +105,7 @@ impl Difference {
     fn is_schedule_dependent(&self) -> bool {
         let count =
             |lines: &[String], line: &String| lines.iter().filter(|other| *other == line).count();
-        let may_lack = |line: &String| {
+        let has_plausible_count = |line: &String| {
             self.model_outputs()
                 .any(|lines| count(lines, line) <= count(&self.printed, line))
         };
@@ -114,7 +114,7 @@ impl Difference {
             .iter()
             .any(|lines| *lines != self.expected)
             && self.model_outputs().any(|lines| shapes(lines) == printed)
-            && self.expected.iter().all(may_lack)
+            && self.expected.iter().all(has_plausible_count)
             && self
                 .printed
                 .iter()

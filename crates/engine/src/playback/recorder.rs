@@ -21,7 +21,7 @@ pub const MAX_RECORDED_BYTES: u64 = 1 << 20;
 /// The maximum number of configs, and of SCRAM users, that are recorded for an image.
 const MAX_IMAGE_ENTRIES: usize = 50;
 
-/// A change of a node's files or of the metadata that it knows.
+/// A change of a node's files or of its metadata image.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateChange {
     /// The length of the journal up to and including the entry that caused the change.
@@ -48,7 +48,7 @@ pub enum StateDelta {
     /// The nodes that the messages of this node cannot reach, because a command cut the links.
     Unreachable(Vec<NodeId>),
     Paused(bool),
-    /// The events in the controller's queue, and the offsets for which its replies wait.
+    /// The events in the controller's queue, and the offsets that must be committed before its deferred responses are sent.
     Queue(Vec<&'static str>, Vec<i64>),
 }
 
@@ -63,7 +63,7 @@ pub(super) struct Recorder {
 
 #[derive(Clone, Debug, Default)]
 struct RecordedNode {
-    operations: u64,
+    disk_operations: u64,
     files: BTreeMap<String, RecordedFile>,
     image: Option<ImageKey>,
     unreachable: Vec<NodeId>,
@@ -98,8 +98,8 @@ impl Recorder {
         for machine in run.machines() {
             let node = machine.id();
             let state = self.nodes.entry(node).or_default();
-            // One event of the world can have many entries. The files changed before the listeners were notified.
-            let writes = |entry: &JournalEntry| {
+            // One event can add many journal entries. Attribute file changes to its first log write, which precedes the listener callbacks.
+            let is_log_write = |entry: &JournalEntry| {
                 let is_write = matches!(
                     entry.what,
                     JournalEvent::Appended(_) | JournalEvent::Truncated { .. }
@@ -107,7 +107,7 @@ impl Recorder {
                 is_write && entry.node == Some(node)
             };
             let entries_at_write =
-                self.journal_len + new_entries.iter().position(writes).unwrap_or(0) + 1;
+                self.journal_len + new_entries.iter().position(is_log_write).unwrap_or(0) + 1;
             let entries_at_write = entries_at_write.min(journal.len());
             let files = state.update_files(machine, point).into_iter();
             let files = files.map(|what| (entries_at_write, what));
@@ -130,7 +130,7 @@ impl Recorder {
         self.journal_len = journal.len();
     }
 
-    /// Assigns the new entries of the journal to this step.
+    /// Assigns the new journal entries to `step`, which is the number of events and actions so far.
     pub(super) fn observe_step(&mut self, run: &Run, step: u64) {
         self.steps.resize(run.observer().journal().len(), step);
     }
@@ -146,10 +146,10 @@ impl RecordedNode {
     fn update_files(&mut self, machine: &Machine, point: SavePoint) -> Vec<StateDelta> {
         let (disk, dir) = (machine.disk(), machine.metadata_dir());
         let is_process_event = point == SavePoint::Turn;
-        if is_process_event && disk.operations() == self.operations {
+        if is_process_event && disk.operations() == self.disk_operations {
             return Vec::new();
         }
-        self.operations = disk.operations();
+        self.disk_operations = disk.operations();
         let mut deltas = Vec::new();
         let mut before = std::mem::take(&mut self.files);
         for file in disk.files_in(dir).filter(|file| !is_topic_data(file.name)) {
@@ -166,7 +166,7 @@ impl RecordedNode {
             } = previous.unwrap_or_default();
             let old_size = skipped + total_size(&parts);
             // A process only appends to a segment, or truncates it.
-            let is_appended = is_process_event && kind == FileKind::Segment && size >= old_size;
+            let is_append_only = is_process_event && kind == FileKind::Segment && size >= old_size;
             let recorded = if kind == FileKind::Segment {
                 old_size
             } else {
@@ -180,11 +180,11 @@ impl RecordedNode {
                 disk.peek_from(&path::join(dir, &name), at)
                     .unwrap_or_default()
             };
-            let (kept, rest) = if is_appended && skipped <= old_size {
+            let (kept, rest) = if is_append_only && skipped <= old_size {
                 (old_size, read_from(old_size))
             } else {
                 let content = read_from(skipped);
-                let common = keep_common(&mut parts, &content);
+                let common = keep_common_prefix(&mut parts, &content);
                 (skipped + common, content.slice(common as usize..))
             };
             if is_new || !rest.is_empty() || size != old_size {
@@ -263,7 +263,7 @@ fn total_size(parts: &[Bytes]) -> u64 {
 }
 
 /// Truncates `parts` at the first one that differs from the new content. Returns the size of the remaining parts.
-fn keep_common(parts: &mut Vec<Bytes>, content: &Bytes) -> u64 {
+fn keep_common_prefix(parts: &mut Vec<Bytes>, content: &Bytes) -> u64 {
     let mut kept = 0;
     let is_same = |part: &Bytes| {
         // An unchanged file usually shares its memory with the recorded part.

@@ -12,7 +12,7 @@ use crate::run::{Effect, Refusal, Run};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct IneffectiveCommand {
-    /// The position of the command, and its result.
+    /// The position of the command, and a message that describes its result.
     pub problem: Problem,
     effect: Effect,
 }
@@ -33,7 +33,7 @@ impl IneffectiveCommand {
         };
         Problem::new(span.clone(), format!("{prefix}{message}")).with_suggestion(
             match self.effect {
-                // In a strict run, `try` does not permit the exit.
+                // `try` is not suggested: in a `strict` scenario, the exit of the process would still be a failure.
                 Effect::Refused(Refusal::Start(_)) => "write `refused` before it to expect this",
                 Effect::Refused(_) => {
                     "write `refused` before it to expect this, or `try` to allow it"
@@ -47,7 +47,7 @@ impl IneffectiveCommand {
     }
 }
 
-/// Tracks what each statement requires of its command: an effect, a refusal (`refused`), or nothing (`try`).
+/// Tracks what each statement requires of its command. Positions are byte offsets in the scenario text.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requirements {
     /// The non-default requirements, keyed by the position of the command.
@@ -55,7 +55,7 @@ pub(super) struct Requirements {
     pub(super) unmet: Vec<IneffectiveCommand>,
     /// The commands that were expected to be refused but were not.
     not_refused: Vec<IneffectiveCommand>,
-    /// The positions of the requests.
+    /// The positions of the commands that send an admin request.
     requests: BTreeSet<usize>,
     /// The source position of the statement that is being executed.
     pub(super) current: Span,
@@ -129,7 +129,7 @@ impl Requirements {
         None
     }
 
-    /// Accepts the refusals that a satisfied condition refers to, because the scenario expects them.
+    /// Removes from `unmet` the refusals that a satisfied `response` or `exited` condition asserts, because the scenario expects them.
     pub(super) fn accept_refusals(&mut self, run: &Run, condition: &Condition) {
         for clause in condition
             .clauses

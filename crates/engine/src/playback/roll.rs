@@ -33,7 +33,7 @@ impl Executor<'_, '_> {
         let ids = self.run.select_running(&targets, span);
         self.agent.print_output(&mut self.run);
         let restart = |executor: &mut Self, id| {
-            if until.is_none() && !executor.may_stop(id, span)? {
+            if until.is_none() && !executor.wait_for_isrs(id, span)? {
                 return Ok(false);
             }
             executor.stop(&Nodes::single(id), None, span)?;
@@ -54,16 +54,15 @@ impl Executor<'_, '_> {
             .has_default(VersionDefault::RollWaitsForIsrs)
     }
 
-    /// Waits until the other brokers are in sync, and returns whether the roll may stop this node. Scenario versions 1
-    /// and 2 warn instead of waiting.
-    fn may_stop(&mut self, id: NodeId, span: &Span) -> Result<bool, Problem> {
+    /// Waits until the other brokers are in sync; returns false after a timeout. Scenario versions 1 and 2 warn instead of waiting.
+    fn wait_for_isrs(&mut self, id: NodeId, span: &Span) -> Result<bool, Problem> {
         let Some(in_sync) = RollingRestart::pending_isr_condition(&self.run, id) else {
             return Ok(true);
         };
         if self.waits_for_isrs() {
             return self.wait_in_roll(id, &in_sync, span);
         }
-        if self.agent.warnings.iter().all(|known| known.span != *span) {
+        if self.agent.warnings.iter().all(|other| other.span != *span) {
             let message = format!(
                 "this roll stops broker {id} while another one is out of sync ({}); from version 3 on, it waits for the ISRs",
                 self.run.explain(&in_sync)

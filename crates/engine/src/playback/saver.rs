@@ -15,7 +15,7 @@ const MAX_TURN_STATES: usize = 100;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stop {
     pub at: Time,
-    /// The number of the command, in the order of `Scenario::statements`.
+    /// The index of the command, in the order of `Scenario::statements`.
     pub statement: usize,
     /// The journal entries that the command or event added.
     pub entries: Range<usize>,
@@ -25,15 +25,16 @@ pub struct Stop {
     pub(super) turns: u64,
 }
 
-/// The point at which the state saver is called.
+/// The point in the execution at which the state saver is called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SavePoint {
-    /// After an event, or after an action of the agent, while time advances.
+    /// After one iteration of the event loop, which handles an event or an action of the agent.
     Turn,
     /// After a command that waited, which may have detected a violation.
     Wait,
     /// After a command that only prints state or checks an assertion.
     Inspection,
+    /// After a command that changes the cluster.
     Action,
     /// After a change to the run in the middle of a command.
     PartOfAction,
@@ -55,7 +56,7 @@ pub(super) struct SavedState<S> {
 pub(super) struct StateSaver<S> {
     pub(super) stops: Vec<Stop>,
     pub(super) saved: Vec<SavedState<S>>,
-    /// The number of the command that is being executed.
+    /// The index of the command that is being executed.
     pub(super) statement: usize,
     /// The length of the journal at the last stop.
     journal_len: usize,
@@ -114,7 +115,7 @@ impl<S: Clone> StateSaver<S> {
         }
     }
 
-    /// Bounds the memory of a long run.
+    /// Bounds the memory of a long run: if there are too many periodic states, drops every second one and doubles the interval.
     fn downsample_states(&mut self) {
         if self.saved.iter().filter(|saved| saved.is_turn).count() <= MAX_TURN_STATES {
             return;

@@ -31,6 +31,7 @@ pub(super) struct DeferredCommand {
 #[derive(Clone, Debug)]
 pub(super) enum Trigger {
     At(Time),
+    /// After this number of steps (events plus actions).
     After(u64),
     When(Condition),
 }
@@ -46,40 +47,40 @@ impl DeferredCommand {
     }
 }
 
-/// Performs the timed commands of a scenario while the world runs.
+/// Executes the deferred commands of a scenario (`at`, `after step` and `when`) while simulated time advances.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ScenarioAgent {
     pub(super) title: Option<String>,
     pub(super) is_version_2_or_later: bool,
     pub(super) requirements: Requirements,
-    pub(super) waiting: Vec<DeferredCommand>,
+    pub(super) deferred: Vec<DeferredCommand>,
     pub(super) failures: Vec<Problem>,
     pub(super) warnings: Vec<Problem>,
     pub(super) policy: Policy,
     pub(super) expected: ExpectedFailures,
     /// For each exit of a process, the statement during which it happened.
-    pub(super) exit_lines: Vec<Span>,
+    pub(super) exit_spans: Vec<Span>,
     pub(super) never: Vec<NeverAssertion>,
     output: Vec<String>,
     /// Number of printed bytes, including output that was already taken.
     printed_bytes: usize,
     /// Number of journal entries that were already printed.
     printed_entries: usize,
-    actions: u64,
-    /// For a trial, which ends early: the violation that ends it, and its maximum number of events.
+    action_count: u64,
+    /// Set if the run stops early: the kind of violation that stops it, and its maximum number of events.
     pub(super) trial: Option<(TrialEnd, u64)>,
-    /// Saves states of the run, if the caller wants to inspect them later.
+    /// Saves states of the run for replay, if enabled.
     pub(super) saver: Option<Box<StateSaver<ScenarioAgent>>>,
-    /// Records the files and the metadata, if the caller asked for them.
+    /// Records the changes of files and metadata for an HTML report, if enabled.
     pub(super) recorder: Option<Box<Recorder>>,
 }
 
 impl Agent for ScenarioAgent {
     fn next_at(&self) -> Option<Time> {
         let times = self
-            .waiting
+            .deferred
             .iter()
-            .filter_map(|waiting| match waiting.trigger {
+            .filter_map(|deferred| match deferred.trigger {
                 Trigger::At(at) => Some(at),
                 Trigger::After(_) | Trigger::When(_) => None,
             });
@@ -88,9 +89,9 @@ impl Agent for ScenarioAgent {
 
     fn woken(&mut self, run: &mut Run) -> Result<(), Problem> {
         let next = self.next_at();
-        let is_due = |waiting: &DeferredCommand| matches!(waiting.trigger, Trigger::At(at) if Some(at) == next);
-        if let Some(at) = self.waiting.iter().position(is_due) {
-            let DeferredCommand { command, span, .. } = self.waiting.remove(at);
+        let is_due = |deferred: &DeferredCommand| matches!(deferred.trigger, Trigger::At(at) if Some(at) == next);
+        if let Some(at) = self.deferred.iter().position(is_due) {
+            let DeferredCommand { command, span, .. } = self.deferred.remove(at);
             self.print_journal(run);
             self.execute(run, &command, &span)?;
             self.end_step(run)?;
@@ -117,7 +118,7 @@ impl Agent for ScenarioAgent {
             )));
         }
         // Check `never` first, because a deferred command may undo the state that this event produced.
-        if !self.waiting.is_empty() {
+        if !self.deferred.is_empty() {
             self.check_never(run);
         }
         self.end_step(run)?;
@@ -144,14 +145,14 @@ fn limit_error(message: String) -> Problem {
 }
 
 impl ScenarioAgent {
-    /// Checks the limits for printed output and for waiting commands.
+    /// Checks the limits for printed output and for deferred commands.
     pub(super) fn check_limits(&self) -> Result<(), Problem> {
         if self.printed_bytes > MAX_PRINTED_BYTES {
             return Err(limit_error(format!(
                 "a scenario prints at most {MAX_PRINTED_BYTES} bytes"
             )));
         }
-        if self.waiting.len() + self.never.len() > MAX_WAITING {
+        if self.deferred.len() + self.never.len() > MAX_WAITING {
             return Err(limit_error(format!(
                 "at most {MAX_WAITING} commands with `at`, `when` and `never` wait at a time"
             )));
@@ -171,7 +172,7 @@ impl ScenarioAgent {
         }
     }
 
-    /// Warns about a deferred assertion that was never evaluated, if its `try` prefix suppresses the failure.
+    /// Warns about a deferred assertion (`Command::Judging`) that was never evaluated, if its `try` prefix suppresses the failure.
     pub(super) fn warn_if_unevaluated(&mut self, command: &Command, span: &Span) {
         if matches!(command, Command::Judging(_)) && self.requirements.allows_anything(span) {
             self.warnings.push(Problem::new(
@@ -182,14 +183,14 @@ impl ScenarioAgent {
     }
 
     pub(super) fn defer(&mut self, trigger: Trigger, command: &Command, span: &Span) {
-        self.waiting.push(DeferredCommand {
+        self.deferred.push(DeferredCommand {
             trigger,
             command: command.clone(),
             span: span.clone(),
         });
     }
 
-    /// Executes a command that takes no time.
+    /// Executes a command that takes no simulated time: an action, an inspection (`Looking`) or an assertion (`Judging`).
     pub(super) fn execute(
         &mut self,
         run: &mut Run,
@@ -236,7 +237,7 @@ impl ScenarioAgent {
                 .iter()
                 .all(|warning| warning.span != unknown.span)
         {
-            // Warnings are printed without their suggestion.
+            // A warning prints only its message, so append the suggestion to it.
             let hint = unknown
                 .suggestion
                 .map(|hint| format!("; {hint}"))
@@ -244,7 +245,7 @@ impl ScenarioAgent {
             self.warnings
                 .push(Problem::new(unknown.span, unknown.message + &hint));
         }
-        self.actions += 1;
+        self.action_count += 1;
         run.perform(action, span)?;
         self.check_never(run);
         Ok(())
@@ -252,7 +253,7 @@ impl ScenarioAgent {
 
     /// Number of events and actions so far.
     pub(super) fn steps(&self, run: &Run) -> u64 {
-        run.world().events() + self.actions
+        run.world().events() + self.action_count
     }
 
     /// Executes the `after step` commands that are due.
@@ -262,25 +263,25 @@ impl ScenarioAgent {
             if let Some(recorder) = &mut self.recorder {
                 recorder.observe_step(run, steps);
             }
-            let is_due = |waiting: &DeferredCommand| matches!(waiting.trigger, Trigger::After(step) if step <= steps);
-            let Some(at) = self.waiting.iter().position(is_due) else {
+            let is_due = |deferred: &DeferredCommand| matches!(deferred.trigger, Trigger::After(step) if step <= steps);
+            let Some(at) = self.deferred.iter().position(is_due) else {
                 return Ok(());
             };
-            let DeferredCommand { command, span, .. } = self.waiting.remove(at);
+            let DeferredCommand { command, span, .. } = self.deferred.remove(at);
             self.print_journal(run);
             self.execute(run, &command, &span)?;
         }
     }
 
     pub(super) fn fire_triggers(&mut self, run: &mut Run) -> Result<(), Problem> {
-        while let Some(at) = self.waiting.iter().position(
-            |waiting| matches!(&waiting.trigger, Trigger::When(condition) if run.holds(condition)),
+        while let Some(at) = self.deferred.iter().position(
+            |deferred| matches!(&deferred.trigger, Trigger::When(condition) if run.holds(condition)),
         ) {
             let DeferredCommand {
                 command,
                 span,
                 trigger,
-            } = self.waiting.remove(at);
+            } = self.deferred.remove(at);
             if let Trigger::When(condition) = &trigger {
                 self.expect_exits(run, condition);
             }
@@ -294,14 +295,14 @@ impl ScenarioAgent {
     }
 
     pub(super) fn check_never(&mut self, run: &Run) {
-        let mut watched = std::mem::take(&mut self.never);
-        watched.retain_mut(|never| {
+        let mut assertions = std::mem::take(&mut self.never);
+        assertions.retain_mut(|never| {
             let failure = never.check(run);
             failure
                 .inspect(|message| self.fail(run, &never.span, message))
                 .is_none()
         });
-        self.never = watched;
+        self.never = assertions;
     }
 
     pub(super) fn finish_never(&mut self, run: &Run) {
@@ -328,14 +329,14 @@ impl ScenarioAgent {
         let pitfall = weak_assertion(run, condition, Polarity::HoldsNot, span);
         self.warnings
             .extend(pitfall.filter(|warning| !self.warnings.contains(warning)));
-        self.take_effects(run);
+        self.collect_effects(run);
         self.requirements.accept_refusals(run, condition);
         self.expect_exits(run, condition);
     }
 
-    pub(super) fn take_effects(&mut self, run: &mut Run) {
+    pub(super) fn collect_effects(&mut self, run: &mut Run) {
         let exits = run.observer().invariants().process_exits().len();
-        self.exit_lines
+        self.exit_spans
             .resize(exits, self.requirements.current.clone());
         for (effect, mut problem) in run.effects.take() {
             if let Effect::Refused(Refusal::Start(id)) = effect
@@ -419,7 +420,7 @@ impl ScenarioAgent {
                 }
             }
         }
-        self.take_effects(run);
+        self.collect_effects(run);
     }
 
     pub(super) fn print_journal(&mut self, run: &Run) {

@@ -53,8 +53,7 @@ impl<'l, 's> Session<'l, 's> {
         })
     }
 
-    /// Executes commands, and returns their output. Expectations that fail, and `|` lines that differ, are among the
-    /// [failures](Self::failures).
+    /// Executes commands, and returns their output. Unmet expectations and differences from the expected output go to [`Self::failures`].
     pub fn execute(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
         let scenario = parse(&format!("{commands}\n"))?;
         let mut checker = self.checker.clone();
@@ -102,7 +101,7 @@ impl<'l, 's> Session<'l, 's> {
             ));
         }
         self.executor.in_preamble = false;
-        self.executor.agent.take_effects(&mut self.executor.run);
+        self.executor.agent.collect_effects(&mut self.executor.run);
         self.last_command = (
             self.executor.agent.requirements.unmet.len(),
             statement.command.span.clone(),
@@ -140,12 +139,12 @@ impl<'l, 's> Session<'l, 's> {
         self.text.push_str(&Scenario { lines }.to_string());
     }
 
-    /// The commands that had no effect.
+    /// The warnings so far: weak checks and, in scenario version 1, commands that had no effect.
     pub fn warnings(&self) -> &[Problem] {
         &self.executor.agent.warnings
     }
 
-    /// Why the last command was refused or had no effect, if that is known already.
+    /// Why the last command was refused or had no effect, if that is known yet; otherwise `None`.
     pub fn ineffective(&self) -> Option<&Problem> {
         let (before, span) = &self.last_command;
         let new_unmet = self.executor.agent.requirements.unmet.iter().skip(*before);
@@ -160,7 +159,7 @@ impl<'l, 's> Session<'l, 's> {
         violations.filter_map(|(violation, fails)| fails.then_some(violation))
     }
 
-    /// The verdict if the scenario ended now, without known causes. The session can continue.
+    /// The verdict if the scenario ended now, with no violation attributed to a known bug. The session can continue.
     pub fn judge(&self) -> Judgement {
         let (mut run, mut agent) = (self.executor.run.clone(), self.executor.agent.clone());
         let ineffective = agent.finish_lines(&mut run);
@@ -176,7 +175,6 @@ impl<'l, 's> Session<'l, 's> {
         }
     }
 
-    /// The scenario so far.
     pub fn text(&self) -> &str {
         &self.text
     }
@@ -194,7 +192,7 @@ impl<'l, 's> Session<'l, 's> {
         self.executor.run.world()
     }
 
-    /// The internals of a node, if it is running and modelled. [`Machine::process`] also shows a real node.
+    /// The internals of a node, if it is running and modelled. For a node on Kafka's jars, use [`Machine::process`].
     pub fn node(&self, id: NodeId) -> Option<&Node> {
         self.world().machine(id).and_then(Machine::process)?.model()
     }
@@ -219,7 +217,6 @@ impl<'l, 's> Session<'l, 's> {
         self.executor.run.responses()
     }
 
-    /// The failed expectations.
     pub fn failures(&self) -> &[Problem] {
         &self.executor.agent.failures
     }

@@ -57,20 +57,20 @@ fn a_valid_scenario_passes_and_is_deterministic() {
         "the output of `run until` is not in the text"
     );
     assert_eq!(first.mismatches.len(), 1);
-    let blessed = parse(&text).unwrap().bless(&text, &first.printed);
-    assert_eq!(outcome(&blessed).verdict(), Verdict::PASSED);
+    let with_expected_output = parse(&text).unwrap().bless(&text, &first.printed);
+    assert_eq!(outcome(&with_expected_output).verdict(), Verdict::PASSED);
 }
 
 /// The messages of failures, without the simulated time at their end.
 fn without_times(failures: &[Problem]) -> Vec<&str> {
-    let time_start = |message: &str| {
+    let time_suffix_start = |message: &str| {
         let time = message.rfind(" (after ").expect("a failure has its time");
         assert!(message.ends_with("s)"), "{message}");
         time
     };
     let messages = messages(failures).into_iter();
     messages
-        .map(|message| &message[..time_start(message)])
+        .map(|message| &message[..time_suffix_start(message)])
         .collect()
 }
 

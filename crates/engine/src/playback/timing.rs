@@ -110,7 +110,7 @@ impl Executor<'_, '_> {
         Err(Problem::new(span.clone(), message).with_suggestion("docs/limits.md lists the limits"))
     }
 
-    /// Handles the result of a wait. An unmet condition fails the scenario, unless `else INVARIANT` reports it as a violation instead.
+    /// Handles the result of a wait. An unmet condition fails the scenario, unless an `else ID` suffix makes it a violation instead.
     pub(super) fn finish_wait(
         &mut self,
         result: Result<(), String>,

@@ -11,8 +11,9 @@ pub enum TrialEnd {
     AnyViolation,
     /// A violation of this invariant. If a reason is given, the violation must be an exit for that reason.
     Violation(&'static str, Option<ExitReason>),
+    /// No violation ends the trial.
     EndOfScenario,
-    /// A violation of this invariant whose signature has this digest.
+    /// A violation of this invariant whose [`signature`] has this digest.
     Signature(&'static str, u64),
 }
 

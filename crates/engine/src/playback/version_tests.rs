@@ -1,4 +1,4 @@
-//! The defaults of version 3, and the warnings that version 2 gives instead.
+//! Tests the defaults of scenario version 3, and the warnings that version 2 gives instead.
 
 use scenario::Problem;
 
@@ -89,9 +89,9 @@ fn a_setting_without_effect_is_reported() {
 #[test]
 fn any_of_matches_a_single_node() {
     let crash = |version, line| problems(version, &format!("{VOTERS};{line};crash 2"));
-    let (any, bare) = ("never down any of controllers", "never down controllers");
+    let (any, unquantified) = ("never down any of controllers", "never down controllers");
     assert_eq!(crash(2, any), failure(any));
-    assert_eq!(crash(2, bare), warning(bare));
+    assert_eq!(crash(2, unquantified), warning(unquantified));
     assert_eq!(crash(2, "never down 1 3"), warning("never down 1 3"));
     assert_eq!(crash(3, "never down all"), warning("never down all"));
     assert_eq!(crash(3, "never down all of controllers"), NO_PROBLEMS);

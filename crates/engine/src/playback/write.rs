@@ -39,7 +39,7 @@ impl Executor<'_, '_> {
             decode_records(bytes).map_err(|why| problem(format!("batch {name}: {why}")))
         });
         let batches = batches.collect::<Result<Vec<_>, _>>()?;
-        let first = self.log_end(active);
+        let first = self.log_end_offset(active);
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         for records in batches {
             for record in &records {
@@ -53,7 +53,7 @@ impl Executor<'_, '_> {
             }
         }
         self.agent.print_journal(&self.run);
-        let last = self.log_end(active) - 1;
+        let last = self.log_end_offset(active) - 1;
         let message = counts.iter().map(|(name, count)| format!("{count} {name}"));
         let message = message.collect::<Vec<_>>().join(", ");
         let line =
@@ -76,7 +76,7 @@ impl Executor<'_, '_> {
         {
             return Err(crate::run::needs_model_error("`write`", &(0..0)));
         }
-        let end = self.log_end(active) + records.len() as i64;
+        let end = self.log_end_offset(active) + records.len() as i64;
         let admin_request = AdminRequest::Controller(ControllerRequest::WriteRecords(records));
         self.run.send_unrecorded(active, admin_request);
         self.agent
@@ -99,7 +99,7 @@ impl Executor<'_, '_> {
         Ok(is_written)
     }
 
-    fn log_end(&self, id: NodeId) -> i64 {
+    fn log_end_offset(&self, id: NodeId) -> i64 {
         let node = self.run.process(id);
         node.map_or(0, node::NodeView::log_end_offset)
     }

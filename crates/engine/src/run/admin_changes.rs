@@ -1,4 +1,4 @@
-//! Extracts the changes from admin requests and classifies the responses, for the linearizability check LIN-1.
+//! Extracts the changes from admin requests and classifies the responses, for invariant LIN-1 (linearizability).
 
 use invariants::observation::{AdminChange, AdminOutcome};
 use quorum_controller::request::{
@@ -70,7 +70,7 @@ fn config_change(resource: &ConfigResource, change: &ConfigChange) -> Option<Adm
     }
 }
 
-/// The changes that a request can cause. Except for its [`single_change`], the response does not say which of them happen.
+/// The changes that a request can cause. Unless it has a [`single_change`], the response does not determine which of them happened.
 pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange> {
     let mut changes = Vec::new();
     match admin_request {
@@ -115,7 +115,7 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
     changes
 }
 
-/// What a response implies about the requested change.
+/// What a response implies about the requested change. `Told`, the response to `describe-features`, implies nothing.
 pub(super) fn classify_response(response: &AdminResponse) -> AdminOutcome {
     match response {
         AdminResponse::Raft(

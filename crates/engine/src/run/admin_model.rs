@@ -11,8 +11,7 @@ use world::{AdminRequest, AdminResponse};
 use super::Run;
 
 impl Run {
-    /// Converts a request and its receiver for the reference model. `None` if the run is not strict or the request is
-    /// not modelled.
+    /// Converts a request and its receiver for the reference model; `None` unless the scenario is `strict` and the model covers it.
     pub(super) fn model_request(
         &mut self,
         node: NodeId,
@@ -40,11 +39,11 @@ impl Run {
             server.new_voter_is_too_old = new_voter
                 .is_some_and(|machine| machine.rules().features.feature(KRAFT_VERSION).is_none());
         }
-        // A real controller always lets the sessions of brokers expire.
+        // On Kafka's jars, broker sessions always expire, even if no broker process is simulated.
         server.has_live_brokers = self.has_real_node()
             || !self.spec.brokers.is_empty()
-            || !self.registered.all.is_empty();
-        // A deposed leader describes the quorum as it last knew it.
+            || !self.light_brokers.all.is_empty();
+        // A deposed leader's `DescribeQuorum` response is stale, so it is not compared with the model.
         let is_stale = self
             .last_processes()
             .any(|other| other.epoch() > process.epoch());
@@ -107,7 +106,7 @@ fn convert_controller_request(request: &ControllerRequest) -> Option<model::Requ
     })
 }
 
-pub(super) fn response(response: &AdminResponse) -> model::Response {
+pub(super) fn convert_response(response: &AdminResponse) -> model::Response {
     match response {
         AdminResponse::Disconnected | AdminResponse::Told(_) => model::Response::Missing,
         AdminResponse::Raft(Response::DescribeQuorum(DescribeQuorumResponse {

@@ -5,8 +5,7 @@ use scenario::Problem;
 use super::run::Run;
 use super::stopping::{STOP_CHECK_INTERVAL, must_stop};
 
-/// Decides which action comes next while time advances. Examples are the `at` and `when` commands of a scenario, and
-/// the faults of a random run.
+/// Chooses the actions to perform while time advances, such as a scenario's `at` and `when` commands or the faults of a random run.
 ///
 /// An agent changes the world only with [`Run::perform`]. Each time it is woken, it performs one action. All effects
 /// of this action at the same moment happen before the next action.
@@ -55,7 +54,7 @@ impl Run {
         agent: &mut (impl Agent + ?Sized),
         mut until: impl FnMut(&Run) -> bool,
     ) -> Result<bool, Problem> {
-        // Check on entry too, because the caller may keep calling this without any event happening.
+        // Check for an interruption on entry too, because repeated calls may process no event.
         self.check_stopped(deadline)?;
         self.skipped_to = None;
         loop {
@@ -70,7 +69,7 @@ impl Run {
             }
             let event_at = self.world.next_at().unwrap_or(Time::MAX);
             let action_at = agent.next_at().unwrap_or(Time::MAX).max(self.now());
-            let broker_at = self.registered.next_at().max(self.now());
+            let broker_at = self.light_brokers.next_at().max(self.now());
             if broker_at < event_at && broker_at <= action_at.min(deadline) {
                 self.turns += 1;
                 self.world.advance_to(broker_at);
@@ -103,7 +102,7 @@ impl Run {
         result.inspect_err(|_| self.skipped_to = Some(deadline.max(self.now())))
     }
 
-    /// Interrupts the run soon after `horizon`, like [`until_stopped`](super::until_stopped). Later violations must be ignored.
+    /// Interrupts the run soon after `horizon`, like [`until_stopped`](super::until_stopped). The caller must ignore later violations.
     #[doc(hidden)]
     pub fn stop_at(&mut self, horizon: Time) {
         self.horizon = horizon;
@@ -128,7 +127,7 @@ impl Run {
     /// Advances time without an agent until the condition holds, but at most by `within`. Returns whether it holds.
     pub fn run_until(&mut self, within: Time, until: impl FnMut(&Run) -> bool) -> bool {
         let deadline = self.now() + within;
-        // Without an agent, only a signal ends a run early.
+        // Without an agent, the only errors are an interruption and a failure of Kafka's jars.
         self.advance(deadline, &mut (), until).unwrap_or(false)
     }
 }

@@ -16,11 +16,11 @@ impl BugOverrides {
         self.with.is_empty() && self.without.is_empty()
     }
 
-    /// Also removes every known bug of these releases that was not added, so that only new failures remain. Bugs that need
-    /// faults outside of the fault model of random runs stay, and so do the [pedantic](KnownBug::is_pedantic) ones.
+    /// Also removes every known bug of these releases that was not added, so that only new failures remain. Two kinds stay: those that
+    /// need a fault that random runs never inject, and those that only a [`pedantic`](KnownBug::is_pedantic) scenario reports.
     #[must_use]
     pub fn without_known_bugs(self, releases: &[Release]) -> Self {
-        self.without_all(releases, |bug| {
+        self.without_matching(releases, |bug| {
             !bug.is_outside_fault_model() && !bug.is_pedantic()
         })
     }
@@ -28,10 +28,10 @@ impl BugOverrides {
     /// Also removes the [pedantic](KnownBug::is_pedantic) bugs of these releases that were not added.
     #[must_use]
     pub fn without_pedantic_bugs(self, releases: &[Release]) -> Self {
-        self.without_all(releases, KnownBug::is_pedantic)
+        self.without_matching(releases, KnownBug::is_pedantic)
     }
 
-    fn without_all(mut self, releases: &[Release], is_removed: fn(&KnownBug) -> bool) -> Self {
+    fn without_matching(mut self, releases: &[Release], is_removed: fn(&KnownBug) -> bool) -> Self {
         for bug in KNOWN_BUGS.iter().filter(|bug| is_removed(bug)) {
             let is_overridden = self
                 .with

@@ -31,7 +31,7 @@ impl Run {
             busiest: (None, 0),
         };
         let event_stats = std::mem::replace(&mut self.event_stats, fresh_stats);
-        // Before an election, Kafka fetches as fast as the network allows, but it waits for each response.
+        // Before an election, Kafka fetches as fast as the network allows. Such traffic has at most one message in transit per connection.
         let max_connections =
             2 * self.world.machines().count().pow(2) + self.world.pending_admin_requests() as usize;
         let is_request_response = messages - event_stats.messages_before > EVENTS_PER_CHECK / 4

@@ -6,18 +6,18 @@ use determinism::Time;
 use records::NodeId;
 use world::{DownReason, Machine};
 
-/// Records when a crash injected at a disk operation overlaps a scenario's commands, so that a crash search can account for it.
+/// Records when a crash injected at a disk operation overlaps a scenario's commands, so that a search over crash points can allow for it.
 #[derive(Clone, Debug, Default)]
 pub struct CrashOverlaps {
     /// The processes that are shutting down, as node id and start count.
     stopping: BTreeSet<(NodeId, u32)>,
     /// The node and the time of each crash during a clean shutdown.
     pub in_shutdown: BTreeSet<(NodeId, Time)>,
-    /// The blocked commands: the node and the time of each command that needed a running process, but found that it had crashed.
+    /// The node and the time of each command that needed a running process after that process had crashed.
     pub blocked_commands: BTreeSet<(NodeId, Time)>,
 }
 
-fn has_crashed_at_disk(machine: &Machine) -> bool {
+fn crashed_in_disk_io(machine: &Machine) -> bool {
     machine
         .down_reason()
         .is_some_and(DownReason::crashed_at_disk)
@@ -25,7 +25,7 @@ fn has_crashed_at_disk(machine: &Machine) -> bool {
 
 impl CrashOverlaps {
     pub(super) fn on_command(&mut self, machine: &Machine, now: Time) {
-        if has_crashed_at_disk(machine) {
+        if crashed_in_disk_io(machine) {
             self.blocked_commands.insert((machine.id(), now));
         }
     }
@@ -35,7 +35,7 @@ impl CrashOverlaps {
     }
 
     pub(super) fn on_event(&mut self, machine: &Machine, now: Time) {
-        if has_crashed_at_disk(machine) && self.stopping.remove(&(machine.id(), machine.starts())) {
+        if crashed_in_disk_io(machine) && self.stopping.remove(&(machine.id(), machine.starts())) {
             self.in_shutdown.insert((machine.id(), now));
         }
     }

@@ -9,7 +9,7 @@ use world::{DownReason, World};
 use super::modelled_keys::is_modelled;
 use super::setting::{ClusterSpec, properties};
 
-/// The settings of a scenario, in order.
+/// The lines of a scenario that set a property (`set`, `unset`) or add or remove a known bug (`with`, `without`), in order.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DeclaredSettings {
     lines: Vec<Line>,
@@ -22,7 +22,7 @@ struct Line {
     declaration: Declaration,
     span: Span,
     /// The last release that read the setting; `None` if none has.
-    reader: Option<Release>,
+    last_read_by: Option<Release>,
     had_effect: bool,
 }
 
@@ -48,7 +48,7 @@ impl Line {
 }
 
 impl DeclaredSettings {
-    pub(super) fn declare(&mut self, declaration: &Declaration, span: &Span) {
+    pub(super) fn record(&mut self, declaration: &Declaration, span: &Span) {
         use Declaration::{Set, Unset, With, Without};
         if matches!(
             declaration,
@@ -63,7 +63,7 @@ impl DeclaredSettings {
             self.lines.push(line.unwrap_or_else(|| Line {
                 declaration: declaration.clone(),
                 span: span.clone(),
-                reader: None,
+                last_read_by: None,
                 had_effect: false,
             }));
         }
@@ -78,7 +78,7 @@ impl DeclaredSettings {
     /// Marks the settings that affect the nodes that the last action started or formatted.
     pub(super) fn resolve(&mut self, spec: &ClusterSpec, world: &World) {
         for (id, release) in std::mem::take(&mut self.readers) {
-            self.read_properties(spec, id, release);
+            self.mark_effective_properties(spec, id, release);
             let down = world.machine(id).and_then(world::Machine::down_reason);
             match down {
                 None | Some(DownReason::Refused(_)) => {
@@ -89,7 +89,7 @@ impl DeclaredSettings {
         }
     }
 
-    fn read_properties(&mut self, spec: &ClusterSpec, id: NodeId, release: Release) {
+    fn mark_effective_properties(&mut self, spec: &ClusterSpec, id: NodeId, release: Release) {
         let mut values = properties(id, &spec.controllers, spec.quorum);
         for line in &mut self.lines {
             let Some((key, value)) = line.property(id) else {
@@ -101,12 +101,11 @@ impl DeclaredSettings {
             };
             line.had_effect =
                 line.had_effect || is_modelled(spec, (id, release), key, earlier.as_deref());
-            line.reader = Some(release);
+            line.last_read_by = Some(release);
         }
     }
 
-    /// Marks the `with` and `without` lines that change this release's rules. Options such as `--without` are ignored
-    /// here, because they deliberately override those lines.
+    /// Marks the `with` and `without` lines that change this release's rules. Overrides such as `--without` are not considered.
     fn mark_effective_bug_overrides(
         &mut self,
         release: Release,
@@ -122,7 +121,7 @@ impl DeclaredSettings {
             };
             if let Some(after) = changed {
                 line.had_effect = line.had_effect || differs(before, &after);
-                line.reader = Some(release);
+                line.last_read_by = Some(release);
                 *before = after;
             }
         }
@@ -132,7 +131,7 @@ impl DeclaredSettings {
     pub(super) fn ignored(&self) -> impl Iterator<Item = (&Declaration, Problem)> {
         let ignored = self.lines.iter().filter(|line| !line.had_effect);
         ignored.filter_map(|line| {
-            let release = line.reader?;
+            let release = line.last_read_by?;
             let why = match &line.declaration {
                 Declaration::With(bug) => format!("{release} has {bug} already"),
                 Declaration::Without(bug) => format!("{release} does not have {bug}"),
@@ -150,6 +149,7 @@ fn differs_for_process(before: &Rules, after: &Rules) -> bool {
     before.mutants != after.mutants || before.rows() != after.rows()
 }
 
+/// Whether a rule that the storage tool uses differs. `room` is the component that implements a rule.
 fn differs_for_storage_tool(before: &Rules, after: &Rules) -> bool {
     let mut rows = before.rows().into_iter().zip(after.rows());
     before.mutants != after.mutants

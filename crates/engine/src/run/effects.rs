@@ -37,7 +37,7 @@ pub(crate) enum Effect {
 pub(crate) enum Refusal {
     Format,
     Start(NodeId),
-    /// The number of the request, if one was sent.
+    /// The sequence number of the request; `None` if the admin tool refused before sending it.
     Request(Option<u32>),
 }
 
@@ -45,13 +45,12 @@ pub(crate) enum Refusal {
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Expectation {
     Fault(NodeId, DiskFault),
-    /// A disk state, with the number of operations that had been affected before it was set.
+    /// A degraded disk (such as full or slow), with the number of operations that had been degraded before this command.
     DiskState(NodeId, u64),
-    /// A link impairment, with the number of matching messages before it was set, and whether it only affects brokers.
+    /// A link impairment, with the number of matching messages before it was set, and whether the link is between two brokers.
     Link(Direction, Impairment, u64, bool),
     /// The index of a network rule that drops or delays messages.
     Rule(usize),
-    /// The key of a property of one node.
     Property(NodeId, String),
     /// The id of a known bug that was added or removed.
     Bug(String),
@@ -104,13 +103,13 @@ pub(super) struct PendingEffect {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Effects {
-    /// Whether all effects are tracked. Random runs track only their disk faults.
+    /// Whether all effects are tracked. If false, as in random runs, only disk faults are.
     pub(crate) is_tracked: bool,
     /// The position of the command that is being performed.
     pub(super) span: Span,
     pub(super) group: u32,
     pub(super) pending: Vec<PendingEffect>,
-    /// The groups with pending members that have had an effect.
+    /// The groups that have had an effect and still have pending members.
     effective: BTreeSet<u32>,
     results: Vec<(Effect, Problem)>,
     pub(crate) overlaps: super::crash_overlaps::CrashOverlaps,
@@ -120,7 +119,7 @@ pub(crate) struct Effects {
 }
 
 impl Effects {
-    /// Begins a command, or a part of it that needs an effect of its own.
+    /// Starts a new group, for a command or for a part of a command that must have an effect by itself.
     pub(super) fn begin(&mut self, span: &Span) {
         (self.span, self.group) = (span.clone(), self.group + 1);
     }
@@ -177,14 +176,14 @@ impl Effects {
     }
 
     /// Records that a process or the storage tool of this release has read the configuration of a node.
-    pub(super) fn read_settings(&mut self, id: NodeId, release: Release) {
+    pub(super) fn record_config_read(&mut self, id: NodeId, release: Release) {
         self.settings.add_reader(id, release);
         let defines = |release, key: &str| {
             Definitions::of(release)
                 .get(split_listener_prefix(key).1)
                 .is_some()
         };
-        // The keys of plug-ins have no definition in any release.
+        // A key that no release defines is assumed to belong to a plug-in, which reads it.
         let is_read = |key: &str| {
             defines(release, key) || !Release::ALL.iter().any(|other| defines(*other, key))
         };
@@ -196,7 +195,7 @@ impl Effects {
     }
 
     /// Records that a start or a format uses the default release, unless `explicit_release` overrides it.
-    pub(super) fn choose_release(&mut self, explicit_release: Option<Release>) {
+    pub(super) fn record_release_use(&mut self, explicit_release: Option<Release>) {
         if explicit_release.is_none() {
             self.resolve(|expected| (*expected == Expectation::DefaultRelease).then_some(true));
         }

@@ -1,4 +1,4 @@
-//! The event counts that LIVE-5 uses to detect a busy loop.
+//! The event counts that invariant LIVE-5 uses to detect a busy loop.
 
 use determinism::Time;
 use records::NodeId;

@@ -13,12 +13,12 @@ use world::Machine;
 use super::{Agent, Phrase, Run, Wording};
 use crate::observer::EventData;
 
-/// How far back to look for an exit when detecting a crash loop. The window exceeds the supervisor's restart delay.
+/// How far back to look for an exit when detecting a crash loop. The window exceeds the delay before an automatic restart.
 const CRASH_LOOP_WINDOW: Time = Time::from_secs(5);
 
 impl Run {
-    /// Waits until a condition holds, but at most for `within`. If it does not hold in time, the result describes the
-    /// actual state, and `invariant` is reported as violated, if set.
+    /// Waits until a condition holds, but at most for `within`. After a timeout, the inner `Err` describes the actual state, and the
+    /// invariant with the id `invariant`, if any, is reported as violated.
     ///
     /// # Errors
     ///
@@ -48,7 +48,7 @@ impl Run {
             return Ok(());
         }
         let text = self.condition_text(condition, invariant);
-        let actual = self.explain_with(condition, self.wording_of_wait(invariant));
+        let actual = self.explain_with(condition, self.failure_wording(invariant));
         let message = format!(
             "`{text}` did not hold within {}: {actual}",
             duration::print(within)
@@ -56,8 +56,8 @@ impl Run {
         Err(self.report_violation(invariant, condition, message))
     }
 
-    /// Advances time by `length`, while a condition must hold. If it stops holding, the run ends early, the result
-    /// describes the actual state, and `invariant` is reported as violated, if set.
+    /// Advances time by `length`, while a condition must hold. If it stops holding, this returns early, the inner `Err`
+    /// describes the actual state, and `invariant`, if any, is reported as violated.
     ///
     /// # Errors
     ///
@@ -74,7 +74,7 @@ impl Run {
         if !self.advance(deadline, agent, |run| !run.holds(condition))? {
             return Ok(Ok(()));
         }
-        let wording = self.wording_of_wait(invariant);
+        let wording = self.failure_wording(invariant);
         let unmet = format!(
             "`{}` {}: {}",
             self.condition_text(condition, invariant),
@@ -99,8 +99,7 @@ impl Run {
         }
     }
 
-    /// Checks whether a condition holds now. If not, the result describes the actual state, and
-    /// `invariant` is reported as violated, if set.
+    /// Checks that a condition holds now. If not, the error describes the actual state, and `invariant`, if any, is reported as violated.
     pub fn expect(&mut self, condition: &Condition, invariant: Option<&str>) -> Result<(), String> {
         self.observer.record_liveness_check(invariant);
         if self.holds(condition) {
@@ -119,8 +118,8 @@ impl Run {
         ))
     }
 
-    /// The wording for a failed wait. It must stay frozen in violations, which are hashed, and in transcripts before version 3.
-    fn wording_of_wait(&self, invariant: Option<&str>) -> Wording {
+    /// The wording for a failed wait. It must never change in violations, which are hashed, nor in the output of scenario versions 1 and 2.
+    fn failure_wording(&self, invariant: Option<&str>) -> Wording {
         match (invariant, self.spec.version) {
             (None, 3..) => Wording::Standard,
             _ => Wording::Frozen,
@@ -141,7 +140,7 @@ impl Run {
             let down = self.machine(id).and_then(Machine::down_reason);
             down.is_some_and(|down| !down.is_error_exit())
         };
-        let means_down = condition.clauses.iter().any(|clause| {
+        let suggests_down = condition.clauses.iter().any(|clause| {
             match (clause.sense, clause.fact.unquantified()) {
                 (Polarity::Holds, Fact::Exited(nodes, _)) => {
                     self.select_all(nodes).into_iter().any(was_stopped)
@@ -149,7 +148,7 @@ impl Run {
                 _ => false,
             }
         });
-        if means_down {
+        if suggests_down {
             "; `exited` excludes injected crashes and clean stops, and `down` includes them"
         } else {
             ""

@@ -9,7 +9,7 @@ use releases::{Release, split_listener_prefix};
 
 use super::setting::ClusterSpec;
 
-/// Keys that the model looks up by name.
+/// Keys that have no typed field, because the model looks them up by name.
 const UNTYPED_KEYS: &[&str] = &[
     "controlled.shutdown.enable",
     "cordoned.log.dirs",
@@ -52,7 +52,7 @@ const BROKER_KEYS: &[&str] = &[
     "initial.broker.registration.timeout.ms",
 ];
 
-/// Prefixes of additional keys that affect a real node, which runs neither Kafka's network layer nor a broker.
+/// Prefixes of additional keys that affect a node on Kafka's jars. Such a node runs neither Kafka's network layer nor a broker.
 const REAL_NODE_PREFIXES: &[&str] = &[
     "controller.quorum.",
     "delegation.token.expiry.check.",
@@ -109,7 +109,7 @@ pub(super) fn is_modelled(
     }
     let config = typed_fields(config);
     let others =
-        other_values(value.unwrap_or("1")).filter_map(|other| parse_with(Some(&other)).ok());
+        probe_values(value.unwrap_or("1")).filter_map(|other| parse_with(Some(&other)).ok());
     let is_required = || parse_with(None).is_err();
     std::iter::once(before)
         .chain(others)
@@ -123,7 +123,7 @@ fn typed_fields(mut config: ServerConfig) -> ServerConfig {
 }
 
 /// Alternative values to probe with. Comparing with the previous value is not enough if a line sets the default.
-fn other_values(value: &str) -> impl Iterator<Item = String> {
+fn probe_values(value: &str) -> impl Iterator<Item = String> {
     let number = value.trim().parse::<i64>().ok().into_iter();
     let neighbours = number.flat_map(|number| [number.saturating_add(1), number.saturating_sub(1)]);
     neighbours.map(|number| number.to_string()).chain([

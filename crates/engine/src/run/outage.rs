@@ -7,8 +7,7 @@ use world::{Direction, Machine};
 use super::Run;
 
 impl Run {
-    /// Records the brokers that cannot reach a quorum now. It is called before each command, which may end an outage,
-    /// and at each exit.
+    /// Records the brokers that cannot reach a quorum now. Called before each command, which may end an outage, and at each process exit.
     pub(super) fn record_outages(&mut self) {
         let machines = self
             .world
@@ -16,7 +15,7 @@ impl Run {
             .filter(|machine| machine.has_role(ProcessRole::Broker) && machine.starts() > 0);
         let brokers = machines
             .map(Machine::id)
-            .chain(self.registered.all.keys().copied());
+            .chain(self.light_brokers.all.keys().copied());
         let affected: Vec<NodeId> = brokers.filter(|id| !self.is_available_to(*id)).collect();
         for broker in affected {
             self.observer.record_outage(self.world.now(), broker);
@@ -29,7 +28,7 @@ impl Run {
             return false;
         };
         let (network, leader) = (self.world.network(), active.id());
-        // Message rules and DNS faults are not visible in the state of a link.
+        // Rules that drop or delay messages, and DNS faults, are not visible in the state of a link, so assume that they affect all links.
         let ids = || self.world.machines().map(Machine::id);
         let has_message_fault = !network.is_healthy()
             && (network.rules_used().contains(&true)

@@ -10,7 +10,7 @@ use super::run::Run;
 
 const MIN_ISR: &str = "min.insync.replicas";
 
-/// The partitions of one image.
+/// The partitions in one node's metadata image.
 #[derive(Clone, Copy, Debug)]
 pub struct PartitionStates<'a> {
     run: &'a Run,
@@ -29,7 +29,7 @@ impl<'a> PartitionStates<'a> {
     }
 
     /// Calls `visit` with the topic, the index and the worst state of each partition that lacks a replica or a leader. The brokers in
-    /// `down` count as out of sync, even if the controller has not noticed it yet.
+    /// `down` are treated as out of sync, even if the controller has not noticed it yet.
     pub fn visit(self, down: &[NodeId], mut visit: impl FnMut(&'a str, i32, PartitionState)) {
         let image = self.node.image();
         for topic in image.topics().iter() {

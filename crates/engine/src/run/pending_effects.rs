@@ -11,7 +11,7 @@ use crate::observer::ResponseCode;
 
 impl Run {
     /// Whether the command selects this node individually. For a group such as `all`, an effect on any member is enough.
-    pub(super) fn is_explicit(&self, nodes: &Nodes, id: NodeId) -> bool {
+    pub(super) fn names_node(&self, nodes: &Nodes, id: NodeId) -> bool {
         use NodeSelector::{All, Brokers, Controllers, Followers};
         let mut single = nodes
             .0
@@ -22,7 +22,7 @@ impl Run {
 
     /// Registers a pending effect on node `id`. An individually selected node needs an effect of its own.
     pub(super) fn expect_on(&mut self, nodes: &Nodes, id: NodeId, expected: Expectation) {
-        if self.is_explicit(nodes, id) {
+        if self.names_node(nodes, id) {
             self.effects.group += 1;
         }
         self.effects.expect(expected);
@@ -117,7 +117,7 @@ impl Run {
         });
     }
 
-    /// Registers a declaration as pending until a process reads it. `changes_config` says whether it changed any property.
+    /// Registers a declaration as pending until a process reads it. `changes_config` is whether it changed any property.
     pub(crate) fn track_declaration(
         &mut self,
         declaration: &Declaration,
@@ -125,7 +125,7 @@ impl Run {
         changes_config: bool,
     ) {
         self.effects.begin(span);
-        self.effects.settings.declare(declaration, span);
+        self.effects.settings.record(declaration, span);
         match declaration {
             Declaration::Set { .. } | Declaration::Unset { .. } if !changes_config => {
                 self.effects
@@ -213,7 +213,7 @@ impl Run {
             .collect()
     }
 
-    /// Identifies the last request, whose refusal an `expect response` assertion permits.
+    /// The refusal that `expect response` permits: that of the last request, whatever its response was. `None` if none was sent.
     pub(crate) fn last_refusal(&self) -> Option<super::Refusal> {
         self.last_request
             .map(|last| super::Refusal::Request(last.number))

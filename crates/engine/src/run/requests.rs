@@ -107,7 +107,7 @@ impl Run {
         let (now, number) = (self.now(), self.world.next_request_number());
         let is_only_client = self.world.pending_admin_requests() == 0
             && self.spec.brokers.is_empty()
-            && self.registered.all.is_empty();
+            && self.light_brokers.all.is_empty();
         let active = request
             .filter(|_| is_only_client)
             .and_then(|_| active_controller(&self.world, id));
@@ -141,7 +141,9 @@ impl Run {
         }
         let (id, command) = receiver.unwrap_or((world::ADMINISTRATOR, ""));
         let outcome = match response {
-            AdminResponse::Controller(outcome) if self.registered.all.is_empty() => Some(outcome),
+            AdminResponse::Controller(outcome) if self.light_brokers.all.is_empty() => {
+                Some(outcome)
+            }
             _ => None,
         };
         let active = outcome.and_then(|_| active_controller(&self.world, id));
@@ -169,7 +171,7 @@ impl Run {
     ) {
         let now = self.now();
         if self.spec.is_strict {
-            let response = &super::admin_model::response(admin_response);
+            let response = &super::admin_model::convert_response(admin_response);
             self.observer
                 .check(now, node, Observed::Responded { number, response });
         }
@@ -196,7 +198,7 @@ impl Run {
     /// A warning, if a strict run has requests about metadata that LIN-3 has not checked.
     pub(crate) fn unchecked_requests(&self) -> Option<Problem> {
         let (checked, sent) = self.observer.invariants().effect_check_counts();
-        let (span, before) = self.first_metadata_request.clone()?;
+        let (span, before) = self.first_admin_request.clone()?;
         let (checked, sent) = (checked - before.0, sent - before.1);
         let message = format!(
             "LIN-3 has checked only {checked} of the {sent} requests from here on; it needs Kafka 4.1.1 or later and \

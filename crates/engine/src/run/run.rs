@@ -66,12 +66,12 @@ pub struct Run {
     pub(super) turns: u64,
     /// The time that a stopped run reports, although its world no longer advances.
     pub(super) skipped_to: Option<Time>,
-    pub(super) registered: RegisteredBrokers,
+    pub(super) light_brokers: RegisteredBrokers,
     /// See [`Self::stop_at`].
     pub(super) horizon: Time,
     pub(super) stops_at_endless_loop: bool,
     /// The span of the first metadata request, and the numbers of checked and of sent requests before it.
-    pub(super) first_metadata_request: Option<(Span, (u64, u64))>,
+    pub(super) first_admin_request: Option<(Span, (u64, u64))>,
     pub(super) event_stats: EventStats,
     /// The releases whose real Kafka jars have run a tool or a node.
     pub(super) used_jars: Vec<Release>,
@@ -126,17 +126,16 @@ impl Run {
             trace_events: 0,
             turns: 0,
             skipped_to: None,
-            registered: RegisteredBrokers::default(),
+            light_brokers: RegisteredBrokers::default(),
             horizon: Time::MAX,
             stops_at_endless_loop: false,
-            first_metadata_request: None,
+            first_admin_request: None,
             event_stats: EventStats::default(),
             used_jars: Vec::new(),
         }
     }
 
-    /// Copies a run that has only formatted its nodes, and reseeds it. With `format-seed`, the copy equals a fresh run
-    /// with `seed`.
+    /// Copies a run that has only formatted its nodes, and reseeds it. With `format-seed`, the copy equals a fresh run with `seed`.
     ///
     /// # Panics
     ///
@@ -259,8 +258,7 @@ impl Run {
         }
     }
 
-    /// Records messages and disk operations in the journal from now on. Disk operations are recorded from the next
-    /// start of a process.
+    /// Records messages and disk operations in the journal from now on. Disk operations are recorded from the next start of a process.
     pub fn record_trace(&mut self, detail: TraceOptions) {
         if detail.progress {
             self.observer.keep_progress();
@@ -292,7 +290,7 @@ impl Run {
             self.observer
                 .observe_after(self.world.now(), machine, self.world.touched_thread());
             self.effects.overlaps.on_event(machine, self.world.now());
-            self.registered.publish(self.world.now(), machine);
+            self.light_brokers.publish(self.world.now(), machine);
         } else {
             self.record_responses();
         }
@@ -314,7 +312,7 @@ impl Run {
                 );
                 self.responses.push((command, response));
             } else if !self
-                .registered
+                .light_brokers
                 .deliver_response(self.world.now(), number, &response)
             {
                 self.report_completion(number, None, &response);
@@ -432,7 +430,7 @@ impl Run {
     pub fn fingerprint(&self, into: &mut Fingerprint) {
         self.world.fingerprint(into);
         self.observer.fingerprint(into);
-        into.add(&(&self.open_requests, &self.registered));
+        into.add(&(&self.open_requests, &self.light_brokers));
     }
 
     /// The output of the actions since the last call.

@@ -297,8 +297,7 @@ impl ClusterSpec {
                 });
             Ok::<_, Infallible>(self.forced_bugs.apply_to(rules.clone()).unwrap_or(rules))
         };
-        // Real jars bypass the cache, because they can share a name with a modelled release. Changing a rule must not
-        // unbind the jars.
+        // Real jars bypass the cache, because they can share a name with a modelled release. Changing a rule must not unbind the jars.
         let Ok(mut rules) = if release.runs_on_jars() {
             build().map(|mut rules| {
                 rules.release = release;

@@ -11,8 +11,7 @@ pub(super) const STOP_CHECK_INTERVAL: u64 = 256;
 
 /// Calls `work` on this thread. Every simulation that the closure starts is interrupted soon after `should_stop` returns true.
 ///
-/// An interrupted scenario returns an error. The outcome of an interrupted random run is meaningless and must be
-/// discarded.
+/// An interrupted scenario returns an error. The outcome of an interrupted random run is meaningless and must be discarded.
 pub fn until_stopped<R>(should_stop: fn() -> bool, work: impl FnOnce() -> R) -> R {
     let _restore = Restore(SHOULD_STOP.replace(should_stop));
     work()

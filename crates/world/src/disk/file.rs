@@ -102,7 +102,7 @@ impl File {
 
     /// Discards unsynced data. With `rng` (a torn write), a random part survives: a prefix of the appended bytes, or a truncation and all
     /// later appends. File system metadata is written in order, so a truncation survives only if all directory changes do.
-    pub(super) fn lose_unsynced(&mut self, rng: Option<&mut Rng>, all_names_survive: bool) {
+    pub(super) fn lose_unsynced(&mut self, rng: Option<&mut Rng>, dir_changes_survive: bool) {
         match (std::mem::take(&mut self.durable), rng) {
             (DurableContent::Prefix(synced), None) => self.written.truncate(synced),
             (DurableContent::Prefix(synced), Some(rng)) => {
@@ -111,7 +111,7 @@ impl File {
             }
             (DurableContent::Truncated { old_content, .. }, rng) => {
                 let truncation_survives =
-                    all_names_survive && rng.is_some_and(|rng| rng.chance(1, 2));
+                    dir_changes_survive && rng.is_some_and(|rng| rng.chance(1, 2));
                 if !truncation_survives {
                     self.written = old_content;
                 }

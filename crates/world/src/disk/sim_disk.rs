@@ -176,10 +176,10 @@ impl SimDisk {
     pub(super) fn lose_unsynced(&mut self, mut rng: Option<Rng>) {
         self.changes.invalidate(self.operations);
         let changes = std::mem::take(&mut self.unsynced_names);
-        let mut all_names_survive = changes.is_empty();
+        let mut dir_changes_survive = changes.is_empty();
         if let Some(rng) = &mut rng {
             let surviving = rng.below(changes.len() as u64 + 1) as usize;
-            all_names_survive = surviving == changes.len();
+            dir_changes_survive = surviving == changes.len();
             self.persist_names(changes.into_iter().take(surviving));
         }
         self.names = self.durable_names.clone();
@@ -188,7 +188,7 @@ impl SimDisk {
         self.drop_unnamed_files();
         for id in self.file_ids() {
             self.file_mut(id)
-                .lose_unsynced(rng.as_mut(), all_names_survive);
+                .lose_unsynced(rng.as_mut(), dir_changes_survive);
         }
     }
 

@@ -330,9 +330,9 @@ impl Agent for Watcher<'_> {
 
     fn touched(&mut self, run: &mut Run, node: Option<NodeId>) -> Result<(), Problem> {
         self.observe(run);
-        let waiting = self.agent.waiting.len();
+        let waiting = self.agent.deferred.len();
         self.agent.touched(run, node)?;
-        if self.agent.waiting.len() != waiting {
+        if self.agent.deferred.len() != waiting {
             self.observe(run);
         }
         Ok(())

@@ -1,5 +1,4 @@
-//! A naive implementation of the manual's table of conditions. It shares no code with `run::facts` and `run::select`, so it cannot repeat
-//! their mistakes.
+//! A naive implementation of the conditions in docs/scenarios.md. It shares no code with `run::facts` and `run::select`, which it checks.
 
 use config::ProcessRole::{Broker, Controller};
 use image::MetadataImage;
@@ -38,13 +37,13 @@ fn leads(node: &Node) -> bool {
     matches!(node.replica().role(), Role::Leader | Role::Resigned)
 }
 
-fn claim(node: &Node) -> Option<i32> {
+fn claim_epoch(node: &Node) -> Option<i32> {
     node.controller()?.claim_epoch()
 }
 
 fn is_active(node: &Node) -> bool {
     let mut activations = node.activations().iter();
-    activations.any(|activation| Some(activation.epoch) == claim(node))
+    activations.any(|activation| Some(activation.epoch) == claim_epoch(node))
 }
 
 /// A controller's committed metadata, excluding any open transaction.
@@ -79,7 +78,7 @@ fn has_exited(machine: &Machine, text: Option<&str>) -> bool {
 /// The reference evaluator for conditions on a run.
 pub(super) struct Reference<'a> {
     pub(super) run: &'a Run,
-    /// The text of the last request, if it was sent, and the length of the journal then.
+    /// The command text of the last request, and the length of the journal when it was sent; `None` if none was sent.
     pub(super) last_request: Option<&'a (String, usize)>,
 }
 
@@ -98,7 +97,7 @@ impl<'a> Reference<'a> {
         match fact {
             Fact::Active(on) => self.selected_or_any(on, is_active),
             Fact::Claimed(on) => {
-                self.selected_or_any(on, |node| claim(node).is_some() && !is_active(node))
+                self.selected_or_any(on, |node| claim_epoch(node).is_some() && !is_active(node))
             }
             Fact::Leader(on) => self.selected_or_any(on, leads),
             Fact::Leads(id, epoch) => {
@@ -156,12 +155,12 @@ impl<'a> Reference<'a> {
             }
             Fact::Quantified(_, fact) => self.fact(fact),
             Fact::LeaderUnchanged => self.is_leader_unchanged(),
-            other => self.content(other),
+            other => self.storage_fact(other),
         }
     }
 
-    /// The facts about logs, files and images.
-    fn content(&self, fact: &Fact) -> Value {
+    /// Evaluates the facts about logs, files and metadata images.
+    fn storage_fact(&self, fact: &Fact) -> Value {
         match fact {
             Fact::InIsr(nodes) => self.each(nodes, |machine| {
                 Some(self.unfenced(machine)? && is_in_isrs(self.loaded_image()?, machine.id()))
@@ -171,9 +170,9 @@ impl<'a> Reference<'a> {
                 self.on_running(on, |node| has_entity(loaded_image(node)?, entity))
             }
             Fact::LogEnd(count, on) => {
-                self.on(on, |machine| Some(count_matches(*count, log_end(machine))))
+                self.on_or_leader(on, |machine| Some(count_matches(*count, log_end(machine))))
             }
-            Fact::Committed(count, on) => self.on(on, |machine| {
+            Fact::Committed(count, on) => self.on_or_leader(on, |machine| {
                 match (machine.node()?.replica().high_watermark(), count) {
                     (None, Count::AtLeast(min)) if on.is_some() && *min > 0 => Some(false),
                     (known, _) => Some(count_matches(*count, known?)),
@@ -183,12 +182,14 @@ impl<'a> Reference<'a> {
             Fact::Feature(name, level, on) => {
                 self.on_running(on, |node| Some(feature_level(node, name)? == *level))
             }
-            Fact::Source(source, on) => self.activation(on, |row| row.source == *source),
-            Fact::BootstrapRecords(count, on) => self.activation(on, |row| {
+            Fact::Source(source, on) => self.last_activation(on, |row| row.source == *source),
+            Fact::BootstrapRecords(count, on) => self.last_activation(on, |row| {
                 count_matches(*count, row.bootstrap_records as i64)
             }),
             Fact::Records(name, count, on) => self.records(name, *count, on),
-            Fact::OpenTransaction(on) => self.on(on, |machine| Some(is_in_transaction(machine))),
+            Fact::OpenTransaction(on) => {
+                self.on_or_leader(on, |machine| Some(is_in_transaction(machine)))
+            }
             Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref()),
             Fact::File(file) => self.all(&[file.value.node], |machine| {
                 let path = format!("{}/{}", machine.metadata_dir(), file.value.path);
@@ -230,10 +231,10 @@ impl<'a> Reference<'a> {
     fn active(&self) -> Option<&'a Node> {
         self.running()
             .filter(|node| is_active(node))
-            .max_by_key(|node| claim(node))
+            .max_by_key(|node| claim_epoch(node))
     }
 
-    /// The metadata of the active controller, once it has loaded them.
+    /// The metadata of the active controller, once it has loaded it.
     fn loaded_image(&self) -> Option<&'a MetadataImage> {
         loaded_image(self.active()?)
     }
@@ -286,6 +287,7 @@ impl<'a> Reference<'a> {
         self.run.world().machines().filter(is_selected).collect()
     }
 
+    /// The conjunction of `test` over the selected nodes. A selector that matches no node contributes `None`.
     fn all(&self, selectors: &[NodeSelector], test: impl Fn(&'a Machine) -> Value) -> Value {
         and(selectors.iter().map(|selector| {
             let machines = self.select(*selector);
@@ -300,7 +302,7 @@ impl<'a> Reference<'a> {
     }
 
     /// Tests the selected nodes, or the leader if there is no selector.
-    fn on(&self, on: &OnNode, test: impl Fn(&'a Machine) -> Value) -> Value {
+    fn on_or_leader(&self, on: &OnNode, test: impl Fn(&'a Machine) -> Value) -> Value {
         self.all(
             &[on.as_ref()
                 .map_or(NodeSelector::Leader, |selector| selector.value)],
@@ -311,7 +313,7 @@ impl<'a> Reference<'a> {
     /// Tests the selected nodes, or every running node if there is no selector.
     fn on_running(&self, on: &OnNode, test: impl Fn(&Node) -> Value) -> Value {
         if on.is_some() {
-            return self.on(on, |machine| test(machine.node()?));
+            return self.on_or_leader(on, |machine| test(machine.node()?));
         }
         self.running().next()?;
         and(self.running().map(test))
@@ -319,12 +321,12 @@ impl<'a> Reference<'a> {
 
     fn selected_or_any(&self, on: &OnNode, test: fn(&Node) -> bool) -> Value {
         match on {
-            Some(_) => self.on(on, |machine| Some(machine.node().is_some_and(test))),
+            Some(_) => self.on_or_leader(on, |machine| Some(machine.node().is_some_and(test))),
             None => Some(self.running().any(test)),
         }
     }
 
-    fn activation(&self, on: &OnNode, test: impl Fn(&ActivationRow) -> bool) -> Value {
+    fn last_activation(&self, on: &OnNode, test: impl Fn(&ActivationRow) -> bool) -> Value {
         let machines = self.select(
             on.as_ref()
                 .map_or(NodeSelector::All, |selector| selector.value),
@@ -374,7 +376,7 @@ impl<'a> Reference<'a> {
     }
 
     fn records(&self, name: &str, count: Count, on: &OnNode) -> Value {
-        self.on(on, |machine| {
+        self.on_or_leader(on, |machine| {
             let end = machine
                 .node()
                 .map_or(Some(i64::MAX), |node| node.replica().high_watermark());
@@ -383,7 +385,7 @@ impl<'a> Reference<'a> {
             let total = kinds
                 .filter(|kind| kind.name() == name || kind.type_name() == name)
                 .count() as i64;
-            // Any prefix of a stopped node's log can be the committed one.
+            // Any prefix of a stopped node's log may be committed, so the result is known only if it is the same for all prefixes.
             let min = if machine.node().is_some() { total } else { 0 };
             let values = (min..=total).map(|number| count_matches(count, number));
             values
@@ -449,9 +451,9 @@ impl<'a> Reference<'a> {
         });
         let end = last.map_or(log.start_offset(), Batch::next_offset);
         self.running().all(|node| {
-            let has_all =
+            let is_up_to_date =
                 node.replica().high_watermark() >= Some(end) && self.is_idle(node, Thread::Loader);
-            has_all
+            is_up_to_date
                 && node.registration_state() == RegistrationState::Settled
                 && node.broker().is_none_or(node::Broker::is_settled)
         })
@@ -483,8 +485,8 @@ impl<'a> Reference<'a> {
     }
 
     fn response(&self) -> Option<&'static str> {
-        let (text, entries) = self.last_request?;
-        let mut since = self.run.observer().journal()[*entries..].iter();
+        let (text, journal_len) = self.last_request?;
+        let mut since = self.run.observer().journal()[*journal_len..].iter();
         since.find_map(|entry| match (&entry.what, &entry.data) {
             (JournalEvent::Answered { command, .. }, EventData::Response(_, code))
                 if command == text =>

@@ -2,8 +2,8 @@
 
 use determinism::Rng;
 
-/// `;` separates the lines of an entry. `N` and `M` are two different controllers, `G` is any selector, `D` is an operation of a
-/// disk, `K` is a kind of message, `L` is the first segment, `T` is a time, and `F` is a fault that takes no time.
+/// `;` separates the lines of an entry. `N` and `M` are two different controllers, `G` is any selector, `D` is a disk operation,
+/// `K` is a kind of message, `L` is the first log segment, `T` is a duration, and `F` is an entry of this list.
 const FAULTS: &[&str] = &[
     "crash G",
     "crash leader",
@@ -149,7 +149,7 @@ fn expand(rng: &mut Rng, entry: &str) -> String {
         .replace(" M", &format!(" {}", (node + 1 + rng.below(2)) % 3 + 1))
 }
 
-/// The lines of one entry from each list. Consecutive numbers cover every entry.
+/// The lines of one entry of `COMMANDS` and one of `FAULTS`. The numbers below `ROUND_ROBIN_COUNT` cover every entry.
 pub(super) fn round_robin_lines(rng: &mut Rng, number: usize) -> Vec<String> {
     let [command, fault] = [COMMANDS, FAULTS].map(|list| list[number % list.len()]);
     let lines = expand(rng, &format!("{command};run 200ms;{fault};run T"));

@@ -29,12 +29,12 @@ struct Observations {
     states: Vec<u128>,
     /// After each line, the number of faults that have fired on each disk.
     faults: Vec<u64>,
-    /// The configuration and the rules that each process and each `format` received.
+    /// The properties and the release rules that each process start and each `format` used. Empty unless the run was traced.
     settings_read: Vec<String>,
 }
 
 /// Fingerprints the disk and network state, which commands can change without causing an event.
-fn state(run: &Run) -> u128 {
+fn state_fingerprint(run: &Run) -> u128 {
     let (mut hasher, network) = (Fingerprint::default(), run.world().network());
     hasher.add(&network.is_healthy());
     for machine in run.world().machines() {
@@ -55,7 +55,8 @@ fn state(run: &Run) -> u128 {
 /// Runs the lines after the header. Tracing is slow, and only [`exemption`] needs it.
 fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observations, Problem> {
     let text = format!("{header}{}\n", lines.join("\n"));
-    let index = |problem: &Problem| text[header.len()..problem.span.start].matches('\n').count();
+    let line_index =
+        |problem: &Problem| text[header.len()..problem.span.start].matches('\n').count();
     let scenario = parse(&text).unwrap();
     let detail = TraceOptions {
         messages: is_traced,
@@ -101,7 +102,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
             }
         }
         observed.journal_starts.push(before);
-        observed.states.push(state(run));
+        observed.states.push(state_fingerprint(run));
         let disks = run.world().machines().map(Machine::disk);
         observed.faults.extend(
             disks.map(|disk| disk.fired_faults().len() as u64 + disk.degraded_operations()),
@@ -111,7 +112,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
     let problems = outcome.ineffective.iter().map(|unmet| &unmet.problem);
     observed.reported = problems
         .filter(|problem| problem.span.start >= header.len())
-        .map(index)
+        .map(line_index)
         .collect();
     (observed.hash, observed.journal) = (outcome.hash, outcome.journal);
     Ok(observed)
@@ -138,7 +139,8 @@ fn changes_state(command: &Command) -> bool {
     }
 }
 
-/// Why the manual lets the command at line `at` go unreported although the run is the same without it; `None` if it must be reported.
+/// Why docs/scenarios.md lets the command at line `at` go unreported although the run is the same without it; `None` if it does not.
+/// `reduced` is the run without the command. `JournalEvent::Saw` holds a trace event, and `Single` is a fault of individual messages.
 fn exemption(
     command: &Command,
     at: usize,
@@ -191,7 +193,7 @@ fn a_command_that_changes_nothing_is_reported() {
         let mut rng = Rng::from_seed(seed as u64);
         let (header, mut lines) = scenario(&mut rng, 3);
         lines.extend(round_robin_lines(&mut rng, seed));
-        // This line does nothing, and keeps the positions of the others.
+        // Replaces a removed line, so that the other lines keep their indexes.
         let no_op_line = || "expect epoch at-least 0".to_owned();
         let original = loop {
             match run_lines(&header, &lines, false) {
@@ -204,7 +206,7 @@ fn a_command_that_changes_nothing_is_reported() {
                 }
             }
         };
-        // The lines before the first wait are much the same in all scenarios.
+        // Skip the setup before the first `run`, which is nearly the same in all scenarios.
         let first = lines
             .iter()
             .position(|line| line.starts_with("run "))
@@ -215,7 +217,7 @@ fn a_command_that_changes_nothing_is_reported() {
             }
             let (command, mut reduced_lines) = (parse_command(line).unwrap(), lines.clone());
             reduced_lines[at] = no_op_line();
-            // A later command can undo a change of the state, so all states count and not only the last.
+            // A later command can undo a state change, so compare the state after every line.
             let is_same = |reduced: &Observations| {
                 let inner = command.deferred().unwrap_or(&command);
                 reduced.hash == original.hash

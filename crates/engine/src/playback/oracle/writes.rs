@@ -15,21 +15,21 @@ use crate::run::Run;
 
 /// How long the active controller takes to commit a write; `None` if it does not within a second.
 fn commit_time(run: &Run) -> Option<Time> {
-    let mut trial = run.clone();
+    let mut clone = run.clone();
     // `writable` ignores faults that have not fired yet.
     for id in run.spec().nodes() {
-        trial.world_mut().disk_mut(id)?.disarm();
+        clone.world_mut().disk_mut(id)?.disarm();
     }
     let record = VersionedRecord::new(0, NoOpRecord::default());
-    trial.send_unrecorded(
+    clone.send_unrecorded(
         run.active()?,
         AdminRequest::Controller(ControllerRequest::WriteRecords(vec![record])),
     );
     let response = (0..100).find_map(|_| {
-        trial.run_for(Time::from_millis(10));
-        trial.take_unrecorded_responses().pop()
+        clone.run_for(Time::from_millis(10));
+        clone.take_unrecorded_responses().pop()
     });
-    matches!(response?, AdminResponse::Controller(Ok(_))).then(|| trial.now().since(run.now()))
+    matches!(response?, AdminResponse::Controller(Ok(_))).then(|| clone.now().since(run.now()))
 }
 
 #[test]

@@ -7,7 +7,7 @@ use world::Machine;
 use crate::describe;
 use crate::observer::log_reader::batches;
 
-/// Suffixes of file names that differ between nodes anyway, or that depend on the log.
+/// Name suffixes of the files that are not compared: their content is specific to a node, or follows from the log.
 const IGNORED_SUFFIXES: [&str; 7] = [
     "meta.properties",
     "quorum-state",
@@ -36,13 +36,13 @@ pub(crate) fn diff(a: &Machine, b: &Machine) -> Vec<String> {
             first[common_count - 1].last_offset()
         ),
     }];
-    lines.extend(unique_records(a, &first[common_count..]));
-    lines.extend(unique_records(b, &second[common_count..]));
+    lines.extend(divergent_records(a, &first[common_count..]));
+    lines.extend(divergent_records(b, &second[common_count..]));
     lines.extend(diff_files(a, b));
     lines
 }
 
-fn unique_records(machine: &Machine, batches: &[Batch]) -> Vec<String> {
+fn divergent_records(machine: &Machine, batches: &[Batch]) -> Vec<String> {
     let id = machine.id();
     let mut lines = Vec::new();
     for batch in batches {

@@ -20,8 +20,8 @@ impl Run {
             reason.phrase(Phrase::NoLeader);
             return false;
         };
-        let lag = self.lag_of(node, leader);
-        lag.inspect(|lag| reason.describe(|| (*lag).to_owned()))
+        let why = self.why_behind(node, leader);
+        why.inspect(|why| reason.describe(|| (*why).to_owned()))
             .is_none()
     }
 
@@ -35,7 +35,7 @@ impl Run {
 
     /// Whether a known bug in metadata deltas made the loader's image differ from the controller's. The invariant SNAP-3 reports that,
     /// and the images never converge.
-    fn has_wrong_delta(&self, node: NodeView<'_>) -> bool {
+    fn has_diverged_image(&self, node: NodeView<'_>) -> bool {
         let (rules, local, loaded) = (&node.rules().safeguards, node.newest_image(), node.image());
         let differs = !rules.deletion_clears_new_configs.is_present()
             && local.configs() != loaded.configs()
@@ -50,7 +50,7 @@ impl Run {
     }
 
     /// Why a node has not caught up with the leader; `None` if it has.
-    fn lag_of(&self, node: NodeView<'_>, leader: NodeView<'_>) -> Option<&'static str> {
+    fn why_behind(&self, node: NodeView<'_>, leader: NodeView<'_>) -> Option<&'static str> {
         let leader_and_epoch = leader.leader_and_epoch();
         let Some(committed) = node
             .high_watermark()
@@ -71,7 +71,7 @@ impl Run {
         if node.next_at(Thread::Controller) <= self.now()
             || (!node.is_active()
                 && node.newest_image().hash() != image_loader.image.hash()
-                && !self.has_wrong_delta(node))
+                && !self.has_diverged_image(node))
         {
             return Some("its controller has not replayed the committed records");
         }
@@ -80,11 +80,11 @@ impl Run {
             && node.registration_state() == RegistrationState::Pending
             && node.next_at(Thread::Registration) == Time::MAX
             && self.was_unregistered(node.id());
-        registration_lag(node).filter(|_| !stays_unregistered)
+        why_unregistered(node).filter(|_| !stays_unregistered)
     }
 }
 
-fn registration_lag(node: NodeView<'_>) -> Option<&'static str> {
+fn why_unregistered(node: NodeView<'_>) -> Option<&'static str> {
     // The registration manager finds the address of the leader among the voters, and an observer of a static quorum may know none.
     node.voters().voter_keys().next()?;
     let version = node.image().features().metadata_version()?;

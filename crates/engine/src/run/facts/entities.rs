@@ -14,8 +14,8 @@ use super::truth::NO_ACTIVE;
 use super::{Explanation, Truth};
 use crate::run::Run;
 
-/// Checks the image of a node. The result is unknown while the image is incomplete.
-fn in_image(
+/// Checks a node's metadata image. The result is unknown if the image is incomplete, or if `node` is `None` (no active controller).
+fn check_image(
     node: Option<NodeView<'_>>,
     reason: &mut Explanation<'_>,
     check: impl FnOnce(&MetadataImage, &mut Explanation<'_>) -> Truth,
@@ -40,10 +40,10 @@ impl Run {
         let check =
             |image: &MetadataImage, reason: &mut Explanation<'_>| contains(image, entity, reason);
         match on {
-            Some(_) => self.on_each(on, reason, |node, reason| {
-                in_image(Some(node), reason, check)
+            Some(_) => self.check_processes(on, reason, |node, reason| {
+                check_image(Some(node), reason, check)
             }),
-            None => in_image(self.active_process(), reason, check),
+            None => check_image(self.active_process(), reason, check),
         }
     }
 
@@ -54,7 +54,7 @@ impl Run {
                 && partition.replicas.contains(&id.0)
                 && !partition.isr.contains(&id.0)
         };
-        in_image(self.active_process(), reason, |image, reason| {
+        check_image(self.active_process(), reason, |image, reason| {
             let mut topics = image.topics().iter();
             let out_of_sync_partition = topics
                 .find_map(|topic| Some((topic.name(), topic.partitions().find(lacks_broker)?)));

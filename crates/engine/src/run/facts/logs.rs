@@ -54,7 +54,7 @@ fn count_records(machine: &Machine, name: &str, end: i64) -> i64 {
 }
 
 impl Run {
-    /// Checks a number on each selected node, or on the leader by default.
+    /// Checks a number on each selected node, or on the leader by default. An `Err` from `value_of` is the result for that node.
     fn check_count_on(
         &self,
         (label, count): (&str, Count),

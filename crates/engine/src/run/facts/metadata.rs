@@ -1,4 +1,4 @@
-//! Facts about the images of nodes, and about activations.
+//! Facts about the metadata images of nodes, and about controller activations.
 
 use invariants::SourceKind;
 use node::NodeView;
@@ -13,7 +13,7 @@ use crate::run::Run;
 
 impl Run {
     /// Checks the selected nodes, or all running nodes if there is no selector. The result is unknown for a node that is down.
-    pub(super) fn on_each(
+    pub(super) fn check_processes(
         &self,
         on: &OnNode,
         reason: &mut Explanation<'_>,
@@ -46,7 +46,7 @@ impl Run {
         on: &OnNode,
         reason: &mut Explanation<'_>,
     ) -> Truth {
-        self.on_each(on, reason, |node, reason| {
+        self.check_processes(on, reason, |node, reason| {
             let name = node.image().features().metadata_version().map(version_name);
             let holds = name
                 .as_deref()
@@ -63,7 +63,7 @@ impl Run {
         on: &OnNode,
         reason: &mut Explanation<'_>,
     ) -> Truth {
-        self.on_each(on, reason, |node, reason| {
+        self.check_processes(on, reason, |node, reason| {
             let features = node.image().features();
             // The image does not store kraft.version and metadata.version as ordinary features.
             let actual = match name {
@@ -91,6 +91,7 @@ impl Run {
         last.ok_or(Truth::Unknown("there was no activation"))
     }
 
+    /// Whether the last activation took its bootstrap records from the `expected` source.
     pub(super) fn source(
         &self,
         expected: SourceKind,

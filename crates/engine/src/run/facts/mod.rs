@@ -50,7 +50,7 @@ impl Explanation<'_> {
         self.describe(|| phrase.text(wording));
     }
 
-    /// Prefixes the collected description with this node.
+    /// Prefixes the collected description with the node's id.
     fn prefix_node(&mut self, id: NodeId) {
         if let Explanation::Collect(text, _) = self {
             **text = format!("node {id}: {text}");
@@ -173,7 +173,7 @@ impl Run {
         }
     }
 
-    /// Whether a predicate holds for at least one of the nodes that it selects.
+    /// Whether a fact holds for at least one of the nodes that it selects.
     fn any(&self, fact: &Fact, reason: &mut Explanation<'_>) -> Truth {
         let Some(nodes) = group::nodes_of(fact) else {
             return self.fact(fact, reason);
@@ -379,7 +379,7 @@ fn all_nodes<'a>(
     })
 }
 
-/// Checks a number against `expected`. An error in `value` is the result to use if the number is unavailable.
+/// Checks a number against `expected`. If the number is unavailable, `value` is an `Err` that holds the result to return.
 fn check_count(
     label: &str,
     expected: Count,
@@ -434,10 +434,10 @@ fn registered(
         });
         return if is_gone { Truth::False } else { IS_DOWN };
     };
-    let lacks_broker = node
+    let is_unregistered_broker = node
         .broker()
         .is_some_and(|broker| broker.registration().is_none());
-    if lacks_broker || node.registration_state() == RegistrationState::Pending {
+    if is_unregistered_broker || node.registration_state() == RegistrationState::Pending {
         reason.set("its registration is not in the log");
         return Truth::False;
     }

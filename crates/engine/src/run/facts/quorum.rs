@@ -120,7 +120,7 @@ impl Run {
         for machine in self.machines() {
             let id = machine.id();
             let state = machine.process().and_then(|node| {
-                // If the last epoch is the same too, the logs are equal.
+                // Logs that end with the same offset and epoch are equal (log matching).
                 let end = node.log_end()?;
                 Some((node.leader()?, node.epoch(), end))
             });
@@ -192,7 +192,7 @@ impl Run {
             });
             return false;
         }
-        // No-op records are written all the time, so they do not count.
+        // No-op records are written all the time, so they are ignored.
         let logs = self.observer.invariants().logs();
         let end = logs
             .replica(active)
@@ -203,7 +203,7 @@ impl Run {
             committed.is_none_or(|committed| committed < end)
                 || node.log_end_offset() < end
                 || node.next_at(Thread::Loader) <= now
-                // Kafka's raft client tells its listeners of a lost leadership only in its next poll.
+                // Kafka's raft client notifies its listeners of a lost leadership only in its next poll.
                 || node.model().is_none() && node.is_active() && node.leader() != Some(node.id())
         };
         let behind = self.processes().find(is_behind);

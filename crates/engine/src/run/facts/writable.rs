@@ -1,4 +1,4 @@
-//! Evaluates `writable`: the active controller can commit a write. Real nodes cannot be cloned for a test write, so state is inspected.
+//! Evaluates `writable`: the active controller can commit a write. It inspects state, as Kafka's jars cannot be cloned for a test write.
 
 use determinism::Time;
 use node::{Lifecycle, NodeView};
@@ -13,7 +13,7 @@ use crate::run::Run;
 const RESUME_GRACE_PERIOD: Time = Time::from_millis(10);
 
 /// Why a process cannot append to its log; `None` if it can.
-fn cannot_append(machine: &Machine, now: Time) -> Option<&'static str> {
+fn append_obstacle(machine: &Machine, now: Time) -> Option<&'static str> {
     let timeout_ms = machine.started_config().server().quorum.fetch_timeout_ms;
     let timeout = Time::from_millis(timeout_ms.unsigned_abs().into());
     // A write takes an append and a sync.
@@ -67,14 +67,13 @@ impl Run {
         if leader.role() != Role::Leader || leader.claim_epoch() != Some(leader.epoch()) {
             return Some("it no longer leads");
         }
-        cannot_append(self.machine(leader.id())?, self.now()).or_else(|| {
+        append_obstacle(self.machine(leader.id())?, self.now()).or_else(|| {
             (!self.has_majority(leader, |_| true))
                 .then_some("no majority of the voters can replicate its log")
         })
     }
 
-    /// Whether a majority of the voters can append, counting the leader and the followers that can fetch from it and
-    /// pass `test`.
+    /// Whether a majority of the voters can append. A follower must also be able to fetch from the leader, and pass `test`.
     fn has_majority(&self, leader: NodeView<'_>, test: impl Fn(NodeView<'_>) -> bool) -> bool {
         let follows = |voter: NodeView<'_>| {
             voter.role() == Role::Follower
@@ -85,7 +84,7 @@ impl Run {
         let voters = leader.voters();
         let replicas = self
             .machines()
-            .filter(|machine| cannot_append(machine, self.now()).is_none())
+            .filter(|machine| append_obstacle(machine, self.now()).is_none())
             .filter_map(Machine::process)
             .filter(|node| voters.is_voter(ReplicaKey::new(node.id(), node.directory_id())))
             .filter(|voter| voter.id() == leader.id() || follows(*voter));

@@ -1,6 +1,4 @@
-//! Performs `add-voter`, `remove-voter`, `upgrade-feature`, `downgrade-feature`, `unregister-controller`,
-//! `register-brokers`, `describe-quorum`, `describe-features`, `create-topic`, `delete-topic`, `set-topic-config`,
-//! `broker-heartbeat` and `meet-bug`.
+//! Performs the commands that act as an admin client or a broker, such as `add-voter`, `create-topic` and `broker-heartbeat`.
 
 use node::broker_features;
 use quorum_controller::request::{
@@ -116,7 +114,7 @@ impl Run {
             ClientAction::DescribeQuorum => self.describe_quorum(leader),
             ClientAction::Metadata(request) => {
                 let before = self.observer.invariants().effect_check_counts();
-                self.first_metadata_request
+                self.first_admin_request
                     .get_or_insert((span.clone(), before));
                 self.metadata_request(leader, request)
                     .map(AdminRequest::Controller)
@@ -152,7 +150,7 @@ impl Run {
         Ok(())
     }
 
-    /// The levels that `kafka-features` knows: those of the newest build on any node, or else those of the newest release.
+    /// The feature table that `kafka-features` uses: that of the newest custom Kafka build on any node, or else of the newest release.
     fn tool_features(&self) -> &'static FeatureTable {
         let builds = self
             .machines()
@@ -167,7 +165,7 @@ impl Run {
 
     fn add_voter(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<AdminRequest> {
         let id = self.select_one(node, span)?;
-        let Some(directory) = self.directory_on_disk(id) else {
+        let Some(directory) = self.directory_id_on_disk(id) else {
             self.warn(
                 span,
                 format!("node {id} is not formatted: it has no directory id"),
@@ -200,7 +198,7 @@ impl Run {
         let explicit_id = directory.map(|text| self.parse_directory_id(text));
         let Some(directory) = explicit_id
             .transpose()?
-            .or_else(|| self.directory_of(leader, id))
+            .or_else(|| self.directory_id_of(leader, id))
         else {
             self.warn(span, format!("node {id} has no directory id"));
             return Ok(None);
@@ -224,11 +222,11 @@ impl Run {
     }
 
     /// The directory id of a node in the leader's voter set, or, if the node is not a voter, the one on its disk.
-    fn directory_of(&self, leader: NodeId, id: NodeId) -> Option<Uuid> {
+    fn directory_id_of(&self, leader: NodeId, id: NodeId) -> Option<Uuid> {
         let process = self.process(leader)?;
         let voter = process.voters().voter(id);
         let directory = voter.and_then(|voter| voter.voter_key.directory_id);
-        directory.or_else(|| self.directory_on_disk(id))
+        directory.or_else(|| self.directory_id_on_disk(id))
     }
 
     /// Re-registers every broker with the features of `release`. Each gets a new incarnation id unless `keeps_incarnation` is set.
@@ -303,14 +301,15 @@ impl Run {
         Some(AdminRequest::Controller(request))
     }
 
-    /// Kafka's tool first requests the list of controllers. They respond only if the metadata.version supports
-    /// controller registration (`handleDescribeCluster` in `4.4:core/…/server/ControllerApis.scala`).
+    /// Records a refusal and returns `None` unless the metadata.version supports controller registration, because Kafka's tool first
+    /// requests the list of controllers (`handleDescribeCluster` in `4.4:core/…/server/ControllerApis.scala`).
     fn describe_quorum(&mut self, leader: NodeId) -> Option<AdminRequest> {
         let node = self.process(leader)?;
         let version = node.image().features().metadata_version();
         let features = node.rules().features;
-        let registers = |version| features.supports(version, Capability::ControllerRegistration);
-        if version.is_some_and(registers) {
+        let has_registration =
+            |version| features.supports(version, Capability::ControllerRegistration);
+        if version.is_some_and(has_registration) {
             return Some(AdminRequest::Raft(Request::DescribeQuorum));
         }
         let why = "controllers do not say who they are under the present metadata.version";
@@ -346,7 +345,7 @@ impl Run {
         }
     }
 
-    fn directory_on_disk(&self, id: NodeId) -> Option<Uuid> {
+    fn directory_id_on_disk(&self, id: NodeId) -> Option<Uuid> {
         super::disk::meta_properties_of(self.machine(id)?)?.directory_id
     }
 }
@@ -378,7 +377,7 @@ fn stateless_request(action: &ClientAction) -> Option<ControllerRequest> {
     })
 }
 
-/// The levels that `kafka-features` requests. For a release, it requests the default level of
+/// The levels that `kafka-features` requests. For the pseudo-feature `RELEASE_VERSION`, it requests the default level of
 /// every feature, except upgrades to 0 (`4.4:tools/…/FeatureCommand.java`, `handleUpgradeOrDowngrade`).
 fn requested_levels(
     table: &FeatureTable,

@@ -31,7 +31,7 @@ impl Run {
     pub(super) fn format(&mut self, format: &Format, span: &Span) -> Result<(), Problem> {
         let release = self.spec.tool_release(format.release);
         self.spec.check_rules(release, span)?;
-        let mut has_tried = false;
+        let mut had_effect = false;
         for id in self.select_or_warn(&format.nodes, span) {
             self.ensure_down(id, span)?;
             let mut request = self.format_request(format);
@@ -82,16 +82,16 @@ impl Run {
             if is_controller {
                 self.check_format(id, format, &rules, outcome);
             }
-            has_tried |= effect != Effect::None;
-            if effect != Effect::None || self.is_explicit(&format.nodes, id) {
+            had_effect |= effect != Effect::None;
+            if effect != Effect::None || self.names_node(&format.nodes, id) {
                 self.effects
                     .record(effect, || format!("node {id}: {message}"));
             }
             self.print_line(format!("node {id}: {message}"));
-            self.effects.choose_release(format.release);
-            self.effects.read_settings(id, release);
+            self.effects.record_release_use(format.release);
+            self.effects.record_config_read(id, release);
         }
-        if !has_tried {
+        if !had_effect {
             self.effects.no_effect("no directory is formatted");
         }
         Ok(())

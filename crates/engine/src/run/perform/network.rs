@@ -1,5 +1,4 @@
-//! Performs `cut`, `break`, `isolate`, `split`, `mend`, `heal`, `delay`, `limit`, `drop`, `strand` and
-//! `resolve`.
+//! Performs `cut`, `break`, `isolate`, `split`, `mend`, `heal`, `delay`, `limit`, `drop`, `strand` and `resolve`.
 
 use std::collections::BTreeSet;
 

@@ -186,7 +186,7 @@ impl Run {
     ) {
         let none_affected = selected.iter().all(|id| is_unaffected(self, *id));
         for &id in selected {
-            if is_unaffected(self, id) && (none_affected || self.is_explicit(nodes, id)) {
+            if is_unaffected(self, id) && (none_affected || self.names_node(nodes, id)) {
                 self.effects
                     .record(Effect::None, || format!("node {id} {why}"));
             }
@@ -198,7 +198,8 @@ impl Run {
         let machine = self.machine(id);
         let started_machine = machine.filter(|machine| machine.starts() > 0);
         let previous_release = started_machine.map(|machine| machine.rules().release);
-        self.effects.choose_release(release.or(previous_release));
+        self.effects
+            .record_release_use(release.or(previous_release));
         let release = self.spec.process_release(release.or(previous_release));
         let rules = self.spec.rules(release);
         self.world.set_rules(id, rules);
@@ -210,7 +211,7 @@ impl Run {
         self.world.start(id);
         self.register_ids(id);
         self.observe(id);
-        self.effects.read_settings(id, release);
+        self.effects.record_config_read(id, release);
         match self.world.machine(id).and_then(Machine::down_reason) {
             Some(DownReason::Refused(why)) => {
                 self.effects
