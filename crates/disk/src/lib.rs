@@ -1,8 +1,8 @@
 //! The file system of a controller: the [`Disk`] trait, with implementations in memory and on the real disk.
 //!
-//! This crate is independent of Kafka's file formats. The simulator has its own implementation, which injects the faults that [`DiskState`]
-//! and [`NamePattern`] describe. Paths are text with `/`, as in `server.properties`. A disk does not resolve `..` or links. Operations are
-//! synchronous, as in Kafka, where the raft thread waits for them.
+//! This crate is independent of Kafka's file formats. The simulator has its own implementation, which injects faults: see [`DiskState`]
+//! and [`NamePattern`]. Paths are strings separated by `/`, as in `server.properties`. A disk does not resolve `..` or links. Operations
+//! are synchronous, as in Kafka, where the raft thread waits for them.
 //!
 //! Reading order: [`Disk`] (the operations), [`MemDisk`], [`StdDisk`], [`ReadOnlyDisk`] (a wrapper that refuses to
 //! write), [`regular`] (the only module that opens real files for reading), [`tree`] (reads everything below a
@@ -154,16 +154,14 @@ impl Operation {
 pub enum DiskError {
     /// The file or directory does not exist.
     NotFound { operation: Operation, path: String },
-    /// The file system refused the operation. The disk may be full, access may be denied, or the path may be a
-    /// directory.
+    /// The file system refused the operation. The disk may be full, access may be denied, or the path may be a directory.
     Failed {
         operation: Operation,
         path: String,
         /// The error message of the file system.
         reason: String,
     },
-    /// The process died during this operation. The caller must return immediately without touching the disk, and drop
-    /// the node.
+    /// A simulated crash killed the process during this operation. The caller must return at once, without using the disk again.
     Crash,
 }
 
@@ -209,7 +207,6 @@ fn refuse<T>(operation: Operation, path: &str, reason: &str) -> Result<T> {
     })
 }
 
-/// The result of a disk operation.
 pub type Result<T> = std::result::Result<T, DiskError>;
 
 /// The file system operations that a KRaft controller uses.
@@ -247,7 +244,7 @@ pub trait Disk {
     fn shared_files(&self) -> SharedFiles {
         SharedFiles::default()
     }
-    /// `length` bytes from position `at`; fewer at the end of the file.
+    /// Reads `length` bytes from position `at`; fewer at the end of the file.
     fn read_at(&mut self, path: &str, at: u64, length: u64) -> Result<Bytes>;
     /// Whether a read of an existing file may fail. If not, callers that have the content in memory need not read it again.
     fn reads_may_fail(&self) -> bool {

@@ -10,7 +10,7 @@ use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Via, path, ref
 /// A disk in memory. All written data is durable, and operations fail only if they would fail on a healthy file
 /// system.
 ///
-/// A file is a list of shared byte strings. An append therefore does not copy the caller's bytes. A clone of the disk
+/// A file is a list of reference-counted buffers (extents). An append therefore does not copy the caller's bytes. A clone of the disk
 /// shares every file until one of the disks changes it.
 #[derive(Clone, Debug, Default)]
 pub struct MemDisk {

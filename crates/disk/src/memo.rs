@@ -4,9 +4,9 @@ use std::any::Any;
 use std::fmt;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-/// Caches the results of pure functions of one immutable input, keyed by their other arguments.
+/// Caches values derived from one immutable input, such as a file. Each value is keyed by the other arguments of its computation.
 ///
-/// A caller cannot tell whether a result was computed or cached, so runs stay deterministic even if they share a memo across
+/// A caller cannot tell whether a result was computed or cached, so simulations stay deterministic even if they share a memo across
 /// threads. It is meant for a few expensive results: a lookup is linear, and nothing is evicted.
 #[derive(Default)]
 pub struct Memo {

@@ -1,9 +1,9 @@
 use std::fmt;
 
-/// The files that a fault affects: a file name, in which `*` matches any characters.
+/// The files that an injected disk fault affects: a file name, in which `*` matches any characters.
 ///
-/// A name also matches the temporary file. Kafka writes `quorum-state` as `quorum-state.tmp` and renames it, so "the
-/// third sync of quorum-state" means a sync of the temporary file.
+/// A pattern also matches its name with `.tmp` appended. Kafka writes `quorum-state` as `quorum-state.tmp` and renames it, so a fault
+/// at a sync of `quorum-state` must hit the temporary file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NamePattern(String);
 
@@ -37,17 +37,17 @@ impl fmt::Display for NamePattern {
 /// Matches `name` against a pattern with `*` wildcards. Only the last `*` backtracks, so the time is O(pattern × name).
 fn glob(pattern: &[u8], name: &[u8]) -> bool {
     let (mut pattern_index, mut name_index) = (0, 0);
-    let mut star = None;
+    let mut last_star = None;
     while name_index < name.len() {
         if pattern.get(pattern_index) == Some(&b'*') {
-            star = Some((pattern_index + 1, name_index));
+            last_star = Some((pattern_index + 1, name_index));
             pattern_index += 1;
         } else if pattern.get(pattern_index) == Some(&name[name_index]) {
             pattern_index += 1;
             name_index += 1;
-        } else if let Some((after_star, star_end)) = star {
-            star = Some((after_star, star_end + 1));
-            (pattern_index, name_index) = (after_star, star_end + 1);
+        } else if let Some((after_star, match_end)) = last_star {
+            last_star = Some((after_star, match_end + 1));
+            (pattern_index, name_index) = (after_star, match_end + 1);
         } else {
             return false;
         }

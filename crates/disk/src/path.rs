@@ -1,4 +1,4 @@
-//! Functions for paths. Paths are text with `/` between names, and nothing is resolved.
+//! Functions for paths. Paths are strings with `/` between components; the file system is never consulted.
 //!
 //! [`sanitize_relative`] is the only function that validates untrusted names (from archives, scenarios and configurations) before
 //! they are joined to a directory.
@@ -95,8 +95,8 @@ pub fn clean(path: &str) -> String {
     clean
 }
 
-/// A clean path without `..`. Each `..` is removed together with the name before it, even if that name is a
-/// symbolic link. Java's `Files.createDirectories` does the same if parent directories are missing.
+/// Like [`clean`], but also removes each `..` together with the name before it, even if that name is a symbolic link.
+/// Java's `Files.createDirectories` does the same if parent directories are missing.
 pub fn normalize(path: &str) -> String {
     let path = clean(path);
     let root = if path.starts_with('/') { "/" } else { "" };
@@ -139,7 +139,7 @@ pub fn join(dir: &str, name: &str) -> String {
     }
 }
 
-/// The parent directories of a clean path, from the root down to the path itself.
+/// The prefixes of a clean path, shortest first, including the path itself but not `/`.
 pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     let end_indexes = path
         .char_indices()

@@ -11,7 +11,6 @@ pub struct ReadOnlyDisk<D> {
 }
 
 impl<D: Disk> ReadOnlyDisk<D> {
-    /// Wraps `inner`, which is never modified.
     pub fn new(inner: D) -> ReadOnlyDisk<D> {
         ReadOnlyDisk { inner }
     }

@@ -22,7 +22,7 @@ use crate::Special;
 #[allow(deprecated, reason = "a released path")]
 pub use crate::compat::MOST_FILE_BYTES;
 
-/// Maximum size of a file that is read: 2 GiB, which no segment of Kafka exceeds.
+/// Maximum size of a file that is read: 2 GiB, which no Kafka log segment exceeds.
 pub const MAX_FILE_BYTES: u64 = 2 << 30;
 
 /// A regular file that is open for reading.
@@ -30,7 +30,6 @@ pub const MAX_FILE_BYTES: u64 = 2 << 30;
 pub struct RegularFile {
     /// The file, positioned at its beginning.
     pub file: File,
-    /// The metadata of the open file.
     pub metadata: Metadata,
 }
 
@@ -54,6 +53,7 @@ pub fn read(path: &Path, max_bytes: u64) -> io::Result<Bytes> {
         return Err(too_large(size, max_bytes));
     }
     let mut bytes = Vec::new();
+    // Files such as those in `/proc` report size 0 although they have content.
     if size == 0 && (&file).read(&mut [0])? > 0 && file.metadata()?.len() == 0 {
         let message = "its size is 0, but it has content; copy it to a regular file first";
         return Err(io::Error::other(message));
@@ -63,7 +63,6 @@ pub fn read(path: &Path, max_bytes: u64) -> io::Result<Bytes> {
     Ok(bytes.into())
 }
 
-/// The error for a file that exceeds the maximum size.
 pub fn too_large(size: u64, max_bytes: u64) -> io::Error {
     io::Error::new(
         io::ErrorKind::FileTooLarge,

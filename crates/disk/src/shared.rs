@@ -9,7 +9,7 @@ use bytes::Bytes;
 
 use crate::Memo;
 
-/// The contents of a simulation's input files. Each has a [`Memo`] for its index and its decoded forms.
+/// The contents of a simulation's input files. Each has a [`Memo`] that caches what is computed from it, such as decoded records.
 ///
 /// Files are looked up by memory address, so any zero-copy slice of an input file maps to its memo. A modified copy does not.
 #[derive(Clone, Default)]
@@ -56,7 +56,7 @@ impl SharedFiles {
         }
     }
 
-    /// The first file's memo, for caching results that depend on several files; `None` if there are no files.
+    /// The memo of an arbitrary file, for caching results that depend on several files; `None` if there are no files.
     pub fn any_memo(&self) -> Option<&Memo> {
         self.by_address.values().next().map(|file| &file.memo)
     }
@@ -93,7 +93,7 @@ impl SharedFiles {
     }
 
     /// The result of `compute`, a pure function of `bytes` and `key`. For a slice of a shared file, it is computed only once.
-    /// The result must not contain a `SharedFiles`, or the file is never freed.
+    /// The result must not contain a `SharedFiles`: that reference cycle would leak the file.
     pub fn cached<K, V>(&self, bytes: &[u8], key: K, compute: impl FnOnce() -> V) -> Arc<V>
     where
         K: PartialEq + Send + Sync + 'static,

@@ -44,7 +44,7 @@ impl StdDisk {
         if path.is_empty() { "." } else { path }
     }
 
-    /// The metadata of an existing file, for its size and its permissions.
+    /// The metadata of the file at `path`; an error if it is missing or not a regular file.
     fn file_metadata(operation: Operation, path: &str) -> Result<fs::Metadata> {
         let metadata = fs::metadata(path).map_err(|error| disk_error(operation, path, &error))?;
         if metadata.is_dir() {

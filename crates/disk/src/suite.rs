@@ -10,7 +10,7 @@ use bytes::Bytes;
 
 use crate::{Disk, DiskError, EntryKind, Operation, Result, path};
 
-/// One test: its name, and a function that receives an existing empty directory.
+/// One test: its name, and a function that receives the disk and the path of an empty directory on it.
 pub type Case = (&'static str, fn(&mut dyn Disk, &str));
 
 /// The tests, in the order in which [`run`] calls them.

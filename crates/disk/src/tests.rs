@@ -37,6 +37,7 @@ fn an_append_shares_the_bytes() {
     assert_eq!(disk.read("f").unwrap().as_ptr(), bytes.as_ptr());
 }
 
+/// A disk operation. Each `usize` is an index into [`PATHS`].
 #[derive(Clone, Debug)]
 enum Step {
     CreateDir(usize),
@@ -51,7 +52,7 @@ enum Step {
 
 const PATHS: [&str; 7] = ["a", "b", "a/f", "a/g", "b/f", "b/c", "b/c/f"];
 
-fn step() -> impl Strategy<Value = Step> {
+fn any_step() -> impl Strategy<Value = Step> {
     let index = 0..PATHS.len();
     prop_oneof![
         3 => index.clone().prop_map(Step::CreateDir),
@@ -97,7 +98,7 @@ fn contents(disk: &mut dyn Disk, root: &str) -> Vec<(String, Bytes)> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
-    fn mem_disk_matches_std_disk(steps in proptest::collection::vec(step(), 0..40)) {
+    fn mem_disk_matches_std_disk(steps in proptest::collection::vec(any_step(), 0..40)) {
         let temp = tempfile::tempdir().unwrap();
         let root = temp.path().to_str().unwrap();
         let (mut mem, mut real) = (MemDisk::new(), StdDisk::new());

@@ -1,4 +1,4 @@
-//! Deprecated aliases, kept for compatibility with earlier releases.
+//! Deprecated aliases, kept for compatibility with earlier kraftsim releases.
 
 use crate::parts::configs::ConfigsImage;
 use crate::parts::topics::{TopicImage, TopicsImage};

@@ -21,12 +21,13 @@ pub struct DecodedCheckpoint {
     pub partitions: Vec<(Uuid, i32)>,
     /// All other records, in order.
     pub other_records: Vec<VersionedRecord>,
+    /// The append time of the last record that the checkpoint covers.
     pub(crate) log_time_ms: i64,
     bulk_delta: Delta,
 }
 
-/// The image of a checkpoint file; `None` if the file is not well-formed, or if the release rejects a record. If `content` is in `shared`,
-/// its images share their topics and ACLs.
+/// The image of a checkpoint file; `None` if the file is not well-formed, or if the release (`dialect`) rejects a record.
+/// If `content` is one of the `shared` files, it is decoded only once, and all images built from it share their topics and ACLs in memory.
 pub fn checkpoint_image(
     shared: &SharedFiles,
     content: &Bytes,

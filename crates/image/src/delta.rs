@@ -7,7 +7,7 @@ use records::{NodeId, Uuid};
 /// A component of the image for which a delta records only that it changed, not which entries did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
-    /// Finalized features, and in 3.9 the state of the `ZooKeeper` migration.
+    /// Finalized features, and before Kafka 4.0 the state of the `ZooKeeper` migration.
     Features,
     Configs,
     ClientQuotas,

@@ -46,7 +46,6 @@ impl PartialEq for Dialect {
 }
 
 impl Dialect {
-    /// Extracts the settings from the rules of a release.
     pub fn from_rules(rules: &Rules) -> Self {
         Dialect {
             features: rules.features,

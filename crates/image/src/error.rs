@@ -18,7 +18,7 @@ pub enum ApplyError {
         action: &'static str,
         broker: NodeId,
     },
-    /// The record changes a broker, but contains a different broker epoch.
+    /// A broker epoch mismatch: the record changes a broker, but its epoch is not that of the broker's registration.
     #[error(
         "cannot {action} broker {broker}: the record names broker epoch {given}, the broker is at {current}"
     )]
@@ -47,7 +47,7 @@ pub enum ApplyError {
     UnknownPartition { topic: Uuid, partition: i32 },
     #[error("no access control entry has the id {id}")]
     UnknownAcl { id: Uuid },
-    /// A field has an undefined value.
+    /// An enum-like field of a record has a value that Kafka does not define.
     #[error("{record} holds {value} in {field}, which has no meaning")]
     UnknownValue {
         record: &'static str,

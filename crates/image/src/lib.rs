@@ -1,12 +1,12 @@
 //! The metadata of a cluster, computed by applying records.
 //!
-//! [`MetadataImage`] is a persistent data structure. A standby, the active controller and a broker use the same type. A clone
-//! shares its data, a revert returns to an earlier value, and a snapshot is a serialized image. [`Loader`] is the
-//! metadata loader of a process: it receives listener events and publishes images.
+//! [`MetadataImage`] is a persistent data structure. Controllers and brokers use the same type. Clones share their data, so a
+//! controller reverts uncommitted records by going back to an earlier clone. A snapshot is a serialized image. [`Loader`] is the
+//! metadata loader of a process: it receives committed batches and snapshots from Raft, and publishes images.
 //!
 //! This crate does not know which replica leads, which records a controller writes, or how disks work.
 //!
-//! Reading order: [`MetadataImage`] (applying records, and the hash), [`parts`] (one file for each part), [`Dialect`]
+//! Reading order: [`MetadataImage`] (applying records, and the hash), [`parts`] (topics, configs, ACLs, etc.), [`Dialect`]
 //! (how a release interprets records), [`Delta`] (the changes), `write` (the records of a snapshot), [`loader`]
 //! (catching up, transactions, publishing, faults), [`SnapshotGenerator`] (when to write a snapshot),
 //! [`DecodedCheckpoint`] and [`ReplayCache`] (caches for files that many nodes or runs read).

@@ -34,7 +34,6 @@ pub struct MetadataImage {
 }
 
 impl MetadataImage {
-    /// The image without any records.
     pub fn empty() -> Self {
         Self::default()
     }
@@ -107,7 +106,7 @@ impl MetadataImage {
         next
     }
 
-    /// Applies a topic, partition or ACL record, the types that a checkpoint can bulk-load. Returns `false` for other records.
+    /// Applies a topic, partition or ACL record, which every Kafka release applies alike. Ignores other records and returns `false`.
     pub(crate) fn apply_bulk(
         &mut self,
         record: &MetadataRecord,
@@ -123,7 +122,7 @@ impl MetadataImage {
         Ok(true)
     }
 
-    /// Applies one record. After an error, the image is unchanged.
+    /// Applies one record as the Kafka release of `dialect` does, and notes the change in `delta`. After an error, the image is unchanged.
     pub fn apply(
         &mut self,
         record: &VersionedRecord,

@@ -18,7 +18,7 @@ pub struct Provenance {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Alignment {
     BatchAligned,
-    /// The image ends inside a batch. From 4.0 on, no snapshot can be made from it.
+    /// The image ends inside a batch. Kafka 4.0 and later do not write a snapshot of such an image.
     WithinBatch,
 }
 

@@ -1,4 +1,4 @@
-//! Reads the metadata records of the batches and snapshots that a Raft listener receives.
+//! Reads the metadata records of the batches and snapshots (checkpoint files) that a Raft listener receives.
 
 use std::sync::Arc;
 
@@ -44,6 +44,7 @@ pub(crate) fn decode_records_cached(
 pub struct SnapshotRecords {
     file: String,
     batches: CheckpointBatches,
+    /// The record schemas to decode with: those of the published Kafka releases, unless a custom build adds to them.
     pub(crate) schemas: Schemas,
 }
 

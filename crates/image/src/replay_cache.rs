@@ -34,7 +34,7 @@ enum Position {
 #[derive(Debug, Default)]
 struct State {
     children: Memo,
-    /// The number of states in this state's subtree of the root, limited by [`MAX_STATES`].
+    /// A counter shared by all states that descend from the same first input. It enforces [`MAX_STATES`].
     tree_size: Arc<AtomicUsize>,
 }
 
@@ -48,7 +48,7 @@ impl PartialEq for ByAddress {
 }
 
 impl ReplayCache {
-    /// Creates a cache handle for a listener that has not received anything.
+    /// Creates a handle at the root, for a new listener.
     pub fn new(files: SharedFiles) -> Self {
         ReplayCache {
             files,
@@ -60,7 +60,7 @@ impl ReplayCache {
         &self.files
     }
 
-    /// Whether the listener is in its initial state, and `bytes` belongs to a shared file.
+    /// Whether the checkpoint `bytes` can be loaded from its cached decoding: it is a shared file, and the listener's first input.
     pub fn can_bulk_load(&self, bytes: &[u8]) -> bool {
         matches!(self.position, Position::Root) && self.files.find(bytes).is_some()
     }
@@ -101,8 +101,9 @@ impl ReplayCache {
                     (replay(), state.child())
                 }),
         };
-        self.position = entry.1.clone();
-        entry.0.clone()
+        let (result, next_position) = &*entry;
+        self.position = next_position.clone();
+        result.clone()
     }
 }
 

@@ -25,7 +25,7 @@ pub enum SnapshotReason {
     Interval,
 }
 
-/// What the generator decides about a snapshot.
+/// Whether to write a snapshot of a newly published image, and if not, why.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotDecision {
     NotDue,
@@ -127,7 +127,7 @@ impl SnapshotGenerator {
         self.disabled = true;
     }
 
-    /// Resets only the byte counter, to reproduce KAFKA-14300.
+    /// Resets only the byte counter, to reproduce KAFKA-14300, in which a controller loses the count when it resigns.
     pub fn reset_byte_count(&mut self) {
         self.bytes_since_snapshot = 0;
     }

@@ -14,8 +14,8 @@ pub struct UnknownMetadataVersion;
 impl MetadataImage {
     /// The records of a snapshot in order. `version` is the metadata.version of the image, or Kafka 3.9's default if the image has none.
     ///
-    /// Data that this version cannot represent is left out. Features, brokers, controllers, topics, partitions and
-    /// access control entries are in the iteration order of Kafka's hash maps. All other entries are in ascending order.
+    /// Data that this version cannot represent is left out. Features, brokers, controllers, topics, partitions, ACLs and the
+    /// configs of each resource are in the iteration order of Kafka's hash maps. All other entries are in ascending order.
     pub fn snapshot_records(
         &self,
         version: MetadataVersion,

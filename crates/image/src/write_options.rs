@@ -15,18 +15,18 @@ pub(crate) struct WriteOptions {
 }
 
 impl WriteOptions {
-    /// The options for `version`. `has_elr` says whether eligible leader replicas are enabled in the image.
-    pub(crate) fn new(version: MetadataVersion, dialect: &Dialect, has_elr: bool) -> Self {
-        let enabled = match dialect.elr_in_snapshot {
+    /// The options for `version`. `is_elr_enabled` says whether the image has the feature for eligible leader replicas (ELR).
+    pub(crate) fn new(version: MetadataVersion, dialect: &Dialect, is_elr_enabled: bool) -> Self {
+        let keeps_elr = match dialect.elr_in_snapshot {
             ElrInSnapshot::WithMetadataVersion => true,
-            ElrInSnapshot::WithFeature => has_elr,
+            ElrInSnapshot::WithFeature => is_elr_enabled,
         };
         // Older record versions do not have the ELR fields, even if the feature is enabled.
         let has_elr_fields = dialect.features.supports(version, Capability::ElrRecords);
         WriteOptions {
             features: dialect.features,
             version,
-            writes_elr: enabled && has_elr_fields,
+            writes_elr: keeps_elr && has_elr_fields,
         }
     }
 

@@ -26,7 +26,7 @@ pub enum RuleSet {
     V4_2,
     V4_3,
     V4_4,
-    /// The first drafts of KIP-1170. All other rules are those of 4.4.
+    /// The first drafts of KIP-1170 (bootstrap records in the snapshot at offset 0). Where they are silent, the rules of 4.4 apply.
     Kip1170,
 }
 
@@ -87,7 +87,7 @@ macro_rules! releases {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         pub enum Release {
             $($(#[$doc])* $variant,)+
-            /// A release with overridden rules or real jars: see [`Release::with_rules`].
+            /// A release with overridden rules ([`Release::with_rules`]), or one that runs real Kafka jars instead of the model.
             Custom(&'static CustomRelease),
         }
 
@@ -103,12 +103,11 @@ macro_rules! releases {
                 }
             }
 
-            /// The rule set that this release belongs to.
             pub fn rule_set(self) -> RuleSet {
                 [$(RuleSet::$rule_set),+][self.index()]
             }
 
-            /// The position of the base release in [`Self::ALL`].
+            /// The position in [`Self::ALL`] of this release or, if it is custom, of the release on which it is based.
             pub(crate) const fn index(self) -> usize {
                 enum Index { $($variant),+ }
                 match self {

@@ -1,4 +1,5 @@
 //! Rules (behaviours that vary by release) for how the active controller manages brokers, topics and partitions.
+//! `field: Enum = A, since V4_0 B; "path"` means behaviour `A` before Kafka 4.0 and `B` from 4.0 on, as implemented in Kafka's `path`.
 
 use crate::rule::{behaviours, rules};
 

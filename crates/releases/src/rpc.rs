@@ -10,9 +10,9 @@ use crate::rule::value_at;
 /// An API, with its range of stable versions for each variant of [`RaftApiVersions`].
 struct Row {
     api_key: i16,
-    /// The version range before KIP-853; `None` if the API did not exist then.
+    /// The `(min, max)` versions before dynamic quorums (KIP-853); `None` if the API did not exist then.
     static_voters: Option<(i16, i16)>,
-    /// The ranges of the other variants, in order of declaration.
+    /// The `(min, max)` versions for `Reconfiguration`, `PreVote`, `FetchHighWatermark`, `AutoJoin` and `CheckedIdentity`, in this order.
     ranges: [(i16, i16); 5],
 }
 
@@ -75,6 +75,7 @@ impl RaftApiVersions {
 }
 
 /// The versions of a controller RPC that a release line (minor version) serves; `None` if it lacks the RPC.
+/// In the table, `value_at(line, a, &[(V4_0, b)])` is `a` before Kafka 4.0, and `b` from 4.0 on.
 #[expect(clippy::match_same_arms, reason = "a row for each RPC")]
 pub fn controller_api_versions(line: ReleaseLine, api_key: i16) -> Option<RangeInclusive<i16>> {
     Some(match api_key {

@@ -1,4 +1,4 @@
-//! All rules of one release, including its active known bugs.
+//! All rules (Kafka behaviours that vary by release) of one release, including its active known bugs.
 
 use std::collections::BTreeMap;
 
@@ -30,12 +30,12 @@ pub struct Rules {
     pub replication: ReplicationRules,
     /// The metadata loader and the snapshot generator.
     pub loader: LoaderRules,
-    /// Steps and checks that Kafka once lacked.
+    /// Steps and checks whose absence is a known Kafka bug.
     pub safeguards: SafeguardRules,
     pub(crate) active_bugs: BTreeMap<&'static str, &'static KnownBug>,
-    /// The changes of a custom release that [`Self::without`] has switched off.
+    /// The rule overrides of a custom release that [`Self::without`] has switched off.
     pub(crate) suspended: Vec<RuleChange>,
-    /// Artificial bugs, which no release has.
+    /// Artificial bugs that no release has, injected to test the invariant checkers.
     pub mutants: Mutants,
     /// How long a leader may delay the response to a fetch, in ms. It is 500 except in Kafka's tests
     /// (`4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
@@ -80,7 +80,7 @@ impl Rules {
         rules
     }
 
-    /// Applies the changes of a custom release. An injected bug takes precedence over them.
+    /// Applies the rule overrides of a custom release, except those that are suspended or whose rule an active known bug sets.
     pub(crate) fn apply_changes(&mut self) {
         let mut changes = self.release.changes().to_vec();
         changes.retain(|change| {
@@ -102,6 +102,7 @@ impl Rules {
             self.loader.apply(change);
             self.safeguards.apply(change);
         }
+        // Two rules describe the deletion of `bootstrap.checkpoint`. If one has changed, the other must follow.
         self.align_deletion(&before);
     }
 

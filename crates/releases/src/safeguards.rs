@@ -1,4 +1,5 @@
 //! Rules for safeguards: steps and checks whose absence is a known Kafka bug.
+//! Each field's name is an id that users see; the question above it defines it, and the string below it is the location in Kafka's source.
 
 use crate::rule::{behaviours, rules};
 
@@ -187,7 +188,6 @@ rules! {
 }
 
 impl Safeguard {
-    /// Whether the release has the safeguard.
     pub fn is_present(self) -> bool {
         self == Safeguard::Present
     }

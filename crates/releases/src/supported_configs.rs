@@ -15,7 +15,7 @@ const GROUP: i8 = 32;
 /// `4.4:server/…/server/metrics/ClientMetricsConfigs.java`.
 const CLIENT_METRICS_CONFIGS: [&str; 3] = ["interval.ms", "match", "metrics"];
 
-/// Each group config, with the first minor release that defines it. Older configs list 4.2, the first release that filters configs
+/// Each group config, with the first minor release that defines it. Configs older than 4.2 are listed as 4.2, where filtering began
 /// (`group-coordinator/…/coordinator/group/GroupConfig.java` of 4.2, 4.3 and 4.4).
 const GROUP_CONFIGS: &[(&str, ReleaseLine)] = &[
     ("consumer.assignment.interval.ms", V4_3),
@@ -55,7 +55,7 @@ const GROUP_CONFIGS: &[(&str, ReleaseLine)] = &[
 pub enum SupportedConfigs {
     /// All records.
     All,
-    /// All broker configs, and the other configs that this release line defines for their resource type.
+    /// All broker configs, and the other configs that this minor version of Kafka defines for their resource type.
     DefinedBy(ReleaseLine),
     /// Like `DefinedBy`, for a patch release with backported topic configs.
     DefinedByRelease(Release),
@@ -64,9 +64,9 @@ pub enum SupportedConfigs {
 impl SupportedConfigs {
     /// Returns the config filter that `release` applies.
     pub fn of(release: Release) -> Self {
-        static ALL: [std::sync::OnceLock<SupportedConfigs>; Release::ALL.len()] =
+        static BY_RELEASE: [std::sync::OnceLock<SupportedConfigs>; Release::ALL.len()] =
             [const { std::sync::OnceLock::new() }; Release::ALL.len()];
-        *ALL[release.index()].get_or_init(|| Self::compute(release.base()))
+        *BY_RELEASE[release.index()].get_or_init(|| Self::compute(release.base()))
     }
 
     fn compute(release: Release) -> Self {

@@ -18,9 +18,10 @@ pub struct TopicConfig {
     /// The broker configs that supply the default. The first one that is set applies.
     pub synonyms: &'static [Synonym],
     pub visibility: Visibility,
+    /// The first minor version (release line) that has the config. `until` is the last one, inclusive.
     since: ReleaseLine,
     until: ReleaseLine,
-    /// Patch releases of earlier lines to which the config was backported.
+    /// Patch releases of minor versions before `since` to which the config was backported.
     backports: &'static [Release],
 }
 
@@ -28,8 +29,7 @@ pub struct TopicConfig {
 #[derive(Clone, Copy, Debug)]
 pub struct Synonym {
     pub name: &'static str,
-    /// The factor that converts a numeric value to the unit of the topic configuration; `None` if the value is copied
-    /// as text.
+    /// The factor that converts a numeric value to the unit of the topic config; `None` if the value is copied as text.
     pub factor: Option<i64>,
 }
 
@@ -37,9 +37,9 @@ pub struct Synonym {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConfigKind {
     Boolean,
-    /// An integer in `min..=max`.
+    /// `(min, max)`: an integer in this inclusive range.
     Number(i64, i64),
-    /// An integer in `min..=max`, or the third value.
+    /// `(min, max, special)`: an integer in `min..=max`, or `special`.
     NumberOr(i64, i64, i64),
     /// A decimal number from 0 to 1.
     Ratio,
@@ -61,7 +61,7 @@ pub enum Visibility {
 }
 
 impl TopicConfig {
-    /// The configurations of topics in all releases.
+    /// The topic configs of all releases. A name appears twice if its default or range changed.
     pub(crate) fn all() -> impl Iterator<Item = &'static TopicConfig> {
         TOPIC_CONFIGS.iter()
     }

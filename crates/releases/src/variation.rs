@@ -12,7 +12,7 @@ pub use crate::compat::RuleInForce;
 pub enum ActiveRule {
     /// The component, the rule's name, and the name of its current behaviour.
     Rule([&'static str; 3]),
-    /// A known bug that is active, by its id.
+    /// A known bug that is active, by its id, such as `KAFKA-14145`.
     Quirk(&'static str),
 }
 
@@ -39,11 +39,11 @@ impl Rules {
     /// The active known bugs, and every rule that has several behaviours and is not set by an active bug.
     pub fn active_rules(&self) -> Vec<ActiveRule> {
         let can_vary = |row: &RuleRow| {
-            let field = Some((row.room, row.name));
+            let component_and_name = Some((row.room, row.name));
             row.behaviours.len() > 1
                 && self
                     .active_bugs()
-                    .all(|bug| bug.field.split_once('.') != field)
+                    .all(|bug| bug.field.split_once('.') != component_and_name)
         };
         let rules = self.rows().into_iter().filter(can_vary);
         let rules = rules.map(|row| ActiveRule::Rule([row.room, row.name, row.behaviour.name]));
@@ -119,7 +119,7 @@ mod tests {
         let mut inactive = Release::V4_4_0.rules().active_rules();
         inactive.retain(|rule| !active.contains(rule));
         assert_eq!(changed_rules(Release::V3_9_2, &inactive, 0), []);
-        // Without KAFKA-14145, 3.9 has the behaviour of 4.4. That behaviour must not be varied a second time.
+        // Disabling KAFKA-14145 gives 3.9 the 4.4 behaviour `Pushed`. The 4.4 rule in `inactive` must not then switch it away again.
         inactive.push(ActiveRule::Quirk("KAFKA-14145"));
         assert_eq!(
             changed_rules(Release::V3_9_2, &inactive, 0)[0]

@@ -46,5 +46,5 @@ fn rpc_versions_match_the_jars() {
             comparisons += 1;
         }
     }
-    assert_eq!(comparisons, 2 * 11 * 9);
+    assert_eq!(comparisons, 2 * 11 * 9); // Request and response, for 11 APIs and 9 rule sets.
 }

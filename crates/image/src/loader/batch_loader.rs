@@ -39,8 +39,10 @@ impl TransactionState {
 pub struct BatchLoader {
     record_seen_rule: RecordSeen,
     aborted_records: AbortedRecords,
+    /// Artificial bugs, injected to test the invariant checkers.
     mutants: Mutants,
     image: MetadataImage,
+    /// `image` with the unpublished changes applied.
     pending_image: MetadataImage,
     delta: Delta,
     delta_bugs: DeltaBugs,
@@ -54,7 +56,6 @@ pub struct BatchLoader {
 }
 
 impl BatchLoader {
-    /// A loader with the empty image.
     pub fn new(rules: &Rules) -> Self {
         BatchLoader {
             record_seen_rule: rules.loader.record_seen,
@@ -74,7 +75,7 @@ impl BatchLoader {
         }
     }
 
-    /// Whether the loader has seen a metadata record. In Kafka 3.9, a reset to any image also counts.
+    /// Kafka's `hasSeenRecord`: whether any metadata has been loaded. In Kafka 3.9, it is also true after a reset to an empty image.
     pub fn has_seen_record(&self) -> bool {
         self.has_seen_record
     }
@@ -149,8 +150,7 @@ impl BatchLoader {
         Ok(())
     }
 
-    /// Publishes the collected changes, unless a transaction is open. After an abort, the changes of the transaction
-    /// are discarded.
+    /// Publishes the collected changes, unless a transaction is open. After an abort, the changes of the transaction are discarded.
     pub fn maybe_flush(
         &mut self,
         publish: &mut dyn FnMut(&BatchLoader, Publication) -> Result<(), LoadingFault>,

@@ -21,7 +21,7 @@ pub(super) struct DeltaBugs {
     forgets_deleted_topics: Safeguard,
     /// The mechanism and the user of each SCRAM record, in order.
     changed_users: Vec<(i8, String)>,
-    /// The topics that were both created and deleted in this delta, and not created again.
+    /// The topics that were both created and deleted in this delta, and not created again. Empty if the release has the fix.
     deleted_topics: BTreeSet<String>,
     /// Whether a failed record has corrupted the delta, so that none of its changes apply.
     is_corrupt: bool,
@@ -77,6 +77,7 @@ impl DeltaBugs {
                             .next()
                             .is_none()
                     {
+                        // The bug: only the topic is removed, so the configs that this delta set on it stay.
                         return image
                             .topics
                             .remove_topic(removal, delta, &mut image.hash)
@@ -104,7 +105,7 @@ impl DeltaBugs {
         }
     }
 
-    /// Like [`Self::finish`], for a snapshot. The delta has the snapshot's users, and then a deletion of every other user of `base`.
+    /// Like [`Self::finish`], for a snapshot. Kafka treats it as a delta that adds its SCRAM users and deletes the other users of `base`.
     pub(super) fn finish_snapshot(mut self, base: &MetadataImage, image: &mut MetadataImage) {
         if !base.scram.is_empty() {
             let users = image.scram.iter().chain(base.scram.iter());

@@ -2,7 +2,7 @@
 
 use crate::ApplyError;
 
-/// The effect of a fault of the loader or the controller (`4.4:core/…/server/SharedServer.scala`).
+/// What a process does after a fault in its metadata loader or controller (`4.4:core/…/server/SharedServer.scala`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultPolicy {
     /// Fatal: the process exits. Controllers use this policy.
@@ -21,7 +21,6 @@ impl FaultPolicy {
 pub enum LoadingFault {
     #[error("cannot load the metadata record at offset {offset}: {reason}")]
     LogRecord { offset: i64, reason: RecordFault },
-    /// A record of a snapshot cannot be applied.
     #[error(
         "cannot load metadata record {index} of the snapshot whose last offset is {last_contained_offset}: {reason}"
     )]

@@ -32,7 +32,7 @@ pub struct LoaderConfig {
 /// Whether the publishers have received their first image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PublisherState {
-    Absent,
+    NotInstalled,
     /// The publishers wait for the loader to catch up. Holds the time of the next check.
     Waiting(Time),
     /// The publishers receive every image.
@@ -41,9 +41,9 @@ enum PublisherState {
 
 /// The metadata loader of one process, a controller or a broker.
 ///
-/// * `handle_event` receives the events of the listener. `install_publishers` registers the consumers of images.
+/// * `handle_event` receives the events of the Raft listener. `install_publishers` registers the consumers of images.
 /// * `poll_event` runs the next step of the loader's thread. `next_event_at` returns the time of this step.
-/// * `poll_publication` returns the publications for the publishers.
+/// * `poll_publication` returns the next image to pass to the publishers.
 #[derive(Clone, Debug)]
 pub struct Loader {
     config: LoaderConfig,
@@ -66,7 +66,6 @@ pub struct Loader {
 }
 
 impl Loader {
-    /// A loader that has not read anything.
     pub fn new(config: LoaderConfig, rules: &Rules) -> Self {
         Loader {
             config,
@@ -79,7 +78,7 @@ impl Loader {
             provenance: Provenance::EMPTY,
             leader_and_epoch: LeaderAndEpoch::UNKNOWN,
             catching_up: rules.safeguards.loader_catches_up.is_present(),
-            publishers: PublisherState::Absent,
+            publishers: PublisherState::NotInstalled,
             publications: VecDeque::new(),
             faults: Vec::new(),
             closed: false,
@@ -88,7 +87,7 @@ impl Loader {
         }
     }
 
-    /// Like [`Self::new`], but the loader shares the images that it builds from these files with other loaders.
+    /// Like [`Self::new`], but the loader caches the images that it builds from `files`, for other loaders to reuse.
     pub fn with_shared_files(config: LoaderConfig, rules: &Rules, files: SharedFiles) -> Self {
         Loader {
             cache: ReplayCache::new(files),
@@ -96,7 +95,7 @@ impl Loader {
         }
     }
 
-    /// Adds a listener event to the queue.
+    /// Queues an event from Raft, unless the loader is closed.
     pub fn handle_event(&mut self, now: Time, event: Event) {
         if !self.closed {
             self.queue.push_back((now, event));
@@ -105,7 +104,7 @@ impl Loader {
 
     /// Registers the publishers. They receive a full image when the loader has caught up, and every later image.
     pub fn install_publishers(&mut self, now: Time) {
-        if self.publishers == PublisherState::Absent {
+        if self.publishers == PublisherState::NotInstalled {
             self.publishers = PublisherState::Waiting(now);
         }
     }
@@ -130,6 +129,7 @@ impl Loader {
         self.catching_up
     }
 
+    /// The non-fatal faults so far: see [`FaultPolicy::Logged`].
     pub fn faults(&self) -> &[LoadingFault] {
         &self.faults
     }
@@ -144,7 +144,6 @@ impl Loader {
         queued_at.into_iter().chain(retry_at).min()
     }
 
-    /// The next publication for the publishers.
     pub fn poll_publication(&mut self) -> Option<Publication> {
         self.publications.pop_front()
     }
@@ -161,7 +160,7 @@ impl Loader {
         raft: &mut impl RaftClient,
     ) -> Result<(), LoadingFault> {
         let outcome = match self.publishers {
-            // A due deferred event runs before the waiting events (server-common/…/queue/KafkaEventQueue.java).
+            // As in Kafka, a timer that is due runs before the queued events (server-common/…/queue/KafkaEventQueue.java).
             PublisherState::Waiting(at) if at <= now && !self.closed => {
                 self.initialize_publishers(now, raft)
             }
@@ -441,7 +440,7 @@ impl Loader {
             return Ok(());
         }
         // If the image has no metadata.version, the publishers stay uninstalled.
-        self.publishers = PublisherState::Absent;
+        self.publishers = PublisherState::NotInstalled;
         self.require_metadata_version()?;
         self.publishers = PublisherState::Initialized;
         self.publications.push_back(Publication {

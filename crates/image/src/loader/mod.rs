@@ -1,4 +1,4 @@
-//! The metadata loader of a process: it receives listener events and publishes images.
+//! The metadata loader of a process: it receives committed batches and snapshots from Raft, and publishes images.
 //!
 //! Reading order: [`Loader`] (queue, catching up, publishing), [`BatchLoader`] (applies batches and transactions),
 //! [`Publication`] (the output for metadata publishers), [`LoadingFault`] (loading errors).

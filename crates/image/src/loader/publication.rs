@@ -16,7 +16,7 @@ pub struct Publication {
 pub enum Manifest {
     /// The image was made from batches of the log.
     LogDelta {
-        /// Number of completely read batches.
+        /// The number of batches that were fully applied since the previous image. `bytes` is their total size.
         batches: usize,
         bytes: u64,
     },

@@ -14,12 +14,12 @@ use crate::{DecodedCheckpoint, Delta, Dialect, MetadataImage, SnapshotRecords, m
 /// The error text for a checkpoint without batches.
 const NO_HEADER: &str = "it holds no batch, and so no header";
 
-/// The result of reading a checkpoint.
+/// The result of reading a checkpoint (a snapshot file).
 #[derive(Clone)]
 pub(super) struct LoadedSnapshot {
     pub(super) image: MetadataImage,
     pub(super) delta: Delta,
-    /// The faults after which the loader continued.
+    /// The non-fatal faults: records that could not be applied and were skipped.
     pub(super) logged_faults: Vec<LoadingFault>,
     /// The last contained log timestamp from the checkpoint's header, or the fault that aborted the read.
     pub(super) log_time_ms: Result<i64, LoadingFault>,

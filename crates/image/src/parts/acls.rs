@@ -22,12 +22,11 @@ pub struct AclsImage {
 const HASHED_VERSION: i16 = 0;
 
 impl AclsImage {
-    /// All entries, by id.
+    /// All entries, ordered by id.
     pub fn iter(&self) -> impl Iterator<Item = &AccessControlEntryRecord> {
         self.entries.values().map(AsRef::as_ref)
     }
 
-    /// Looks up an ACL by its id.
     pub fn get(&self, id: Uuid) -> Option<&AccessControlEntryRecord> {
         self.entries.get(&id).map(AsRef::as_ref)
     }
@@ -61,6 +60,7 @@ impl AclsImage {
         }
     }
 
+    /// Appends the snapshot records, in the iteration order of Kafka's hash map.
     pub(crate) fn write(&self, out: &mut Vec<VersionedRecord>) {
         let mut entries: Vec<_> = self.iter().collect();
         HashTable::new().sort(&mut entries, |entry| entry.id.hash_code());

@@ -40,12 +40,12 @@ impl ClusterImage {
         self.controllers.get(&id).map(AsRef::as_ref)
     }
 
-    /// All brokers, by id.
+    /// All brokers, ordered by id.
     pub fn brokers(&self) -> impl Iterator<Item = &RegisterBrokerRecord> {
         self.brokers.values().map(AsRef::as_ref)
     }
 
-    /// All controllers, by id.
+    /// All controllers, ordered by id.
     pub fn controllers(&self) -> impl Iterator<Item = &RegisterControllerRecord> {
         self.controllers.values().map(AsRef::as_ref)
     }
@@ -62,11 +62,11 @@ impl ClusterImage {
         delta: &mut Delta,
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
-        let is_unnamed = record
+        let has_unnamed_listener = record
             .end_points
             .iter()
             .any(|endpoint| endpoint.name.is_empty());
-        if is_unnamed && dialect.unnamed_listeners == UnnamedListeners::Refused {
+        if has_unnamed_listener && dialect.unnamed_listeners == UnnamedListeners::Refused {
             let broker = NodeId(record.broker_id);
             return Err(ApplyError::UnnamedListener { broker });
         }
@@ -193,7 +193,7 @@ impl ClusterImage {
     fn update(
         &mut self,
         id: NodeId,
-        epoch: i64,
+        record_epoch: i64,
         action: &'static str,
         delta: &mut Delta,
         hash: &mut u64,
@@ -202,12 +202,12 @@ impl ClusterImage {
         let Some(current) = self.brokers.get(&id) else {
             return Err(ApplyError::UnknownBroker { action, broker: id });
         };
-        if current.broker_epoch != epoch {
+        if current.broker_epoch != record_epoch {
             let current = current.broker_epoch;
             return Err(ApplyError::OtherBrokerEpoch {
                 action,
                 broker: id,
-                given: epoch,
+                given: record_epoch,
                 current,
             });
         }

@@ -42,7 +42,7 @@ impl ConfigsImage {
         configs.get(name).map(AsRef::as_ref)
     }
 
-    /// All configs of a resource, by name.
+    /// All configs of a resource as `(name, value)`, ordered by name.
     pub fn for_resource(
         &self,
         resource_type: i8,
@@ -64,7 +64,7 @@ impl ConfigsImage {
             })
     }
 
-    /// The resources whose configs differ between this image and `other`.
+    /// The resources whose configs differ between this image and `other`. A resource that both images have appears twice.
     pub fn changed_resources<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a Resource> {
         crate::parts::changed_entries(&self.resources, &other.resources)
             .map(|(resource, _)| resource)

@@ -21,7 +21,7 @@ pub struct DelegationTokensImage {
 const HASHED_VERSION: i16 = 0;
 
 impl DelegationTokensImage {
-    /// All tokens, by id.
+    /// All tokens, ordered by id.
     pub fn iter(&self) -> impl Iterator<Item = &DelegationTokenRecord> {
         self.tokens.values().map(AsRef::as_ref)
     }

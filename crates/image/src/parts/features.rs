@@ -12,7 +12,7 @@ use releases::mutant;
 
 use crate::{ApplyError, Dialect, entry_hash};
 
-/// The finalized level of every feature, and in 3.9 the state of the migration from `ZooKeeper`.
+/// The finalized level of every feature, and before Kafka 4.0 the state of the migration from `ZooKeeper`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FeaturesImage {
     pub(crate) metadata_version: Option<MetadataVersion>,
@@ -31,14 +31,14 @@ impl FeaturesImage {
         self.levels.get(name).copied().unwrap_or(0)
     }
 
-    /// All finalized features but metadata.version, by name.
+    /// All finalized features except metadata.version, ordered by name.
     pub fn levels(&self) -> impl Iterator<Item = (&str, i16)> {
         self.levels
             .iter()
             .map(|(name, level)| (name.as_str(), *level))
     }
 
-    /// The state of the migration in 3.9. 0: none; 1: migration; 2: pre-migration; 3: post-migration.
+    /// The state of the migration from `ZooKeeper`. 0: none; 1: migration; 2: pre-migration; 3: post-migration; 4: `ZooKeeper` mode.
     pub fn zk_migration_state(&self) -> i8 {
         self.zk_migration_state
     }
@@ -60,7 +60,6 @@ impl FeaturesImage {
         hash
     }
 
-    /// Whether nothing is finalized.
     pub fn is_empty(&self) -> bool {
         self.metadata_version.is_none() && self.levels.is_empty() && self.zk_migration_state == 0
     }
@@ -143,7 +142,7 @@ pub fn feature_record(name: &str, level: i16) -> VersionedRecord {
     VersionedRecord::new(0, record)
 }
 
-/// The metadata.version with this level, if the release knows it.
+/// The metadata.version with this level; an error if it is not in the release's `features`.
 pub fn known_version(features: &FeatureTable, level: i16) -> Result<MetadataVersion, ApplyError> {
     let version = MetadataVersion(level);
     if features.metadata_version(version).is_some() {
@@ -163,6 +162,7 @@ fn nonzero_state(state: i8) -> Option<i16> {
     (state != 0).then_some(i16::from(state))
 }
 
+/// Updates the image's `hash` for a feature whose level changes from `old` to `new`. `None` means that it is not finalized.
 fn rehash(hash: &mut u64, name: &str, old: Option<i16>, new: Option<i16>) {
     let level_hash =
         |level: i16| entry_hash::hash_fields("feature", &[name.as_bytes(), &level.to_be_bytes()]);

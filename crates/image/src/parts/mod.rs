@@ -21,7 +21,7 @@ use records::metadata::RecordBody;
 
 use crate::entry_hash;
 
-/// Inserts an entry and updates the hash. The hash is computed from the bytes of the record in this `version`.
+/// Inserts an entry and updates `hash`, the sum of the image's entry hashes. An entry is hashed as a record encoded at `version`.
 pub(crate) fn insert<K: Ord + Clone, R: RecordBody + Text>(
     map: &mut imbl::OrdMap<K, Arc<R>>,
     key: K,
@@ -43,7 +43,6 @@ pub(crate) fn remove<K: Ord + Clone, R: RecordBody + Text>(
     version: i16,
 ) -> Option<Arc<R>> {
     let old = map.remove(key)?;
-
     *hash = hash.wrapping_sub(entry_hash::hash_record(version, &*old));
     Some(old)
 }

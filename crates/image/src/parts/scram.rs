@@ -32,12 +32,11 @@ fn normalize_mechanism(mechanism: i8) -> i8 {
 }
 
 impl ScramImage {
-    /// All credentials, by mechanism and user.
+    /// All credentials, ordered by mechanism and user.
     pub fn iter(&self) -> impl Iterator<Item = &UserScramCredentialRecord> {
         self.credentials.values().map(AsRef::as_ref)
     }
 
-    /// Whether the user has a credential for this mechanism.
     pub fn has(&self, mechanism: i8, user: &str) -> bool {
         self.credentials
             .contains_key(&(normalize_mechanism(mechanism), user.to_owned()))

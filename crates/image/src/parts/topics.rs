@@ -44,7 +44,7 @@ impl TopicImage {
         self.partitions.get(&index).map(AsRef::as_ref)
     }
 
-    /// All partitions by index, as a snapshot would contain them.
+    /// All partitions in index order, as a snapshot would contain them.
     pub fn partitions(&self) -> impl Iterator<Item = &PartitionRecord> {
         self.partitions.values().map(AsRef::as_ref)
     }
@@ -65,22 +65,20 @@ fn topic_hash(name: &str, id: Uuid) -> u64 {
 }
 
 impl TopicsImage {
-    /// Looks up a topic by its name.
     pub fn by_name(&self, name: &str) -> Option<&TopicImage> {
         self.by_id(*self.by_name.get(name)?)
     }
 
-    /// Looks up a topic by its id.
     pub fn by_id(&self, id: Uuid) -> Option<&TopicImage> {
         self.by_id.get(&id).map(AsRef::as_ref)
     }
 
-    /// All topics, by id.
+    /// All topics, ordered by id.
     pub fn iter(&self) -> impl Iterator<Item = &TopicImage> {
         self.by_id.values().map(AsRef::as_ref)
     }
 
-    /// The names of the topics that differ between this image and `other`.
+    /// The names of the topics that differ between this image and `other`. A topic that both images have appears twice.
     pub fn changed_names<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a str> {
         crate::parts::changed_entries(&self.by_id, &other.by_id).map(|(_, topic)| topic.name())
     }
@@ -303,7 +301,7 @@ fn check_directories(
     })
 }
 
-/// Converts a partition to the form in which Kafka stores it: each replica has a log directory, possibly an unknown
+/// Normalizes a partition as Kafka does: each replica has a log directory, possibly an unknown
 /// one, and empty lists of eligible leaders are removed.
 fn normalize(partition: &mut PartitionRecord) {
     if partition.directories.iter().all(|id| *id == MIGRATING) {

@@ -17,7 +17,6 @@ use releases::Release;
 
 const IDS: std::ops::Range<u8> = 0..3;
 
-/// Wraps a record with record version 0.
 fn v0_record(record: impl Into<MetadataRecord>) -> VersionedRecord {
     VersionedRecord::new(0, record)
 }
@@ -210,6 +209,7 @@ fn feature_or_no_op_record() -> impl Strategy<Value = VersionedRecord> {
     ]
 }
 
+/// Applies `records` to an empty image, skipping those that fail.
 fn replay(dialect: &Dialect, records: &[VersionedRecord]) -> MetadataImage {
     let mut image = MetadataImage::empty();
     for record in records {
@@ -369,16 +369,19 @@ fn kraft_version_and_the_migration_state_are_kept_by_3_9_only() {
 #[test]
 fn snapshots_of_3_9_include_the_migration_state_if_supported() {
     let dialect = Dialect::from_rules(&Release::V3_9_2.rules());
-    let names = |level: i16| -> Vec<&'static str> {
+    let record_names = |level: i16| -> Vec<&'static str> {
         let image = replay(&dialect, &[feature_record("metadata.version", level)]);
         let records = image
             .snapshot_records(MetadataVersion(level), &dialect)
             .unwrap();
         records.iter().map(|record| record.record.name()).collect()
     };
-    assert_eq!(names(21), ["FeatureLevelRecord", "ZkMigrationStateRecord"]);
-    assert_eq!(names(7), ["FeatureLevelRecord"]);
-    assert_eq!(names(3), Vec::<&str>::new());
+    assert_eq!(
+        record_names(21),
+        ["FeatureLevelRecord", "ZkMigrationStateRecord"]
+    );
+    assert_eq!(record_names(7), ["FeatureLevelRecord"]);
+    assert_eq!(record_names(3), Vec::<&str>::new());
 }
 
 #[test]

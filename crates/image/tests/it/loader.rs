@@ -41,7 +41,7 @@ impl Fixture {
     fn caught_up() -> Self {
         let mut fixture = Self::controller(Release::V4_4_0);
         fixture.raft.high_watermark = Some(1);
-        fixture.commit(0, &[version(33)]).unwrap();
+        fixture.commit(0, &[metadata_version(33)]).unwrap();
         fixture
     }
 
@@ -65,10 +65,11 @@ impl Fixture {
     }
 }
 
-fn version(level: i16) -> VersionedRecord {
+fn metadata_version(level: i16) -> VersionedRecord {
     feature_record("metadata.version", level)
 }
 
+/// A record for an arbitrary feature, whose level shows which records an image contains.
 fn feature(level: i16) -> VersionedRecord {
     feature_record("transaction.version", level)
 }
@@ -84,7 +85,7 @@ fn no_op() -> VersionedRecord {
 #[test]
 fn nothing_is_published_before_the_high_watermark_is_reached() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
-    assert_eq!(fixture.commit(0, &[version(33)]), Ok(vec![]));
+    assert_eq!(fixture.commit(0, &[metadata_version(33)]), Ok(vec![]));
     fixture.raft.high_watermark = Some(3);
     assert_eq!(fixture.commit(1, &[no_op()]), Ok(vec![]));
     let publications = fixture.commit(2, &[no_op()]).unwrap();
@@ -102,7 +103,7 @@ fn nothing_is_published_before_the_high_watermark_is_reached() {
         publications[0].manifest,
         Manifest::LogDelta { batches: 1, .. }
     ));
-    assert_eq!(fixture.raft.acknowledged_offsets, [1, 2, 3, 4]);
+    assert_eq!(fixture.raft.closed_reader_offsets, [1, 2, 3, 4]);
 }
 
 #[test]
@@ -114,8 +115,7 @@ fn a_control_batch_alone_counts_as_a_record_on_3_9_only() {
     ] {
         let mut fixture = Fixture::controller(release);
         fixture.raft.high_watermark = Some(1);
-        // The flush resets the loader to an image, which counts as a record in 3.9. The publishers check again every
-        // 100 ms, and receive an empty image.
+        // In 3.9, the flush after the commit sets `has_seen_record` without any metadata record, so an empty image is published.
         let publications = fixture.deliver(commit(vec![control_batch(0)])).unwrap();
         assert_eq!(publications.len(), expected_count, "{release}");
         assert_eq!(
@@ -205,7 +205,7 @@ fn a_broker_logs_a_fault_and_continues() {
     let mut fixture = Fixture::new(Release::V4_4_0, FaultPolicy::Logged);
     fixture.raft.high_watermark = Some(3);
     let publications = fixture
-        .commit(0, &[version(33), end(), feature(1)])
+        .commit(0, &[metadata_version(33), end(), feature(1)])
         .unwrap();
     assert_eq!(feature_level(&publications.last().unwrap().image), 1);
     assert_eq!(fixture.loader.faults().len(), 1);
@@ -220,14 +220,14 @@ fn an_unknown_metadata_version_is_fatal() {
         (Release::V4_3_1, 33),
     ] {
         let mut fixture = Fixture::controller(release);
-        let fault = fixture.commit(0, &[version(level)]).unwrap_err();
+        let fault = fixture.commit(0, &[metadata_version(level)]).unwrap_err();
         assert!(
             matches!(fault, LoadingFault::LogRecord { offset: 0, .. }),
             "{release}: {fault}"
         );
     }
     let mut fixture = Fixture::controller(Release::V3_9_2);
-    assert_eq!(fixture.commit(0, &[version(4)]), Ok(vec![]));
+    assert_eq!(fixture.commit(0, &[metadata_version(4)]), Ok(vec![]));
 }
 
 #[test]
@@ -252,7 +252,7 @@ fn metadata_without_a_version_is_an_error_from_4_0_on() {
 
 #[test]
 fn the_checkpoint_at_offset_0_is_loaded_only_up_to_4_2() {
-    let zero_checkpoint = snapshot(OffsetAndEpoch::new(0, 0), &[version(25)]);
+    let zero_checkpoint = snapshot(OffsetAndEpoch::new(0, 0), &[metadata_version(25)]);
     let mut fixture = Fixture::controller(Release::V4_2_1);
     fixture
         .deliver(Event::LoadSnapshot(zero_checkpoint.clone()))
@@ -289,7 +289,7 @@ fn a_snapshot_replaces_the_image_and_discards_an_open_transaction() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
     fixture.raft.high_watermark = Some(3);
     fixture
-        .commit(0, &[version(33), feature(1), begin()])
+        .commit(0, &[metadata_version(33), feature(1), begin()])
         .unwrap();
     fixture.raft.high_watermark = Some(10);
     let id = OffsetAndEpoch::new(10, 2);
@@ -310,7 +310,7 @@ fn a_snapshot_replaces_the_image_and_discards_an_open_transaction() {
 
 #[test]
 fn a_corrupt_snapshot_is_fatal() {
-    let mut reader = snapshot(OffsetAndEpoch::new(4, 1), &[version(33)]);
+    let mut reader = snapshot(OffsetAndEpoch::new(4, 1), &[metadata_version(33)]);
     let mut bytes = reader.bytes.to_vec();
     let at = bytes.len() - 80;
     bytes[at] ^= 1;
@@ -351,7 +351,7 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
         listener: ListenerId(0),
         fault_policy: FaultPolicy::Logged,
     };
-    let [mut model, mut kafka] = [(); 2].map(|()| Fixture {
+    let [mut actual, mut expected] = [(); 2].map(|()| Fixture {
         loader: Loader::new(config, rules),
         ..Fixture::controller(rules.release)
     });
@@ -362,7 +362,7 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
         .iter()
         .map(decode_hex_records)
     {
-        model.commit(offset, &group).unwrap();
+        actual.commit(offset, &group).unwrap();
         offset += group.len() as i64;
     }
     let load = |records| {
@@ -372,17 +372,17 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
         ))
     };
     if let Some(records) = case.get("snapshot") {
-        model.deliver(load(records)).unwrap();
+        actual.deliver(load(records)).unwrap();
     }
-    kafka.deliver(load(&case["image"])).unwrap();
-    let [model, kafka] = [model, kafka].map(|fixture| {
+    expected.deliver(load(&case["image"])).unwrap();
+    let [actual, expected] = [actual, expected].map(|fixture| {
         let image = fixture.loader.image();
         image
             .features()
             .metadata_version()
             .map(|version| image.snapshot_records(version, &image::Dialect::from_rules(rules)))
     });
-    model == kafka
+    actual == expected
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A release with overridden rules. Its name lists the overrides, so the name alone reproduces it.
+//! A release with overridden rules (Kafka behaviours that vary by release), or with real jars. Its name lists the overrides.
 
 use std::cmp::Ordering;
 
@@ -14,6 +14,7 @@ pub struct CustomRelease {
     /// Sorted, with each rule at most once.
     changes: Vec<RuleChange>,
     pub(super) name: String,
+    /// The real Kafka jars that the controllers run; `None` if they run the simulator's model.
     pub(super) jars: Option<Jars>,
 }
 

@@ -32,7 +32,7 @@ impl Release {
         CustomRelease::intern(self.base(), Vec::new(), self.name().to_owned(), jars)
     }
 
-    /// Returns a copy that uses the feature levels and record schemas of `build`.
+    /// Returns a copy that uses the feature levels and record schemas of `build`, a custom build of Kafka.
     #[must_use]
     pub fn with_build(self, build: &'static Build) -> Release {
         let jars = Jars {
@@ -42,7 +42,7 @@ impl Release {
         CustomRelease::intern(self.base(), Vec::new(), self.name().to_owned(), Some(jars))
     }
 
-    /// The feature levels of the release's jars, or else of its release line.
+    /// The feature levels of the release's jars, or else those of its minor version.
     pub fn features(self) -> &'static FeatureTable {
         let build = self.jars().and_then(|jars| jars.build);
         build.map_or(FeatureTable::for_line(self.rule_set().line()), |build| {
@@ -67,7 +67,7 @@ impl Release {
         }
     }
 
-    /// Parses a name such as `4.4.0+jars`. `FromStr` rejects such names, because only scenarios can be bound to jars.
+    /// Parses a name such as `4.4.0+jars`. `FromStr` rejects such names, because only a scenario file can use jars.
     pub fn parse_jars_name(name: &str) -> Option<Release> {
         let (base, number) = name.split_once("+jars")?;
         let base = Release::built_in(base)?;

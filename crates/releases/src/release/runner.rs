@@ -1,4 +1,4 @@
-//! [`Jars`]: the reference from a release to the driver of its jars.
+//! [`Jars`]: links a release to the code that runs real Kafka jars in place of the simulator's model.
 
 use std::any::Any;
 use std::fmt;
@@ -6,14 +6,14 @@ use std::panic::RefUnwindSafe;
 
 use records::build::Build;
 
-/// The driver of the jars. It is type-erased, because its trait is defined in a downstream crate.
+/// The code that executes the jars. It is type-erased, because its trait is defined in a downstream crate.
 pub(super) type Runner = dyn Any + Send + Sync + RefUnwindSafe;
 
 /// The jars of a release. Parsing a release name never sets a runner, so that a scenario file cannot choose code to execute.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Jars {
     pub(super) runner: Option<&'static Runner>,
-    /// `None` if the jars have the feature levels and records of their release line.
+    /// The feature levels and record schemas of a custom Kafka build; `None` if they are those of the published minor version.
     pub(super) build: Option<&'static Build>,
 }
 

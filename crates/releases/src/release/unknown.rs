@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::Release;
 
-/// The oldest `(major, minor)` whose directories a modelled release can start on: `KRaft` became ready for production in 3.3.
+/// The oldest `(major, minor)` whose log directories kraftsim can read: `KRaft` became ready for production in 3.3.
 const OLDEST_READABLE: (u32, u32) = (3, 3);
 
 /// There is no release with this name.
@@ -27,7 +27,7 @@ impl UnknownRelease {
         }
     }
 
-    /// An explanation if the name is a version that is not modelled; `None` if it is a misspelling. It suggests no substitute,
+    /// An explanation if the name is a version that is not modelled; `None` if it is a misspelling. The text suggests no substitute,
     /// because even patch releases differ in what they accept (KAFKA-18281).
     pub fn not_modelled(&self) -> Option<String> {
         let input = self.given.split('+').next()?;
@@ -39,7 +39,7 @@ impl UnknownRelease {
         }
         let version = version.trim_start_matches("cp-");
         let (major, minor) = major_minor(version)?;
-        let (line, origin) = match confluent_to_kafka(major, minor) {
+        let (line, confluent_note) = match confluent_to_kafka(major, minor) {
             Some(line @ (kafka_major, kafka_minor)) => (
                 line,
                 format!(
@@ -49,7 +49,7 @@ impl UnknownRelease {
             None => ((major, minor), String::new()),
         };
         Some(format!(
-            "release `{input}` is not modelled{origin}{}",
+            "release `{input}` is not modelled{confluent_note}{}",
             advice_for_line(line)
         ))
     }
@@ -69,7 +69,7 @@ fn confluent_to_kafka(major: u32, minor: u32) -> Option<(u32, u32)> {
     }
 }
 
-/// The advice that ends the error message for an unmodelled release with this `(major, minor)`.
+/// The advice that ends the error message for an unmodelled release. `line` is its `(major, minor)` version.
 fn advice_for_line(line: (u32, u32)) -> String {
     let names = Release::ALL.map(Release::name);
     let same_line: Vec<&str> = names
@@ -130,10 +130,10 @@ mod tests {
         ] {
             let explanation = explanation(input).replace(input, "");
             for release in Release::ALL {
-                let is_same = release.rule_set().name() == line;
+                let is_same_line = release.rule_set().name() == line;
                 assert_eq!(
                     explanation.contains(release.name()),
-                    is_same,
+                    is_same_line,
                     "{input}: {explanation}"
                 );
             }

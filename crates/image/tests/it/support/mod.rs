@@ -19,7 +19,7 @@ use records::{NodeId, OffsetAndEpoch};
 #[derive(Default)]
 pub(crate) struct FakeRaft {
     pub high_watermark: Option<i64>,
-    pub acknowledged_offsets: Vec<i64>,
+    pub closed_reader_offsets: Vec<i64>,
 }
 
 impl RaftClient for FakeRaft {
@@ -68,7 +68,7 @@ impl RaftClient for FakeRaft {
         vec![NodeId(1)]
     }
     fn close_reader(&mut self, _listener: ListenerId, next_offset: i64) {
-        self.acknowledged_offsets.push(next_offset);
+        self.closed_reader_offsets.push(next_offset);
     }
 }
 
