@@ -252,7 +252,7 @@ pub(crate) fn process_heartbeat(
             }
         }
     }
-    heartbeats.touch(now, id, next.is_fenced(), heartbeat.metadata_offset);
+    heartbeats.update(now, id, next.is_fenced(), heartbeat.metadata_offset);
     if view.supports(Capability::DirectoryAssignment) {
         handle_offline_directories(view, &registered, &heartbeat.offline_log_dirs, &mut records)?;
     }

@@ -28,7 +28,7 @@ pub struct OutOfOrder {
 }
 
 impl<E> DeferredEvents<E> {
-    /// Adds an event that waits for `offset`.
+    /// Adds an event that waits for `offset`. Fails if a pending event waits for a higher offset.
     pub fn add(&mut self, offset: i64, event: E) -> Result<(), OutOfOrder> {
         if let Some(highest) = self
             .highest_pending_offset()

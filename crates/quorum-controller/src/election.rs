@@ -72,6 +72,7 @@ pub(crate) fn elect_leaders(
     ))
 }
 
+/// Runs the requested election for one partition. The outer error fails the whole request, the inner one only this partition.
 fn elect_leader(
     view: View<'_>,
     topic: &str,
@@ -118,7 +119,7 @@ pub(crate) fn has_leader(partition: &PartitionRecord) -> bool {
     partition.leader >= 0
 }
 
-/// Pairs the records with whether the limit was reached, so that elections may remain.
+/// Pairs the records with `MoreWork::Maybe` if the run stopped at `MAX_ELECTIONS`, because more elections may be needed.
 fn with_more_work(records: Vec<VersionedRecord>) -> (Vec<VersionedRecord>, MoreWork) {
     if records.len() >= MAX_ELECTIONS {
         (records, MoreWork::Maybe)

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, VecDeque};
 
 use determinism::Time;
 
-/// Events in the order in which they run: first the deferred events that are due, and then the waiting events. New
-/// events can be added at both ends.
+/// Events in the order in which they run: first the deferred events (added by `schedule`) whose deadline has come, and then
+/// the waiting events (added by `append` or `prepend`), which have no deadline.
 ///
-/// Deferred events have a tag. If a tag is scheduled again, the earlier of the two deadlines applies, like Kafka's
+/// Deferred events have a tag of type `T`. If a tag is scheduled again, the earlier of the two deadlines applies, like Kafka's
 /// `EarliestDeadlineFunction`. As in Kafka, a deadline that is already taken is moved later by one nanosecond.
 #[derive(Clone, Debug)]
 pub struct EventQueue<T, E> {
@@ -36,7 +36,6 @@ impl<T, E> Default for EventQueue<T, E> {
 pub struct Rejected<E>(pub E);
 
 impl<T: Ord + Copy, E> EventQueue<T, E> {
-    /// Adds an event at the end.
     pub fn append(&mut self, now: Time, event: E) -> Result<(), Rejected<E>> {
         if self.closed {
             return Err(Rejected(event));
@@ -85,7 +84,6 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         }
     }
 
-    /// Whether there is a deferred event with this tag.
     pub fn is_scheduled(&self, tag: T) -> bool {
         self.deadlines.contains_key(&tag)
     }

@@ -13,7 +13,7 @@ pub use crate::compat::CountedFault;
 /// A fault that terminates the process.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FatalFault {
-    /// The activation cannot determine its records.
+    /// The controller cannot generate the records that it must write on becoming active.
     #[error("cannot complete the activation of the controller: {0}")]
     Activation(#[from] ActivationError),
     /// The active controller cannot replay one of its own records.
@@ -80,7 +80,7 @@ pub enum CheckpointError {
     /// The snapshot's bootstrap records are not valid.
     #[error(transparent)]
     Bootstrap(#[from] BootstrapError),
-    /// The offset state does not allow the load, for example during another load.
+    /// `OffsetControl` rejects the load, for example because another snapshot is being loaded.
     #[error(transparent)]
     Offsets(#[from] OffsetError),
 }
@@ -88,7 +88,7 @@ pub enum CheckpointError {
 /// A non-fatal fault, which Kafka logs and counts in a metric. The controller may renounce leadership as a result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NonFatalFault {
-    /// The event that was running.
+    /// The name of the controller event that failed.
     pub event: String,
     pub text: String,
 }

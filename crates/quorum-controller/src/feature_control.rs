@@ -67,11 +67,12 @@ pub(crate) fn update_features(
     for update in &updates {
         proposed_levels.insert(update.feature.clone(), update.level);
     }
-    let has_side_effect = request.execution == Execution::Apply
+    // Raft upgrades kraft.version immediately, so that upgrade stays even if another feature of the request is refused.
+    let may_apply_partially = request.execution == Execution::Apply
         && updates.len() > 1
         && updates.iter().any(|update| update.feature == KRAFT_VERSION)
         && view.rules.controller.kraft_version_update == KRaftVersionUpdate::ByRaft;
-    if has_side_effect && view.rules.safeguards.update_is_checked_first.is_present() {
+    if may_apply_partially && view.rules.safeguards.update_is_checked_first.is_present() {
         let dry_run = UpdateFeatures {
             execution: Execution::ValidateOnly,
             ..request.clone()
@@ -120,6 +121,7 @@ pub(crate) fn update_features(
     }
     let response = match view.rules.controller.feature_updates {
         FeatureUpdates::AllOrNothing => ControllerResponse::FeaturesUpdated,
+        // Each feature succeeds or fails independently.
         FeatureUpdates::EachForItself => ControllerResponse::Features(results),
     };
     Ok((ControllerResult::atomic(records), Ok(response)))
@@ -334,7 +336,7 @@ fn in_java_map_order(updates: &[FeatureUpdate]) -> Vec<&FeatureUpdate> {
     unique
 }
 
-/// Updates kraft.version through Raft, which writes control records. The `NoOpRecord` provides an offset whose commit can be awaited.
+/// Updates kraft.version through Raft. An upgrade returns a `NoOpRecord`, whose commit the response awaits; `None` means no change.
 fn update_kraft_version(
     now: Time,
     epoch: i32,

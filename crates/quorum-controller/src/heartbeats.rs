@@ -14,7 +14,6 @@ use crate::sessions::{BrokerIdAndEpoch, HeartbeatTimes, UnfencedList};
 /// The shutdown offset of a broker that is not shutting down.
 const NO_SHUTDOWN: i64 = -1;
 
-/// The state of a broker from the controller's point of view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BrokerState {
     Fenced,
@@ -34,7 +33,7 @@ impl BrokerState {
 pub(crate) struct HeartbeatFlags {
     pub(crate) wants_fence: bool,
     pub(crate) wants_shutdown: bool,
-    /// Whether the broker has read its own registration.
+    /// Whether the broker has replayed the metadata log up to its own registration record.
     pub(crate) is_caught_up: bool,
 }
 
@@ -136,10 +135,10 @@ impl Heartbeats {
             metadata_offset: -1,
             shutdown_offset: NO_SHUTDOWN,
         });
-        self.touch(now, id, fenced, metadata_offset);
+        self.update(now, id, fenced, metadata_offset);
     }
 
-    pub(crate) fn touch(&mut self, now: Time, id: NodeId, fenced: bool, metadata_offset: i64) {
+    pub(crate) fn update(&mut self, now: Time, id: NodeId, fenced: bool, metadata_offset: i64) {
         let Some(broker) = self.brokers.get_mut(&id) else {
             return;
         };
@@ -178,7 +177,7 @@ impl Heartbeats {
         }
     }
 
-    /// Begins the shutdown of a broker. It can stop when all other brokers have read the log up to `offset`.
+    /// Begins the shutdown of a broker. It can stop when all active brokers have read the log up to `offset`.
     pub(crate) fn begin_controlled_shutdown(&mut self, id: NodeId, offset: i64) {
         if let Some(broker) = self.brokers.get_mut(&id) {
             self.active.remove(&(broker.metadata_offset, id));
@@ -231,7 +230,7 @@ impl Heartbeats {
         Some((current, next))
     }
 
-    /// The earliest session expiry in Kafka 3.9. `None` if there is no session, or in later releases, which poll instead.
+    /// The earliest session expiry. `None` if there is no session, and since Kafka 4.0, which checks sessions periodically instead.
     pub(crate) fn next_expiry(&self) -> Option<Time> {
         match &self.sessions {
             Sessions::Unfenced(list) => list.next_expiry(),
@@ -239,7 +238,8 @@ impl Heartbeats {
         }
     }
 
-    /// Removes and returns a broker whose session has expired. The epoch is `None` if sessions are not stored by epoch.
+    /// The id and epoch of a broker whose session has expired. Since Kafka 4.0, this removes the session. In 3.9, the epoch is
+    /// `None`, and the session remains until the broker is fenced.
     pub(crate) fn take_expired(&mut self, now: Time) -> Option<(NodeId, Option<i64>)> {
         match &mut self.sessions {
             Sessions::Unfenced(list) => list.first_expired(now).map(|id| (id, None)),
@@ -276,7 +276,7 @@ mod tests {
         let mut heartbeats = heartbeats_of(Release::V4_4_0);
         for id in [11, 12] {
             heartbeats.register(ms(0), NodeId(id), false);
-            heartbeats.touch(ms(0), NodeId(id), false, 7);
+            heartbeats.update(ms(0), NodeId(id), false, 7);
         }
         let wants_shutdown = HeartbeatFlags {
             wants_fence: false,
@@ -293,7 +293,7 @@ mod tests {
         assert_eq!(next(&heartbeats, false), BrokerState::ShutdownNow);
         heartbeats.begin_controlled_shutdown(BROKER.id, 9);
         assert_eq!(next(&heartbeats, false), BrokerState::ControlledShutdown);
-        heartbeats.touch(ms(1), NodeId(12), false, 9);
+        heartbeats.update(ms(1), NodeId(12), false, 9);
         assert_eq!(next(&heartbeats, false), BrokerState::ShutdownNow);
     }
 

@@ -21,7 +21,7 @@ impl<'a, V> JavaMap<'a, V> {
         }
     }
 
-    /// A map of these entries. The last value of a key applies.
+    /// Builds a map from `entries`. If a key occurs more than once, its last value wins.
     pub(crate) fn from_entries(
         table: HashTable,
         entries: impl IntoIterator<Item = (&'a str, V)>,

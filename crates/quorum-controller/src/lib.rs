@@ -2,7 +2,7 @@
 //!
 //! [`Controller`] is the quorum controller of one node as a pure state machine. It receives events from raft
 //! (`listener::Event`), writes through `listener::RaftClient`, and keeps its state as an `image::MetadataImage`. To
-//! revert, it returns to an earlier version of this image.
+//! undo uncommitted records, it reverts to an earlier version of this image.
 //!
 //! This crate contains no Raft elections, file access, clocks or networking. All differences between Kafka releases
 //! come from `releases::Rules`.
@@ -12,13 +12,13 @@
 //! [`activation`] (the first write) and [`bootstrap`] (the source of the first records of a new cluster); `view` (the
 //! input of the control managers); the control managers, with one file for each kind of request: `feature_control`,
 //! `cluster_control`, `broker_control`, `topic_control`, `partition_control`, `config_control`, `acl_control`,
-//! `scram_control`, `quota_control`, `election`, `alter_partition` and
-//! `reassignment_control`; most of them use `replication_control` and `partition_change`; `control_state` (the state
-//! with its indexes); [`offset_control`] and [`timeline`] (committed and stable offsets, and reverts); `heartbeats`;
+//! `scram_control`, `quota_control`, `election`, `alter_partition` and `reassignment_control`; their shared helpers
+//! `replication_control` and `partition_change`; `control_state` (the state with its indexes); [`offset_control`] and
+//! [`timeline`] (committed and stable offsets, and reverts); `heartbeats`;
 //! [`registration_manager`] (how a controller registers itself); [`event_queue`] and [`deferred_events`].
 //!
 //! A control manager takes a view and a request, and returns records and a response. The controller depends on the
-//! managers, but they do not depend on the controller. A test in `tests/source` enforces this rule.
+//! managers, but they do not depend on the controller. A test in the workspace's `tests/source` enforces this rule.
 //!
 //! ```
 //! use listener::ListenerId;

@@ -48,30 +48,30 @@ pub enum OffsetError {
 #[derive(Clone, Debug)]
 pub struct OffsetControl<S> {
     timeline: Timeline<S>,
+    /// Whether only committed markers (`AsCommitted`) or also uncommitted ones (`AsWritten`) decide if a transaction is open.
     failover_rule: TransactionAfterLeadership,
-    current_snapshot: Option<OffsetAndEpoch>,
+    loading_snapshot: Option<OffsetAndEpoch>,
     last_committed_offset: i64,
     last_committed_epoch: i32,
     last_stable_offset: i64,
     transaction_start_offset: Option<i64>,
     /// For each transaction marker: its offset, and the start offset of the transaction that is open after the marker.
     /// Of the committed markers, only the latest is kept.
-    transactions: Vec<(i64, Option<i64>)>,
+    markers: Vec<(i64, Option<i64>)>,
     next_write_offset: Option<i64>,
 }
 
 impl<S: Revert> OffsetControl<S> {
-    /// The offsets before any record was read.
     pub fn new(initial: S, failover_rule: TransactionAfterLeadership) -> Self {
         OffsetControl {
             timeline: Timeline::new(initial),
             failover_rule,
-            current_snapshot: None,
+            loading_snapshot: None,
             last_committed_offset: -1,
             last_committed_epoch: -1,
             last_stable_offset: -1,
             transaction_start_offset: None,
-            transactions: Vec::new(),
+            markers: Vec::new(),
             next_write_offset: None,
         }
     }
@@ -103,7 +103,6 @@ impl<S: Revert> OffsetControl<S> {
         self.last_stable_offset
     }
 
-    /// Start offset of the open transaction; `None` if there is none.
     pub fn transaction_start_offset(&self) -> Option<i64> {
         self.transaction_start_offset
     }
@@ -134,7 +133,7 @@ impl<S: Revert> OffsetControl<S> {
         if self.failover_rule == TransactionAfterLeadership::AsCommitted {
             self.transaction_start_offset = self.open_transaction_at_commit();
             let committed = self.last_committed_offset;
-            self.transactions.retain(|(offset, _)| *offset <= committed);
+            self.markers.retain(|(offset, _)| *offset <= committed);
         }
         let mut offset = self.standby_offset();
         // Aborting a transaction drops the saved states inside that transaction. Reverting to the stable offset instead is safe,
@@ -147,7 +146,7 @@ impl<S: Revert> OffsetControl<S> {
 
     /// Start offset of the transaction that is open after the last committed record.
     fn open_transaction_at_commit(&self) -> Option<i64> {
-        let first = self.transactions.first();
+        let first = self.markers.first();
         let (_, open) = first.filter(|(offset, _)| *offset <= self.last_committed_offset)?;
         *open
     }
@@ -167,9 +166,9 @@ impl<S: Revert> OffsetControl<S> {
         self.last_committed_offset = last_offset;
         self.last_committed_epoch = epoch;
         let committed_count = self
-            .transactions
+            .markers
             .partition_point(|(offset, _)| *offset <= last_offset);
-        self.transactions.drain(..committed_count.saturating_sub(1));
+        self.markers.drain(..committed_count.saturating_sub(1));
         let open_start = match self.failover_rule {
             TransactionAfterLeadership::AsCommitted => self.open_transaction_at_commit(),
             TransactionAfterLeadership::AsWritten => self.transaction_start_offset,
@@ -196,24 +195,25 @@ impl<S: Revert> OffsetControl<S> {
 
     /// Begins to load a snapshot, which replaces the whole state.
     pub fn begin_load_snapshot(&mut self, id: OffsetAndEpoch) -> Result<(), OffsetError> {
-        if let Some(current) = self.current_snapshot {
+        if let Some(current) = self.loading_snapshot {
             return Err(OffsetError::NestedSnapshot { new: id, current });
         }
-        self.current_snapshot = Some(id);
+        self.loading_snapshot = Some(id);
         self.timeline.reset();
         self.last_committed_offset = -1;
         self.last_committed_epoch = -1;
         self.last_stable_offset = -1;
         self.transaction_start_offset = None;
-        self.transactions.clear();
+        self.markers.clear();
         self.next_write_offset = None;
         Ok(())
     }
 
-    /// Completes loading a snapshot. In Kafka, the snapshot's *exclusive* end offset counts as committed and stable.
+    /// Completes loading a snapshot. `rule` selects the offset that becomes committed and stable: that of the snapshot's last
+    /// record, or, as in Kafka, its *exclusive* end offset.
     pub fn end_load_snapshot(&mut self, rule: CheckpointState) -> Result<(), OffsetError> {
         let id = self
-            .current_snapshot
+            .loading_snapshot
             .take()
             .ok_or(OffsetError::NoSnapshot)?;
         let last_offset = match rule {
@@ -231,7 +231,7 @@ impl<S: Revert> OffsetControl<S> {
 
     /// Begins a transaction, and saves the state before it.
     pub fn begin_transaction(&mut self, offset: i64) -> Result<(), OffsetError> {
-        if self.current_snapshot.is_some() {
+        if self.loading_snapshot.is_some() {
             return Err(OffsetError::TransactionInSnapshot("BeginTransactionRecord"));
         }
         if let Some(open) = self.transaction_start_offset {
@@ -239,7 +239,7 @@ impl<S: Revert> OffsetControl<S> {
         }
         self.timeline.create_snapshot(offset - 1)?;
         self.transaction_start_offset = Some(offset);
-        self.transactions.push((offset, Some(offset)));
+        self.markers.push((offset, Some(offset)));
         Ok(())
     }
 
@@ -255,12 +255,13 @@ impl<S: Revert> OffsetControl<S> {
         Ok(self.timeline.revert_to(start - 1)?)
     }
 
+    /// Clears the open transaction and returns its start offset. `record` names the marker for error messages.
     fn close_transaction(&mut self, record: &'static str, offset: i64) -> Result<i64, OffsetError> {
-        if self.current_snapshot.is_some() {
+        if self.loading_snapshot.is_some() {
             return Err(OffsetError::TransactionInSnapshot(record));
         }
         let open = self.transaction_start_offset.take();
-        self.transactions.push((offset, None));
+        self.markers.push((offset, None));
         open.ok_or(OffsetError::NoOpenTransaction { record, offset })
     }
 }

@@ -15,10 +15,9 @@ use crate::reassignment::{Reassignment, is_subset};
 pub(crate) const NO_LEADER_CHANGE: i32 = -2;
 /// Value of `leaderRecoveryState` in a record that does not change this state.
 const NO_RECOVERY_STATE_CHANGE: i8 = -1;
-/// The leader was elected uncleanly and has not recovered yet.
+/// Value of `leaderRecoveryState` for a leader that was elected uncleanly and has not recovered yet.
 pub(crate) const RECOVERING: i8 = 1;
 
-/// How a leader is chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Election {
     /// The first replica, if it can lead.
@@ -42,7 +41,7 @@ pub(crate) struct ChangeContext<'a> {
     pub(crate) record_version: i16,
     /// `min.insync.replicas` of the topic, but at most its number of replicas.
     pub(crate) min_isr: i32,
-    /// Whether a broker can lead this partition.
+    /// Whether the broker's state allows it to lead this partition, regardless of whether its replica is in sync.
     pub(crate) may_lead: &'a dyn Fn(i32) -> bool,
     /// The log directory that a broker chooses for a new replica.
     pub(crate) default_directory: &'a dyn Fn(i32) -> Uuid,
@@ -118,6 +117,7 @@ impl<'a> PartitionChange<'a> {
         self.complete_reassignment();
         self.populate_elr();
         self.elect(&mut record);
+        // Writing the current leader into the record bumps the leader epoch.
         let removes_replica = !is_subset(&self.partition.replicas, &self.replicas);
         if record.leader == NO_LEADER_CHANGE && removes_replica {
             record.leader = self.partition.leader;
@@ -130,7 +130,7 @@ impl<'a> PartitionChange<'a> {
         {
             record.isr = Some(self.isr.clone());
         }
-        self.bump_for_isr_shrink(&mut record);
+        self.bump_epoch_on_isr_shrink(&mut record);
         self.write_last_known_leader(&mut record);
         self.write_assignment(&mut record);
         if self.recovery_state != self.partition.leader_recovery_state {
@@ -153,7 +153,7 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// If the ISR falls below its minimum, the replicas that leave it become eligible leaders.
+    /// If the ISR falls below its minimum, the replicas that leave it become eligible leader replicas (ELR).
     fn populate_elr(&mut self) {
         if !self.context.is_elr_enabled {
             return;
@@ -177,7 +177,7 @@ impl<'a> PartitionChange<'a> {
             .collect();
     }
 
-    fn may_lead(&self, replica: i32) -> bool {
+    fn is_clean_candidate(&self, replica: i32) -> bool {
         let is_in_sync =
             self.isr.contains(&replica) || (self.isr.is_empty() && self.elr.contains(&replica));
         is_in_sync && (self.context.may_lead)(replica)
@@ -201,16 +201,16 @@ impl<'a> PartitionChange<'a> {
     fn find_leader(&self) -> ElectionResult {
         let current = self.partition.leader;
         let preferred = self.replicas.first().copied().unwrap_or(NO_LEADER);
-        if self.election == Election::Preferred && self.may_lead(preferred) {
+        if self.election == Election::Preferred && self.is_clean_candidate(preferred) {
             return ElectionResult::Clean(preferred);
         }
-        if self.may_lead(current) {
+        if self.is_clean_candidate(current) {
             return ElectionResult::Clean(current);
         }
         let candidate = self
             .replicas
             .iter()
-            .find(|replica| self.may_lead(**replica));
+            .find(|replica| self.is_clean_candidate(**replica));
         if let Some(leader) = candidate {
             return ElectionResult::Clean(*leader);
         }
@@ -258,7 +258,8 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    fn bump_for_isr_shrink(&self, record: &mut PartitionChangeRecord) {
+    fn bump_epoch_on_isr_shrink(&self, record: &mut PartitionChangeRecord) {
+        // `WhenWanted` compares with the target ISR, `WhenWritten` only with an ISR that the record contains.
         let isr = match (&record.isr, self.context.rules.isr_shrink_epoch) {
             (_, IsrShrinkEpoch::WhenWanted) => &self.isr,
             (Some(isr), IsrShrinkEpoch::WhenWritten) => isr,

@@ -110,7 +110,7 @@ fn add_partitions(
     Ok(())
 }
 
-/// The topic's replication factor. Unfixed Kafka releases take it from the first partition in hash order, not always partition 0.
+/// The replica count of partition 0, or, with bug KAFKA-21252, of the first partition in hash order. `None` without partitions.
 fn replication_factor(view: View<'_>, topic: &TopicImage) -> Option<usize> {
     let safeguards = &view.rules.safeguards;
     if safeguards.factor_is_of_partition_zero.is_present() {
@@ -124,5 +124,5 @@ fn replication_factor(view: View<'_>, topic: &TopicImage) -> Option<usize> {
     for partition in topic.partitions().chain(updated_partition) {
         table.insert(partition.partition_id, partition.replicas.len());
     }
-    table.in_order().first().map(|(_, replicas)| **replicas)
+    table.in_order().first().map(|(_, count)| **count)
 }

@@ -19,12 +19,12 @@ pub enum PeriodicTask {
     GeneratePeriodicPerformanceMessage,
 }
 
-/// The scheduling state of an election task in Kafka 3.9.
+/// The scheduling state of `ElectPreferred` or `ElectUnclean` in Kafka 3.9.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TaskSchedule {
     /// The task is scheduled. A failed task also stays in this state.
     Scheduled,
-    /// The task is not scheduled, and its next run can wait.
+    /// The task is not scheduled, and will next run after its regular interval.
     Deferred,
     /// The task is not scheduled, and must run again immediately.
     Immediately,

@@ -13,7 +13,7 @@ use crate::request::{AlterClientQuotas, ControllerResponse, Outcomes, QuotaChang
 use crate::result::{ControllerResult, WriteFailure, check_record_limit};
 use crate::view::View;
 
-/// A quota name and its maximum if it is integral; `None` if fractional (`4.4:server-common/…/config/QuotaConfig.java`).
+/// A quota name, with `Some(maximum)` if values must be whole numbers, or else `None` (`4.4:server-common/…/config/QuotaConfig.java`).
 type QuotaKey = (&'static str, Option<f64>);
 
 /// `Long.MAX_VALUE` as a double.

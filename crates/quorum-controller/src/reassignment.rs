@@ -14,7 +14,6 @@ pub(crate) struct Reassignment<'a> {
     pub(crate) adding: &'a [i32],
 }
 
-/// Whether a partition is being reassigned.
 pub(crate) fn is_in_progress(partition: &PartitionRecord) -> bool {
     !partition.removing_replicas.is_empty() || !partition.adding_replicas.is_empty()
 }

@@ -43,7 +43,7 @@ pub struct RegistrationManager {
     rng: Rng,
 }
 
-/// Whether the published metadata.version supports registrations.
+/// Whether the metadata.version in the latest published metadata image supports controller registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PublishedVersion {
     Unknown,
@@ -58,8 +58,7 @@ enum RequestState {
     Idle,
     /// A request waits to be sent.
     Outgoing,
-    /// A request was sent.
-    Pending,
+    AwaitingReply,
 }
 
 /// The delay after the first failure. Each further failure doubles it (`ExponentialBackoff(100, 2, 120000, 0.02)`).
@@ -67,7 +66,7 @@ const FIRST_BACKOFF_MS: u64 = 100;
 const MAX_BACKOFF_MS: u64 = 120_000;
 
 impl RegistrationManager {
-    /// Creates a manager. `rng` provides the backoff jitter.
+    /// `rng` provides the backoff jitter.
     pub fn new(config: RegistrationConfig, rules: &Rules, rng: Rng) -> Self {
         RegistrationManager {
             registration: ControllerRegistration {
@@ -75,7 +74,7 @@ impl RegistrationManager {
                 incarnation_id: config.incarnation_id,
                 zk_migration_ready: config.zk_migration_ready,
                 endpoints: config.endpoints,
-                features: features_in_order(rules, config.unstable_feature_versions),
+                features: advertised_features(rules, config.unstable_feature_versions),
             },
             version: PublishedVersion::Unknown,
             registered: false,
@@ -107,7 +106,7 @@ impl RegistrationManager {
         if publication.delta.has(Part::Features) {
             let features = self.features;
             let version = publication.image.features().metadata_version().or(
-                // In 3.9, the image has the oldest version until a record contains another one.
+                // Until a record sets metadata.version, Kafka 3.9 publishes the oldest supported version.
                 match self.missing_version {
                     MissingMetadataVersion::Published => Some(features.minimum_supported),
                     MissingMetadataVersion::Fault => None,
@@ -134,7 +133,7 @@ impl RegistrationManager {
         if self.request != RequestState::Outgoing {
             return None;
         }
-        self.request = RequestState::Pending;
+        self.request = RequestState::AwaitingReply;
         Some(self.registration.clone())
     }
 
@@ -155,7 +154,7 @@ impl RegistrationManager {
         self.schedule_retry(now);
     }
 
-    /// The time at which `poll_event` has work.
+    /// The time at which `poll_event` retries the registration; `None` if no retry is scheduled.
     pub fn next_event_at(&self) -> Option<Time> {
         self.retry_at
     }
@@ -197,8 +196,8 @@ impl RegistrationManager {
     }
 }
 
-/// The features in the order of the registration record.
-fn features_in_order(
+/// The features that this node supports, with their level ranges, in the order of the registration record.
+fn advertised_features(
     rules: &Rules,
     unstable: UnstableFeatureVersions,
 ) -> Vec<(String, VersionRange)> {

@@ -1,4 +1,4 @@
-//! Checks that the control managers make during replay. A failure is fatal on both active and standby controllers.
+//! Validates records on replay, as Kafka's control managers do. A failure is fatal on both active and standby controllers.
 //!
 //! These checks add to the validation of the metadata image (`image::ApplyError`).
 
@@ -83,7 +83,6 @@ pub(crate) fn check(view: View<'_>, record: &MetadataRecord) -> Result<(), Repla
     }
 }
 
-/// Checks that this node supports the feature level.
 fn check_supported(view: View<'_>, feature: &FeatureLevelRecord) -> Result<(), ReplayError> {
     let range = view.supported_range(&feature.name);
     if range.contains(feature.feature_level) {
@@ -159,19 +158,19 @@ fn check_topic(view: View<'_>, record: &TopicRecord) -> Result<(), ReplayError> 
     Ok(())
 }
 
-/// Checks that the name of a broker resource is a node id, in releases that parse the name when they add the resource.
+/// Checks that a per-broker config resource is named by a node id. Only some releases check this, and only for a new resource.
 fn check_config(view: View<'_>, record: &ConfigRecord) -> Result<(), ReplayError> {
     let name = &record.resource_name;
     match view.rules.replication.configured_node_names {
         ConfiguredNodeNames::Any => return Ok(()),
         ConfiguredNodeNames::NodeIds => {}
     }
-    let is_node = record.resource_type == BROKER && !name.is_empty();
+    let is_per_node = record.resource_type == BROKER && !name.is_empty();
     let mut existing = view
         .image()
         .configs()
         .for_resource(record.resource_type, name);
-    if is_node && name.parse::<i32>().is_err() && existing.next().is_none() {
+    if is_per_node && name.parse::<i32>().is_err() && existing.next().is_none() {
         return Err(ReplayError::NotANodeId { name: name.clone() });
     }
     Ok(())

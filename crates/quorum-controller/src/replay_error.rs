@@ -33,12 +33,12 @@ pub enum ReplayError {
         directory: Uuid,
         owner: NodeId,
     },
-    /// The record removes the same log directory of a broker twice.
+    /// The broker's existing registration, which the record changes or removes, lists the same log directory twice.
     #[error("broker {broker} was registered with log directory {directory} twice")]
     DirectoryTwice { broker: NodeId, directory: Uuid },
     #[error("there is a topic `{name}` already")]
     DuplicateTopic { name: String },
-    /// The record configures a node, but its name is not a number (4.0+).
+    /// The record sets a per-node config, but its resource name is not a number (Kafka 4.0 and later).
     #[error("`{name}` has a configuration as a node, but is no node id")]
     NotANodeId { name: String },
     /// The next producer id does not increase. `given` is the value in the record.
@@ -60,7 +60,7 @@ pub enum ReplayError {
         topic: Uuid,
         partition: i32,
     },
-    /// The image refuses the record.
+    /// The record cannot be applied to the metadata image.
     #[error(transparent)]
     Apply(#[from] ApplyError),
     /// A transaction marker is out of place, or an in-memory snapshot operation failed.

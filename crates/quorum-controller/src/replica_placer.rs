@@ -12,7 +12,6 @@ pub(crate) struct UsableBroker {
     pub(crate) is_fenced: bool,
 }
 
-/// Why replicas cannot be placed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum PlacementError {
     #[error("the replication factor {0} is not positive")]
@@ -29,34 +28,35 @@ pub(crate) enum PlacementError {
 #[derive(Clone, Debug, Default)]
 struct BrokerList {
     brokers: Vec<i32>,
-    index: usize,
-    offset: usize,
-    /// The placement round of the last `next` call. Kafka calls it an epoch, but it is unrelated to broker and leader epochs.
-    epoch: usize,
+    used_count: usize,
+    start: usize,
+    /// The placement round (Kafka: `epoch`) of the last `next` call. Each round places one partition.
+    round: usize,
 }
 
 impl BrokerList {
     fn initialize(&mut self, rng: &mut Draws) {
         if !self.brokers.is_empty() {
             self.brokers.sort_unstable();
-            self.offset = random_index(rng, self.brokers.len());
+            self.start = random_index(rng, self.brokers.len());
         }
     }
 
-    fn next(&mut self, epoch: usize) -> Option<i32> {
+    /// The next broker that `round` has not used yet; `None` if it has used all of them.
+    fn next(&mut self, round: usize) -> Option<i32> {
         if self.brokers.is_empty() {
             return None;
         }
-        if self.epoch != epoch {
-            self.epoch = epoch;
-            self.index = 0;
-            self.offset = (self.offset + 1) % self.brokers.len();
+        if self.round != round {
+            self.round = round;
+            self.used_count = 0;
+            self.start = (self.start + 1) % self.brokers.len();
         }
-        if self.index >= self.brokers.len() {
+        if self.used_count >= self.brokers.len() {
             return None;
         }
-        let position = (self.index + self.offset) % self.brokers.len();
-        self.index += 1;
+        let position = (self.used_count + self.start) % self.brokers.len();
+        self.used_count += 1;
         Some(self.brokers[position])
     }
 }
@@ -75,8 +75,8 @@ struct Racks {
     rotation: Vec<usize>,
     broker_count: usize,
     unfenced_count: usize,
-    epoch: usize,
-    offset: usize,
+    round: usize,
+    start: usize,
 }
 
 impl Racks {
@@ -109,7 +109,7 @@ impl Racks {
         }
         let mut rotation: Vec<usize> = (0..racks.len()).collect();
         rotation.sort_by(|left, right| racks[*left].name.cmp(&racks[*right].name));
-        let offset = if rotation.is_empty() {
+        let start = if rotation.is_empty() {
             0
         } else {
             random_index(rng, rotation.len())
@@ -119,49 +119,49 @@ impl Racks {
             rotation,
             broker_count,
             unfenced_count,
-            epoch: 0,
-            offset,
+            round: 0,
+            start,
         }
     }
 
     /// Places one partition. The first replica goes to an unfenced broker, and the others to the next brokers in turn.
     fn place(&mut self, replica_count: usize, rng: &mut Draws) -> Vec<i32> {
-        if self.epoch == self.unfenced_count && self.unfenced_count > 1 {
+        if self.round == self.unfenced_count && self.unfenced_count > 1 {
             self.shuffle(rng);
-            self.epoch = 0;
+            self.round = 0;
         }
         let rack_count = self.rotation.len();
-        if self.offset == rack_count {
-            self.offset = 0;
+        if self.start == rack_count {
+            self.start = 0;
         }
         let mut placement = Vec::with_capacity(replica_count);
         let mut first_rack = None;
-        for rack_index in (0..rack_count).map(|step| (self.offset + step) % rack_count) {
+        for rack_index in (0..rack_count).map(|step| (self.start + step) % rack_count) {
             let rack = &mut self.in_hash_order[self.rotation[rack_index]];
-            if let Some(broker) = rack.unfenced.next(self.epoch) {
+            if let Some(broker) = rack.unfenced.next(self.round) {
                 placement.push(broker);
                 first_rack = Some(rack_index);
                 break;
             }
         }
-        let (mut rack_index, mut misses) = (self.offset, 0);
+        let (mut rack_index, mut misses) = (self.start, 0);
         while placement.len() < replica_count && misses <= rack_count {
             let broker = if first_rack == Some(rack_index) {
                 // This rack has already received its replica.
                 first_rack = None;
                 None
             } else {
-                let epoch = self.epoch;
+                let round = self.round;
                 let rack = &mut self.in_hash_order[self.rotation[rack_index]];
-                let unfenced = rack.unfenced.next(epoch);
-                unfenced.or_else(|| rack.fenced.next(epoch))
+                let unfenced = rack.unfenced.next(round);
+                unfenced.or_else(|| rack.fenced.next(round))
             };
             misses = if broker.is_some() { 0 } else { misses + 1 };
             placement.extend(broker);
             rack_index = (rack_index + 1) % rack_count;
         }
-        self.epoch += 1;
-        self.offset += 1;
+        self.round += 1;
+        self.start += 1;
         placement
     }
 

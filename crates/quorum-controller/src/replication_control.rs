@@ -21,13 +21,13 @@ const FENCE: i8 = 1;
 const UNFENCE: i8 = -1;
 const IN_CONTROLLED_SHUTDOWN: i8 = 1;
 
-/// 3.2-IV0. From this version on, a partition has a leader recovery state.
+/// metadata.version 3.2-IV0, the first in which a partition has a leader recovery state.
 const LEADER_RECOVERY: MetadataVersion = MetadataVersion(3);
 
 /// A change of a broker that affects its replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BrokerTransition {
-    /// The broker leaves the in-sync replicas, and leads no partition.
+    /// The broker is removed from the in-sync replicas (ISR), and loses its leaderships.
     LeaveIsr(NodeId),
     /// The broker is being unfenced. It may become a leader, although its registration is still fenced.
     Unfence(NodeId),
@@ -115,6 +115,7 @@ pub(crate) fn fence_broker(
         let text = format!("there is no registration of broker {broker}");
         return Err(WriteFailure::Unexpected(text));
     };
+    // `mutant!` is true if a test has injected that bug.
     if !releases::mutant!(view.rules, FencedBrokerLeads) {
         let partitions = view.state.isr_index.partitions(broker.0);
         let transition = BrokerTransition::LeaveIsr(broker);
@@ -185,7 +186,7 @@ pub(crate) fn begin_controlled_shutdown(
     apply_broker_transition(view, transition, &partitions, records)
 }
 
-/// The records that remove a broker from all ISRs and ELRs, and then unregister it.
+/// The records that remove a broker from all ISRs and eligible leader replica sets (ELRs), and then unregister it.
 pub(crate) fn unregistration_records(
     view: View<'_>,
     broker: NodeId,
@@ -264,7 +265,6 @@ pub(crate) fn handle_offline_directories(
     Ok(())
 }
 
-/// An empty registration change record, for the caller to fill in.
 pub(crate) fn registration_change(broker: NodeId, epoch: i64) -> BrokerRegistrationChangeRecord {
     BrokerRegistrationChangeRecord {
         broker_id: broker.0,

@@ -17,7 +17,7 @@ pub use crate::compat::Shape;
 pub enum Atomicity {
     /// All records must be in one append.
     Atomic,
-    /// The records are split into as many appends as the limit requires.
+    /// The records are split into several appends if they exceed the maximum number of records per batch.
     MayBeSplit,
 }
 
@@ -25,12 +25,11 @@ pub enum Atomicity {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerResult {
     pub records: Vec<VersionedRecord>,
-    /// The atomicity of the write.
+    /// Whether `records` must be written in one append.
     pub shape: Atomicity,
 }
 
 impl ControllerResult {
-    /// Records that must be in one append.
     pub fn atomic(records: Vec<VersionedRecord>) -> Self {
         ControllerResult {
             records,
@@ -46,7 +45,6 @@ impl ControllerResult {
         })
     }
 
-    /// Records that can be split into several appends.
     pub fn splittable(records: Vec<VersionedRecord>) -> Self {
         ControllerResult {
             records,
@@ -62,11 +60,11 @@ pub(crate) enum WriteFailure {
     NotController,
     /// The operation is refused. The caller receives the error, and nothing else happens.
     Refused(RequestError),
-    /// This node is no longer the Raft leader. The controller renounces leadership, and this does not count as a fault.
+    /// This node is no longer the Raft leader. The controller renounces leadership, without reporting a fault.
     NotLeader,
-    /// A periodic task failed. This counts as a fault, and the task runs again later.
+    /// A periodic task failed. The controller reports a non-fatal fault, and runs the task again later.
     TaskFailed { task: &'static str, text: String },
-    /// An unexpected error. This counts as a fault, and the controller renounces leadership.
+    /// An unexpected error. The controller reports a non-fatal fault, and renounces leadership.
     Unexpected(String),
 }
 

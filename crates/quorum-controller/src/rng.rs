@@ -8,7 +8,7 @@ use releases::admin::AdminRules;
 /// The random numbers of one controller, for the placement of replicas and for new ids.
 #[derive(Clone, Debug)]
 pub struct ControllerRng {
-    /// Random numbers for the placement of replicas.
+    /// The random number generator for replica placement.
     pub placer: Draws,
     /// Ids of new topics and ACLs.
     pub ids: IdSource,
@@ -34,8 +34,8 @@ impl ControllerRng {
 
 impl IdSource {
     pub(crate) fn next_id(&mut self, release: Release) -> Uuid {
-        // Newer Kafka releases skip ids that contain a dash. Only sequential ids follow that rule, because only they are
-        // compared with Kafka's ids, and the random ids of a seed must stay stable.
+        // Newer Kafka releases skip ids whose text contains a dash. Sequential ids follow that rule, because tests compare them
+        // with Kafka's. Random ids ignore it, so that a seed yields the same ids in every release.
         let skips_dashes =
             matches!(self, IdSource::Counted(_)) && AdminRules::of(release).ids_have_no_dash;
         loop {

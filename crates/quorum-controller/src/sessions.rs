@@ -4,7 +4,6 @@ use determinism::Time;
 use determinism::java::{ConcurrentTable, hash_all, hash_long};
 use records::NodeId;
 
-/// A broker with the epoch of its registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct BrokerIdAndEpoch {
     pub(crate) id: NodeId,
@@ -17,7 +16,7 @@ impl BrokerIdAndEpoch {
         hash_all([self.id.0, hash_long(self.epoch)])
     }
 
-    /// The hash code of a Java record with both fields.
+    /// The `hashCode()` of a Java `record` class with the components `id` and `epoch`.
     pub(crate) fn record_hash(self) -> i32 {
         let id = self.id.0.wrapping_mul(31);
         id.wrapping_add(hash_long(self.epoch))
@@ -52,7 +51,7 @@ impl UnfencedList {
         entry.is_some_and(|(_, last_contact)| *last_contact + self.timeout >= now)
     }
 
-    /// The earliest time at which a session counts as expired. Kafka schedules its check slightly earlier, and retries.
+    /// The first instant after the oldest session's timeout, if there is a session. Kafka checks slightly earlier, and then retries.
     pub(crate) fn next_expiry(&self) -> Option<Time> {
         let (_, last_contact) = self.list.first()?;
         Some(*last_contact + self.timeout + Time::from_micros(1))

@@ -1,8 +1,8 @@
 //! In-memory snapshots of the controller's state at certain offsets
 //! (`4.4:server-common/…/timeline/SnapshotRegistry.java`).
 //!
-//! Kafka keeps one set of data structures and undoes changes. In this crate, the state is a persistent value, so a snapshot is
-//! a copy of this value. A revert returns to the copy, and [`Revert`] reproduces the iteration order after Kafka's undo.
+//! Kafka keeps one set of data structures and undoes changes. In this crate, the state is cheap to clone, so a snapshot is a
+//! clone. A revert returns to that clone, and [`Revert`] reproduces the order in which Kafka's hash tables iterate after an undo.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

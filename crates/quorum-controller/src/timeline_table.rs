@@ -1,4 +1,4 @@
-//! A persistent table with the iteration order of Kafka's timeline tables. Kafka visits partitions, and writes their
+//! A cheaply clonable hash table with the iteration order of Kafka's timeline tables. Kafka visits partitions, and writes their
 //! changes, in this order (`4.4:server-common/…/timeline/BaseHashTable.java`, `SnapshottableHashTable.java`).
 
 use std::cmp::Reverse;
@@ -121,8 +121,8 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
             .collect()
     }
 
-    /// Drops the entries that were inserted after `earlier`, and reinserts the removed ones, in the order of
-    /// their removal. The number of slots stays the same. A reinserted entry counts as the newest of its slot.
+    /// Returns a copy without the entries inserted since `earlier`, and with the removed ones reinserted in the order of
+    /// their removal. The table does not shrink. A reinserted entry becomes the newest of its slot.
     pub(crate) fn reverted_to(&self, earlier: &Self) -> Self {
         if self.entries.ptr_eq(&earlier.entries) {
             return self.clone();

@@ -4,8 +4,8 @@ use imbl::OrdMap;
 
 use crate::timeline_table::TimelineTable;
 
-/// Tables by key. If a table is removed and its key is used again, the new table is independent: it has the initial capacity and
-/// no earlier states.
+/// Maps each outer key `K` to a table from inner keys `I` to values `V`. If a table is removed and its key is used again, the new
+/// table is independent: it has the initial capacity and no undo history.
 ///
 /// The order of the keys is not kept, because Kafka only looks up single tables.
 #[derive(Clone, Debug)]
@@ -18,13 +18,13 @@ pub(crate) struct TimelineTables<K: Ord, I: Ord, V> {
 
 #[derive(Clone, Debug)]
 struct LiveTable<I: Ord, V> {
-    inserted_at: u64,
+    insert_seq: u64,
     table: TimelineTable<I, V>,
 }
 
 #[derive(Clone, Debug)]
 struct RemovedTable<I: Ord, V> {
-    removed_at: u64,
+    remove_seq: u64,
     table: TimelineTable<I, V>,
 }
 
@@ -55,20 +55,20 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
     ) -> &mut TimelineTable<I, V> {
         let next_seq = &mut self.next_seq;
         let live = self.tables.entry(key).or_insert_with(|| {
-            let inserted_at = *next_seq;
+            let insert_seq = *next_seq;
             *next_seq += 1;
             let table = make_table();
-            LiveTable { inserted_at, table }
+            LiveTable { insert_seq, table }
         });
         &mut live.table
     }
 
     pub(crate) fn remove(&mut self, key: &K) {
-        if let Some(LiveTable { inserted_at, table }) = self.tables.remove(key) {
-            let removed_at = self.next_seq;
+        if let Some(LiveTable { insert_seq, table }) = self.tables.remove(key) {
+            let remove_seq = self.next_seq;
             self.next_seq += 1;
             self.removals
-                .insert(inserted_at, RemovedTable { removed_at, table });
+                .insert(insert_seq, RemovedTable { remove_seq, table });
         }
     }
 
@@ -78,17 +78,17 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
             let live = self
                 .tables
                 .get(key)
-                .filter(|current| current.inserted_at == previous.inserted_at);
+                .filter(|current| current.insert_seq == previous.insert_seq);
             let removed = self
                 .removals
-                .get(&previous.inserted_at)
+                .get(&previous.insert_seq)
                 .map(|removed| &removed.table);
             let current = live.map(|current| &current.table).or(removed);
             let table = current
                 .unwrap_or(&previous.table)
                 .reverted_to(&previous.table);
-            let inserted_at = previous.inserted_at;
-            (key.clone(), LiveTable { inserted_at, table })
+            let insert_seq = previous.insert_seq;
+            (key.clone(), LiveTable { insert_seq, table })
         };
         TimelineTables {
             tables: earlier.tables.iter().map(revert).collect(),
@@ -102,9 +102,9 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
             let removals = self
                 .removals
                 .iter()
-                .filter(|(_, removed)| removed.removed_at >= earliest.next_seq);
+                .filter(|(_, removed)| removed.remove_seq >= earliest.next_seq);
             self.removals = removals
-                .map(|(inserted_at, removed)| (*inserted_at, removed.clone()))
+                .map(|(insert_seq, removed)| (*insert_seq, removed.clone()))
                 .collect();
         }
         let keys_to_prune = self
@@ -115,7 +115,7 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
         for key in keys_to_prune {
             let previous = earliest.tables.get(&key);
             if let (Some(live), Some(previous)) = (self.tables.get_mut(&key), previous)
-                && live.inserted_at == previous.inserted_at
+                && live.insert_seq == previous.insert_seq
             {
                 live.table.prune_history(&previous.table);
             }

@@ -77,7 +77,7 @@ pub(crate) fn static_config_value(view: View<'_>, config: &'static TopicConfig) 
     configured.or_else(|| config.default.map(str::to_owned))
 }
 
-fn topic_config(view: View<'_>, topic: &str, name: &str) -> String {
+fn effective_value(view: View<'_>, topic: &str, name: &str) -> String {
     let config = TopicConfig::named_in(view.rules.release, name);
     let value = config
         .and_then(|config| effective_config(view, config, Some(topic)).value)
@@ -90,13 +90,13 @@ fn topic_config(view: View<'_>, topic: &str, name: &str) -> String {
 }
 
 pub(crate) fn allows_unclean_elections(view: View<'_>, topic: &str) -> bool {
-    let value = topic_config(view, topic, "unclean.leader.election.enable");
+    let value = effective_value(view, topic, "unclean.leader.election.enable");
     view.rules.replication.unclean_elections == UncleanElections::Configurable
         && value.eq_ignore_ascii_case("true")
 }
 
 pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> {
-    let value = topic_config(view, topic, "min.insync.replicas");
+    let value = effective_value(view, topic, "min.insync.replicas");
     let configured: i32 = value.parse().map_err(|_| {
         let value = value.to_text();
         WriteFailure::Unexpected(format!("min.insync.replicas of {topic} is {value}"))
@@ -107,7 +107,7 @@ pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> 
     Ok(configured.min(replica_count))
 }
 
-/// Converts a value of a node configuration to the unit of the topic configuration.
+/// Multiplies a numeric broker config value by `factor`, if any, to convert it to the topic config's unit (such as hours to ms).
 fn convert_unit(value: String, factor: Option<i64>) -> String {
     match factor.zip(value.trim().parse::<i64>().ok()) {
         Some((factor, number)) => number.saturating_mul(factor).to_string(),
@@ -125,8 +125,8 @@ pub fn is_valid_config(kind: ConfigKind, value: &str) -> bool {
             value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false")
         }
         ConfigKind::Number(min, max) => number.is_some_and(|number| min <= number && number <= max),
-        ConfigKind::NumberOr(min, max, other) => {
-            number.is_some_and(|number| (min <= number && number <= max) || number == other)
+        ConfigKind::NumberOr(min, max, special) => {
+            number.is_some_and(|number| (min <= number && number <= max) || number == special)
         }
         ConfigKind::Ratio => {
             let ratio = value.parse::<f64>();

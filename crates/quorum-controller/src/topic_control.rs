@@ -30,8 +30,8 @@ use crate::view::View;
 
 /// Maximum number of partitions in one request (`MAX_PARTITIONS_PER_BATCH`).
 const MAX_PARTITIONS_PER_REQUEST: i64 = 10_000;
-/// Bounds the simulator's memory. Releases without a per-request limit place any number of partitions before they
-/// notice that the records do not fit into a batch.
+/// Bounds the simulator's memory. Kafka releases without a per-request limit place any number of partitions, and only
+/// then check that the records fit into a batch.
 const MAX_PLACED_PARTITIONS: usize = 100_000;
 const NO_LEADER_MESSAGE: &str = "all its brokers are fenced or shutting down";
 
@@ -48,6 +48,7 @@ pub(crate) fn create_topics(
     let (mut records, mut results) = (Vec::new(), Vec::new());
     for topic in topics {
         let outcome = create_topic(view, heartbeats, rng, topic, &mut records);
+        // This injected bug creates the topic, but responds with an error.
         let outcome = if mutant!(view.rules, NewTopicCalledFailed) && outcome.is_ok() {
             let text = "the topic is not created";
             Err(ApiError::new(ErrorCode::InvalidReplicationFactor, text))
@@ -70,7 +71,7 @@ pub(crate) fn create_topics(
     ))
 }
 
-/// Deletes topics. Kafka's server finds their ids in the committed state, and then asks the controller to delete these ids
+/// Deletes topics. Kafka resolves the names to ids in the committed state (`stable_state`), and then deletes by id
 /// (`deleteTopics` in `4.4:core/…/server/ControllerApis.scala`). A topic whose creation is not committed yet is therefore
 /// unknown.
 pub(crate) fn delete_topics(
@@ -116,7 +117,7 @@ fn partition_count(view: View<'_>, spec: &ConfiguredTopic) -> i64 {
     }
 }
 
-/// Refuses a request that creates too many partitions in total.
+/// Refuses a request whose per-topic partition `counts` add up to more than `MAX_PARTITIONS_PER_REQUEST`.
 pub(crate) fn check_partition_count(counts: impl Iterator<Item = i64>) -> Result<(), WriteFailure> {
     if counts.sum::<i64>() > MAX_PARTITIONS_PER_REQUEST {
         let text = format!("more than {MAX_PARTITIONS_PER_REQUEST} partitions at once");
@@ -141,7 +142,6 @@ fn check_new_name(view: View<'_>, name: &str) -> Result<(), ApiError> {
     }
 }
 
-/// Brokers that can receive new replicas.
 fn usable_brokers(view: View<'_>, heartbeats: &Heartbeats) -> Vec<UsableBroker> {
     let cluster = view.image().cluster();
     let usable = heartbeats.usable_brokers().filter_map(|(id, is_fenced)| {

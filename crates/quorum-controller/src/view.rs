@@ -14,11 +14,11 @@ use crate::config::ControllerConfig;
 use crate::control_state::ControlState;
 use crate::result::WriteFailure;
 
-/// The log directory of a replica whose broker has not reported it yet (`DirectoryId.MIGRATING`).
+/// Placeholder id for a replica whose broker has not reported its log directory yet (`DirectoryId.MIGRATING`).
 const MIGRATING: Uuid = Uuid::ZERO;
-/// The broker will choose a log directory (`DirectoryId.UNASSIGNED`).
+/// Placeholder id for a replica whose broker has yet to choose a log directory (`DirectoryId.UNASSIGNED`).
 const UNASSIGNED: Uuid = Uuid::from_bytes([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1]);
-/// The log directory was lost (`DirectoryId.LOST`).
+/// Placeholder id for a replica in an unspecified offline log directory (`DirectoryId.LOST`).
 const LOST: Uuid = Uuid::from_bytes([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2]);
 
 /// If a node does not know a feature, it supports only level 0 (`QuorumFeatures.DISABLED`).
@@ -37,7 +37,7 @@ impl<'a> View<'a> {
         self.state.image()
     }
 
-    /// The finalized metadata.version, or else the version that the release assumes; `None` if the release assumes none.
+    /// The finalized metadata.version, or, until a record sets one, the default of this Kafka release; `None` if it has no default.
     pub(crate) fn metadata_version(self) -> Option<MetadataVersion> {
         let finalized = self.image().features().metadata_version();
         finalized.or_else(|| self.assumed_metadata_version())
@@ -82,7 +82,6 @@ impl<'a> View<'a> {
         self.image().topics().by_name(name).is_some() || self.state.orphaned_names.contains(name)
     }
 
-    /// Looks up a partition by topic name and index.
     pub(crate) fn find_partition(
         self,
         topic: &str,

@@ -17,7 +17,7 @@ const MIGRATION: i8 = 1;
 /// The migration is complete.
 const POST_MIGRATION: i8 = 3;
 
-/// Whether data is being migrated.
+/// Whether the migration has begun and is not complete.
 pub(crate) fn is_in_progress(state: i8) -> bool {
     matches!(state, PRE_MIGRATION | MIGRATION)
 }
@@ -36,7 +36,7 @@ pub(crate) fn initial_state(config: ZkMigrationConfig) -> (i8, &'static str) {
     }
 }
 
-/// The state of a cluster whose log is not empty.
+/// The inputs that decide how a migration continues when a controller becomes active on a non-empty log.
 pub(crate) struct MigrationContext {
     pub(crate) config: ZkMigrationConfig,
     pub(crate) features: &'static FeatureTable,

@@ -29,7 +29,7 @@ pub(crate) struct Accumulator {
     next_offset: i64,
     current: Option<OpenBatch>,
     completed: VecDeque<CompletedBatch>,
-    /// Batches that reach this offset cannot be drained yet.
+    /// Batches with a record at or after this offset cannot be drained yet; `i64::MAX` if no batch is held back.
     drain_offset: i64,
     linger_deadline_ms: Option<i64>,
     drain: DrainState,
@@ -163,18 +163,18 @@ impl Accumulator {
         values: &[Vec<u8>],
         buffers: &mut BufferPool,
     ) -> Result<(), AppendError> {
-        let size_from_index = |count: i32| -> usize {
-            let indexed = (count..).zip(values);
+        let size_from_index = |first_index: i32| -> usize {
+            let indexed = (first_index..).zip(values);
             indexed
                 .map(|(index, value)| BatchBuilder::record_size(index, value.len()))
                 .sum()
         };
         let open = self.current.as_ref().map(|open| &open.builder);
-        let Some((size, bytes)) = open.map(|open| (open.size(), size_from_index(open.count())))
+        let Some((used, bytes)) = open.map(|open| (open.size(), size_from_index(open.count())))
         else {
             return Ok(());
         };
-        if MAX_BATCH_SIZE_BYTES.saturating_sub(size) >= bytes {
+        if MAX_BATCH_SIZE_BYTES.saturating_sub(used) >= bytes {
             return Ok(());
         }
         if BATCH_OVERHEAD + bytes > MAX_BATCH_SIZE_BYTES {
@@ -191,7 +191,7 @@ impl Accumulator {
     fn complete_current(&mut self, buffers: &mut BufferPool) {
         if let Some(open) = self.current.take_if(|open| open.builder.count() > 0) {
             let (batch, buffer) = (open.builder.finish(), open.buffer);
-            buffers.record_batch(buffer, &batch);
+            buffers.record_batch_size(buffer, &batch);
             let origin = BatchOrigin::Listener;
             self.completed.push_back(CompletedBatch {
                 batch,
@@ -218,7 +218,7 @@ impl Accumulator {
         self.drain = DrainState::AlreadyClosed;
         let batch = control_batch::build(self.next_offset, self.epoch, now_ms, records);
         self.next_offset = batch.last_offset() + 1;
-        buffers.record_batch(buffer, &batch);
+        buffers.record_batch_size(buffer, &batch);
         let origin = BatchOrigin::Control;
         self.completed.push_back(CompletedBatch {
             batch,
@@ -253,7 +253,7 @@ impl Accumulator {
         self.time_until_drain_ms(now_ms) == 0
     }
 
-    /// Completes the open batch and returns all batches that can be drained.
+    /// Completes the open batch, unless a control batch was added since the last drain, and returns all batches that can be drained.
     pub(crate) fn drain(&mut self, buffers: &mut BufferPool) -> Vec<CompletedBatch> {
         match std::mem::replace(&mut self.drain, DrainState::ClosesOpenBatch) {
             DrainState::ClosesOpenBatch => self.complete_current_and_stop_linger(buffers),
@@ -271,7 +271,7 @@ impl Accumulator {
         }
     }
 
-    /// Whether the accumulator counts as empty, which is the case when the linger timer is not running.
+    /// Whether the linger timer is stopped, which is how Kafka defines an empty accumulator. Completed batches may still wait.
     pub(crate) fn is_empty(&self) -> bool {
         self.linger_deadline_ms.is_none()
     }

@@ -32,7 +32,7 @@ impl BufferPool {
         })
     }
 
-    pub(crate) fn record_batch(&mut self, buffer: BufferId, batch: &Batch) {
+    pub(crate) fn record_batch_size(&mut self, buffer: BufferId, batch: &Batch) {
         self.batch_sizes[buffer.0] = batch.size();
     }
 
@@ -88,13 +88,13 @@ mod tests {
     fn reusing_a_buffer_for_a_longer_batch_invalidates_the_old_batch() {
         let mut pool = BufferPool::default();
         let first = pool.take();
-        pool.record_batch(first, &batch(2));
+        pool.record_batch_size(first, &batch(2));
         pool.release(first);
         assert_eq!(pool.take(), first);
         assert!(pool.is_intact(first, &batch(2)));
-        pool.record_batch(first, &batch(1));
+        pool.record_batch_size(first, &batch(1));
         assert!(pool.is_intact(first, &batch(2)));
-        pool.record_batch(first, &batch(3));
+        pool.record_batch_size(first, &batch(3));
         assert!(!pool.is_intact(first, &batch(2)));
         assert_ne!(pool.take(), first);
     }

@@ -17,13 +17,13 @@ pub struct RaftConfig {
     pub static_voters: Vec<(NodeId, Address)>,
     /// `controller.quorum.bootstrap.servers`, in order. If it is empty, the static voters are used instead.
     pub bootstrap_servers: Vec<Address>,
-    /// The first of `controller.listener.names`; replicas use this listener to talk to each other.
+    /// The first of `controller.listener.names`; replicas use this listener to connect to each other.
     pub listener_name: ListenerName,
     /// The controller listeners of this node, with their advertised addresses; empty for a broker.
     pub local_listeners: Endpoints,
     /// The levels of kraft.version that this node supports.
     pub supported_kraft_version: SupportedVersionRange,
-    /// Whether the node is a controller, which syncs the records that it fetches and can become a voter.
+    /// Whether the node is a controller, which fsyncs the records that it fetches and can become a voter.
     pub voter_ability: VoterAbility,
     /// `controller.quorum.auto.join.enable` (4.2+).
     pub auto_join: AutoJoinSetting,
@@ -75,7 +75,7 @@ pub enum VoterAbility {
 pub enum AutoJoinSetting {
     /// An observer controller does not join by itself; an operator must add it.
     Disabled,
-    /// An observer controller adds itself to the voters, and removes its own older entry.
+    /// An observer controller adds itself to the voters, after removing any voter with its node id and an old directory id.
     Enabled,
 }
 
@@ -144,7 +144,6 @@ impl WallClock {
         }
     }
 
-    /// Whether the clock has no drift.
     pub fn is_drift_free(self) -> bool {
         self.drift_ppm == 0
     }
@@ -159,7 +158,7 @@ fn drift_ms(drift_ppm: i32, now: Time) -> i64 {
 }
 
 impl RaftConfig {
-    /// Kafka's defaults for the controller `node_id`, with an empty static quorum. The caller sets the other fields.
+    /// Kafka's defaults for the controller `node_id`, with an empty static quorum. The caller sets `cluster_id` and the addresses.
     pub fn defaults(node_id: NodeId, directory_id: Uuid, partition_dir: &str) -> Self {
         RaftConfig {
             node_id,

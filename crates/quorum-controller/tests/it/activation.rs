@@ -1,4 +1,5 @@
-//! Tests the records and messages of an activation in each Kafka release.
+//! Tests the records and log messages that a controller writes on becoming active (its activation), in each Kafka release.
+//! `version(n)` is the record that sets metadata.version to level `n`.
 
 use image::parts::configs::BROKER;
 use listener::Event;
@@ -11,7 +12,7 @@ use records::metadata::{
 use releases::{Release, Rules};
 
 use crate::support::{
-    BOOTSTRAP_PATH, BOOTSTRAP_TXN, FakeRaft, TestEnv, activation_error, begin, config,
+    BOOTSTRAP_PATH, BOOTSTRAP_TXN, FakeRaft, TestEnv, activation_error, begin_transaction, config,
     elr_feature_record, version,
 };
 
@@ -139,7 +140,8 @@ fn a_non_empty_log_is_not_bootstrapped() {
 fn an_open_transaction_is_aborted() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
     env.raft.replicate(1, &[version(33)]);
-    env.raft.replicate(1, &[begin(), elr_feature_record()]);
+    env.raft
+        .replicate(1, &[begin_transaction(), elr_feature_record()]);
     env.become_leader(2).unwrap();
     assert_eq!(
         env.raft.record_names().last(),
@@ -157,7 +159,7 @@ fn an_open_transaction_is_aborted() {
 #[test]
 fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
     let mut env = TestEnv::new(Release::V4_3_1, vec![version(30)]);
-    env.raft.replicate(1, &[begin()]);
+    env.raft.replicate(1, &[begin_transaction()]);
     env.become_leader(2).unwrap();
     let names = [
         "BeginTransactionRecord",
@@ -176,7 +178,7 @@ fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
     );
     // Kafka 4.0 treats the log as non-empty, and assumes its newest metadata.version.
     let mut env = TestEnv::new(Release::V4_0_2, vec![version(25)]);
-    env.raft.replicate(1, &[begin()]);
+    env.raft.replicate(1, &[begin_transaction()]);
     env.become_leader(2).unwrap();
     assert_eq!(
         env.raft.record_names(),
@@ -184,7 +186,7 @@ fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
     );
     // 3.9 assumes its oldest version, which has no transactions.
     let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
-    env.raft.replicate(1, &[begin()]);
+    env.raft.replicate(1, &[begin_transaction()]);
     let text = activation_error(&mut env).to_string();
     assert!(
         text.contains("began at offset 0") && text.contains("3.0-IV1"),
@@ -196,7 +198,7 @@ fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
 fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
     for release in [Release::V4_1_2, Release::V4_4_0] {
         let mut env = TestEnv::new(release, vec![version(27)]);
-        env.raft.replicate(1, &[begin(), version(27)]);
+        env.raft.replicate(1, &[begin_transaction(), version(27)]);
         env.become_leader(2).unwrap();
         assert_eq!(
             env.raft.record_names().last(),
@@ -321,7 +323,7 @@ fn an_oversized_bootstrap_is_split_only_inside_a_transaction() {
         ..config()
     };
     let rules = Release::V4_4_0.rules();
-    // 10 records are split into 4, 4 and 2.
+    // After the leader's control batch, 10 records (8 and two transaction markers) are split into 4, 4 and 2.
     let mut env = TestEnv::with_config(&rules, config.clone(), records(33));
     env.become_leader(1).unwrap();
     let sizes: Vec<i32> = env
@@ -338,7 +340,7 @@ fn an_oversized_bootstrap_is_split_only_inside_a_transaction() {
     assert_eq!(env.raft.resigned_epochs, [1]);
     assert_eq!(env.controller.faults().len(), 1);
     assert!(!env.controller.is_active());
-    // If the number of records is a multiple of the limit, the last append is empty.
+    // If the number of records is a multiple of the limit, the last append is empty. It fails, so the controller resigns.
     let config = ControllerConfig {
         max_records_per_batch: 5,
         ..config

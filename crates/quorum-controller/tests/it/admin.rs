@@ -1,4 +1,4 @@
-//! Tests the validation in Kafka's `ControllerApis`, which the differential tests against the Java controller bypass.
+//! Tests the validation of admin requests that Kafka does in `ControllerApis`. The tests against the Java controller skip that class.
 
 use quorum_controller::request::{
     AlterConfigs, ConfigChange, ConfigOperation, CreatePartitions, Execution, NewPartitions,

@@ -31,7 +31,7 @@ fn a_control_only_zero_checkpoint_leaves_the_log_empty() {
 #[test]
 fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
     let records = [version(21), feature_record("transaction.version", 0)];
-    // Up to 4.2 these records count as committed, so nothing is written.
+    // Kafka 4.2 and earlier load these records as committed metadata, so the controller writes no bootstrap records.
     let mut env = TestEnv::new(Release::V4_2_1, vec![version(25)]);
     env.deliver(Event::LoadSnapshot(zero_checkpoint(&records)));
     env.become_leader(1).unwrap();
@@ -46,7 +46,7 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
     assert_eq!(env.controller.next_event_at(), None, "no event is queued");
     env.become_leader(1).unwrap();
     assert!(env.activation_message().contains("4.0-IV3"));
-    // In 4.4 they replace the records of the file. The KIP-1170 drafts do the same, with a warning.
+    // In 4.4 they replace the records of the legacy file. The draft implementation of KIP-1170 does the same, with a warning.
     for (release, event, warning_count) in [
         (
             Release::V4_4_0,

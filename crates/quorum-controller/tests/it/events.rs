@@ -16,7 +16,7 @@ use records::metadata::{
 use records::{NodeId, OffsetAndEpoch, Uuid};
 use releases::Release;
 
-use crate::support::{NODE, TestEnv, active_env, begin, checkpoint, config, version};
+use crate::support::{NODE, TestEnv, active_env, begin_transaction, checkpoint, config, version};
 
 fn registration() -> ControllerRequest {
     ControllerRequest::RegisterController(ControllerRegistration {
@@ -149,7 +149,7 @@ fn control_batches_do_not_advance_the_committed_offset() {
     env.commit_all().unwrap();
     assert_eq!(env.controller.offsets().last_committed_offset(), before);
     assert_eq!(
-        env.raft.closed_offsets.last(),
+        env.raft.reader_close_offsets.last(),
         Some(&(before + 2)),
         "the reader is still closed"
     );
@@ -160,7 +160,7 @@ fn control_batches_do_not_advance_the_committed_offset() {
 fn the_stable_offset_stays_before_an_open_transaction() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
     env.raft.replicate(1, &[version(33)]);
-    env.raft.replicate(1, &[begin()]);
+    env.raft.replicate(1, &[begin_transaction()]);
     env.raft.replicate(1, &[feature_record("group.version", 1)]);
     env.commit_all().unwrap();
     let offsets = env.controller.offsets();
@@ -210,13 +210,13 @@ fn the_active_controller_treats_a_partly_committed_transaction_as_stable() {
 fn renouncing_inside_an_open_transaction_undoes_its_replayed_part() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
     env.raft.replicate(1, &[version(33)]);
-    env.raft.replicate(1, &[begin()]);
+    env.raft.replicate(1, &[begin_transaction()]);
     env.commit_all().unwrap();
     let stable = env.controller.image().clone();
     env.raft.replicate(1, &[feature_record("group.version", 1)]);
     env.commit_all().unwrap();
     assert_ne!(*env.controller.image(), stable);
-    // The controller is active only for a moment, and cannot append the abort any more.
+    // The controller becomes active, but loses the leadership before it can append the `AbortTransactionRecord`.
     env.raft.become_leader(2);
     env.commit_all().unwrap();
     env.raft.next_append_error = Some(AppendError::NotLeader { epoch: 2 });
@@ -389,7 +389,7 @@ fn an_unreadable_batch_is_a_fault_and_an_active_controller_renounces() {
     }));
     env.run().unwrap();
     assert_eq!(env.controller.faults().len(), 1);
-    assert_eq!(env.raft.closed_offsets.last(), Some(&10));
+    assert_eq!(env.raft.reader_close_offsets.last(), Some(&10));
     assert_eq!(env.raft.resigned_epochs, [1]);
 }
 

@@ -23,6 +23,7 @@ const ADDED_BY_ACTIVATION: [&str; 4] = [
     "CONFIG_RECORD",
 ];
 
+/// The path and content of each `result.json` in `tests/golden`.
 fn recordings() -> Vec<(String, Value)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/golden");
     let mut paths: Vec<_> = std::fs::read_dir(folder)
@@ -40,7 +41,7 @@ fn recordings() -> Vec<(String, Value)> {
         .collect()
 }
 
-/// The type and JSON of each record in node 1's first data batch; `None` unless it has `count` bootstrap records.
+/// The type and JSON of each record in the first node's first data batch; `None` unless exactly `count` are bootstrap records.
 fn first_data_batch(recording: &Value, count: usize) -> Option<Vec<(String, Value)>> {
     let batches = recording["log"]
         .as_object()?
@@ -77,7 +78,7 @@ fn parse_source(text: &str) -> BootstrapSource {
 }
 
 /// Rebuilds a `FeatureLevelRecord` from its JSON; `None` for other record types.
-fn feature_level(kind: &str, data: &Value) -> Option<VersionedRecord> {
+fn parse_feature_record(kind: &str, data: &Value) -> Option<VersionedRecord> {
     let level = i16::try_from(data["featureLevel"].as_i64()?).ok()?;
     (kind == "FEATURE_LEVEL_RECORD").then_some(feature_record(data["name"].as_str()?, level))
 }
@@ -114,7 +115,7 @@ fn activations_match_recordings_of_real_kafka() {
             let bootstrap_records: Option<Vec<VersionedRecord>> = committed
                 .iter()
                 .filter(|(kind, _)| !ADDED_BY_ACTIVATION.contains(&kind.as_str()))
-                .map(|(kind, data)| feature_level(kind, data))
+                .map(|(kind, data)| parse_feature_record(kind, data))
                 .collect();
             let Some(bootstrap_records) = bootstrap_records else {
                 continue;
@@ -125,7 +126,7 @@ fn activations_match_recordings_of_real_kafka() {
             let rules = release.rules();
             let bootstrap =
                 BootstrapMetadata::from_records(bootstrap_records.clone(), source).unwrap();
-            // Only the ConfigRecord shows the server's `min.insync.replicas`.
+            // The recording contains the server's `min.insync.replicas` only in the `ConfigRecord`.
             let min_insync_replicas = committed
                 .iter()
                 .find(|(kind, _)| kind == "CONFIG_RECORD")

@@ -13,7 +13,7 @@ use crate::support::{NODE, TestEnv, checkpoint, config, records_of, version};
 
 #[derive(Clone, Copy, Debug)]
 enum Step {
-    /// The active controller handles a request.
+    /// The controller receives a request to register the controller with this id.
     Write(u8),
     /// The next batch is committed.
     Commit,
@@ -22,7 +22,7 @@ enum Step {
     LoseLeadership,
     /// This controller leads again.
     Lead,
-    /// A record of another leader is committed.
+    /// A record from another leader is committed. The number selects its content.
     Replicate(u8),
 }
 
@@ -68,7 +68,7 @@ fn registration(n: u8) -> ControllerRequest {
     })
 }
 
-fn record(n: u8) -> VersionedRecord {
+fn group_version_record(n: u8) -> VersionedRecord {
     feature_record("group.version", i16::from(n % 2))
 }
 
@@ -107,7 +107,7 @@ proptest! {
                         committed_batches = env.raft.log.iter().rposition(Batch::is_control).unwrap() + 1;
                     }
                     Step::Replicate(n) if !env.controller.is_active() => {
-                        env.raft.replicate(epoch, &[record(n)]);
+                        env.raft.replicate(epoch, &[group_version_record(n)]);
                         env.commit_all().unwrap();
                         committed_batches = env.raft.log.len();
                     }

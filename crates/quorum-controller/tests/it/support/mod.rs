@@ -29,12 +29,12 @@ pub(crate) struct FakeRaft {
     pub leader_and_epoch: LeaderAndEpoch,
     pub log: Vec<Batch>,
     prepared: Option<Batch>,
-    /// Number of batches that the controller has received.
+    /// Number of batches that were committed and passed to the controller.
     delivered_count: usize,
     /// The epoch of each `resign` call.
     pub resigned_epochs: Vec<i32>,
     /// The `next_offset` of each `close_reader` call.
-    pub closed_offsets: Vec<i64>,
+    pub reader_close_offsets: Vec<i64>,
     /// The next append fails with this error.
     pub next_append_error: Option<AppendError>,
     pub kraft_version: i16,
@@ -48,7 +48,7 @@ impl FakeRaft {
             prepared: None,
             delivered_count: 0,
             resigned_epochs: Vec::new(),
-            closed_offsets: Vec::new(),
+            reader_close_offsets: Vec::new(),
             next_append_error: None,
             kraft_version: 0,
         }
@@ -70,7 +70,7 @@ impl FakeRaft {
         self.log.push(batch);
     }
 
-    /// Truncates the batches that the controller has not received, like a follower with a diverging log.
+    /// Truncates the uncommitted batches, like a follower with a diverging log.
     pub(crate) fn truncate(&mut self) {
         self.log.truncate(self.delivered_count);
     }
@@ -184,11 +184,10 @@ impl RaftClient for FakeRaft {
         vec![NODE]
     }
     fn close_reader(&mut self, _listener: ListenerId, next_offset: i64) {
-        self.closed_offsets.push(next_offset);
+        self.reader_close_offsets.push(next_offset);
     }
 }
 
-/// A controller with its raft client.
 #[derive(Clone, Debug)]
 pub(crate) struct TestEnv {
     pub controller: Controller,
@@ -197,7 +196,7 @@ pub(crate) struct TestEnv {
 }
 
 pub(crate) fn config() -> ControllerConfig {
-    // There are no periodic records. Tests that need them must enable them.
+    // Disables the periodic `NoOpRecord`s.
     ControllerConfig {
         max_idle_interval: None,
         ..ControllerConfig::new(NODE, ListenerId(1), vec![NODE])
@@ -216,7 +215,7 @@ pub(crate) fn version(level: i16) -> VersionedRecord {
     feature_record("metadata.version", level)
 }
 
-pub(crate) fn begin() -> VersionedRecord {
+pub(crate) fn begin_transaction() -> VersionedRecord {
     VersionedRecord::new(0, BeginTransactionRecord::default())
 }
 
@@ -267,7 +266,6 @@ impl TestEnv {
         }
     }
 
-    /// Adds a request to the queue of the controller.
     pub(crate) fn submit(&mut self, request: ControllerRequest) -> RequestId {
         let result = self.controller.handle_request(self.now, request);
         result.expect("only heartbeats are refused before they are queued")
@@ -286,8 +284,8 @@ impl TestEnv {
         Ok(events)
     }
 
-    pub(crate) fn commit(&mut self, batches: usize) -> Result<(), FatalFault> {
-        if let Some(event) = self.raft.commit(batches) {
+    pub(crate) fn commit(&mut self, batch_count: usize) -> Result<(), FatalFault> {
+        if let Some(event) = self.raft.commit(batch_count) {
             self.deliver(event);
         }
         self.run().map(|_| ())
