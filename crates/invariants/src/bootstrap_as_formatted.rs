@@ -1,4 +1,4 @@
-//! BOOT-3: the committed bootstrap records match the formatted disk of the leader.
+//! BOOT-3: the committed bootstrap records are those that the leader's release derives from its formatted disk.
 
 use std::collections::BTreeMap;
 
@@ -13,8 +13,7 @@ use crate::SourceKind;
 pub struct BootstrapAsFormatted {
     /// Epoch and start offset of the open bootstrap transaction.
     open_transaction: Option<(i32, i64)>,
-    /// The committed records of the open bootstrap transaction.
-    transaction_records: Vec<VersionedRecord>,
+    open_transaction_records: Vec<VersionedRecord>,
     /// The offset at which the bootstrap records were committed; `None` until then.
     bootstrapped_at: Option<i64>,
     /// The epochs in which an activation wrote bootstrap records without a transaction, each with the number of records.
@@ -23,8 +22,7 @@ pub struct BootstrapAsFormatted {
     expected: BTreeMap<i32, ExpectedBootstrap>,
 }
 
-/// The controller's name for its bootstrap transaction.
-const TRANSACTION_NAME: &str = "Bootstrap records";
+const BOOTSTRAP_TRANSACTION_NAME: &str = "Bootstrap records";
 
 impl Checker for BootstrapAsFormatted {
     const ID: &str = "BOOT-3";
@@ -71,7 +69,7 @@ impl BootstrapAsFormatted {
             .iter()
             .find(|expected| expected.source == used)
         else {
-            // A second activation in one epoch violates CB-1, and cannot append anything.
+            // A second activation in one epoch cannot append anything, and the listener contract (CB-1) reports it.
             if self.expected.contains_key(&epoch) {
                 return Ok(());
             }
@@ -136,9 +134,9 @@ impl BootstrapAsFormatted {
     ) -> Result<(), Breach> {
         match &record.record {
             MetadataRecord::BeginTransaction(begin) => {
-                let is_bootstrap = begin.name.as_deref() == Some(TRANSACTION_NAME);
+                let is_bootstrap = begin.name.as_deref() == Some(BOOTSTRAP_TRANSACTION_NAME);
                 self.open_transaction = is_bootstrap.then_some((epoch, offset));
-                self.transaction_records.clear();
+                self.open_transaction_records.clear();
                 Ok(())
             }
             MetadataRecord::AbortTransaction(_) => {
@@ -148,7 +146,7 @@ impl BootstrapAsFormatted {
             MetadataRecord::EndTransaction(_) => match self.open_transaction.take() {
                 Some((start_epoch, start_offset)) => {
                     self.mark_bootstrapped(start_offset)?;
-                    self.check_records(start_epoch, &self.transaction_records)
+                    self.check_records(start_epoch, &self.open_transaction_records)
                 }
                 None => Ok(()),
             },
@@ -174,7 +172,7 @@ impl BootstrapAsFormatted {
             });
         }
         if self.open_transaction.is_some() {
-            self.transaction_records.push(record.clone());
+            self.open_transaction_records.push(record.clone());
         }
         // Without a transaction, the batch must belong to an activation that wrote its records in one atomic batch.
         let is_atomic = self.open_transaction.is_none() && sets_metadata_version(record);
@@ -203,15 +201,15 @@ impl BootstrapAsFormatted {
     }
 }
 
-/// Compares bootstrap records. A custom build may add new record types, and write newer versions of the known types.
+/// Whether `written` equals `expected`, except that a custom Kafka build may add record types and write newer record versions.
 fn are_as_expected(written: &[VersionedRecord], expected: &[VersionedRecord]) -> bool {
     let mut rest = expected.iter().peekable();
     let all_match = written.iter().all(|record| {
         let is_newer = introducing_builds(record).next().is_some();
-        let entry = rest.next_if(|next| {
+        let matched = rest.next_if(|next| {
             next.record == record.record && (is_newer || next.version == record.version)
         });
-        entry.is_some() || record.as_opaque().is_some()
+        matched.is_some() || record.as_opaque().is_some()
     });
     all_match && rest.next().is_none()
 }

@@ -1,5 +1,5 @@
-//! Typed descriptions of violations. `{}` prints the frozen wording, which transcripts and run hashes contain. `{:#}` prints the
-//! standard wording, for all other output.
+//! Typed descriptions of violations. `{}` prints a wording that is frozen, because transcripts and run hashes contain it. `{:#}` prints
+//! the `standard` wording, in Kafka's terms, for all other output.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -215,7 +215,7 @@ breaches! {
     RequestNotRefused "request-not-refused" { api: ApiKey, found: Errors, reason: &'static str } => (
         "it responds to {api} with {found}, although {reason}");
     RequestRefused "request-refused" { api: ApiKey, found: Errors } => ("it refuses {api} with {found} without a reason");
-    // The response, or the effect of the request, does not match the reference model.
+    // `Other` means a mismatch: the response, or the effect of the request, differs from the reference model.
     OtherResponse "other-response" { request: String, found: String, expected: String } => (
         "`{request}`: the response is {found}, and the model gives {expected}");
     OtherEffect "other-effect" { request: String, difference: String } => ("after `{request}`, {difference}")
@@ -237,12 +237,12 @@ breaches! {
     NoProgress "no-progress" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
     LeaderDeposed "leader-deposed" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
 
-    // The violation of a custom invariant.
+    // `Own` is the violation of a custom (user-defined) invariant.
     Own "own-invariant" { what: String } => ("{what}");
     EarlierEpochCommitted "earlier-epoch-committed" { offset: i64, epoch: i32, found: i32 } => (
         "it leads epoch {epoch} with the high watermark {offset}, and the record before that is of epoch {found}");
 
-    // The checks of runs that declare `pedantic`.
+    // These are checked only if the scenario has the `pedantic` directive.
     RaftSpins "raft-spins" { millis: u64 } => ("its raft thread has polled without waiting for more than {millis} ms");
     SlowHandover "slow-handover" { epoch: i32 } => ("it refuses a pre-vote, although it knows that the leader of epoch {epoch} has resigned");
     FetchWaits "fetch-waits" { epoch: i32 } => ("it does not lead epoch {epoch}, and leaves a fetch waiting until its timeout");

@@ -12,7 +12,7 @@ use super::{Breach, Checker, Context, Observed};
 #[derive(Clone, Debug, Default)]
 pub(super) struct BrokerImage {
     /// The highest high watermark of any leader. A broker's own high watermark is not trusted.
-    committed: i64,
+    committed_end: i64,
 }
 
 impl Checker for BrokerImage {
@@ -25,9 +25,10 @@ impl Checker for BrokerImage {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         match *event {
-            Observed::Commits { offset, .. } => self.committed = self.committed.max(offset),
+            Observed::Commits { offset, .. } => self.committed_end = self.committed_end.max(offset),
             Observed::BrokerImage(view) => {
-                let (offset, committed) = (view.offset, self.committed.max(cx.logs.imported_end()));
+                let offset = view.offset;
+                let committed = self.committed_end.max(cx.logs.imported_end());
                 cx.coverage.mark();
                 if offset >= committed {
                     return Err(Breach::BrokerAhead { offset, committed });
@@ -53,7 +54,7 @@ type SupportedFeatures = Vec<(&'static str, VersionRange)>;
 #[derive(Clone, Debug, Default)]
 pub(super) struct BrokerFeatures {
     support_by_incarnation: BTreeMap<Uuid, (Release, SupportedFeatures)>,
-    last_checked_hash: u64,
+    last_image_hash: u64,
 }
 
 impl Checker for BrokerFeatures {
@@ -74,10 +75,9 @@ impl Checker for BrokerFeatures {
                     .insert(incarnation, (rules.release, supported));
             }
             Observed::Image(view)
-                if !self.support_by_incarnation.is_empty()
-                    && self.last_checked_hash != view.hash =>
+                if !self.support_by_incarnation.is_empty() && self.last_image_hash != view.hash =>
             {
-                self.last_checked_hash = view.hash;
+                self.last_image_hash = view.hash;
                 let features = view.image.features();
                 let version = features
                     .metadata_version()

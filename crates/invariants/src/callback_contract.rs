@@ -3,7 +3,7 @@
 
 use super::{Breach, Checker, Context, Observed};
 
-/// The invariant `CB-K`, for `K` from 1 to 3.
+/// Checks one invariant: `K` is 1 for CB-1, 2 for CB-2 and 3 for CB-3.
 #[derive(Clone, Debug, Default)]
 pub struct CallbackContract<const K: u8>;
 

@@ -7,18 +7,15 @@ use records::NodeId;
 use super::observation::{AdminChange, AdminOutcome, Leadership};
 use super::{Breach, Checker, Context, Observed};
 
-/// Checks that a leader resigns when a majority of the voters stops fetching, or when it is removed from the voter set.
-///
-/// The leader resets its check-quorum timer once a majority has fetched, so up to two timer periods can pass before it resigns. A paused
-/// process also needs time to notice that the timer has expired.
+/// Checks LDR-4. The leader resets its check-quorum timer once a majority has fetched, so up to two timer periods can pass before it
+/// resigns. A paused process also needs time to notice that the timer has expired.
 #[derive(Clone, Debug, Default)]
 pub struct CheckQuorum {
     /// For each leader, its epoch and the number of consecutive observations in which its resignation was overdue.
     overdue: BTreeMap<NodeId, (i32, u32)>,
     /// The voter that each pending request removes, by request number.
     removals: BTreeMap<u32, NodeId>,
-    /// Nodes whose removal was confirmed. If a request times out and its change is committed later, Kafka's leader
-    /// does not resign.
+    /// Nodes whose removal was confirmed to the client. Others are exempt: Kafka's leader does not resign if the request timed out.
     removed_voters: BTreeSet<NodeId>,
 }
 

@@ -34,7 +34,7 @@ impl<C: Checker> TrackedChecker<C> {
     }
 }
 
-/// Declares the built-in invariants, in the order in which they receive an observation.
+/// Declares a struct with one field per checker. The checkers receive each event in the order of the fields.
 macro_rules! checkers {
     ($group:ident; $($name:ident: $kind:ty,)*) => {
         #[derive(Clone, Debug, Default)]
@@ -43,7 +43,7 @@ macro_rules! checkers {
         }
 
         impl $group {
-            /// Returns each checker with a description of its required input, and its coverage.
+            /// Returns each checker with its [`Checker::INPUT`] and its coverage.
             pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, Coverage)> {
                 vec![$((&self.$name.checker, <$kind>::INPUT, self.$name.coverage),)*]
             }

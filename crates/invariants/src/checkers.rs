@@ -59,7 +59,7 @@ struct CustomChecker {
 }
 
 impl CustomChecker {
-    /// Passes on an observation. Requests are converted to their single-item variants, which existing custom invariants expect.
+    /// Forwards an observation. A batch request with one item is converted to its single-item variant, which custom invariants expect.
     fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
         self.coverage.mark();
         if let Observed::Requested {
@@ -91,7 +91,7 @@ impl Invariants {
         Invariants::default()
     }
 
-    /// The invariants of a run that declares `strict`.
+    /// The default invariants and each [`StrictProperty`], for a scenario with the `strict` directive.
     pub fn strict() -> Self {
         let mut invariants = Invariants {
             strict: Some(Box::default()),
@@ -101,7 +101,7 @@ impl Invariants {
         invariants
     }
 
-    /// The invariants of a run that declares `pedantic`.
+    /// The strict invariants and the pedantic checks, for a scenario with the `pedantic` directive.
     pub fn pedantic() -> Self {
         Invariants {
             pedantic: Some(PedanticChecks::default()),
@@ -146,7 +146,7 @@ impl Invariants {
         self.violations().len() - before
     }
 
-    /// Records a process exit, and checks it in a strict run. Returns the violation, if the journal must show one.
+    /// Records a process exit, and checks it in a strict run. Returns the violation, if one belongs in the run's event journal.
     #[doc(hidden)]
     pub fn on_exit(&mut self, now: Time, node: NodeId, exit: &Exit) -> Option<Violation> {
         self.reports.record_exit(now, node, exit);
@@ -177,7 +177,7 @@ impl Invariants {
         self.reports.remarks.end(now, circumstance);
     }
 
-    /// Leaves the images before `offset` out of SNAP-3 and BOOT-2.
+    /// Exempts the metadata images before `offset` from the comparison with a replay of the log (SNAP-3 and BOOT-2).
     #[doc(hidden)]
     pub fn check_images_from(&mut self, offset: i64) {
         self.logs.first_checked_image = offset;
@@ -192,7 +192,7 @@ impl Invariants {
         self.reports.remarks.skipped.contains(&skip)
     }
 
-    /// The results of the checks other than [`Self::violations`].
+    /// The check results besides [`Self::violations`]: which checks ran or were skipped, and which processes exited.
     pub fn remarks(&self) -> Remarks {
         let (checked, sent) = self.effect_check_counts();
         let mut remarks = self.reports.remarks.clone();
@@ -275,7 +275,7 @@ impl Invariants {
         self.violations().iter().chain(&self.reports.remarks.exits)
     }
 
-    /// The number of controller requests that LIN-3 has checked, and the number that were sent. Both are 0 unless the run is strict.
+    /// The number of controller requests whose effect was compared with the model (LIN-3), and the number sent; 0 unless strict.
     pub fn effect_check_counts(&self) -> (u64, u64) {
         self.checkers.history().effect_check_counts()
     }
@@ -374,7 +374,7 @@ impl Invariants {
         !self.custom.is_empty() || self.logs.begins_at_zero()
     }
 
-    /// Whether the snapshot that ends at `end` must be decoded, because its encoded records `values` are not enough to check it.
+    /// Whether the snapshot that ends at `end` must be decoded. First tries to verify it from its encoded records, `values`.
     pub fn needs_records_of_checkpoint(
         &mut self,
         end: i64,

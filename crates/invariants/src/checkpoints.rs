@@ -29,8 +29,8 @@ impl Checker for CheckpointOfCommitted {
                 committed: cx.logs.committed_end(),
             });
         }
-        let last = cx.logs.committed_at(id.offset - 1);
-        let epoch = last
+        let last_batch = cx.logs.committed_at(id.offset - 1);
+        let epoch = last_batch
             .map(Batch::leader_epoch)
             .or_else(|| cx.logs.pruned_epoch_at(id.offset - 1));
         if let Some(epoch) = epoch.filter(|epoch| *epoch != id.epoch) {
@@ -41,7 +41,7 @@ impl Checker for CheckpointOfCommitted {
             });
         }
         if alignment == SnapshotAlignment::BatchBoundary
-            && let Some(last) = last
+            && let Some(last) = last_batch
             && last.next_offset() != id.offset
         {
             return Err(Breach::SnapshotInsideBatch {
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_snapshot_found_at_startup_counts_as_committed() {
+    fn only_a_snapshot_found_at_startup_is_assumed_committed() {
         let mut harness = Harness::<CheckpointOfCommitted>::default();
         for offset in [30, 40] {
             let latest = Some(OffsetAndEpoch { offset, epoch: 1 });

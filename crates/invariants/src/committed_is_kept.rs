@@ -88,7 +88,7 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
             if let Some(entry) = log.batch_at(offset)
                 && (entry.batch.leader_epoch() != epoch || !is_no_op(&entry.batch))
             {
-                return Err(replaced_batch(offset, epoch, &entry.batch));
+                return Err(replacement_breach(offset, epoch, &entry.batch));
             }
             offset += 1;
             continue;
@@ -108,7 +108,7 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
             Some(entry) if batch_hash(&entry.batch) == batch_hash(committed) => {}
             Some(entry) => {
                 let (offset, epoch) = (committed.base_offset(), committed.leader_epoch());
-                return Err(replaced_batch(offset, epoch, &entry.batch));
+                return Err(replacement_breach(offset, epoch, &entry.batch));
             }
             // Before the start of the log, a snapshot covers the batch.
             None if committed.base_offset() < log.end_offset() => {}
@@ -123,11 +123,11 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
     Ok(())
 }
 
-fn replaced_batch(offset: i64, epoch: i32, entry: &Batch) -> Breach {
+fn replacement_breach(offset: i64, epoch: i32, actual: &Batch) -> Breach {
     Breach::CommittedReplaced {
         offset,
         epoch,
-        found: entry.leader_epoch(),
+        found: actual.leader_epoch(),
     }
 }
 

@@ -47,7 +47,7 @@ impl Invariants {
     }
 }
 
-/// Phrases of the violation texts that run hashes cover, each with its replacement. No replacement contains a phrase of this table.
+/// Pairs of frozen phrase (run hashes include it) and standard replacement. No replacement contains a frozen phrase.
 #[rustfmt::skip]
 const PHRASES: &[(&str, &str)] = &[
     // The texts of `Breach`.

@@ -17,7 +17,7 @@ pub struct CommittedBatch {
 }
 
 impl CommittedBatch {
-    /// Decodes a batch. It shares its records with the `previous` batch if they are equal, as in a run of no-op records.
+    /// Decodes a batch. It shares its records with the `previous` batch if they are equal, as with consecutive no-op records.
     pub(super) fn new(batch: Batch, previous: Option<&CommittedBatch>) -> Self {
         let records = if batch.is_control() {
             Arc::default()
@@ -82,7 +82,6 @@ pub(crate) fn introducing_builds(record: &VersionedRecord) -> impl Iterator<Item
         .filter(move |build| build.record(kind.api_key(), record.version).is_some() || is_unknown())
 }
 
-/// Whether a record sets metadata.version.
 pub fn sets_metadata_version(record: &VersionedRecord) -> bool {
     record.record.metadata_version().is_some()
 }
@@ -95,7 +94,7 @@ pub fn is_no_op(batch: &Batch) -> bool {
     !batch.is_control() && no_ops.next() == Some(true) && no_ops.all(|no_op| no_op)
 }
 
-/// A hash of the position, the epoch and the content of a batch. Equal batches have the same value.
+/// A hash of the position, the epoch and the content of a batch.
 pub fn batch_hash(batch: &Batch) -> u64 {
     let mut digest = Digest::new();
     digest.write_i64(batch.base_offset());

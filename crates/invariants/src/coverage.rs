@@ -1,4 +1,4 @@
-//! Tracks which checks a run has exercised, so that a check without input is not reported as passed.
+//! Tracks which checks a run has exercised, so that a check that compared nothing is not reported as passed.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! A model of the options that `kafka-storage format` accepts for a controller, for TOOL-2. It shares no code with the tool.
+//! A model of the options that `kafka-storage format` accepts for a controller (invariant TOOL-2). It shares no code with the tool.
 
 use records::feature::{
     Capability, FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataVersion,

@@ -12,7 +12,7 @@ use super::{Breach, Checker, Context, Coverage, Observed};
 #[doc(hidden)]
 pub use crate::compat::ImageLadder;
 
-// The values of the type parameter of `ImageChecker`. They are part of the public API.
+// The values of the const parameter of `ImageChecker`. They are part of the public API.
 const TXN_1: u8 = 1;
 const BOOT_2: u8 = 2;
 const SNAP_3: u8 = 3;
@@ -220,7 +220,7 @@ mod tests {
         stable.reject(2, Observed::Stable(view(5, wrong_image)));
     }
 
-    /// A bug in `MetadataImage` would affect the node and the replay alike, so only the plain state can show it.
+    /// A bug in `MetadataImage` would affect the node and the replay alike, so only the flat-map replay (`PlainState`) can reveal it.
     #[test]
     fn wrong_content_is_found_even_if_the_hash_matches() {
         let rules = Release::V4_0_2.rules();

@@ -49,15 +49,14 @@ pub(super) struct ImageReplays {
 #[derive(Clone, Debug, Default)]
 struct ImageReplay {
     image: MetadataImage,
-    /// The image before the open transaction.
     pre_transaction: Option<MetadataImage>,
     /// The hash of the image after each record.
     hashes: OffsetMap<u64>,
     /// The cached replays of imported log ranges, each with the hashes for its range.
-    shared: Vec<Arc<ImageReplay>>,
+    range_replays: Vec<Arc<ImageReplay>>,
     /// The offset after the last replayed batch.
     next_offset: i64,
-    /// Whether a replayed config is one that some releases drop.
+    /// Whether a replayed config is unsupported by some releases, which omit it from their images.
     has_unsupported_config: bool,
     has_token_records: bool,
 }
@@ -72,7 +71,7 @@ impl ImageReplays {
         let hash = replay.hashes.at(view.offset);
         let hash = hash.or_else(|| {
             replay
-                .shared
+                .range_replays
                 .iter()
                 .find_map(|range_replay| range_replay.hashes.at(view.offset))
         });
@@ -116,14 +115,14 @@ impl ImageReplays {
         is_match
     }
 
-    /// Handles an observation, with all committed batches so far.
+    /// Handles an observation. `committed` holds the committed batches so far, and `ranges` the committed ranges of imported logs.
     pub(super) fn observe(
         &mut self,
         committed: &[CommittedBatch],
         ranges: &[SharedBatches],
         event: &Observed<'_>,
     ) {
-        let shared_end = ranges.last().map_or(0, |range| range.last().next_offset());
+        let imported_end = ranges.last().map_or(0, |range| range.last().next_offset());
         match event {
             Observed::RecordsFromZeroCheckpoint => self.is_disabled = true,
             Observed::Image(view) | Observed::Stable(view) => {
@@ -133,7 +132,7 @@ impl ImageReplays {
                     .or_default();
                 replay.catch_up(committed, ranges, &Dialect::from_rules(view.rules));
                 self.is_disabled |= replay.has_unsupported_config;
-                self.plain_history.catch_up(committed, shared_end);
+                self.plain_history.catch_up(committed, imported_end);
                 self.compare_with_plain_state(committed, view);
                 self.has_real_nodes |= view.rules.release.runs_on_jars();
                 if self.has_real_nodes {
@@ -141,7 +140,7 @@ impl ImageReplays {
                 }
             }
             Observed::CheckpointContent { .. } => {
-                self.plain_history.catch_up(committed, shared_end);
+                self.plain_history.catch_up(committed, imported_end);
             }
             _ => {}
         }
@@ -199,11 +198,11 @@ impl ImageReplay {
         ranges: &[SharedBatches],
         dialect: &Dialect,
     ) {
-        for range in &ranges[self.shared.len()..] {
+        for range in &ranges[self.range_replays.len()..] {
             let count = committed
                 .partition_point(|batch| batch.base_offset() < range.first().base_offset());
             self.apply_new_batches(&committed[..count], dialect);
-            self.apply_shared(range, dialect);
+            self.apply_imported_range(range, dialect);
         }
         self.apply_new_batches(committed, dialect);
     }
@@ -216,7 +215,7 @@ impl ImageReplay {
     }
 
     /// Replays a range of an imported log. The result is cached across runs, separately from the images of the nodes under test.
-    fn apply_shared(&mut self, range: &SharedBatches, dialect: &Dialect) {
+    fn apply_imported_range(&mut self, range: &SharedBatches, dialect: &Dialect) {
         let state = (
             self.image.hash(),
             self.pre_transaction.as_ref().map(MetadataImage::hash),
@@ -242,7 +241,7 @@ impl ImageReplay {
         self.next_offset = range.last().next_offset();
         self.has_unsupported_config |= range_replay.has_unsupported_config;
         self.has_token_records |= range_replay.has_token_records;
-        self.shared.push(range_replay);
+        self.range_replays.push(range_replay);
     }
 
     fn apply_batch(&mut self, batch: &CommittedBatch, dialect: &Dialect) {

@@ -17,7 +17,7 @@ use crate::format_model::FormatOptions;
 use crate::known_failures::Circumstance;
 use crate::observation::ObservedImage;
 
-/// An inspection of one node. Except for the audits, inspections occur only in strict runs.
+/// An inspection of one node. Except for the `Audited*` variants, inspections occur only in strict runs.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Inspection<'a> {
@@ -67,7 +67,7 @@ pub enum Inspection<'a> {
         /// The receiving controller; `None` unless it is idle, so that only this request can change its metadata.
         idle_controller: Option<&'a ActiveController<'a>>,
     },
-    /// The request has completed or failed.
+    /// The request `number` has completed or failed.
     Received {
         number: u32,
         response: Option<ObservedResponse<'a>>,
@@ -108,7 +108,7 @@ pub enum Damage {
     IoError,
     /// `meta.properties` was changed or removed, or the storage tool has refused to write it.
     Identity,
-    /// `quorum-state` was changed or removed.
+    /// `quorum-state`, the election state, was changed or removed.
     Election,
     /// Another file was changed, added or removed.
     Content,
@@ -120,7 +120,7 @@ pub enum Damage {
     OtherCluster,
 }
 
-/// The time between two [`Inspection::Periodic`]. Time limits count periods, so a pause does not count against a process.
+/// The time between two [`Inspection::Periodic`]. Time limits are measured in periods, so time spent paused is excluded.
 pub const PERIOD: Time = Time::from_secs(1);
 
 /// The segments and the complete snapshots of a metadata log.

@@ -14,9 +14,9 @@ use super::observation::{Observation, Observed};
 pub trait Invariant {
     /// Id of the invariant, such as `LOG-1`.
     fn id(&self) -> &'static str;
-    /// Description of the rule in one sentence.
+    /// The rule, stated in one sentence.
     fn sentence(&self) -> &'static str;
-    /// Source of the rule.
+    /// Where the rule is specified, such as a KIP or a Kafka source file.
     fn source(&self) -> &'static str;
     /// Handles an observation. `logs` already includes it. Returns the description of a violation, if there is one.
     fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String>;

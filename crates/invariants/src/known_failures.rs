@@ -21,7 +21,7 @@ use crate::content::{CommittedBatch, sets_metadata_version};
 pub enum Circumstance {
     /// A process has started again after a crash.
     Restart,
-    /// A release without pre-vote runs.
+    /// A node runs a release without pre-vote.
     NoPreVote,
     /// A restarted process is a candidate in the epoch of its last record.
     OldVote,
@@ -37,7 +37,7 @@ pub enum Circumstance {
     SmallSegments,
     /// The log has a metadata.version that is too old for the release.
     OldFirstLevel,
-    /// The log has a level that is too new for the release, and every such level was lowered again.
+    /// The log has a feature level that is too new for the release, and every such level was lowered again.
     Downgrade,
     /// An upgrade of kraft.version has recorded the directory id of a lost disk, which is still a voter.
     KRaftVersionUpgrade,
@@ -77,7 +77,7 @@ pub struct KnownFailure {
     pub needs: &'static [Circumstance],
     symptoms: &'static [&'static [Symptom]],
     exits: &'static [ExitReason],
-    /// Sets of preconditions. If any set holds, run hashes and version 1 scenarios ignore the exit, for backward compatibility.
+    /// Sets of preconditions. If any set holds, run hashes and scenarios of format version 1 ignore the exit, for compatibility.
     unhashed_if: &'static [&'static [Circumstance]],
 }
 
@@ -92,7 +92,6 @@ const LOST_RECORDS: &[Symptom] = &[
 ];
 /// A replica fails to detect where its log diverges.
 const WRONG_EPOCHS: &[Symptom] = &[LogsDiffer, CommittedReplaced, EpochsIncomplete];
-/// The log has no metadata.version.
 const MISSING_VERSION: &[Symptom] = &[
     ActiveWithoutVersion,
     RecordBeforeVersion,
@@ -117,7 +116,7 @@ const WRONG_VOTERS: &[Symptom] = &[
 /// The name of the finding for an upgrade path that fails only because it reformats a voter during an outage.
 pub const FORMATTED_IN_OUTAGE: &str = "formatted-during-an-outage";
 
-/// The number of leading rows that have a page in `docs/findings`.
+/// The number of leading rows of [`KNOWN_FAILURES`] that are documented in `docs/findings`.
 pub const DOCUMENTED_FINDINGS: usize = 11;
 
 /// All known failures. Known bugs that violate no invariant, for example because they only cost time, have no row.
@@ -174,7 +173,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["MISSING-EPOCHS"]).symptoms(&[WRONG_EPOCHS, DIVERGED_METADATA, &[RequestNotRefused]]),
     bugs(&["PARTIAL-BOOTSTRAP"]).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion, Exit::Controller]),
     bugs(&["KAFKA-13966", "KAFKA-20839"]).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion]),
-    // A controller whose memory differs from its log never counts as caught up.
+    // A controller whose memory differs from its log fails the check that it has caught up.
     bugs(&["RECORD-AFTER-CHECKPOINT"]).symptoms(&[&[ImageDiffers, NodeBehind]]).exits(&[Exit::Transaction]),
     bugs(&["ELR-NOT-IN-SNAPSHOT"]).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
     bugs(&["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"]).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]]),
@@ -188,7 +187,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["KAFKA-12619"]).symptoms(&[LOST_RECORDS, DIVERGED_METADATA, &[HighWatermarkDecreased]]),
     bugs(&["VOTERS-AFTER-CHECKPOINT"]).symptoms(&[WRONG_VOTERS, &[NoActiveController]]),
     // A node registers only with a leader that is among its voters. A majority of the wrong voters can elect a leader that lacks
-    // committed records, and its followers exit when it tells them to truncate.
+    // committed records, and its followers exit when they must truncate them.
     bugs(&["VOTERS-AFTER-TRUNCATION"]).symptoms(&[WRONG_VOTERS, LOST_RECORDS, &[NodeBehind, NoActiveController]])
         .exits(&[Exit::Raft]),
     bugs(&["KAFKA-17973"]).symptoms(&[WRONG_VOTERS]).exits(&[Exit::Raft]),
@@ -280,7 +279,7 @@ impl KnownFailure {
         KNOWN_FAILURES.iter().find(is_named)
     }
 
-    /// Whether this failure can have the symptom. An exit is compared only by its reason.
+    /// Whether this row lists the `exit` reason or, if `exit` is `None`, the `symptom`.
     pub fn matches(&self, symptom: Symptom, exit: Option<ExitReason>) -> bool {
         match exit {
             Some(reason) => self.exits.contains(&reason),

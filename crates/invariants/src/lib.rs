@@ -1,10 +1,10 @@
 //! The invariants that a simulation checks after every event.
 //!
-//! The observer reports the events of the world as [`Observation`]s, one by one. Each invariant receives all of them,
+//! The simulation reports its events as [`Observation`]s, one by one. Each invariant receives all of them,
 //! stores the data that it needs, and returns a [`Violation`] or nothing. The work is proportional to the number of
-//! events, not to the size of the world.
+//! events, not to the size of the cluster.
 //!
-//! | id | file | also known as |
+//! | id | module | name in Kafka's tests or in TLA+ specifications |
 //! |---|---|---|
 //! | BOOT-1 | [`metadata_version_first`] | |
 //! | BOOT-2 | [`image_ladder`] | |
@@ -38,7 +38,7 @@
 //!
 //! DUR-1 does not cover batches that a process finds in its log, because Kafka does not sync them. The previous
 //! process may have died between the write and the sync of a batch. The recovery reads the batch without syncing it
-//! (`4.4:storage/…/log/LogSegment.java`, `recover`), and the next fetch tells the leader that the batch is there.
+//! (`4.4:storage/…/log/LogSegment.java`, `recover`), and the next fetch acknowledges the batch to the leader.
 //! `simulations/quorum/unsynced-tail-*` shows the effect of a power loss in this situation.
 //!
 //! Reading order: [`observation`] (the possible observations), [`logs`] (the logs of all replicas and the committed batches),

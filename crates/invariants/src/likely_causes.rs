@@ -10,7 +10,7 @@ use crate::remarks::Remarks;
 use crate::signature::signature;
 use crate::violation::Violation;
 
-/// The methods of Kafka that throw where the model has an assertion (`4.4:raft/src/main/java/org/apache/kafka/raft`, and `3.9`).
+/// Kafka's throwing methods, each with the model's matching assertion (`4.4:raft/src/main/java/org/apache/kafka/raft`, also 3.9).
 const THROWING_METHODS: [(&str, Assertion); 7] = [
     ("QuorumState.followerStateOrThrow", Assertion::IsFollower),
     ("QuorumState.transitionToCandidate", Assertion::IsNotLeader),
@@ -30,8 +30,8 @@ const THROWING_METHODS: [(&str, Assertion); 7] = [
     ),
 ];
 
-/// The signature prefix of the first violation that each bug causes. [`KNOWN_FAILURES`] also lists all follow-up
-/// symptoms, which would match most new bugs too.
+/// Rows of [`signature`] prefix and the bugs whose first violation has it. [`KNOWN_FAILURES`] is too broad for this purpose: it also
+/// lists follow-up symptoms, which most new bugs have too.
 const INITIAL_SIGNATURES: &[(&str, &[&str])] = &[
     (
         "DUR-3/voters-not-stored",
@@ -85,8 +85,7 @@ const CONDITIONAL_SIGNATURES: &[(&str, Circumstance, &str)] = &[
     ("SNAP-3/image-differs/PartitionRecord-PartitionRecord", Circumstance::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
 ];
 
-/// Bugs that affect one kind of entity: the name, the suffix of the first signature, and a substring of the follow-up
-/// signatures.
+/// Bugs that affect one kind of metadata: the bug's name, the signature suffix of its first violation, and a substring of later ones.
 const ENTITY_BUGS: [(&str, &str, &str); 3] = [
     (
         "CONFIG-OF-A-DELETED-TOPIC",
@@ -134,7 +133,7 @@ pub fn likely_causes(
     remarks: &Remarks,
     releases: &[Release],
 ) -> Vec<&'static str> {
-    let is_present = |name: &&str| {
+    let is_in_tested_release = |name: &&str| {
         KnownBug::named(name)
             .ok()
             .is_none_or(|bug| releases.iter().any(|release| bug.is_in(release.base())))
@@ -144,7 +143,7 @@ pub fn likely_causes(
         .iter()
         .find(|(pattern, _)| actual_signature.starts_with(pattern))
     {
-        return names.iter().copied().filter(is_present).collect();
+        return names.iter().copied().filter(is_in_tested_release).collect();
     }
     if let Some((name, ..)) = ENTITY_BUGS
         .iter()
@@ -154,13 +153,14 @@ pub fn likely_causes(
     }
     let exit = violation.breach.exit_reason();
     let circumstances = remarks.circumstances_at(violation.at, exit);
-    // No modelled release has KAFKA-20247, so `is_present` does not apply. Its precondition already checks the release.
+    // No modelled release has KAFKA-20247, so `is_in_tested_release` does not apply. Its precondition already checks the release.
     if let Some((.., name)) = CONDITIONAL_SIGNATURES
         .iter()
         .find(|(pattern, precondition, name)| {
             actual_signature.starts_with(pattern)
                 && circumstances.contains(precondition)
-                && (*precondition == Circumstance::UnregisteredController || is_present(name))
+                && (*precondition == Circumstance::UnregisteredController
+                    || is_in_tested_release(name))
         })
     {
         return vec![name];
@@ -191,7 +191,7 @@ pub fn likely_causes(
             .copied()
             .chain(finding.map(|(name, _)| name))
     });
-    names.filter(is_present).collect()
+    names.filter(is_in_tested_release).collect()
 }
 
 #[cfg(test)]

@@ -70,11 +70,11 @@ fn an_invariant_counts_as_checked_only_after_a_comparison() {
     };
     observe(&mut invariants, 1, log_start(0));
     assert_eq!(invariants.remarks().checked, [].into());
-    let fingerprint = format!("{invariants:?}");
+    let debug_output = format!("{invariants:?}");
     observe(&mut invariants, 1, log_start(5));
     invariants.record_liveness_check("LIVE-1");
     assert_eq!(invariants.remarks().checked, ["LIVE-1", "SNAP-2"].into());
-    assert_eq!(format!("{invariants:?}"), fingerprint);
+    assert_eq!(format!("{invariants:?}"), debug_output);
     // A new cluster resets the checkers, but keeps the set of checked ids.
     observe(&mut invariants, 1, Observed::Started);
     observe(&mut invariants, 1, Observed::DiskReplaced);

@@ -101,7 +101,7 @@ fn check_topic_configs(configs: &Configs, release: Release) -> Outcome<()> {
 }
 
 /// The topic, the key and the value, if the request sets exactly one topic config.
-fn single_setting(request: &AlterConfigs) -> Option<(&String, &String, &String)> {
+fn single_topic_config(request: &AlterConfigs) -> Option<(&String, &String, &String)> {
     let (resource, changes) = single_item(&request.resources).ok()?;
     let change = single_item(changes).ok()?;
     let is_set = (resource.kind, change.operation) == (ResourceKind::Topic, ConfigOperation::Set);
@@ -117,7 +117,7 @@ impl Metadata {
         release: Release,
     ) -> Outcome<Configs> {
         let name = &request.topic.name;
-        // Only the request handler of a real node refuses this name.
+        // Real Kafka refuses this name before the request reaches the controller, and a simulated node does not.
         require(name != "__cluster_metadata", NotModelled)?;
         require(
             !self.topics.contains_key(name),
@@ -162,7 +162,7 @@ impl State {
                 self.new_topic_codes(single_item(&request.topics).ok()?, server)
             }
             Request::Controller(ControllerRequest::AlterConfigs(request)) => {
-                let (topic, key, value) = single_setting(request)?;
+                let (topic, key, value) = single_topic_config(request)?;
                 let configs = [(key.clone(), value.clone())].into();
                 let release = server.release;
                 let result = self.metadata.check_config_update(topic, &configs, release);
@@ -183,7 +183,7 @@ impl State {
         }
     }
 
-    /// Whether this state can be the result of the request's success.
+    /// Whether this state shows the effect that `request` has if it succeeds.
     pub(crate) fn reflects(&self, request: &Request) -> bool {
         let metadata = &self.metadata;
         let is_voter = |key| self.voters.iter().any(|voters| voters.contains(key));
@@ -213,7 +213,7 @@ impl State {
             Request::Controller(ControllerRequest::AlterConfigs(request))
                 if request.execution == Execution::Apply =>
             {
-                single_setting(request)
+                single_topic_config(request)
                     .is_none_or(|(topic, key, value)| self.config(TOPIC, topic, key) == Some(value))
             }
             Request::DeleteTopic(name) => !metadata.topics.contains_key(name),
@@ -312,7 +312,7 @@ impl State {
     fn new_topic_codes(&self, request: &ConfiguredTopic, server: &Server) -> Option<Vec<Errors>> {
         let (topic, brokers) = (&request.topic, &self.metadata.brokers);
         let factor = usize::try_from(topic.replication_factor).unwrap_or(server.replication_factor);
-        let has_replicas =
+        let has_enough_brokers =
             brokers.len() >= factor && brokers.values().any(|broker| !broker.is_fenced);
         let is_restricted = |broker: &Broker| broker.in_controlled_shutdown || broker.is_cordoned();
         // Below metadata.version 3.3-IV3, no record shows a controlled shutdown.
@@ -344,7 +344,7 @@ impl State {
                 &[Errors::INVALID_REPLICATION_FACTOR]
             }
             _ if topic.partitions == 0 || topic.partitions < -1 => &[Errors::INVALID_PARTITIONS],
-            _ if !has_replicas => &[Errors::INVALID_REPLICATION_FACTOR],
+            _ if !has_enough_brokers => &[Errors::INVALID_REPLICATION_FACTOR],
             _ if server.has_live_brokers
                 || hides_shutdowns
                 || brokers.values().any(is_restricted) =>
@@ -398,7 +398,7 @@ impl State {
             } else {
                 self.level(name)
             };
-            let is_consistent = match name.as_str() {
+            let is_valid_level = match name.as_str() {
                 METADATA_VERSION => {
                     let mut downgraded_versions = table
                         .metadata_versions
@@ -420,11 +420,11 @@ impl State {
                             .all(|(other, min)| proposed_level(other) >= *min)
                     }),
             };
-            is_consistent
+            is_valid_level
                 && (level == current || (level > current) == is_upgrade)
                 && nodes.iter().all(|node| supports(node, name, level))
         };
-        // Only raft knows whether all voters support the level. Up to 4.0, the update writes a record that has no effect.
+        // The log does not show whether all voters support a `kraft.version`. In Kafka 4.0 and older, raft ignores the update.
         let is_undetermined = levels.get(KRAFT_VERSION).is_some_and(|level| {
             supports(&local, KRAFT_VERSION, *level)
                 && (*level > self.kraft_version

@@ -73,7 +73,7 @@ impl<'a> RequestHandler<'a> {
 
     /// Whether the broker's session is still valid. The model knows times only as ranges, so near the timeout it accepts the controller's
     /// decision.
-    fn has_session(&self, id: i32) -> bool {
+    fn has_valid_session(&self, id: i32) -> bool {
         let timeout_ms = self.exchange.config.quorum.broker_session_timeout_ms;
         let timeout = Time::from_millis(timeout_ms.max(0).unsigned_abs().into());
         let now = self.exchange.times();
@@ -93,7 +93,7 @@ impl<'a> RequestHandler<'a> {
         let same_incarnation =
             registration.filter(|broker| broker.incarnation == request.incarnation_id);
         require(
-            same_incarnation.is_some() || registration.is_none() || !self.has_session(id),
+            same_incarnation.is_some() || registration.is_none() || !self.has_valid_session(id),
             ErrorCode::DuplicateBrokerRegistration,
         )?;
         let has_directories = self.supports(Capability::DirectoryAssignment);
@@ -104,14 +104,14 @@ impl<'a> RequestHandler<'a> {
             !has_directories || !request.log_dirs.is_empty(),
             Refused(invalid_registration),
         )?;
-        // LIN-2 checks the supported features.
+        // Refusals for unsupported features are checked by `State::allowed_codes`.
         require(
             *self.actual_response != Err(ErrorCode::UnsupportedVersion.into()),
             NotModelled,
         )?;
         let epoch = if let Some(same_incarnation) = same_incarnation {
             let session = self.sessions.entry(id).or_default();
-            session.offset = None;
+            session.metadata_offset = None;
             session.shutdown = None;
             same_incarnation.epoch
         } else {
@@ -172,7 +172,7 @@ impl<'a> RequestHandler<'a> {
         Ok(Response::Done)
     }
 
-    /// Whether every other active broker has read the records that move all leaderships away from this broker.
+    /// Whether all active brokers have read the records that began a controlled shutdown, the last of which is in `shutdown_offsets`.
     fn may_stop(&self, shutdown_offsets: &Range<i64>) -> bool {
         let is_active = |(id, session): &(&i32, &Session)| {
             session.shutdown.is_none()
@@ -186,12 +186,12 @@ impl<'a> RequestHandler<'a> {
             .sessions
             .iter()
             .filter(is_active)
-            .map(|(_, session)| session.offset.unwrap_or(-1))
+            .map(|(_, session)| session.metadata_offset.unwrap_or(-1))
             .min()
             .unwrap_or(i64::MAX);
-        let is_granted = matches!(self.actual_response, Ok(Response::Heartbeat(heartbeat)) if heartbeat.should_shut_down);
+        let controller_allows_stop = matches!(self.actual_response, Ok(Response::Heartbeat(heartbeat)) if heartbeat.should_shut_down);
         min_offset >= shutdown_offsets.end - 1
-            || (min_offset >= shutdown_offsets.start && is_granted)
+            || (min_offset >= shutdown_offsets.start && controller_allows_stop)
     }
 
     /// The broker's states before and after a heartbeat.
@@ -263,7 +263,7 @@ impl<'a> RequestHandler<'a> {
                 self.update_partitions(removal, |partition| {
                     partition.directories.get(&id) == Some(offline_dir)
                 })?;
-                // In a record, an empty list means no change.
+                // The last directory stays, because an empty list in a change record means "unchanged".
                 if broker.directories.len() > 1 {
                     broker.directories.remove(offline_dir);
                 }
@@ -278,13 +278,13 @@ impl<'a> RequestHandler<'a> {
         }
         let session = self.sessions.entry(id).or_default();
         session.last_contact = Some(self.exchange.times());
-        // Kafka forgets the offset when it replays a change of the registration.
+        // Kafka clears the session's metadata offset when it replays a change of the registration.
         let is_unchanged = *registration == broker
             && !request
                 .offline_log_dirs
                 .iter()
                 .any(|offline_dir| registration.directories.contains(offline_dir));
-        session.offset = is_unchanged.then_some(request.metadata_offset);
+        session.metadata_offset = is_unchanged.then_some(request.metadata_offset);
         session.shutdown = (next == State::ControlledShutdown)
             .then(|| session.shutdown.take().unwrap_or(self.exchange.offsets()));
         let heartbeat = HeartbeatReply {

@@ -77,10 +77,11 @@ impl RequestHandler<'_> {
                 SupportedConfigs::in_every_release(BROKER, &change.name) && !is_list_operation,
                 NotModelled,
             )?;
-            // Kafka stores an invalid value, and EXIT-2 reports the resulting controller error (KAFKA-13503).
-            let is_count = |value: &String| value.trim().parse().is_ok_and(|count: i32| count > 0);
+            // Kafka stores an invalid value; the invariant EXIT-2 reports the resulting controller error (KAFKA-13503).
+            let is_positive_int =
+                |value: &String| value.trim().parse().is_ok_and(|count: i32| count > 0);
             require(
-                change.name != MIN_ISR || change.value.as_ref().is_none_or(is_count),
+                change.name != MIN_ISR || change.value.as_ref().is_none_or(is_positive_int),
                 NotModelled,
             )?;
             // With ELR, all brokers must agree on `min.insync.replicas`, so that eligible replicas have every committed record.

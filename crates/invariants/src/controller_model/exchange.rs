@@ -23,7 +23,6 @@ pub struct ControllerState {
 }
 
 impl ControllerState {
-    /// Creates a snapshot of the controller state at time `at`.
     pub fn new(at: Time, image: MetadataImage, next_offset: i64) -> Self {
         ControllerState {
             at,
@@ -45,7 +44,6 @@ pub struct Exchange<'a> {
 }
 
 impl<'a> Exchange<'a> {
-    /// Creates an exchange with a controller that runs with `config`.
     pub fn new(
         config: &'a config::ServerConfig,
         request: &'a ControllerRequest,
@@ -99,6 +97,7 @@ impl<'a> Exchange<'a> {
         }
     }
 
+    /// The interval from the request to the response.
     pub(super) fn times(&self) -> Range<Time> {
         self.states[0].at..self.states[1].at
     }

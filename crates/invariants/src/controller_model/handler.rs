@@ -12,13 +12,12 @@ use super::exchange::Exchange;
 use super::metadata::Metadata;
 use super::response::{ModelError, Outcome, single_item};
 
-/// A broker's session. The model sees requests from outside, so it knows only ranges for times and offsets.
+/// A broker's session. The model observes the controller only before and after a request, so times and write offsets are ranges.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Session {
     /// The time of the broker's last contact with the controller.
     pub(super) last_contact: Option<Range<Time>>,
-    /// The metadata offset in the last heartbeat.
-    pub(super) offset: Option<i64>,
+    pub(super) metadata_offset: Option<i64>,
     /// An offset range that contains the last record of the write that began the controlled shutdown.
     pub(super) shutdown: Option<Range<i64>>,
 }
@@ -29,7 +28,7 @@ pub(super) struct RequestHandler<'a> {
     pub(super) before: &'a Metadata,
     pub(super) after: Metadata,
     pub(super) sessions: &'a mut BTreeMap<i32, Session>,
-    /// The controller's actual metadata and response. They are read only to learn its nondeterministic choices.
+    /// The controller's actual metadata after the request, and its response. They are read only to learn its nondeterministic choices.
     pub(super) actual: &'a Metadata,
     pub(super) actual_response: &'a Outcome,
 }
@@ -86,7 +85,7 @@ impl RequestHandler<'_> {
         &self.exchange.states[0].image
     }
 
-    /// The rules of the release, without the bugs that the run injects or fixes.
+    /// The behavior of the unmodified Kafka release, even if the run injects or fixes bugs.
     pub(super) fn rules(&self) -> Rules {
         self.exchange.config.release.rules()
     }

@@ -37,6 +37,7 @@ pub(super) struct Broker {
     pub(super) cordoned: Option<BTreeSet<Uuid>>,
     /// The listener name, host and port of each endpoint.
     pub(super) endpoints: BTreeSet<(String, String, u16)>,
+    /// The minimum and maximum supported level of each feature.
     pub(super) features: BTreeMap<String, (i16, i16)>,
 }
 
@@ -52,8 +53,7 @@ pub(super) struct Partition {
     pub(super) directories: BTreeMap<i32, Uuid>,
     pub(super) is_recovering: bool,
     pub(super) leader_epoch: i32,
-    /// The partition epoch.
-    pub(super) epoch: i32,
+    pub(super) epoch: i32, // the partition epoch
 }
 
 /// An ACL as `([resource type, pattern type, operation, permission], [resource name, principal, host])`.
@@ -175,7 +175,7 @@ pub(super) fn acl(record: &AccessControlEntryRecord) -> Acl {
     )
 }
 
-/// Maps each replica to its directory. Old record versions have no directories, which are then unknown.
+/// Maps each replica to its directory. Old record versions have no directories, so the id is `Uuid::ZERO`.
 pub(super) fn directories_by_replica(
     replicas: &[i32],
     directories: &[Uuid],
@@ -197,8 +197,7 @@ pub(super) fn names_collide(first: &str, second: &str) -> bool {
             .eq(second.bytes().map(normalize))
 }
 
-/// The first key whose values differ.
-fn differing_key<'a, K: Ord, V: PartialEq>(
+fn first_differing_key<'a, K: Ord, V: PartialEq>(
     first: &'a BTreeMap<K, V>,
     second: &'a BTreeMap<K, V>,
 ) -> Option<&'a K> {
@@ -282,12 +281,12 @@ impl Metadata {
 
     /// Describes the first difference from `actual`. Values of configs and credentials are left out, because they may be secrets.
     pub(super) fn difference(&self, actual: &Metadata) -> Option<String> {
-        if let Some(id) = differing_key(&self.brokers, &actual.brokers) {
+        if let Some(id) = first_differing_key(&self.brokers, &actual.brokers) {
             return Some(format!(
                 "the registration of broker {id} differs from the model's"
             ));
         }
-        if let Some(key) = differing_key(&self.partitions, &actual.partitions) {
+        if let Some(key) = first_differing_key(&self.partitions, &actual.partitions) {
             let [actual, expected] = [actual, self].map(|metadata| {
                 metadata
                     .partitions
@@ -299,15 +298,16 @@ impl Metadata {
                 key.0, key.1
             ));
         }
-        let entity = if let Some(name) = differing_key(&self.topics, &actual.topics) {
+        let entity = if let Some(name) = first_differing_key(&self.topics, &actual.topics) {
             format!("topic {name}")
-        } else if let Some((_, name, key)) = differing_key(&self.configs, &actual.configs) {
+        } else if let Some((_, name, key)) = first_differing_key(&self.configs, &actual.configs) {
             format!("{key} of `{name}`")
-        } else if let Some((_, [name, user, _])) = differing_key(&self.acls, &actual.acls) {
+        } else if let Some((_, [name, user, _])) = first_differing_key(&self.acls, &actual.acls) {
             format!("an ACL of {user} for {name}")
-        } else if let Some((_, key)) = differing_key(&self.quotas, &actual.quotas) {
+        } else if let Some((_, key)) = first_differing_key(&self.quotas, &actual.quotas) {
             format!("a quota {key}")
-        } else if let Some((user, _)) = differing_key(&self.credentials, &actual.credentials) {
+        } else if let Some((user, _)) = first_differing_key(&self.credentials, &actual.credentials)
+        {
             format!("a credential of {user}")
         } else if self.next_producer_id != actual.next_producer_id {
             "the next producer id".to_owned()

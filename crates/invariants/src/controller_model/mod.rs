@@ -32,8 +32,8 @@ pub(crate) use state::{Replay, State};
 
 use super::Breach;
 
-/// Older releases have other rules for sessions and eligible leaders.
-const OLDEST_RELEASE: Release = Release::V4_1_1;
+/// Older releases handle broker sessions and eligible leader replicas differently.
+const OLDEST_MODELLED_RELEASE: Release = Release::V4_1_1;
 
 /// The broker state that a controller keeps only in memory. Each activation resets it.
 #[derive(Clone, Debug, Default)]
@@ -52,7 +52,7 @@ pub enum Verdict {
 }
 
 impl Sessions {
-    /// Whether `request` can change a broker session. After such a request, the sessions are known only if it matched the model.
+    /// Whether `request` can change a broker session. If such a request is not verified, the modelled sessions become unreliable.
     pub fn are_affected_by(request: &ControllerRequest) -> bool {
         matches!(
             request,
@@ -64,7 +64,7 @@ impl Sessions {
 
     /// Compares an exchange with the model. `command` identifies the request in the text of a violation.
     pub fn check(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
-        if exchange.config.release < OLDEST_RELEASE {
+        if exchange.config.release < OLDEST_MODELLED_RELEASE {
             return Verdict::NotModelled;
         }
         let normalized_request = exchange.request.to_general_variant();
@@ -100,7 +100,7 @@ impl Sessions {
             (&mut expected, &actual_response)
             && exchange.config.release.runs_on_jars()
         {
-            // A real heartbeat response has no `in_controlled_shutdown` field, so a controlled shutdown shows only in the metadata.
+            // A real heartbeat response has no `in_controlled_shutdown` field, so it is not compared.
             heartbeat.in_controlled_shutdown = actual.in_controlled_shutdown;
         }
         let difference = match expected {

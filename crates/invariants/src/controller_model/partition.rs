@@ -23,8 +23,9 @@ pub(super) struct ChangeOptions {
     pub(super) is_preferred_election: bool,
     pub(super) may_be_unclean: bool,
     pub(super) ignores_elr: bool,
-    /// These brokers are treated as out of service and in service respectively, regardless of their registrations.
+    /// A broker that cannot become leader, regardless of its registration.
     pub(super) broker_to_remove: Option<i32>,
+    /// A broker that is treated as unfenced, regardless of its registration.
     pub(super) broker_to_add: Option<i32>,
     /// Whether `broker_to_remove` shut down uncleanly.
     pub(super) may_have_lost_data: bool,
@@ -40,7 +41,7 @@ impl ChangeOptions {
 }
 
 impl RequestHandler<'_> {
-    /// The directory of a new replica. A broker with several directories chooses later.
+    /// The directory of a new replica. It is unassigned if the broker has several directories.
     pub(super) fn initial_directory(&self, broker: i32) -> Uuid {
         let directories = self
             .before
@@ -109,13 +110,13 @@ impl RequestHandler<'_> {
         }
         let has_shrunk =
             |after: &[i32], before: &[i32]| before.iter().any(|id| !after.contains(id));
-        let is_new_epoch = new.leader != old.leader
+        let bumps_leader_epoch = new.leader != old.leader
             || has_shrunk(&new.replicas, &old.replicas)
             || (has_shrunk(&new.isr, &old.isr)
                 && !self.supports(Capability::LeaderEpochKeptOnIsrShrink));
-        if is_new_epoch && has_elr && new.leader != NO_LEADER {
+        if bumps_leader_epoch && has_elr && new.leader != NO_LEADER {
             new.last_known_leader.clear();
-        } else if is_new_epoch && has_elr && old.last_known_leader.is_empty() {
+        } else if bumps_leader_epoch && has_elr && old.last_known_leader.is_empty() {
             new.last_known_leader = vec![old.leader];
         }
         let directory = |&id: &i32| {
@@ -123,7 +124,7 @@ impl RequestHandler<'_> {
             (id, assigned.unwrap_or_else(|| self.initial_directory(id)))
         };
         new.directories = new.replicas.iter().map(directory).collect();
-        new.leader_epoch = old.leader_epoch.wrapping_add(is_new_epoch.into());
+        new.leader_epoch = old.leader_epoch.wrapping_add(bumps_leader_epoch.into());
         new.epoch = old.epoch.wrapping_add((new != *old).into());
         Ok(new)
     }
@@ -186,7 +187,7 @@ impl RequestHandler<'_> {
                     .get(id)
                     .is_some_and(|directory| self.is_online(*id, *directory))
         };
-        let is_in_sync = |id: &i32| {
+        let is_clean_candidate = |id: &i32| {
             if new.isr.is_empty() {
                 new.elr.contains(id)
             } else {
@@ -202,7 +203,7 @@ impl RequestHandler<'_> {
             .chain([&old.leader])
             .chain(&new.replicas)
             .copied();
-        if let Some(leader) = clean_candidates.find(|id| is_in_sync(id) && is_alive(id)) {
+        if let Some(leader) = clean_candidates.find(|id| is_clean_candidate(id) && is_alive(id)) {
             return (leader, false);
         }
         let last_known = old

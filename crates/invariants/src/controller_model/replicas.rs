@@ -113,7 +113,7 @@ impl<'a> RequestHandler<'a> {
             let adding = difference(target, &old.replicas);
             let removing = difference(&old.replicas, target);
             new.replicas = target.iter().chain(&removing).copied().collect();
-            // Kafka keeps the adding and removing lists of an earlier reassignment where the new list is empty.
+            // Kafka keeps the adding and removing lists of an earlier reassignment if the new list is empty.
             for (list, proposal) in [(&mut new.adding, adding), (&mut new.removing, removing)] {
                 if !proposal.is_empty() {
                     *list = proposal;
@@ -173,7 +173,7 @@ impl<'a> RequestHandler<'a> {
     }
 
     pub(super) fn alter_partition(&mut self, request: &AlterPartition) -> Outcome {
-        require(request.form == TopicAddressing::ById, NotModelled)?;
+        require(request.form == TopicAddressing::ById, NotModelled)?; // versions with topic names are not modelled
         self.registration(request.broker, request.broker_epoch)?;
         let topic = single_item(&request.topics)?;
         let (name, proposal) = (self.topic_name(topic.id)?, single_item(&topic.partitions)?);

@@ -57,7 +57,7 @@ pub(super) fn require(condition: bool, error: impl Into<ModelError>) -> Outcome<
     if condition { Ok(()) } else { Err(error.into()) }
 }
 
-/// Returns the single item. The model does not cover requests with any other number of items.
+/// Returns the only item, or `NotModelled`: the model covers only requests with exactly one item.
 pub(super) fn single_item<T>(items: &[T]) -> Outcome<&T> {
     match items {
         [item] => Ok(item),

@@ -22,7 +22,7 @@ const CLUSTER: i8 = 4;
 const PREFIXED: i8 = 4;
 /// Java's `Long.MAX_VALUE` as a double.
 const LONG_MAX: f64 = 9_223_372_036_854_775_808.0;
-const MAX_RECORDS: usize = 10_000;
+const MAX_RECORDS_PER_OPERATION: usize = 10_000;
 
 fn matches_filter(filter: &AclFilter, (codes, names): &Acl) -> bool {
     let (mut filter_codes, mut filter_names) = acl_fields(filter);
@@ -51,7 +51,7 @@ fn matches_filter(filter: &AclFilter, (codes, names): &Acl) -> bool {
 
 impl RequestHandler<'_> {
     pub(super) fn create_acl(&mut self, acl: &AclBinding) -> Outcome {
-        // Only the request handler of a real node refuses a cluster resource that is not named `kafka-cluster`.
+        // Real Kafka refuses any other cluster resource name before the request reaches the controller; a simulated node does not.
         require(
             acl.resource_type != CLUSTER || acl.resource_name == "kafka-cluster",
             NotModelled,
@@ -67,7 +67,7 @@ impl RequestHandler<'_> {
                     self.supports(Capability::CidrAcl),
                     ErrorCode::UnsupportedVersion,
                 )?;
-                // Java and Rust differ on leading zeros, signs and mapped addresses.
+                // Java and Rust parse leading zeros, signs and IPv4-mapped addresses differently.
                 let is_canonical = |number: &str| number == "0" || !number.starts_with(['0', '+']);
                 require(
                     acl.host.split(['.', '/']).all(is_canonical)
@@ -95,7 +95,7 @@ impl RequestHandler<'_> {
             .filter(|acl| matches_filter(filter, acl))
             .cloned()
             .collect();
-        require(deleted.len() < MAX_RECORDS, NotModelled)?;
+        require(deleted.len() < MAX_RECORDS_PER_OPERATION, NotModelled)?;
         self.after.acls.retain(|acl, _| !deleted.contains(acl));
         Ok(Response::DeletedAcls(deleted))
     }
@@ -120,7 +120,7 @@ impl RequestHandler<'_> {
             !upsertion.user.is_empty() && (4096..=16_384).contains(&upsertion.iterations),
             ErrorCode::UnacceptableCredential,
         )?;
-        let key_length = if upsertion.mechanism == 1 { 32 } else { 64 };
+        let key_length = if upsertion.mechanism == 1 { 32 } else { 64 }; // SCRAM-SHA-256 or SCRAM-SHA-512
         let credential = Credential {
             iterations: upsertion.iterations,
             salt: upsertion.salt.to_vec(),

@@ -23,7 +23,7 @@ pub(super) type SupportedFeatures = BTreeMap<String, VersionRange>;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct State {
     pub(super) metadata: Metadata,
-    /// A feature that was never set is missing, and one that was disabled has level 0.
+    /// The finalized feature levels. A feature that was never set has no entry, and a disabled one has level 0.
     pub(super) levels: BTreeMap<String, i16>,
     pub(super) kraft_version: i16,
     /// `None` until the log contains a voter set.
@@ -293,7 +293,6 @@ impl State {
 pub(crate) struct Replay {
     /// The state including the records of the open transaction.
     pub(crate) state: State,
-    /// The state before the open transaction.
     pre_transaction: Option<Box<State>>,
 }
 
@@ -307,7 +306,7 @@ impl Replay {
         self.pre_transaction.as_deref().unwrap_or(&self.state)
     }
 
-    /// Calls [`State::apply_change`] and, if `tracks_all_records` is set, [`State::apply_other_record`].
+    /// Applies a record and returns its admin change. Unless `tracks_all_records`, only features, topics and configs are tracked.
     pub(crate) fn apply(
         &mut self,
         record: &MetadataRecord,

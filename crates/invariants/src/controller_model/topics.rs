@@ -58,7 +58,7 @@ impl RequestHandler<'_> {
             .map_or(Ok(1), |value| value.trim().parse().map_err(|_| NotModelled))
     }
 
-    /// Validates and returns the controller's replica placement for the new partitions `indexes`.
+    /// The controller's placement of the new partitions `indexes`, validated; a placeholder after a dry run or an error.
     fn placement(
         &self,
         topic: &str,

@@ -9,13 +9,13 @@ use crate::controller_model::State;
 use crate::observation::{AdminChange, AdminOutcome};
 use crate::{Breach, Coverage};
 
-/// The model's state, and the newest image if the model lacks the beginning of the log.
+/// The reference model's state and, if the log does not begin at offset 0, the newest metadata image.
 type CommittedMetadata<'a> = (&'a State, Option<&'a MetadataImage>);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Changes {
     pending: BTreeMap<u32, PendingRequest>,
-    /// Changes that were confirmed, or whose response was inconclusive.
+    /// Changes that may be committed: they were confirmed, or their response was inconclusive.
     permitted: BTreeSet<AdminChange>,
     /// Changes that were refused or only validated, with the number of committed changes at the time of the request.
     refused: Vec<(AdminChange, usize)>,
@@ -26,12 +26,11 @@ pub(super) struct Changes {
 #[derive(Clone, Debug)]
 struct PendingRequest {
     change: AdminChange,
-    /// Number of committed changes at the time of the request.
-    commits_before: usize,
+    commits_at_request: usize,
     was_in_effect: bool,
 }
 
-/// Whether the committed state already reflects the change. A voter change counts as in effect if no voter set is committed.
+/// Whether the committed state already reflects the change. Without a committed voter set, this is true for every voter change.
 fn is_in_effect(change: &AdminChange, (state, image): CommittedMetadata<'_>) -> bool {
     let voters = state.voters.as_ref();
     match change {
@@ -58,7 +57,7 @@ impl Changes {
     ) {
         let pending = PendingRequest {
             change: change.clone(),
-            commits_before: self.committed.len(),
+            commits_at_request: self.committed.len(),
             was_in_effect: is_in_effect(change, metadata),
         };
         self.pending.insert(number, pending);
@@ -77,11 +76,12 @@ impl Changes {
         let is_inconclusive = outcome == AdminOutcome::INCONCLUSIVE;
         coverage.mark_if(!is_inconclusive);
         let change = pending.change;
-        let was_committed = self.committed[pending.commits_before..].contains(&change);
+        let was_committed = self.committed[pending.commits_at_request..].contains(&change);
         if outcome == AdminOutcome::Refused {
-            self.refused.push((change.clone(), pending.commits_before));
+            self.refused
+                .push((change.clone(), pending.commits_at_request));
             return if was_committed {
-                self.check_cause(&change)
+                self.check_not_refused(&change)
             } else {
                 Ok(())
             };
@@ -100,18 +100,18 @@ impl Changes {
 
     pub(super) fn on_commit(&mut self, change: AdminChange) -> Result<(), Breach> {
         self.committed.push(change);
-        self.check_cause(&self.committed[self.committed.len() - 1])
+        self.check_not_refused(&self.committed[self.committed.len() - 1])
     }
 
     /// Fails if only a refused request can have caused the last commit of this change.
-    fn check_cause(&self, change: &AdminChange) -> Result<(), Breach> {
+    fn check_not_refused(&self, change: &AdminChange) -> Result<(), Breach> {
         let last_index = self
             .committed
             .iter()
             .rposition(|committed| committed == change);
         let mut refused = self.refused.iter();
-        let was_refused = refused.any(|(refused, commits_before)| {
-            refused == change && Some(*commits_before) <= last_index
+        let was_refused = refused.any(|(refused, commits_at_request)| {
+            refused == change && Some(*commits_at_request) <= last_index
         });
         let mut pending = self.pending.values();
         if !was_refused

@@ -10,14 +10,13 @@ use crate::inspection::{ActiveController, Inspection, ObservedResponse};
 pub(super) struct Effects {
     pending: Option<PendingRequest>,
     sessions: Sessions,
-    /// The epoch of the controller that `sessions` belongs to.
-    epoch: i32,
-    /// Up to this epoch, an unchecked request may have changed the sessions, or may still arrive.
+    sessions_epoch: i32,
+    /// Up to this epoch, a request that was not compared with the model may have changed the broker sessions, or may still arrive.
     sessions_unknown_until: i32,
-    /// The numbers of the unchecked requests that can change the sessions and have no response yet.
+    /// The ids of the in-flight requests that can change the broker sessions, but will not be compared with the model.
     unchecked_requests: Vec<u32>,
-    pub(super) sent: u64,
-    pub(super) checked: u64,
+    pub(super) sent_count: u64,
+    pub(super) compared_count: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -56,7 +55,7 @@ impl Effects {
         request: Option<&ControllerRequest>,
         idle_controller: Option<&ActiveController<'_>>,
     ) {
-        self.sent += u64::from(request.is_some());
+        self.sent_count += u64::from(request.is_some());
         let controller =
             idle_controller.filter(|controller| controller.epoch > self.sessions_unknown_until);
         let pending = request
@@ -100,7 +99,7 @@ impl Effects {
         if is_lost || (changes_sessions && verdict != Verdict::Right) {
             self.sessions_unknown_until = highest_epoch;
         }
-        self.checked += u64::from(verdict != Verdict::NotModelled);
+        self.compared_count += u64::from(verdict != Verdict::NotModelled);
         match verdict {
             Verdict::Wrong(breach) => Err(breach),
             _ => Ok(()),
@@ -116,7 +115,7 @@ impl Effects {
         {
             return Verdict::NotModelled;
         }
-        if std::mem::replace(&mut self.epoch, pending.epoch) != pending.epoch {
+        if std::mem::replace(&mut self.sessions_epoch, pending.epoch) != pending.epoch {
             self.sessions = Sessions::default();
         }
         let states = [&pending.before, &after.state];

@@ -63,11 +63,11 @@ impl History {
             .chain((self.effect_check_counts().0 > 0).then_some(StrictProperty::EffectsMatch))
     }
 
-    /// The number of controller requests that LIN-3 has checked, and the number that were sent.
+    /// The number of controller requests that LIN-3 has compared with the model, and the number that were sent.
     pub(crate) fn effect_check_counts(&self) -> (u64, u64) {
         let strict = self.strict.as_ref();
         strict.map_or((0, 0), |checks| {
-            (checks.effects.checked, checks.effects.sent)
+            (checks.effects.compared_count, checks.effects.sent_count)
         })
     }
 
@@ -133,7 +133,7 @@ impl History {
                 }
             }
             if let Some(strict) = &mut self.strict {
-                strict.responses.on_state(&self.model.state);
+                strict.responses.add_candidate_state(&self.model.state);
             }
         }
         for record in batch.metadata().iter().map(|entry| &entry.record) {
@@ -163,6 +163,7 @@ impl History {
         result
     }
 
+    /// The deletion that `record` represents, for a topic that is known only from a snapshot.
     fn snapshot_topic_deletion(&self, record: &MetadataRecord) -> Option<AdminChange> {
         let (MetadataRecord::RemoveTopic(record), Some((_, image))) = (record, &self.latest_image)
         else {

@@ -30,27 +30,24 @@ type BrokerConfigs = BTreeMap<(String, String), String>;
 pub(super) struct Responses {
     pub(super) coverage: Coverage,
     pending: BTreeMap<u32, PendingRequest>,
-    /// All changes that were ever requested.
-    changes: BTreeSet<AdminChange>,
+    requested_changes: BTreeSet<AdminChange>,
     /// The number of requests to change the registration of each node.
-    registrations: BTreeMap<NodeId, u32>,
+    registration_counts: BTreeMap<NodeId, u32>,
     /// The broker that each pending request registers or unregisters, by request number.
-    replaced_brokers: BTreeMap<u32, NodeId>,
+    pending_registrations: BTreeMap<u32, NodeId>,
     /// The records that the scenario command `write` has injected, until they are committed.
     injected_records: Vec<MetadataRecord>,
     /// The first epoch with an observed leader. Earlier records were on the disks already, and their requests are unknown.
     first_epoch: Option<i32>,
-    /// The static `min.insync.replicas` of the servers that were asked to update features.
+    /// The static `min.insync.replicas` of the servers that received a feature update.
     static_min_isr: BTreeSet<i32>,
     /// The voter sets in any log, with their offsets.
     voter_sets: BTreeSet<(i64, BTreeSet<NodeId>)>,
     /// The offset of the committed voter set.
     voters_offset: Option<i64>,
-    /// The last epoch that each node led.
-    leader_epoch: BTreeMap<NodeId, i32>,
-    /// The epoch of the last committed batch.
-    epoch: i32,
-    /// The last committed state of each earlier epoch in `leader_epoch`. A deposed controller still responds from that state.
+    last_led_epochs: BTreeMap<NodeId, i32>,
+    last_committed_epoch: i32,
+    /// The last committed state of each earlier epoch in `last_led_epochs`. A deposed controller still responds from that state.
     final_states: BTreeMap<i32, State>,
     /// Whether the current batch has bootstrap records or was on the disks already, so that it has no request.
     needs_no_request: bool,
@@ -58,7 +55,7 @@ pub(super) struct Responses {
     configs_before_elr: Option<BrokerConfigs>,
     /// The broker ids and config keys that each pending request changes.
     pending_configs: BTreeMap<u32, Vec<(String, String)>>,
-    /// The broker configs changed concurrently with the last feature update, whose records can share its batch.
+    /// The broker configs changed concurrently with the last feature update. Their records can share the update's batch.
     concurrent_configs: BTreeSet<(String, String)>,
 }
 
@@ -69,7 +66,7 @@ struct PendingRequest {
     /// The error codes that the model allows; `None` if the model did not cover the request in one of the states.
     allowed_codes: Option<Vec<Errors>>,
     was_fulfilled: bool,
-    /// The high watermark and [`Responses::voters_offset`] at the time of the request.
+    /// The committed end offset and [`Responses::voters_offset`] at the time of the request.
     offsets_at_request: (i64, Option<i64>),
     /// The last epoch that the receiver had led at the time of the request.
     leader_epoch: Option<i32>,
@@ -118,7 +115,7 @@ impl Responses {
             Observed::Asked { wish: change, .. }
                 if !matches!(change, AdminChange::SetFeature(..)) =>
             {
-                self.changes.insert(change.clone());
+                self.requested_changes.insert(change.clone());
             }
             Observed::Responded { number, response } => {
                 return self.on_response(cx.logs, number, response);
@@ -129,7 +126,7 @@ impl Responses {
                     .extend(voter_set(batch).map(|voters| (batch.last_offset(), voters)));
             }
             Observed::Leads(epoch) => {
-                self.leader_epoch.insert(cx.node, epoch);
+                self.last_led_epochs.insert(cx.node, epoch);
                 self.first_epoch.get_or_insert(epoch);
             }
             _ => {}
@@ -147,10 +144,10 @@ impl Responses {
                 ..
             } => match request {
                 ControllerRequest::UnregisterBroker(id) => {
-                    _ = self.replaced_brokers.insert(number, *id);
+                    _ = self.pending_registrations.insert(number, *id);
                 }
                 ControllerRequest::RegisterBroker(broker) => {
-                    self.replaced_brokers.insert(number, broker.broker_id);
+                    self.pending_registrations.insert(number, broker.broker_id);
                 }
                 ControllerRequest::AlterConfigs(request) => {
                     let broker_resources = request
@@ -172,7 +169,7 @@ impl Responses {
                 _ => {}
             },
             Inspection::Received { number, .. } => {
-                self.replaced_brokers.remove(&number);
+                self.pending_registrations.remove(&number);
                 self.pending_configs.remove(&number);
             }
             _ => {}
@@ -197,18 +194,22 @@ impl Responses {
                     self.pending_configs.values().flatten().cloned().collect();
                 self.static_min_isr.insert(server.min_insync_replicas);
                 let entries = levels.into_iter();
-                self.changes
+                self.requested_changes
                     .extend(entries.map(|(name, level)| AdminChange::SetFeature(name, level)));
             }
             Request::UnregisterController(id) | Request::RegisterBroker { id, .. } => {
-                *self.registrations.entry(id).or_default() += 1;
+                *self.registration_counts.entry(id).or_default() += 1;
             }
             Request::CreateTopic { name, .. } => {
-                self.changes.insert(AdminChange::CreateTopic(name));
+                self.requested_changes
+                    .insert(AdminChange::CreateTopic(name));
             }
-            Request::DeleteTopic(name) => _ = self.changes.insert(AdminChange::DeleteTopic(name)),
+            Request::DeleteTopic(name) => {
+                self.requested_changes
+                    .insert(AdminChange::DeleteTopic(name));
+            }
             Request::SetTopicConfig { topic, key, value } => {
-                self.changes
+                self.requested_changes
                     .insert(AdminChange::SetTopicConfig(topic, key, value));
             }
             _ => {}
@@ -219,7 +220,7 @@ impl Responses {
         let server = server.clone();
         let offsets_at_request = (logs.committed_end(), self.voters_offset);
         let mut pending = PendingRequest {
-            leader_epoch: self.leader_epoch.get(&server.id).copied(),
+            leader_epoch: self.last_led_epochs.get(&server.id).copied(),
             request,
             server,
             allowed_codes: Some(Vec::new()),
@@ -238,16 +239,16 @@ impl Responses {
 
     /// Whether this change was requested. An append to or subtraction from a list config matches any new value.
     fn was_requested(&self, change: &AdminChange) -> bool {
-        self.changes.contains(change)
+        self.requested_changes.contains(change)
             || matches!(change, AdminChange::SetTopicConfig(topic, key, _)
-                if self.changes.contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone())))
+                if self.requested_changes.contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone())))
     }
 
     fn on_response(&mut self, logs: &Logs, number: u32, response: &Response) -> Result<(), Breach> {
         let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
-        let is_valid = match response {
+        let is_consistent = match response {
             Response::Missing => return Ok(()),
             Response::Code(code)
                 if AdminOutcome::from_code(*code) == AdminOutcome::INCONCLUSIVE
@@ -292,7 +293,7 @@ impl Responses {
         };
         self.coverage
             .mark_if(logs.is_complete() && pending.allowed_codes.is_some());
-        if is_valid {
+        if is_consistent {
             Ok(())
         } else {
             Err(Breach::WrongResult {
@@ -304,12 +305,16 @@ impl Responses {
     fn is_deposed(&self, pending: &PendingRequest) -> bool {
         pending
             .leader_epoch
-            .is_some_and(|epoch| self.leader_epoch.values().any(|other| *other > epoch))
+            .is_some_and(|epoch| self.last_led_epochs.values().any(|other| *other > epoch))
     }
 
     /// Whether Kafka can return `code` based on an uncommitted record of another request.
     fn may_reflect_uncommitted_state(&self, request: &Request, code: Errors) -> bool {
-        let is_repeated = |id| self.registrations.get(id).is_some_and(|count| *count > 1);
+        let is_repeated = |id| {
+            self.registration_counts
+                .get(id)
+                .is_some_and(|count| *count > 1)
+        };
         match (request, code) {
             (Request::UnregisterController(id), Errors::CONTROLLER_ID_NOT_REGISTERED) => {
                 let is_update = |pending: &PendingRequest| {
@@ -318,24 +323,28 @@ impl Responses {
                 is_repeated(id) || self.pending.values().any(is_update)
             }
             (Request::Heartbeat { id, .. }, Errors::STALE_BROKER_EPOCH) => {
-                is_repeated(id) || self.replaced_brokers.values().any(|broker| broker == id)
+                is_repeated(id)
+                    || self
+                        .pending_registrations
+                        .values()
+                        .any(|broker| broker == id)
             }
             _ => false,
         }
     }
 
     fn begin_batch(&mut self, model: &Replay, batch: &CommittedBatch) {
-        let before = std::mem::replace(&mut self.epoch, batch.leader_epoch());
-        if before != self.epoch {
+        let before = std::mem::replace(&mut self.last_committed_epoch, batch.leader_epoch());
+        if before != self.last_committed_epoch {
             self.final_states.insert(before, model.state.clone());
             self.final_states
-                .retain(|epoch, _| self.leader_epoch.values().any(|other| other == epoch));
+                .retain(|epoch, _| self.last_led_epochs.values().any(|other| other == epoch));
         }
         if batch.is_control() && voter_set(batch).is_some() {
             self.voters_offset = Some(batch.last_offset());
         }
-        self.needs_no_request =
-            model.state.level(METADATA_VERSION) == 0 || Some(self.epoch) < self.first_epoch;
+        self.needs_no_request = model.state.level(METADATA_VERSION) == 0
+            || Some(self.last_committed_epoch) < self.first_epoch;
         let enables_elr = batch.metadata().iter().any(|entry| {
             matches!(&entry.record, MetadataRecord::FeatureLevel(feature)
                 if feature.name == ELR && feature.feature_level > 0)
@@ -344,7 +353,7 @@ impl Responses {
         self.configs_before_elr = is_upgrade.then(|| model.state.configs_of(BROKER));
     }
 
-    pub(super) fn on_state(&mut self, state: &State) {
+    pub(super) fn add_candidate_state(&mut self, state: &State) {
         self.pending
             .values_mut()
             .for_each(|pending| pending.add_candidate_state(state));
@@ -357,7 +366,7 @@ impl Responses {
         record: &MetadataRecord,
         change: Option<&AdminChange>,
     ) -> Result<(), Breach> {
-        self.on_state(&model.state);
+        self.add_candidate_state(&model.state);
         if let Some(position) = self
             .injected_records
             .iter()
@@ -372,7 +381,7 @@ impl Responses {
             _ if self.needs_no_request || model.is_in_transaction() => return Ok(()),
             (MetadataRecord::UnregisterController(change), _)
                 if !self
-                    .registrations
+                    .registration_counts
                     .contains_key(&NodeId(change.controller_id)) =>
             {
                 format!("Unregistration(NodeId({}))", change.controller_id)
