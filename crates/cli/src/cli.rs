@@ -27,7 +27,7 @@ use crate::jars_args::JarsArgs;
                         input, or input that could not be read completely; 130 interrupted. A command without a partial result is \
                         terminated by the signal itself."
 )]
-#[command(arg = help::all_flag())]
+#[command(arg = help::help_all_flag())]
 pub struct Cli {
     /// The subcommand to run.
     #[command(subcommand)]

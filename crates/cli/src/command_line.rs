@@ -63,10 +63,10 @@ where
         ))
     };
     match matches.and_then(parse) {
-        // `collect` bypasses the output guard, which would escape the binary archive and ignore a closed pipe.
+        // `collect` writes a binary archive, so it bypasses the `Guard`, which escapes control characters and ignores a closed pipe.
         Ok((cli, ..)) if matches!(cli.command, cli::CliCommand::Collect(_)) => {
-            let mut binary = Console::new(&mut *console.out, &mut err, console.style);
-            finish(cli.command.run(&mut binary), &mut binary)
+            let mut raw_console = Console::new(&mut *console.out, &mut err, console.style);
+            finish(cli.command.run(&mut raw_console), &mut raw_console)
         }
         Ok((cli, secrets, rerun, jars)) => finish(
             cli.command.run_with(secrets, &rerun, &jars, &mut guarded),

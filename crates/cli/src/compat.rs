@@ -30,7 +30,7 @@ impl OverrideArgs {
     }
 }
 
-/// The name that earlier releases gave to a failure folder: `Q-1-the-voter-set-at-offset-has-new-members`.
+/// The name that older kraftsim versions gave to a failure folder: `Q-1-the-voter-set-at-offset-has-new-members`.
 pub(crate) fn long_folder_name(violation: &ViolationRecord) -> String {
     const MAX_LEN: usize = 60;
     let message = violation.normalized_message.to_ascii_lowercase();
@@ -45,7 +45,7 @@ pub(crate) fn long_folder_name(violation: &ViolationRecord) -> String {
     name
 }
 
-/// The kind of a recorded event, and the release if it is a start. Release 0.1.0 stored only the text.
+/// kraftsim 0.1.0 recorded only an event's text. Derives its kind (`message`, `disk` or empty) and, for a node start, the Kafka release.
 pub(crate) fn event_kind_and_release(node: i32, text: &str) -> (String, Option<String>) {
     let rest = text.strip_prefix(&format!("node {node}")).unwrap_or("");
     let kinds = [(" sends ", "message"), ("'s disk: ", "disk")];

@@ -14,7 +14,6 @@ struct Group {
     main: &'static [&'static str],
     /// The commands that only `--help-all` lists.
     advanced: &'static [&'static str],
-    /// A paragraph below the commands.
     note: Option<&'static str>,
 }
 
@@ -100,7 +99,7 @@ impl Listing {
 }
 
 /// The `--help-all` flag. clap treats it like `--help`, and [`grouped`] selects the longer template.
-pub(crate) fn all_flag() -> Arg {
+pub(crate) fn help_all_flag() -> Arg {
     // clap gives this display order to `--help` and `--version`.
     const LAST: usize = 999;
     Arg::new("help_all")
@@ -110,7 +109,7 @@ pub(crate) fn all_flag() -> Arg {
         .help("Print help with all commands")
 }
 
-/// Groups long lists of options, and hides the commands that this build cannot run. Those are still parsed,
+/// Groups long lists of options, and hides the commands that this build of kraftsim cannot run. Hidden commands are still parsed,
 /// so that they can report what is missing.
 pub(crate) fn for_this_build(root: Command) -> Command {
     root.mut_subcommands(|command| match command.get_name() {
@@ -207,7 +206,6 @@ mod tests {
             .collect()
     }
 
-    /// The commands that this build can run.
     fn available_commands() -> Vec<String> {
         let root = Cli::command();
         let names = root

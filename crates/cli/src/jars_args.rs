@@ -10,7 +10,7 @@ use jvm::Jars;
 use releases::Release;
 use terminal::{Console, Diagnosis};
 
-/// The prefix of a class path in a list of releases.
+/// Marks a class path where an option expects a release name, as in `jars:kafka/libs`.
 pub(crate) const PREFIX: &str = "jars:";
 
 /// The `--jars` option, which runs releases from real Kafka jars instead of the model.
@@ -45,13 +45,13 @@ fn parse_binding(text: &str) -> Result<Release, String> {
     Ok(open(directory)?.bind(release))
 }
 
-/// The release for a class path, with or without [`PREFIX`].
+/// Opens the jars of a class path, with or without [`PREFIX`], and returns a release that runs them, such as `4.4.0+jars`.
 pub(crate) fn parse_jars(text: &str) -> Result<Release, String> {
     let jars = open(text.strip_prefix(PREFIX).unwrap_or(text))?;
     Ok(jars.bind(jars.base().with_jars(1)))
 }
 
-/// The `--jars` flags that reproduce these bindings, each preceded by a space.
+/// The `--jars` flags that bind these releases to their jars, each preceded by a space.
 pub(crate) fn binding_flags(releases: &[Release]) -> String {
     let bindings = releases.iter().filter_map(|release| {
         let path = Jars::for_release(*release)?.path();
@@ -97,7 +97,7 @@ pub(crate) fn notes(releases: impl IntoIterator<Item = Release>) -> Vec<String> 
         .collect()
 }
 
-/// The checks and the faults that do not apply to real nodes.
+/// Two sentences for the user: which checks, and which injected faults, do not apply to real nodes.
 pub(crate) fn limitations() -> [&'static str; 2] {
     [Skip::RealNode.reason(), Skip::RealFault.reason()]
 }

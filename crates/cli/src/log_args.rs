@@ -62,7 +62,7 @@ fn check_one_of(value: &str, choices: &[&str], kind: &str) -> Result<(), String>
 static NOOP_DISPATCH: OnceLock<Dispatch> = OnceLock::new();
 
 impl LogArgs {
-    /// Whether the option was not given.
+    /// Whether `--log` is absent from the command line.
     pub fn is_empty(&self) -> bool {
         self.log.is_empty()
     }
@@ -79,9 +79,9 @@ impl LogArgs {
         let targets = Targets::new()
             .with_targets(self.log.iter().cloned())
             .with_target(SCOPE_TARGET, LevelFilter::ERROR);
-        let lines = layer().with_writer(writer).event_format(LogFormatter);
+        let format_layer = layer().with_writer(writer).event_format(LogFormatter);
         NOOP_DISPATCH.get_or_init(|| Dispatch::new(NoSubscriber::default()));
-        let subscriber = Registry::default().with(targets).with(lines);
+        let subscriber = Registry::default().with(targets).with(format_layer);
         tracing::subscriber::set_default(subscriber)
     }
 }
@@ -146,10 +146,10 @@ mod tests {
     fn run_with_log(log: &str) -> (String, u64) {
         let text = "title \"One controller\"\ncontrollers 1\nrelease 4.4.0\nformat 1 standalone\nstart 1\nrun 1s\n";
         let scenario = parse(text).unwrap();
-        let line = TestCli::try_parse_from(["kraftsim", "--log", log]).unwrap();
+        let cli = TestCli::try_parse_from(["kraftsim", "--log", log]).unwrap();
         let lines = SharedBuffer::default();
         let writer = lines.clone();
-        let guard = line.log.install_subscriber(move || writer.clone());
+        let guard = cli.log.install_subscriber(move || writer.clone());
         let outcome = run(&scenario, &Options::default(), &mut |_| unreachable!());
         drop(guard);
         let lines = std::mem::take(&mut *lines.0.lock().unwrap());

@@ -15,7 +15,7 @@ pub(crate) fn print_line(console: &mut Console, tone: Tone, text: &str) -> io::R
     writeln!(console.out, "{}", console.paint(tone, text))
 }
 
-/// Prints why a scenario cannot run, and returns the exit status for that.
+/// Prints why a scenario cannot run, and returns [`Exit::BadInput`].
 pub(crate) fn reject(
     console: &mut Console,
     problem: &LocatedProblem,

@@ -110,7 +110,7 @@ impl OverrideArgs {
             .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))
     }
 
-    /// The options for running a scenario. With `--kafka`, `--rule` changes only that release, not the one that `format` uses.
+    /// The options for running a scenario. If `kafka` is set, `--rule` changes only that release, not the one that formats storage.
     pub(crate) fn options(&self, kafka: Option<Release>) -> Result<Options, Diagnosis> {
         let release = kafka.map(|release| self.apply_rules(release)).transpose()?;
         let mut args = self.clone();
@@ -125,7 +125,7 @@ impl OverrideArgs {
     }
 }
 
-/// The options that add and remove these bugs and rules.
+/// The `--with`, `--rule` and `--without` flags that reproduce these overrides. `with` holds ids of bugs and of rule changes.
 pub(crate) fn override_flags(with: &[impl AsRef<str>], without: &[impl AsRef<str>]) -> Vec<String> {
     let with = with.iter().map(AsRef::as_ref).map(|id| {
         let is_rule = id.parse::<RuleChange>().is_ok();

@@ -12,7 +12,7 @@ pub(crate) fn flag(help: &'static str) -> Arg {
         .help(help)
 }
 
-/// Whether the command line has the flag.
+/// [`Secrets::Shown`] if the command line has `--show-secrets`, else [`Secrets::Redacted`].
 pub(crate) fn requested(matches: &ArgMatches) -> Secrets {
     let value = matches
         .subcommand()

@@ -26,7 +26,7 @@ impl TraceArgs {
         self.trace.is_some()
     }
 
-    /// The additional events that the journal must contain.
+    /// The additional events that a run must record for the trace.
     pub fn detail(&self) -> TraceOptions {
         let details = self.trace.as_deref().unwrap_or_default();
         TraceOptions {

@@ -1,11 +1,11 @@
-//! Models a proposed change to Kafka as a rule, and shows that it would have prevented KAFKA-20839 in 3.9.
+//! Models a proposed change to Kafka by editing the simulator's `Rules`, and shows that it would have prevented KAFKA-20839 in 3.9.
 //!
 //! `cargo run --example proposal`
 
 use kraftsim::releases::controller::EmptyLogTest;
 use kraftsim::{Cluster, Problem, QuorumKind, Release, Rules};
 
-/// Node 1 leads, and its records are truncated; node 2 leads, and crashes; node 1 leads again, in the same process.
+/// Node 1 becomes leader, but its records are truncated. Node 2 takes over and crashes. Node 1 is then re-elected without a restart.
 const COMMANDS: &str = "
 set 1 controller.quorum.election.timeout.ms 200
 set 2 controller.quorum.election.timeout.ms 500

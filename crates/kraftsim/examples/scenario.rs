@@ -1,4 +1,4 @@
-//! Drives a cluster from Rust: a controller crashes at each of its first disk operations, and the cluster must recover.
+//! Drives a cluster from Rust: a controller crashes at one of four early disk operations, and the cluster must recover.
 //!
 //! `cargo run --example scenario`
 

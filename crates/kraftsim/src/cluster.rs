@@ -85,7 +85,7 @@ impl Cluster {
                 problem.with_suggestion("give it to `Cluster::execute`"),
             ));
         }
-        // For compatibility, `execute` prints the transcript of scenario version 1 unless version 3 or later is declared.
+        // For compatibility, `execute` returns the output of language version 1, unless version 3 or later is declared.
         let version = scenario.version().filter(|version| *version >= 3);
         let version = simulator::run::action::Declaration::Version(version.unwrap_or(1));
         let header = scenario.with_declaration(&format!("{}\n", declarations.trim_end()), &version);
@@ -104,8 +104,8 @@ impl Cluster {
     /// Executes commands of the scenario language, one per line, and returns their output.
     ///
     /// # Errors
-    /// If a command cannot be parsed or executed, an expectation fails, a wait times out, or the condition of an earlier
-    /// `never` holds. The error has the number of the line in `commands`.
+    /// If a command cannot be parsed or executed, an expectation fails, a wait times out, or a condition that an earlier
+    /// `never` command forbids becomes true. The error has the number of the line in `commands`.
     pub fn execute(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
         let result = self.with_expectations(|session| session.execute(commands));
         result
@@ -132,7 +132,7 @@ impl Cluster {
         Ok(failure.map_or(Ok(result), Err))
     }
 
-    /// Formats disks with a release's `kafka-storage`, as voters, with its defaults. For other options, use `execute("format 4 …")`.
+    /// Formats the nodes as voters, with the `kafka-storage` defaults of release `tool`. For other options, use `execute("format 4 …")`.
     ///
     /// # Errors
     /// If there are no such nodes, or they are running.
@@ -171,7 +171,7 @@ impl Cluster {
     }
 
     /// Performs a rolling restart onto `release`, with the leader last. After each restart, waits until the node has registered, all
-    /// nodes have caught up, and a restarted broker has rejoined its ISRs. Never returns `Ok(false)`.
+    /// nodes have caught up, and a restarted broker has rejoined its ISRs. On success, the value is always `true`.
     ///
     /// # Errors
     /// If a node does not come back within 30 seconds.
@@ -248,11 +248,11 @@ impl Cluster {
             .map(drop)
     }
 
-    /// Lets simulated time pass until a condition of the scenario language holds: `working`, `active 2`, `in-step`.
+    /// Lets simulated time pass until a condition of the scenario language holds, such as `active 2` (node 2 is the active controller).
     /// [`Self::try_run_until`] is for a condition that may never hold.
     ///
-    /// The result is `true`, with one exception: a wait for `exited N` gives `false` if the node crashed at a planned disk
-    /// operation. Such a node is down, but did not exit on its own.
+    /// Returns `true`, with one exception: a wait for `exited N` returns `false` if a crash injected at a disk operation killed the
+    /// node. Such a node is down, but did not exit on its own.
     ///
     /// # Errors
     /// If the condition is not understood, or does not hold in time.
@@ -292,7 +292,7 @@ impl Cluster {
     /// Like [`Self::run_until`], but returns `Ok(false)` on a timeout.
     ///
     /// # Errors
-    /// If the condition is not understood, or the condition of an earlier `never` holds.
+    /// If the condition is not understood, or a condition that an earlier `never` command forbids becomes true.
     pub fn try_run_until(&mut self, condition: &str, timeout: Duration) -> Result<bool, Problem> {
         let condition = parse_condition(condition)?;
         let timeout = Time::from_micros(u64::try_from(timeout.as_micros()).unwrap_or(u64::MAX / 2));

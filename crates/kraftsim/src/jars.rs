@@ -54,7 +54,7 @@ impl Jars {
 
     /// The release for a [`Cluster`](crate::Cluster) or an [upgrade path](crate::property), with a name like `4.4.0+jars`.
     ///
-    /// Brokers on this release still run the model. [`Release::with_rules`] gives a modelled release, because jars cannot be changed.
+    /// Brokers on this release still run the model. [`Release::with_rules`] returns a release that runs the model, not the jars.
     pub fn release(&self) -> Release {
         self.release
     }
@@ -82,7 +82,7 @@ impl Jars {
         Err(problem.with_suggestion(format!("start a controller on {}", self.release)))
     }
 
-    /// Notes from the runs so far that are not part of any verdict, such as capped RPC versions.
+    /// Warnings about these jars from the runs so far. They affect no verdict. An example is a capped RPC version.
     pub fn notes(&self) -> Vec<String> {
         self.driver.notes()
     }

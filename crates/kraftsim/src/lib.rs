@@ -10,7 +10,7 @@
 //!   [`judge()`] gives the verdict of `kraftsim run`.
 //! * [`Release`]: the Kafka version of a node. Its [`Rules`] are data: [`Cluster::propose`] changes them, as a KIP would.
 //!
-//! Only the names documented here are the intended API; other paths of release 0.1.0 still compile. `examples/` has programs for a
+//! Only the names documented here are the intended API; the other names of kraftsim 0.1.0 still compile. `examples/` has programs for a
 //! property test, a custom invariant, a scenario and a rule change.
 //!
 //! ```

@@ -1,8 +1,8 @@
 //! Generates and runs the upgrade paths of `kraftsim explore --profile upgrade`. New tests should use [`property`](crate::property),
 //! unless they need steps that Kafka does not support.
 //!
-//! `paths`, `any_paths` and `broker_paths` (feature `proptest`) generate paths. [`run`] performs fewer checks than the command: it
-//! skips the state audit and the `strict` invariants. [`Outcome::causes`] includes injected bugs. [`Path::verify`] runs all checks:
+//! `paths`, `any_paths` and `broker_paths` (feature `proptest`) generate paths. Unlike the command, [`run`] skips the `strict` invariants
+//! and the audit (a second run that checks the metadata against a model). [`Path::verify`] runs all checks:
 //!
 //! ```
 //! use kraftsim::property::Checker;

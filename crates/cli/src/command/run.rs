@@ -137,13 +137,13 @@ pub(crate) fn run_sources(
             .advice("name the other one with --kafka jars:DIR or --jars RELEASE=DIR")
             .into());
     }
-    let jvm_guard = JvmGuard::new(args.all_jars());
+    let jvm_guard = JvmGuard::new(args.jar_releases());
     let (mut reports, unreadable_count) = run_each(args, &options, sources, console)?;
     let is_interrupted = match args.seeds {
-        Some(seeds) => seeds::check(&mut reports, seeds, args.jobs)?,
+        Some(seeds) => seeds::run_all(&mut reports, seeds, args.jobs)?,
         None => false,
     };
-    jars_args::check_drivers(args.all_jars())?;
+    jars_args::check_drivers(args.jar_releases())?;
     jvm_guard.print_notes(console)?;
     let unused_rules = seeds::unused_rules(&reports, args.seeds.filter(|_| !is_interrupted));
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
@@ -191,7 +191,7 @@ pub(crate) fn run_sources(
 }
 
 impl RunArgs {
-    fn all_jars(&self) -> impl Iterator<Item = Release> {
+    fn jar_releases(&self) -> impl Iterator<Item = Release> {
         self.tested_jars().chain(self.baseline)
     }
 
@@ -225,7 +225,7 @@ fn run_each(
             args.schedule,
             secrets,
         );
-        jars_args::check_drivers(args.all_jars())?;
+        jars_args::check_drivers(args.jar_releases())?;
         match report {
             Ok(mut report) => {
                 find_causes(&mut report, load);
@@ -365,7 +365,7 @@ pub(crate) fn report_with_secrets(
 /// Finds the events that led to the first unexpected violation, and attributes the failures to known bugs.
 pub(crate) fn find_causes(report: &mut RunReport, load: Loader) {
     if report.outcome.judgement.first_failure().is_some() {
-        report.cause = causal_events(&report.scenario, &report.options, &load);
+        report.causal_chain = causal_events(&report.scenario, &report.options, &load);
     }
     report.loaded = load.loaded;
     let outcome = &mut report.outcome;
@@ -418,7 +418,7 @@ fn run_once(
         options: options.clone(),
         secrets,
         loaded: BTreeMap::new(),
-        cause: Vec::new(),
+        causal_chain: Vec::new(),
     })
 }
 

@@ -181,7 +181,7 @@ pub(crate) fn run_with(
     let text = if shrunk.is_unchanged {
         source.text.clone()
     } else {
-        plain_run(source, jar_releases, &shrunk.text)?.file_text()
+        run_text(source, jar_releases, &shrunk.text)?.file_text()
     };
     let write_result = match &args.write {
         Some(path) => rebase_paths(&text, &source.path, path)
@@ -253,7 +253,7 @@ fn nothing_to_shrink(
     jar_releases: &[Release],
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let outcome = plain_run(source, jar_releases, &source.text)?.outcome;
+    let outcome = run_text(source, jar_releases, &source.text)?.outcome;
     let reason = outcome.failures.first().map_or_else(
         || "no invariant is violated, and no expectation fails".to_owned(),
         |first| {
@@ -342,7 +342,7 @@ fn shrink_folder(
     Ok(Exit::SUCCESS)
 }
 
-/// The shortest scenario. `None` if nothing fails, or if Ctrl-C interrupted the first run.
+/// Shrinks the scenario's failure. Returns `None` if nothing fails, or if Ctrl-C interrupted the first run.
 fn shrink(
     source: &ScenarioText,
     jar_releases: &[Release],
@@ -360,13 +360,13 @@ fn shrink(
     let judgement = judgement.map_err(locate)?;
     let checks = judgement.checks();
     let message = format!("looking for a shorter {}", visible(&source.name));
-    let search = Shrinker {
+    let shrinker = Shrinker {
         jobs,
         max_events,
         deadline: None,
         message,
     };
-    // If the scenario passes, shrink a violation that it expects.
+    // If the scenario passes, shrink a violation that it declares as expected.
     let status = if judgement.assertions_hold() {
         Status::Expected
     } else {
@@ -379,7 +379,7 @@ fn shrink(
         let is_known = entry.causes.iter().flatten().next().is_some();
         (is_known, entry.violation.at)
     }) else {
-        let shrunk = search.with_progress(|find_first| {
+        let shrunk = shrinker.with_progress(|find_first| {
             shrink_expectation(&scenario, &loaded, find_first, max_events)
         });
         return match shrunk {
@@ -391,14 +391,14 @@ fn shrink(
         };
     };
     let bugs = target.causes.clone().unwrap_or_default();
-    let shrunk = search
+    let shrunk = shrinker
         .run(&scenario, &loaded, (TrialEnd::at(&target.violation), &bugs))
         .map_err(locate)?;
     Ok(shrunk.map(|shrunk| ShrinkResult::from_violation(&shrunk, bugs, checks)))
 }
 
-/// Runs the shrunk scenario, with its violation as a comment above it. The causes of that violation are known already.
-pub(crate) fn report_of(
+/// Runs the shrunk scenario, headed by a comment on its violation. `causes` are the known bugs already found to cause that violation.
+pub(crate) fn report_for_shrunk(
     shrunk: &ShrunkScenario,
     original: &RunReport,
     causes: Vec<&'static str>,
@@ -431,7 +431,7 @@ fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
     )
 }
 
-fn plain_run(
+fn run_text(
     source: &ScenarioText,
     jar_releases: &[Release],
     text: &str,

@@ -132,10 +132,10 @@ pub(crate) fn run_with(
     )?;
     let unused_rules = unused_rules(&source, &sweep, &points, &jobs);
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
-    conclude(args, (secrets, &builds), &results, unused_rules, console)
+    output_results(args, (secrets, &builds), &results, unused_rules, console)
 }
 
-fn conclude(
+fn output_results(
     args: &SweepArgs,
     (secrets, builds): (Secrets, &Builds),
     results: &Results<'_>,
@@ -143,14 +143,14 @@ fn conclude(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let (source, sweep) = (results.source, results.sweep);
-    let is_interrupted = results.ran() < results.planned;
+    let is_interrupted = results.run_count() < results.planned;
     let has_failed = results.planned == 0
         || !sweep.judgement.passed()
         || results.groups.iter().any(Group::has_failed);
     let exit = Exit::failed_if(has_failed.into()).max(Exit::interrupted_if(is_interrupted));
     // Write errors are returned only after the results have been printed.
     let write_result = args.write.as_ref().map_or(Ok(()), |dir| {
-        write(dir, source, sweep, &results.groups, console)
+        write_failing_scenarios(dir, source, sweep, &results.groups, console)
     });
     if args.write.is_some() && has_failed {
         builds.print_bindings(console)?;
@@ -219,7 +219,7 @@ fn reports(
         let scenario = without_title_and_output(&group.trial.scenario.to_string());
         let text = format!(
             "# {}. Number of runs that end like this: {}.\n{title}\n{scenario}",
-            group.first, group.count
+            group.first_fault, group.count
         );
         let options = Options {
             release: sweep.options().release,
@@ -251,8 +251,8 @@ fn without_title_and_output(text: &str) -> String {
     lines.filter(is_kept).collect()
 }
 
-/// Writes `1.scenario`, `2.scenario`, and so on, in the order of the table.
-fn write(
+/// Writes the first run of each failing group as `1.scenario`, `2.scenario`, and so on.
+fn write_failing_scenarios(
     dir: &Path,
     source: &ScenarioText,
     sweep: &Sweep<'_>,
@@ -262,11 +262,11 @@ fn write(
     let failed = groups.iter().filter(|group| group.has_failed());
     let access = scenarios::access_for(&source.text);
     NewFolder::with_access(dir, "--write", access, |folder| {
-        for (at, group) in failed.enumerate() {
-            let name = format!("{}.scenario", at + 1);
+        for (index, group) in failed.enumerate() {
+            let name = format!("{}.scenario", index + 1);
             let (scenario, description) = (&group.trial.scenario, visible(group.description()));
             let scenario = viewer::with_options(scenario, sweep.options());
-            let heading = format!("# {}.\n# {description}.\n", group.first);
+            let heading = format!("# {}.\n# {description}.\n", group.first_fault);
             let text = file_text(&heading, &scenario, sweep);
             let text = rebase_paths(&text, &source.path, &folder.path().join(&name))?;
             folder

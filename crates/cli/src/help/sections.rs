@@ -1,4 +1,4 @@
-//! Groups the options of `explore` and `rehearse` under help headings. Attributes cannot, because other commands share the options.
+//! Groups the options of `explore` and `rehearse` under help headings. Derive attributes would affect other commands too.
 
 use clap::{Arg, ArgAction, Command};
 
@@ -101,9 +101,9 @@ pub(super) fn rehearse(command: Command) -> Command {
     arrange(command, &REHEARSE).after_help("--help lists all options and steps.")
 }
 
-/// Puts the options under their headings, and leaves the full texts to `--help`.
+/// Puts the options under their headings, with summaries for `-h` and the full descriptions for `--help`.
 fn arrange(command: Command, sections: &[Section]) -> Command {
-    // clap's own flag would get a heading of its own, which costs three lines of the screen.
+    // clap's built-in help flag would get a heading of its own, which costs three lines of the screen.
     let help = Arg::new("help").short('h').long("help");
     let help = help.action(ArgAction::Help).help("Print help");
     let mut command = command.disable_help_flag(true).arg(help);

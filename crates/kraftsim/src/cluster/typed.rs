@@ -14,7 +14,7 @@ use simulator::search::ScenarioInputs;
 
 use super::Cluster;
 
-/// The nodes that a command applies to. A role is looked up when the command runs.
+/// The nodes that a command applies to. `Leader` and `Followers` are resolved when the command runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Target {
@@ -92,7 +92,7 @@ pub enum Error {
     Failed(Problem),
     /// A request got an error code.
     Refused(Response),
-    /// The first violation that the run does not expect.
+    /// The first invariant violation that was not declared as expected.
     Violated(Box<Violation>),
 }
 
@@ -171,7 +171,7 @@ impl Cluster {
         judgement
     }
 
-    /// Returns `result` unless an invariant was violated, which is the likely cause of any other error.
+    /// Returns `result`, unless a JVM driver failed or an invariant was violated. Those come first, as the likely cause of other errors.
     fn check_result<T>(&self, result: Result<T, Problem>) -> Result<T, Error> {
         self.session.run().check_drivers()?;
         match self.session.unexpected_violations().next() {

@@ -50,7 +50,6 @@ pub struct Shrinking<P = Path> {
     current: P,
     /// Simplifications of the shortest path. The last one is tried next.
     candidates: Vec<P>,
-    /// Returns the simplifications of a path.
     simpler: fn(&P) -> Vec<P>,
 }
 

@@ -1,4 +1,4 @@
-//! Upgrade properties of clusters with brokers.
+//! Tests upgrades of clusters with brokers. A path passes if the cluster ends as requested, or if a known bug (`causes`) explains why not.
 
 use std::collections::BTreeSet;
 

@@ -48,7 +48,7 @@ fn release_with_failing_driver() -> Release {
 }
 
 #[test]
-fn a_driver_failure_does_not_satisfy_a_refused_command() {
+fn a_driver_failure_is_not_mistaken_for_an_expected_refusal() {
     for (command, is_error) in [
         ("refused start 1", false),
         ("refused start 1 on 4.4.0+jars", true),

@@ -20,7 +20,7 @@ use super::as_scenario;
 use crate::command::run::html::{HtmlOptions, REPORT_FILE};
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
-use crate::command::shrink::{Shrinker, report_of};
+use crate::command::shrink::{Shrinker, report_for_shrunk};
 
 const SUMMARY_FILE: &str = "failure.json";
 pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
@@ -206,7 +206,7 @@ fn shrink_failure(
         Diagnosis::new(format!("seed {} does not fail as a scenario", replay.seed))
             .advice("this is a bug in kraftsim: please report it with the command that you ran")
     })?;
-    let report = report_of(&shrunk, &original, bugs)?;
+    let report = report_for_shrunk(&shrunk, &original, bugs)?;
     Ok((original, shrunk, report))
 }
 

@@ -48,9 +48,9 @@ pub(crate) fn document(
         held: passed,
         passed_count: passed,
         failed: RunStatus::Failed.count(reports),
-        warnings: reports.iter().map(RunReport::warnings).sum(),
+        warnings: reports.iter().map(RunReport::warning_count).sum(),
         rules_not_consulted,
-        jars: has_real_node.then(|| JarsCaveats::new(reports[0].all_jars())),
+        jars: has_real_node.then(|| JarsCaveats::new(reports[0].jar_releases())),
         unreadable,
         hash: format!("{:016x}", super::report::hash(reports)),
     }
@@ -156,7 +156,7 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         expected: &mismatch.expected,
         printed: &mismatch.printed,
     });
-    let has_jars = !report.all_jars().is_empty();
+    let has_jars = !report.jar_releases().is_empty();
     ScenarioResult {
         file: &report.source.name,
         scenario: format!("{:016x}", report.scenario.digest()),
@@ -272,10 +272,10 @@ fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
         known_bugs: &failure.causes,
     });
     Some(SeedRunsDocument {
-        run_count: runs.ran,
+        run_count: runs.run_count,
         checks: checks::document(&runs.outcomes.checks),
         outcomes: report.outcomes(),
-        warnings: runs.warnings,
+        warnings: runs.warning_count,
         failed: failed.collect(),
     })
 }

@@ -12,8 +12,8 @@ use super::report::RunReport;
 
 pub(crate) const REPORT_FILE: &str = "report.html";
 
-/// The banner for a command that did not succeed. The report may show only some runs, all of which may have passed.
-fn verdict(exit: Exit, details: Vec<String>) -> Option<Verdict> {
+/// The banner for a command that did not succeed, else `None`. It is needed because the report may contain only runs that passed.
+fn banner(exit: Exit, details: Vec<String>) -> Option<Verdict> {
     let verdict = match exit {
         Exit::SUCCESS => return None,
         Exit::Interrupted => Verdict::new(Status::Warning, "interrupted before the last run"),
@@ -34,7 +34,7 @@ impl HtmlOptions<'_> {
     /// Creates the default options, with a banner that shows `details` unless `exit` is a success.
     pub(crate) fn new(exit: Exit, details: Vec<String>) -> Self {
         HtmlOptions {
-            verdict: verdict(exit, details),
+            verdict: banner(exit, details),
             grids: &[],
             command_line: None,
             secrets: Secrets::Redacted,
@@ -60,7 +60,7 @@ impl HtmlOptions<'_> {
     }
 }
 
-/// The options to drop from the repeat command, each with whether it takes a value. They create files or depend on earlier runs.
+/// Pairs of (option, takes a value) that [`repeat_command`] omits, because they create files or depend on earlier runs.
 const NOT_REPEATED: [(&str, bool); 5] = [
     ("--report", true),
     ("--write", true),
@@ -69,7 +69,7 @@ const NOT_REPEATED: [(&str, bool); 5] = [
     ("--resume", false),
 ];
 
-/// The command line without the options in [`NOT_REPEATED`].
+/// The shell command that reproduces the runs: `command_line` without the options in [`NOT_REPEATED`].
 fn repeat_command(command_line: &[String]) -> String {
     let mut argv = vec!["kraftsim"];
     let mut arguments = command_line.iter().skip(1).map(String::as_str);

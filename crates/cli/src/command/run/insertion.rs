@@ -3,7 +3,7 @@
 use files::scenarios::ScenarioText;
 use terminal::Diagnosis;
 
-/// Inserts each `[LINE:]COMMAND` before its line. Without `LINE`, a command follows the previous one; the first is appended.
+/// Inserts each `;`-separated `[LINE:]COMMAND` before line `LINE`, which defaults to that of the previous command, or the end of the text.
 pub(crate) fn insert(source: &mut ScenarioText, argument: &str) -> Result<(), Diagnosis> {
     let count = source.text.lines().count();
     let mut is_quoted = false;

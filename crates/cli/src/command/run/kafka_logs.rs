@@ -17,7 +17,7 @@ pub(crate) struct KafkaLogs {
     changes_run: bool,
 }
 
-fn lines(prefix: &str, entry: &LogEntry) -> String {
+fn format_entry(prefix: &str, entry: &LogEntry) -> String {
     let message = entry.text.replace('\t', "    ");
     let text = format!("[{}] {prefix}{message}", entry.at);
     text.lines()
@@ -28,20 +28,20 @@ fn lines(prefix: &str, entry: &LogEntry) -> String {
 impl KafkaLogs {
     /// Runs the scenario of a report once more, with logging.
     pub(crate) fn capture(report: &RunReport) -> Result<Self, Diagnosis> {
-        if report.all_jars().is_empty() {
+        if report.jar_releases().is_empty() {
             return Ok(KafkaLogs::default());
         }
         let (outcome, logs) = Logs::record(|| rerun(report, &report.scenario, &report.options));
-        crate::jars_args::check_drivers(report.all_jars())?;
+        crate::jars_args::check_drivers(report.jar_releases())?;
         let changes_run = !outcome.is_ok_and(|outcome| outcome.hash == report.outcome.hash);
         Ok(KafkaLogs { logs, changes_run })
     }
 
-    /// Every fault, uncaught exception and endless loop, with its stack trace and causes. It is empty if there was none.
+    /// Formats every fault that Kafka reported, uncaught exception and endless loop, with its stack trace. Empty if none.
     pub(crate) fn stack_traces(&self) -> String {
         let faults = self.logs.entries.iter().filter(|(_, entry)| entry.is_fault);
         let traces: Vec<String> = faults
-            .map(|(node, entry)| lines(&format!("node {node}: "), entry))
+            .map(|(node, entry)| format_entry(&format!("node {node}: "), entry))
             .collect();
         traces.join("\n")
     }
@@ -61,7 +61,7 @@ impl KafkaLogs {
             let file = files
                 .entry(format!("kafka-{node}.log"))
                 .or_insert_with(|| header.clone());
-            file.push_str(&lines("", entry));
+            file.push_str(&format_entry("", entry));
         }
         let traces = self.stack_traces();
         if !traces.is_empty() {

@@ -18,7 +18,7 @@ const METADATA_DIR_KEY: &str = "metadata.log.dir";
 const COMMA_PROBLEM: &str = "a comma in its name, which separates directories in log.dirs";
 const CONFIG_FILE: &str = "server.properties";
 
-/// Checks before the start that every scenario can have its own new folder below `dir`.
+/// Checks, before any scenario runs, that every scenario can have its own new folder below `dir`.
 pub(crate) fn check(sources: &[ScenarioText], dir: &Path) -> Result<(), Diagnosis> {
     let dir = absolute_dir(dir)?;
     let mut taken: BTreeMap<&str, &str> = BTreeMap::new();
@@ -44,7 +44,7 @@ pub(crate) fn keep(reports: &[RunReport], dir: &Path) -> Result<(), Diagnosis> {
     reports.iter().try_for_each(write)
 }
 
-/// The permissions for the kept directories of this run. Secrets come only from loaded files and from `set`.
+/// The permissions for this run's directories: owner-only if they may hold secrets, from loaded files or from the scenario text.
 pub(crate) fn access(report: &RunReport) -> Access {
     if report.loaded.is_empty() {
         access_for(&report.source.text)

@@ -22,11 +22,10 @@ const MAX_CAUSAL_EVENTS: usize = 20;
 const LEGEND: &str =
     "Bootstrap records are the first metadata of a new cluster, such as its metadata.version.";
 
-/// Prints the traces, the problems, and the table of verdicts.
 pub(crate) fn print(
     console: &mut Console,
     reports: &[RunReport],
-    unreadable: usize,
+    unreadable_count: usize,
     trace: bool,
 ) -> Result<(), CommandError> {
     for report in reports {
@@ -37,17 +36,17 @@ pub(crate) fn print(
     }
     if !reports.is_empty() {
         print_table(console, reports)?;
-        print_summary(console, reports, unreadable)?;
+        print_summary(console, reports, unreadable_count)?;
     }
     Ok(())
 }
 
 fn print_table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandError> {
     let folder = common_folder(reports);
-    let first = folder.map_or("scenario".to_owned(), |folder| {
+    let label = folder.map_or("scenario".to_owned(), |folder| {
         format!("scenario in {}", visible(folder))
     });
-    let headings = [&first, "verdict", "bootstrap records from", "what it shows"];
+    let headings = [&label, "verdict", "bootstrap records from", "what it shows"];
     let mut rows = vec![(Tone::Strong, headings.map(str::to_owned))];
     for report in reports {
         let name = &report.source.name[folder.map_or(0, |folder| folder.len() + 1)..];
@@ -86,7 +85,7 @@ fn common_folder(reports: &[RunReport]) -> Option<&str> {
 fn verdict(report: &RunReport) -> (Tone, &'static str) {
     match (report.status(), report.change) {
         (RunStatus::Passed, Some(change)) => (Tone::Good, change.name()),
-        (RunStatus::Passed, _) if !report.all_jars().is_empty() && !report.has_real_node() => {
+        (RunStatus::Passed, _) if !report.jar_releases().is_empty() && !report.has_real_node() => {
             (Tone::Faint, "passed (model)")
         }
         (RunStatus::Passed, _) if !report.timing_lines.is_empty() => {
@@ -126,7 +125,7 @@ fn bootstrap_sources(activations: &[ActivationRow]) -> String {
 fn print_summary(
     console: &mut Console,
     reports: &[RunReport],
-    unreadable: usize,
+    unreadable_count: usize,
 ) -> Result<(), CommandError> {
     let passed = RunStatus::Passed.count(reports);
     let failed = RunStatus::Failed.count(reports);
@@ -134,14 +133,16 @@ fn print_summary(
         (RunStatus::Shared, "shared with the baseline"),
         (RunStatus::Interrupted, "interrupted"),
     ];
-    let undecided = labels.map(|(status, label)| match status.count(reports) {
+    let others = labels.map(|(status, label)| match status.count(reports) {
         0 => String::new(),
         count => format!(", {count} {label}"),
     });
-    let undecided = undecided.concat();
-    let has_jars = reports.iter().any(|report| !report.all_jars().is_empty());
+    let others = others.concat();
+    let has_jars = reports
+        .iter()
+        .any(|report| !report.jar_releases().is_empty());
     let events: u64 = reports.iter().map(|report| report.outcome.events).sum();
-    let unreadable_note = match unreadable {
+    let unreadable_note = match unreadable_count {
         0 => String::new(),
         count if has_jars => format!(", {count} cannot run"),
         count => format!(", {count} cannot be read"),
@@ -154,20 +155,20 @@ fn print_summary(
     let seed_runs = reports
         .iter()
         .flat_map(|report| &report.seed_runs)
-        .map(|seed_runs| seed_runs.ran)
+        .map(|seed_runs| seed_runs.run_count)
         .min();
     let seed_runs = seed_runs.map_or(String::new(), |count| {
         format!(", each also with {count} other seeds")
     });
-    let warnings = match reports.iter().map(RunReport::warnings).sum::<usize>() {
+    let warnings = match reports.iter().map(RunReport::warning_count).sum::<usize>() {
         0 => String::new(),
         count => format!(", {}", engine::describe::counted(count as u64, "warning")),
     };
     let hash = super::report::hash(reports);
     let line = format!(
-        "{passed} passed, {failed} failed{only_output}{undecided}{seed_runs}{unreadable_note}{warnings}, {events} events, hash {hash:016x}"
+        "{passed} passed, {failed} failed{only_output}{others}{seed_runs}{unreadable_note}{warnings}, {events} events, hash {hash:016x}"
     );
-    let is_success = passed == reports.len() && unreadable == 0;
+    let is_success = passed == reports.len() && unreadable_count == 0;
     let tone = if is_success { Tone::Good } else { Tone::Bad };
     let mut checks = Checks::default();
     for report in reports {
@@ -220,8 +221,8 @@ pub(crate) fn print_warnings(
     })
 }
 
-/// Prints the warnings about conditions that occur only in some runs of a search. Other commands are skipped, because a fault
-/// can legitimately leave them without effect.
+/// Prints the warnings that arose only in some fault-injected runs; `by_position` is keyed by the command's byte offset. Only commands
+/// with a condition are reported, because an injected fault can legitimately leave any other command without effect.
 pub(crate) fn print_search_warnings(
     console: &mut Console,
     (source, scenario): (&ScenarioText, &scenario::Scenario),
@@ -248,7 +249,7 @@ pub(crate) fn print_search_warnings(
     print_warnings(console, source, &unprinted.collect::<Vec<_>>())
 }
 
-/// Prints the failed expectations, and the commands without effect.
+/// Prints the details of one scenario: warnings, failed expectations, violations, transcript differences and failed seeds.
 pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let (name, text) = (&*visible(&report.source.name), &report.display_text());
     let file = shell::path(&report.source.path);
@@ -260,7 +261,7 @@ pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result
         write!(console.out, "{failure}")?;
     }
     print_violations(console, report)?;
-    print_cause(console, report)?;
+    print_causal_chain(console, report)?;
     if report.status() == RunStatus::Failed && !report.only_output_differs() {
         write!(
             console.out,
@@ -301,7 +302,7 @@ pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result
     Ok(())
 }
 
-/// Prints the violations that fail the run, and the known causes of the exits that are only warnings.
+/// Prints the violations that fail the run, and the known bugs behind process exits that only cause a warning.
 fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
     let (name, judgement) = (visible(&report.source.name), &report.outcome.judgement);
     let mut failures: Vec<_> = judgement.failures().collect();
@@ -354,10 +355,10 @@ fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Res
             .or_insert((0, *seed, &failure.message))
             .0 += 1;
     }
-    let (name, ran) = (&report.source.name, seeds.ran);
+    let (name, total) = (&report.source.name, seeds.run_count);
     for (causes, (count, seed, message)) in by_causes {
         let line =
-            format!("{name}: fails in {count} of {ran} seeds, first with seed {seed}: {message}");
+            format!("{name}: fails in {count} of {total} seeds, first with seed {seed}: {message}");
         print_line(console, Tone::Bad, &visible(&line))?;
         if !causes.is_empty() {
             writeln!(console.out, "  {}", describe_causes(causes))?;
@@ -367,7 +368,7 @@ fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Res
     writeln!(console.out, "  `step` and `shrink` take --seed too")
 }
 
-/// Prints the lines that have warnings only with other seeds.
+/// Prints the warnings that occur only in the extra runs of `--seeds`.
 fn print_seed_warnings(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let warnings_by_offset = report
         .seed_runs
@@ -384,38 +385,38 @@ fn print_seed_warnings(console: &mut Console, report: &RunReport) -> Result<(), 
         Problem::new(warning.span.clone(), message)
     });
     print_warnings(console, &report.source, &new.collect::<Vec<_>>())?;
-    if report.fails_by_warnings() {
+    if report.has_denied_warnings() {
         let name = visible(&report.source.name);
         writeln!(console.out, "{name}: fails because of --deny-warnings")?;
     }
     Ok(())
 }
 
-/// Prints the last events that led to the first violation, and the earlier commands among them.
-fn print_cause(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
+/// Prints the end of the causal chain of the first violation. Of its earlier events, only scenario commands (`Acted`) are printed.
+fn print_causal_chain(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let lines = report.cause_lines();
-    let earlier = lines.len().saturating_sub(MAX_CAUSAL_EVENTS);
+    let tail_start = lines.len().saturating_sub(MAX_CAUSAL_EVENTS);
     if !lines.is_empty() {
         let events = counted(report.outcome.events, "event");
         writeln!(console.out, "  what led to it, out of {events}:")?;
     }
-    let is_command = |at: &usize| matches!(report.cause[*at].what, JournalEvent::Acted(_));
-    let commands: Vec<usize> = (0..earlier)
+    let is_command = |i: &usize| matches!(report.causal_chain[*i].what, JournalEvent::Acted(_));
+    let commands: Vec<usize> = (0..tail_start)
         .rev()
         .filter(is_command)
         .take(MAX_CAUSAL_EVENTS)
         .collect();
-    for at in commands.iter().rev() {
-        writeln!(console.out, "  {}", visible(&lines[*at]))?;
+    for index in commands.iter().rev() {
+        writeln!(console.out, "  {}", visible(&lines[*index]))?;
     }
-    let omitted = earlier - commands.len();
+    let omitted = tail_start - commands.len();
     if omitted > 0 {
         writeln!(
             console.out,
             "                ({omitted} earlier ones; --json has all)"
         )?;
     }
-    for line in &lines[earlier..] {
+    for line in &lines[tail_start..] {
         writeln!(console.out, "  {}", visible(line))?;
     }
     Ok(())

@@ -15,7 +15,7 @@ use crate::command::outcomes::{self, Row, Tally};
 
 pub(crate) struct RunReport {
     pub(crate) source: ScenarioText,
-    /// The releases that are bound to jars.
+    /// The releases that `--jars` runs from real Kafka jars instead of the model.
     pub(crate) jars: Vec<releases::Release>,
     pub(crate) scenario: Scenario,
     pub(crate) outcome: ScenarioOutcome,
@@ -23,30 +23,28 @@ pub(crate) struct RunReport {
     pub(crate) secrets: Secrets,
     /// The files that its `load` commands found, by path.
     pub(crate) loaded: BTreeMap<String, Files>,
-    /// The causal chain: the events that led to the first unexpected violation.
-    pub(crate) cause: Vec<JournalEntry>,
-    /// The result of `--seeds`.
+    /// The events that led to the first unexpected violation.
+    pub(crate) causal_chain: Vec<JournalEntry>,
     pub(crate) seed_runs: Option<SeedRuns>,
-    /// The lines whose transcript differs on real nodes, but only in ways that timing explains.
+    /// The line numbers of commands whose output on real nodes differs from the expected output only because of timing.
     pub(crate) timing_lines: Vec<usize>,
     /// The value of `--insert`.
     pub(crate) inserted: Option<String>,
-    /// The result of `--baseline`.
+    /// The comparison with the `--baseline` build; `None` without that option, or if the scenario passes on both builds.
     pub(crate) change: Option<Change>,
 }
 
 /// The runs of a scenario with other seeds.
 #[derive(Debug, Default)]
 pub(crate) struct SeedRuns {
-    pub(crate) ran: u64,
+    pub(crate) run_count: u64,
     /// The distinct outcomes, each with its first seed.
     pub(crate) outcomes: Tally<u64>,
     /// Whether Ctrl-C skipped some seeds.
     pub(crate) is_interrupted: bool,
     /// The seeds that failed, each with its first failure and its known causes.
     pub(crate) failed: Vec<(u64, SeedFailure)>,
-    /// The total number of warnings over all seeds.
-    pub(crate) warnings: usize,
+    pub(crate) warning_count: usize,
     /// Maps the byte offset of a command to the first seed with a warning, that warning, and the number of occurrences.
     pub(crate) warnings_by_offset: BTreeMap<usize, (u64, Problem, u64)>,
 }
@@ -76,7 +74,7 @@ impl RunStatus {
     }
 }
 
-/// How a scenario compares with the baseline, if it fails on either build.
+/// Where a scenario fails: only on the tested build (`Introduced`), only on the baseline (`Fixed`), or on both (`Shared`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     Introduced,
@@ -101,7 +99,7 @@ impl RunReport {
             .bless(&self.source.text, &self.outcome.printed)
     }
 
-    /// Like [`Self::blessed`], but for output: without secrets, and without control characters.
+    /// Like [`Self::blessed`], but for printing: secrets are masked as in [`Self::display_text`], and control characters are escaped.
     pub(crate) fn transcript(&self) -> String {
         let text = self
             .scenario
@@ -111,7 +109,7 @@ impl RunReport {
             .collect()
     }
 
-    /// The text for a new file, in the current version.
+    /// The scenario text to save as a new file, converted to the current version of the scenario language.
     pub(crate) fn file_text(&self) -> String {
         let text = &self.source.text;
         to_current_version(text, &self.options, &self.loaded, Refusals::Allowed)
@@ -144,9 +142,13 @@ impl RunReport {
         rows.collect()
     }
 
-    /// The number of warnings in this run and in those of `--seeds`.
-    pub(crate) fn warnings(&self) -> usize {
-        self.outcome.warnings.len() + self.seed_runs.as_ref().map_or(0, |seeds| seeds.warnings)
+    /// Includes the runs of `--seeds`.
+    pub(crate) fn warning_count(&self) -> usize {
+        self.outcome.warnings.len()
+            + self
+                .seed_runs
+                .as_ref()
+                .map_or(0, |seeds| seeds.warning_count)
     }
 
     /// Formats a journal entry as the scenario's language version prints it.
@@ -174,7 +176,7 @@ impl RunReport {
             };
             format!("{:>12}  {text}", entry.at.to_string())
         };
-        self.cause.iter().map(line).collect()
+        self.causal_chain.iter().map(line).collect()
     }
 
     /// The result of each invariant in this run and in those of `--seeds`.
@@ -186,8 +188,8 @@ impl RunReport {
         checks
     }
 
-    /// The jars of `--jars` and of `--kafka`.
-    pub(crate) fn all_jars(&self) -> Vec<releases::Release> {
+    /// The releases that run from real Kafka jars, whether `--jars` or `--kafka` selected them.
+    pub(crate) fn jar_releases(&self) -> Vec<releases::Release> {
         let override_release = self
             .options
             .release
@@ -195,7 +197,7 @@ impl RunReport {
         self.jars.iter().copied().chain(override_release).collect()
     }
 
-    /// Whether any node ran from real Kafka jars.
+    /// Whether any node ran from real Kafka jars, which shows in the checks that are skipped for such nodes.
     pub(crate) fn has_real_node(&self) -> bool {
         self.outcome
             .judgement
@@ -206,7 +208,7 @@ impl RunReport {
 
     pub(crate) fn status(&self) -> RunStatus {
         match &self.seed_runs {
-            _ if self.fails_by_warnings() => RunStatus::Failed,
+            _ if self.has_denied_warnings() => RunStatus::Failed,
             _ if self.change == Some(Change::Introduced) => RunStatus::Failed,
             _ if self.change == Some(Change::Shared) => RunStatus::Shared,
             _ if !self.outcome.judgement.passed() => RunStatus::Failed,
@@ -216,8 +218,8 @@ impl RunReport {
         }
     }
 
-    pub(crate) fn fails_by_warnings(&self) -> bool {
-        self.outcome.judgement.policy.denies_warnings && self.warnings() > 0
+    pub(crate) fn has_denied_warnings(&self) -> bool {
+        self.outcome.judgement.policy.denies_warnings && self.warning_count() > 0
     }
 
     fn passed_with_all_seeds(&self) -> bool {
@@ -230,7 +232,7 @@ impl RunReport {
     pub(crate) fn only_output_differs(&self) -> bool {
         self.outcome.expectations_hold()
             && self.passed_with_all_seeds()
-            && !self.fails_by_warnings()
+            && !self.has_denied_warnings()
             && !self.outcome.mismatches.is_empty()
     }
 }
@@ -259,8 +261,8 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
     hash.value()
 }
 
-/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. If `original` requires commands to take effect,
-/// a rejected request also fails the new scenario, because the rejection may be the failure to reproduce.
+/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. If a command without effect fails `original`, a rejected
+/// request fails the new scenario too, because that rejection may be the very failure that it must reproduce.
 pub(crate) fn reproducer(
     original: &Scenario,
     text: &str,

@@ -29,8 +29,8 @@ pub(super) fn parse_seeds(text: &str) -> Result<Seeds, String> {
     })
 }
 
-/// Runs each scenario with these seeds. Returns whether Ctrl-C was pressed.
-pub(super) fn check(
+/// Reruns each scenario with these seeds, and stores the results in its report. Returns whether Ctrl-C was pressed.
+pub(super) fn run_all(
     reports: &mut [RunReport],
     seeds: Seeds,
     jobs: Option<u16>,
@@ -39,7 +39,7 @@ pub(super) fn check(
     for report in reports {
         let mut seed_runs = SeedRuns::default();
         let run = |seed| (seed, run_seed(report, seed));
-        seed_runs.ran = jobs.stream(
+        seed_runs.run_count = jobs.stream(
             seeds.from..seeds.to,
             || true,
             run,
@@ -51,7 +51,7 @@ pub(super) fn check(
                     return ControlFlow::Continue(());
                 };
                 seed_runs.outcomes.add(&outcome, seed);
-                seed_runs.warnings += outcome.warnings.len();
+                seed_runs.warning_count += outcome.warnings.len();
                 for warning in outcome.warnings {
                     seed_runs
                         .warnings_by_offset
@@ -62,13 +62,13 @@ pub(super) fn check(
                 ControlFlow::Continue(())
             },
         );
-        seed_runs.is_interrupted = seed_runs.ran < seeds.count();
+        seed_runs.is_interrupted = seed_runs.run_count < seeds.count();
         report.seed_runs = Some(seed_runs);
     }
     Ok(jobs.interrupted())
 }
 
-/// Returns the ids of the rule changes that affect no run.
+/// Returns the ids of the rule changes (overrides of modelled Kafka behaviour) that can be reverted without changing any run.
 pub(super) fn unused_rules(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<String> {
     let changes =
         |report: &RunReport| outcomes::scenario_rule_changes(&report.source.text, &report.options);
@@ -127,7 +127,7 @@ fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<Scena
             return (Some(SeedFailure { message, causes }), None);
         }
     };
-    // Drop the journal and the final node states, because results are buffered until earlier seeds finish.
+    // Drop the journal and the final node states (`left`), because results are buffered until earlier seeds finish.
     (outcome.journal, outcome.left) = Default::default();
     let judgement = &mut outcome.judgement;
     ScenarioInputs::new(&scenario, &report.options, &report.loaded)

@@ -28,14 +28,14 @@ impl Shrinker<'_> {
                 .is_some_and(|deadline| Instant::now() >= deadline)
     }
 
-    /// Runs `search` with a progress bar, and gives it a function that tests candidates in parallel.
+    /// Runs `search` with a progress bar, and passes it a function that finds the first failing candidate, testing in parallel.
     pub(super) fn with_progress<T>(&self, search: impl FnOnce(&FindFirst<'_>) -> T) -> T {
         let progress = progress_bar(0, "{msg}, {elapsed}");
         progress.set_message(self.message.clone());
         let result = search(&|count, fails| {
             progress.tick();
             self.jobs
-                .find_first(count, &|at| !self.should_stop() && fails(at))
+                .find_first(count, &|index| !self.should_stop() && fails(index))
         });
         progress.finish_and_clear();
         result
@@ -59,6 +59,7 @@ impl Shrinker<'_> {
             })
         };
         match shrunk? {
+            // `is_given` means that nothing shorter was found. A budget of 0 events returns the original scenario.
             Some(shrunk) if !shrunk.is_given && !has_same_cause(&shrunk) => {
                 shrink_until(scenario, target, loaded, &find_sequentially, 0)
             }

@@ -14,9 +14,9 @@ use crate::command::{checks, outcomes};
 use crate::output::{print_line, strings};
 
 pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<()> {
-    let (ran, planned) = (results.ran(), counted(results.planned as u64, "run"));
-    let runs = if ran < results.planned {
-        format!("interrupted after {ran} of {planned}")
+    let (completed, planned) = (results.run_count(), counted(results.planned as u64, "run"));
+    let runs = if completed < results.planned {
+        format!("interrupted after {completed} of {planned}")
     } else {
         planned
     };
@@ -63,7 +63,7 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
         writeln!(console.out, "         {}", describe_causes(&group.causes))?;
     }
     if group.has_failed() || group.has_exit_warning {
-        let fault = group.first.to_string();
+        let fault = group.first_fault.to_string();
         let command = results.repeat_command(&group.trial);
         writeln!(console.out, "         first: {}", visible(&fault))?;
         writeln!(console.out, "         {}", visible(&command))?;
@@ -71,7 +71,6 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
     Ok(())
 }
 
-/// A group of runs with the same result.
 #[derive(Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a JSON key")]
 struct GroupDocument<'a> {
@@ -96,7 +95,8 @@ struct GroupDocument<'a> {
 struct Document<'a> {
     file: &'a str,
     without_fault: &'a str,
-    unreached_without_fault: Option<&'static str>,
+    #[serde(rename = "unreached_without_fault")]
+    unmet_liveness_property: Option<&'static str>,
     #[serde(rename = "endings")]
     groups: Vec<GroupDocument<'a>>,
     outcomes: Vec<outcomes::Row>,
@@ -120,7 +120,7 @@ pub(super) fn document(
         legacy_passed: !group.has_failed(),
         passed: !group.has_failed(),
         runs: group.count,
-        first: group.first.to_string(),
+        first: group.first_fault.to_string(),
         commands: strings(&group.trial.fault),
         failed: group.has_failed(),
         recovery: strings(&group.trial.recovery),
@@ -131,12 +131,12 @@ pub(super) fn document(
     Document {
         file: &results.source.name,
         without_fault: &results.sweep.without.text,
-        unreached_without_fault: results.sweep.unmet_liveness_property(),
+        unmet_liveness_property: results.sweep.unmet_liveness_property(),
         groups: rows.collect(),
         outcomes: results.outcome_rows(),
         checks: checks::document(&results.outcomes.checks),
         jars,
-        interrupted: results.ran() < results.planned,
+        interrupted: results.run_count() < results.planned,
         rules_not_consulted,
         passed: exit == Exit::SUCCESS,
     }

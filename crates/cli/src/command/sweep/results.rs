@@ -16,14 +16,14 @@ use crate::command::outcomes::{self, Tally};
 /// The number of runs per worker thread in each batch.
 const RUNS_PER_JOB: usize = 8;
 
-/// The runs with the same result and the same known causes.
+/// The runs with the same result and the same `causes`, which are ids of known Kafka bugs.
 pub(super) struct Group<'a> {
     pub(super) count: usize,
-    pub(super) first: &'a SweepPoint,
+    pub(super) first_fault: &'a SweepPoint,
     /// The first run of the group. Its `outcome` field is cleared to save memory.
     pub(super) trial: SweepTrial,
     pub(super) causes: Vec<&'static str>,
-    /// Whether a process exits unexpectedly, which is only a warning before scenario version 3.
+    /// Whether a process exits unexpectedly, which is only a warning before version 3 of the scenario language.
     pub(super) has_exit_warning: bool,
 }
 
@@ -32,7 +32,6 @@ impl Group<'_> {
         self.trial.run.ending.is_failure()
     }
 
-    /// The failure message, or "passed".
     pub(super) fn description(&self) -> &str {
         if self.has_failed() {
             &self.trial.run.text
@@ -50,7 +49,7 @@ pub(super) struct Results<'a> {
     /// The passing groups and then the failing groups, each in descending order of size.
     pub(super) groups: Vec<Group<'a>>,
     pub(super) outcomes: Tally<SweepTrial>,
-    /// The first warning of each line in any run, by its position.
+    /// The first warning that each scenario command produced in any run, keyed by the command's byte offset.
     pub(super) warnings: BTreeMap<usize, Problem>,
     /// The number of runs if none is interrupted.
     pub(super) planned: usize,
@@ -102,7 +101,7 @@ impl<'a> Results<'a> {
     }
 
     /// Records a run's outcome and warnings. Returns its group with a count of 0, for the caller to insert if it is new.
-    fn add(&mut self, first: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
+    fn add(&mut self, point: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
         let (mut causes, mut has_exit_warning) = (Vec::new(), false);
         if let Some(outcome) = trial.outcome.take() {
             self.outcomes.add(&outcome, trial.clone());
@@ -118,7 +117,7 @@ impl<'a> Results<'a> {
         }
         Group {
             count: 0,
-            first,
+            first_fault: point,
             trial,
             causes,
             has_exit_warning,
@@ -129,7 +128,7 @@ impl<'a> Results<'a> {
         self.outcomes.rows(|trial| self.repeat_command(trial))
     }
 
-    pub(super) fn ran(&self) -> usize {
+    pub(super) fn run_count(&self) -> usize {
         self.groups.iter().map(|group| group.count).sum()
     }
 

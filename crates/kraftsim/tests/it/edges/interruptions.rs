@@ -23,7 +23,7 @@ fn should_stop() -> bool {
     POLLS.get() > STOP_AT.get()
 }
 
-/// Stops a run at several points, with `unless_stopped` and `until_stopped`. `run` returns the hash of the run's events.
+/// Stops `run`, which returns a hash of its events, at several points: `unless_stopped` must return `None`, `until_stopped` another hash.
 fn assert_stoppable(name: &str, run: impl Fn() -> u64) {
     let stop_at = |poll| {
         POLLS.set(0);
@@ -103,7 +103,7 @@ mod signals {
         child.wait().unwrap()
     }
 
-    /// Interrupts a command, and returns its JSON, if it prints any.
+    /// Interrupts a command, and returns its JSON output, or `Value::Null` if there is none.
     fn run_and_interrupt(dir: &Workdir, arguments: &str) -> Value {
         // A shard writes its result to a file instead of printing JSON.
         let json = if arguments.contains("--shard") {
@@ -175,14 +175,14 @@ mod signals {
         dir.write("flaky.scenario", &format!("{start}expect leader 1\n"));
         dir.run_ok("run a.scenario --bless");
         dir.run("run flaky.scenario --bless");
-        let has_result = |report_file: &str, class: &str| {
+        let has_banner = |report_file: &str, class: &str| {
             dir.read(report_file)
                 .contains(&format!("<section id=\"result\" class=\"{class}\""))
         };
         dir.run("run flaky.scenario --seeds 9 --report flaky.html");
-        assert!(has_result("flaky.html", "failed"));
-        let alive = "controllers 1\nformat 1\nstart 1\nrun 30ms\nexpect no running 1\n";
-        dir.write("alive.scenario", alive);
+        assert!(has_banner("flaky.html", "failed"));
+        let expects_exit = "controllers 1\nformat 1\nstart 1\nrun 30ms\nexpect no running 1\n";
+        dir.write("alive.scenario", expects_exit);
         // These commands fail, although every run in their HTML reports passes.
         for (command, report_file) in [
             ("sweep alive.scenario --only crashes", "alive.html"),
@@ -193,7 +193,7 @@ mod signals {
         ] {
             let output = dir.run(&format!("{command} --report {report_file}"));
             assert_eq!(output.status.code(), Some(1), "{command}");
-            assert!(has_result(report_file, "failed"), "{command}");
+            assert!(has_banner(report_file, "failed"), "{command}");
         }
         for (command, report_file) in [
             ("run a.scenario --seeds 1000000", "run.html"),
@@ -204,7 +204,7 @@ mod signals {
             ),
         ] {
             run_and_interrupt(&dir, &format!("{command} --report {report_file}"));
-            assert!(has_result(report_file, "warning"), "{command}");
+            assert!(has_banner(report_file, "warning"), "{command}");
         }
     }
 

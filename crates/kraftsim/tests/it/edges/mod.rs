@@ -22,7 +22,7 @@ impl Workdir {
         command
     }
 
-    /// Formats one controller, with `lines` appended to its `server.properties`.
+    /// Formats one controller's storage, with `lines` appended to its `server.properties` and `options` to the command line.
     fn format(&self, lines: &str, options: &str) -> Output {
         self.write("server.properties", &format!("{CONTROLLER}{lines}"));
         self.run_ok(&format!(

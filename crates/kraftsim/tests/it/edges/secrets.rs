@@ -47,7 +47,7 @@ fn find_marker(bytes: &[u8], depth: u8) -> Option<String> {
         .read_to_end(&mut unpacked)
         .is_ok();
     let text = String::from_utf8_lossy(if is_gzip { &unpacked } else { bytes });
-    let is_encoded = |word: &&str| word.len() >= 16;
+    let may_be_base64 = |word: &&str| word.len() >= 16;
     let words = || text.split(|ch: char| !ch.is_ascii_alphanumeric() && !"+/".contains(ch));
     // Long words are skipped: HTML reports embed an encoded trace player, which could contain a marker part by chance.
     if let Some(word) =
@@ -61,7 +61,7 @@ fn find_marker(bytes: &[u8], depth: u8) -> Option<String> {
     }
     let depth = depth.checked_sub(1)?;
     words()
-        .filter(is_encoded)
+        .filter(may_be_base64)
         .find_map(|word| find_marker(&from_base64(word), depth))
 }
 
@@ -71,7 +71,7 @@ fn assert_no_marker(output: std::process::Output) {
     assert_eq!(find_marker(&bytes, 3), None);
 }
 
-/// Runs a command, and searches its stdout, stderr and HTML report for the marker.
+/// Runs a command, and returns the first marker in its stdout, stderr or HTML report. `ALL` in `arguments` expands to `ALL_LOGS`.
 fn find_leak(dir: &Workdir, arguments: &str) -> Option<String> {
     let output = dir.run(&arguments.replace("ALL", ALL_LOGS));
     assert!(
@@ -278,8 +278,8 @@ fn mistyped_lines_are_redacted() {
     let mut cases = vec![("a.yml", &service, "      KAFKA_SSL_KEY_PASSWORD:ZQXJ: WVKY")];
     cases.extend(property_lines.map(|line| ("a.properties", &properties, line)));
     cases.extend(env_lines.map(|line| ("a.env", &variables, line)));
-    for (file, start, line) in cases {
-        dir.write(file, &format!("{start}{line}\n"));
+    for (file, valid_config, line) in cases {
+        dir.write(file, &format!("{valid_config}{line}\n"));
         let rehearse = "rehearse --kafka 4.4.0 --seeds 1";
         for command in [
             &format!("{rehearse} -v -c"),

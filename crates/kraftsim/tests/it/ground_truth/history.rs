@@ -56,13 +56,13 @@ pub(super) struct History {
     /// The changes on the disk of each node.
     pub(super) disks: BTreeMap<u64, Vec<Change>>,
     backups: Vec<Vec<Change>>,
-    /// A node that has stopped before the others. It is never node 1.
+    /// A node that was stopped early, and misses later changes. It is never node 1, whose disk is the reference for current values.
     stopped: Option<u64>,
 }
 
 impl History {
     /// Formats and starts three controllers, and brokers 11 and 12 if `settings` declares brokers.
-    pub(super) fn new(seed: u64, settings: &str, format: &str) -> Self {
+    pub(super) fn new(seed: u64, settings: &str, format_commands: &str) -> Self {
         let count = if settings.contains("brokers") { 5 } else { 3 };
         let nodes = [1, 2, 3, 11, 12].into_iter().take(count);
         let mut history = History {
@@ -72,7 +72,7 @@ impl History {
         // Avoid the seeds that `kraftsim rehearse` uses later, which would generate the same incarnation ids again.
         let seed = 1_000 + seed;
         history.add(format!(
-            "version 2\nseed {seed}\ncontrollers 1 2 3\n{settings}\n{format}"
+            "version 2\nseed {seed}\ncontrollers 1 2 3\n{settings}\n{format_commands}"
         ));
         history.start();
         history

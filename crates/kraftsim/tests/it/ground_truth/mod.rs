@@ -89,7 +89,7 @@ impl Sampler {
         for _ in 0..=self.below(5) {
             match self.below(10) {
                 0 => history.restart(),
-                1 if !is_dynamic(seed) => history.replace_disk(1 + self.below(3)),
+                1 if !has_dynamic_quorum(seed) => history.replace_disk(1 + self.below(3)),
                 1..4 => history.add(format!("run {}s", 55 + self.below(30))),
                 _ => history.change(KINDS[self.below(KINDS.len())]),
             }
@@ -97,15 +97,15 @@ impl Sampler {
     }
 }
 
-fn is_dynamic(seed: u8) -> bool {
+fn has_dynamic_quorum(seed: u8) -> bool {
     seed.is_multiple_of(3)
 }
 
 /// Starts a cluster, creates entities of about half of the `KINDS`, and adds random steps.
-fn cluster(seed: u8, sampler: &mut Sampler) -> History {
+fn random_history(seed: u8, sampler: &mut Sampler) -> History {
     let settings = ["brokers 11 12", SNAPSHOTS, RETENTION];
     let settings = settings[..=sampler.below(8).min(2)].join("\n");
-    let format = if is_dynamic(seed) {
+    let format = if has_dynamic_quorum(seed) {
         "format 1 2 3 initial-controllers\nformat 11 12"
     } else {
         "format all"
@@ -123,14 +123,14 @@ fn cluster(seed: u8, sampler: &mut Sampler) -> History {
 fn a_healthy_cluster_is_reported_as_kept_only_if_all_nodes_are_collected() {
     for seed in seeds(16) {
         let mut sampler = Sampler::new(seed);
-        let mut history = cluster(seed, &mut sampler);
+        let mut history = random_history(seed, &mut sampler);
         sampler.add_random_steps(&mut history, seed);
         // Unregister the extra broker, which has no disk to collect.
         if history.value(Kind::Broker).is_some() {
             history.change(Kind::Broker);
         }
         history.stop_early([2, 3, 12][sampler.below(3)]);
-        // The stopped node misses a change or a retention pass, but not both: a change in a deleted log range cannot be verified.
+        // The stopped node misses a change or a log cleanup, but not both, because a change in deleted segments cannot be verified.
         if sampler.below(2) == 0 {
             history.change(KINDS[sampler.below(5)]);
         } else {
@@ -152,21 +152,21 @@ fn a_log_reported_as_kept_loses_no_acknowledged_change() {
     let (mut states, mut kinds) = (BTreeMap::<String, usize>::new(), BTreeSet::new());
     for seed in seeds(33) {
         let mut sampler = Sampler::new(seed);
-        let mut history = cluster(seed, &mut sampler);
-        let first = history.back_up();
+        let mut history = random_history(seed, &mut sampler);
+        let first_backup = history.back_up();
         history.start();
         history.change(KINDS[usize::from(seed) % KINDS.len()]);
         sampler.add_random_steps(&mut history, seed);
         history.back_up();
         if sampler.below(4) > 0 {
-            history.restore_all(first);
+            history.restore_all(first_backup);
         }
         history.start();
         sampler.add_random_steps(&mut history, seed);
         history.back_up();
         for node in history.nodes() {
             match sampler.below(12) {
-                0 if node <= 3 && !is_dynamic(seed) => {
+                0 if node <= 3 && !has_dynamic_quorum(seed) => {
                     history.add(format!("format {node} again"));
                     history.disks.insert(node, Vec::new());
                 }
