@@ -13,20 +13,23 @@ pub struct Properties {
 /// A property, a comment or a blank line, with its bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct LogicalLine {
+    /// Byte offset in the file.
     position: usize,
     raw: Bytes,
     property: Option<(String, String)>,
 }
 
 impl Properties {
-    /// Reads a file like `java.util.Properties.load(InputStream)`. Each byte is one character (ISO 8859-1). Comments
-    /// begin with `#` or `!`. A backslash continues a line or escapes a character.
+    /// Parses `bytes` like `java.util.Properties.load(InputStream)`; `file` is the name for errors. Each byte is one character
+    /// (ISO 8859-1). Comments begin with `#` or `!`. A backslash continues a line or escapes a character.
     pub fn parse(file: &str, bytes: &Bytes) -> Result<Properties, Corrupt> {
         let mut lines = Vec::new();
         let mut position = 0;
         while position < bytes.len() {
             let (end, characters) = logical_line(bytes, position);
-            let property = characters.map(|line| split(file, &line)).transpose()?;
+            let property = characters
+                .map(|line| split_entry(file, &line))
+                .transpose()?;
             lines.push(LogicalLine {
                 position,
                 raw: bytes.slice(position..end),
@@ -78,7 +81,11 @@ impl Properties {
     pub fn comments(&self) -> impl Iterator<Item = String> {
         let comments = self.lines.iter().filter(|line| line.property.is_none());
         comments
-            .map(|line| latin_1(&line.raw).trim_end_matches(['\n', '\r']).to_owned())
+            .map(|line| {
+                decode_latin1(&line.raw)
+                    .trim_end_matches(['\n', '\r'])
+                    .to_owned()
+            })
             .filter(|text| !text.trim().is_empty())
     }
 
@@ -115,7 +122,6 @@ impl Properties {
         });
     }
 
-    /// The content of the file.
     pub fn to_bytes(&self) -> Bytes {
         let raw: Vec<&[u8]> = self.lines.iter().map(|line| &line.raw[..]).collect();
         Bytes::from(raw.concat())
@@ -145,12 +151,12 @@ pub fn store(properties: &[(&str, &str)], date: &str) -> Bytes {
     Bytes::from(text)
 }
 
-fn latin_1(bytes: &[u8]) -> String {
+fn decode_latin1(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| char::from(*byte)).collect()
 }
 
-/// A character of a logical line: its position in the file, and its byte.
-type Character = (usize, u8);
+/// One ISO 8859-1 character of a logical line, as (offset in the file, byte).
+type PositionedByte = (usize, u8);
 
 fn is_space(byte: u8) -> bool {
     matches!(byte, b' ' | b'\t' | 0x0c)
@@ -158,8 +164,8 @@ fn is_space(byte: u8) -> bool {
 
 /// Reads the logical line at `start`. Returns the position of the next line, and the characters without leading
 /// spaces and continuations; `None` for a comment or a blank line.
-fn logical_line(bytes: &[u8], start: usize) -> (usize, Option<Vec<Character>>) {
-    let mut characters: Vec<Character> = Vec::with_capacity(64);
+fn logical_line(bytes: &[u8], start: usize) -> (usize, Option<Vec<PositionedByte>>) {
+    let mut characters: Vec<PositionedByte> = Vec::with_capacity(64);
     let mut cursor = start;
     let mut at_line_start = true;
     let mut is_comment = false;
@@ -205,7 +211,7 @@ fn logical_line(bytes: &[u8], start: usize) -> (usize, Option<Vec<Character>>) {
 }
 
 /// Splits a line into key and value. The key ends at the first unescaped `=`, `:` or space.
-fn split(file: &str, characters: &[Character]) -> Result<(String, String), Corrupt> {
+fn split_entry(file: &str, characters: &[PositionedByte]) -> Result<(String, String), Corrupt> {
     let mut end = 0;
     while end < characters.len() {
         match characters[end].1 {
@@ -233,7 +239,7 @@ fn split(file: &str, characters: &[Character]) -> Result<(String, String), Corru
     ))
 }
 
-fn unescape(file: &str, characters: &[Character]) -> Result<String, Corrupt> {
+fn unescape(file: &str, characters: &[PositionedByte]) -> Result<String, Corrupt> {
     let mut units: Vec<u16> = Vec::with_capacity(characters.len());
     let mut cursor = 0;
     while cursor < characters.len() {
@@ -335,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_and_values_as_java_splits_them() {
+    fn splits_keys_and_values_like_java() {
         for (text, key, value) in [
             ("a=b", "a", "b"),
             ("  a : b ", "a", "b "),
@@ -405,7 +411,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_read_and_rewritten(bytes: Vec<u8>) {
+        fn parsed_bytes_are_written_back_unchanged(bytes: Vec<u8>) {
             let bytes = Bytes::from(bytes);
             if let Ok(properties) = Properties::parse("p", &bytes) {
                 prop_assert_eq!(properties.to_bytes(), bytes);

@@ -1,6 +1,6 @@
 //! Config providers: references to external values, in the form `${PROVIDER:PATH:KEY}`
 //! (4.4:clients/…/common/config/AbstractConfig.java, ConfigTransformer.java). Kafka's own three providers are
-//! supported. The caller provides the files and variables.
+//! supported. The caller supplies the files and environment variables.
 
 use std::collections::BTreeMap;
 
@@ -10,15 +10,13 @@ use regex_lite::Regex;
 use crate::ConfigError;
 use crate::properties::{Properties, escape_non_ascii};
 
-/// The files and variables that providers can read.
+/// The files and environment variables that providers can read.
 pub trait Sources {
     /// The content of a regular file; `None` if it cannot be read.
     fn file(&mut self, path: &str) -> Option<Vec<u8>>;
-    /// A variable of the environment.
     fn variable(&self, name: &str) -> Option<String>;
 }
 
-/// A source without files and variables.
 pub struct NoSources;
 
 impl Sources for NoSources {
@@ -38,29 +36,30 @@ pub const MAX_PROVIDED_BYTES: usize = 16 << 20;
 /// Wraps [`Sources`] and enforces [`MAX_PROVIDED_BYTES`].
 struct LimitedSources<'a> {
     sources: &'a mut dyn Sources,
-    bytes: usize,
+    /// Bytes returned so far.
+    total: usize,
 }
 
 impl LimitedSources<'_> {
     fn file(&mut self, path: &str) -> Result<Option<Vec<u8>>, ConfigError> {
         let content = self.sources.file(path);
-        self.count(content.as_ref().map_or(0, Vec::len))?;
+        self.add_bytes(content.as_ref().map_or(0, Vec::len))?;
         Ok(content)
     }
 
     fn variable(&mut self, name: &str) -> Result<Option<String>, ConfigError> {
         let value = self.sources.variable(name);
-        self.count(value.as_ref().map_or(0, String::len))?;
+        self.add_bytes(value.as_ref().map_or(0, String::len))?;
         Ok(value)
     }
 
-    fn count(&mut self, bytes: usize) -> Result<(), ConfigError> {
-        self.bytes += bytes;
-        if self.bytes <= MAX_PROVIDED_BYTES {
+    fn add_bytes(&mut self, bytes: usize) -> Result<(), ConfigError> {
+        self.total += bytes;
+        if self.total <= MAX_PROVIDED_BYTES {
             return Ok(());
         }
         Err(ConfigError::TooMuch {
-            what: format!("config providers give {} bytes", self.bytes),
+            what: format!("config providers give {} bytes", self.total),
             most: MAX_PROVIDED_BYTES,
         })
     }
@@ -127,9 +126,9 @@ fn resolve_with<'a>(
         .into_iter()
         .map(|(key, value)| (key.to_owned(), value.to_owned()));
     let mut lines: BTreeMap<String, String> = lines.collect();
-    let providers = providers(&lines, policy)?;
+    let providers = parse_providers(&lines, policy)?;
     let mut unresolved = Vec::new();
-    let mut sources = LimitedSources { sources, bytes: 0 };
+    let mut sources = LimitedSources { sources, total: 0 };
     for (key, value) in &mut lines {
         let is_available;
         (*value, is_available) = resolve_value(value, &providers, &mut sources)?;
@@ -140,7 +139,7 @@ fn resolve_with<'a>(
     Ok((lines, unresolved))
 }
 
-fn providers(
+fn parse_providers(
     lines: &BTreeMap<String, String>,
     policy: UnavailablePolicy,
 ) -> Result<BTreeMap<String, Provider>, ConfigError> {
@@ -201,7 +200,7 @@ fn allowlist(provider: &str, pattern: &str) -> Result<Regex, ConfigError> {
     })
 }
 
-/// Replaces each `${PROVIDER:PATH:KEY}` or `${PROVIDER:KEY}` in a value. The flag is false if a value is unavailable on this machine.
+/// Replaces each `${PROVIDER:PATH:KEY}` or `${PROVIDER:KEY}` in a value. Also returns whether all were available on this machine.
 fn resolve_value(
     value: &str,
     providers: &BTreeMap<String, Provider>,
@@ -210,13 +209,13 @@ fn resolve_value(
     let (mut result, mut is_available) = (String::new(), true);
     let mut rest = value;
     while let Some(start) = rest.find("${") {
-        let (before, from) = rest.split_at(start);
+        let (before, tail) = rest.split_at(start);
         result.push_str(before);
-        let Some((reference, after)) = from[2..].split_once('}') else {
-            rest = from;
+        let Some((reference, after)) = tail[2..].split_once('}') else {
+            rest = tail;
             break;
         };
-        let placeholder = &from[..reference.len() + 3];
+        let placeholder = &tail[..reference.len() + 3];
         rest = after;
         let Some((name, path_and_key)) = reference.split_once(':') else {
             result.push_str(placeholder);
@@ -320,7 +319,7 @@ mod tests {
         }
     }
 
-    fn value(text: &str) -> Result<String, ConfigError> {
+    fn resolved(text: &str) -> Result<String, ConfigError> {
         let class = "org.apache.kafka.common.config.provider";
         let (file, directory, env) = (
             format!("{class}.FileConfigProvider"),
@@ -352,10 +351,10 @@ mod tests {
             ("${allowed:/s:id}", "${allowed:/s:id}"),
             ("${vault:a:b} ${x} ${", "${vault:a:b} ${x} ${"),
         ] {
-            assert_eq!(value(text).as_deref(), Ok(expected), "{text}");
+            assert_eq!(resolved(text).as_deref(), Ok(expected), "{text}");
         }
-        assert!(value("${file:/nowhere:id}").is_err());
-        assert!(value("${env:a:ID}").is_err());
+        assert!(resolved("${file:/nowhere:id}").is_err());
+        assert!(resolved("${env:a:ID}").is_err());
     }
 
     #[test]

@@ -25,25 +25,25 @@ pub use values::MAX_ITEMS;
 use values::{Entries, Values};
 
 impl ServerConfig {
-    /// Parses and validates key-value `entries`, in file order, as the Kafka release does at startup or when formatting.
+    /// Parses and validates key-value `entries`, in file order, as the Kafka release does at startup or in `kafka-storage format`.
     pub fn parse<K: Into<String>, V: Into<String>>(
         rules: &Rules,
         entries: impl IntoIterator<Item = (K, V)>,
     ) -> Result<Self, ConfigError> {
-        let lines: Entries = entries
+        let configured: Entries = entries
             .into_iter()
             .map(|(key, value)| (key.into(), value.into()))
             .collect();
-        let entries = with_id_synonym(&lines);
+        let with_synonym = with_id_synonym(&configured);
         let values = Values {
             definitions: Definitions::of(rules.release),
             rules: &rules.config,
-            entries: entries.as_ref().unwrap_or(&lines),
+            entries: with_synonym.as_ref().unwrap_or(&configured),
         };
-        let mut config =
-            Self::read(rules, &values).map_err(|error| error.with_configured_id_key(&lines))?;
+        let mut config = Self::read(rules, &values)
+            .map_err(|error| error.with_configured_id_key(&configured))?;
         validate::validate(&config, rules, &values)?;
-        config.lines = lines;
+        config.lines = configured;
         Ok(config)
     }
 
@@ -166,6 +166,7 @@ fn node_id(
         return Err(ConfigError::TwoNodeIds { node, broker });
     }
     match values.rules.zookeeper_server {
+        // This release still supports `ZooKeeper` mode.
         ZooKeeperServer::Known => {
             validate::check_zookeeper_settings(values, rules.features, process_roles, node)?;
         }

@@ -26,8 +26,8 @@ use crate::{Problem, Span, Spanned, VersionDefault, duration, feature_level};
 /// The maximum drift of a wall clock per second.
 const MAX_CLOCK_DRIFT: Time = Time::from_millis(500);
 
-/// Checks that the scenario has controllers and uses only declared nodes and known bugs. Commands that describe
-/// the cluster must come before all others. Only commands that take no time can follow `at` and `when`.
+/// Checks that the scenario has controllers and uses only declared nodes and known bugs. The header, which declares
+/// the cluster, must come first. Only commands that take no simulated time can be scheduled with `at`, `after` or `when`.
 pub fn check(scenario: &Scenario) -> Result<(), Problem> {
     let mut checker = Checker::default();
     checker.check_part(scenario)?;
@@ -54,6 +54,7 @@ fn check_command_count(scenario: &Scenario) -> CheckResult {
     Ok(())
 }
 
+/// Checks that the command allows its expected outcome (`demand`), which a `try` or `refused` prefix sets.
 fn check_outcome_prefix(statement: &Statement) -> CheckResult {
     let (command, prefix) = (&statement.command.value, &statement.demand);
     let message = match prefix.value {
@@ -88,6 +89,7 @@ pub struct Checker {
     node_ids: Vec<NodeId>,
     has_controllers: bool,
     is_header_complete: bool,
+    /// Whether the format version requires `any of` or `all of` in ambiguous conditions on several nodes.
     needs_quantifiers: bool,
     saved_file_names: Vec<String>,
     backup_names: Vec<String>,
@@ -394,6 +396,7 @@ impl Checker {
 
     fn check_network(&self, network: &NetworkAction) -> CheckResult {
         match network {
+            // `Mend` repairs a link. `Single` injects a fault into individual messages.
             NetworkAction::Cut(a, b) | NetworkAction::Break(a, b) | NetworkAction::Mend(a, b) => {
                 self.check_node(a)?;
                 self.check_node(b)
@@ -457,7 +460,7 @@ fn check_saved(name: &Spanned<String>, saved_names: &[String], save_command: &st
     Err(problem.suggest_nearest(&name.value, saved_names.iter().map(String::as_str)))
 }
 
-/// Checks that the id after `else` is a liveness property.
+/// Checks that the id in `… else ID`, the invariant to report if the condition fails, is a liveness property.
 fn check_else(invariant: &ElseInvariant) -> CheckResult {
     let Some(id) = invariant else { return Ok(()) };
     if LIVENESS.contains(&id.value.as_str()) {

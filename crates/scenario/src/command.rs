@@ -1,4 +1,4 @@
-//! Parses, prints and classifies a scenario [`Command`].
+//! Parses, prints and classifies a scenario [`Command`]. `Command::Looking` is an inspection, `Command::Judging` an assertion.
 
 use std::fmt;
 
@@ -78,6 +78,7 @@ impl Command {
         use ClientAction::{MeetBug, StartBroker, StopBroker};
         match self.deferred().unwrap_or(self) {
             Command::Action(Action::Client(request)) => {
+                // These only control the simulation; `MeetBug` injects an exception.
                 !matches!(request, StartBroker(..) | StopBroker(_) | MeetBug)
             }
             Command::Action(

@@ -10,14 +10,13 @@ use super::action::{FileRef, NodeSelector, Nodes};
 #[doc(hidden)]
 pub use crate::compat::{On, Sense};
 
-/// A conjunction of clauses about the cluster state. After each event, it evaluates to true, false or unknown.
+/// A conjunction of one or more clauses about the cluster state. After each event, it evaluates to true, false or unknown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
-    /// The clauses; there is at least one.
     pub clauses: Vec<Clause>,
 }
 
-/// A fact that must hold, or must not hold.
+/// A predicate ([`Fact`]) or its negation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clause {
     /// The polarity: whether the fact is negated with `no`.
@@ -64,7 +63,6 @@ pub enum Count {
 }
 
 impl Count {
-    /// Whether `actual` satisfies the constraint.
     pub const fn matches(self, actual: i64) -> bool {
         match self {
             Count::Exactly(bound) => actual == bound,
@@ -148,21 +146,20 @@ pub enum Fact {
     LogEnd(Count, OnNode),
     /// The high watermark.
     Committed(Count, OnNode),
-    /// The committed metadata.version.
+    /// The committed metadata.version has this name; `None` matches any.
     MetadataVersion(Option<String>, OnNode),
     /// A committed feature level.
     Feature(String, i16, OnNode),
-    /// The source of the bootstrap records of the last activation.
+    /// Where the most recently activated controller read its bootstrap records.
     Source(SourceKind, OnNode),
-    /// Number of bootstrap records that the last activation wrote.
+    /// Number of bootstrap records that the most recently activated controller wrote.
     BootstrapRecords(Count, OnNode),
     /// Number of committed records of a type in the log.
     Records(String, Count, OnNode),
-    /// The file exists on a disk.
     File(Spanned<FileRef>),
     /// The logs contain the same batches.
     SameLog(Nodes),
-    /// The committed images are equal.
+    /// The committed metadata images are equal.
     SameImage(Nodes),
     /// The response to the last request has this error code, such as `NONE`.
     Response(String),

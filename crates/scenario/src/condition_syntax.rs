@@ -1,4 +1,4 @@
-//! Parses the conditions of `run until`, `when`, `never` and `expect`.
+//! Parses the conditions of `run until`, `when`, `never` and `expect`. A [`Fact`] is one predicate of a condition.
 
 use std::cell::Cell;
 
@@ -63,7 +63,7 @@ struct GroupParser {
 }
 
 impl GroupParser {
-    /// Parses an optional quantifier. Returns the implied selector, or `None` if the caller must still parse the nodes.
+    /// Parses an optional quantifier. Returns the selector for `running` or a bare `any`; `None` if the caller must parse the nodes.
     fn quantifier(&self, input: &mut Input<'_>) -> ParseResult<OnNode> {
         let any = (keyword("any"), opt(keyword("of")))
             .map(|(_, of_keyword)| (Quantifier::Any, of_keyword));
@@ -151,7 +151,7 @@ fn process_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact
 }
 
 fn offset_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
-    let record_type = known_name("a record type", names::records);
+    let record_type = known_name("a record type", names::record_types);
     alt((
         after("epoch", count).map(Fact::Epoch),
         after("log-end", (count, group.on())).map(|(count, on)| Fact::LogEnd(count, on)),
@@ -207,6 +207,7 @@ pub(crate) fn metadata_version(input: &mut Input<'_>) -> ParseResult<String> {
     .map(|version| version.value)
 }
 
+/// Parses an optional `on NODE`. Unlike `GroupParser::on`, it accepts no quantifier.
 fn on(input: &mut Input<'_>) -> ParseResult<OnNode> {
     opt(preceded(keyword("on"), node)).parse_next(input)
 }

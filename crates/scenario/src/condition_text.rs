@@ -1,5 +1,5 @@
 //! Prints conditions. `{:#}` uses the standard keywords, such as `ready`. `{}` uses their legacy aliases, such as `working`,
-//! because stored digests are computed from that output.
+//! because the scenario hashes stored in files are computed from that output.
 
 use std::fmt;
 
@@ -51,8 +51,8 @@ impl fmt::Display for Fact {
             None => String::new(),
         };
         let on = |on| suffix(" on ", on);
-        let is_standard = f.alternate();
-        let name = |word| standard_name(word).filter(|_| is_standard).unwrap_or(word);
+        let use_standard = f.alternate();
+        let name = |word| standard_name(word).filter(|_| use_standard).unwrap_or(word);
         match self.unquantified() {
             Fact::Quantified(_, fact) => fact.fmt(f),
             Fact::Writable => f.write_str("writable"),

@@ -1,4 +1,4 @@
-//! A parsed [`Scenario`]. This module prints scenarios, and blesses them: replaces their expected output with the actual output.
+//! A parsed [`Scenario`]. This module also prints scenarios and updates ("blesses") their expected output.
 
 use std::fmt;
 
@@ -26,7 +26,7 @@ pub struct Scenario {
 }
 
 impl Statement {
-    /// Creates a statement that has no source position.
+    /// Creates a statement without a source position. Its expected outcome (`demand`) is that the command takes effect.
     pub fn new(command: Command) -> Self {
         Statement {
             command: Spanned::unspanned(command),
@@ -50,13 +50,13 @@ impl Scenario {
         }
     }
 
-    /// Returns a copy in format version 2, which reports every process exit. No command is required to take effect.
+    /// Returns a copy in format version 2, which reports every process exit, with [unchecked outcomes](Self::with_outcomes_unchecked).
     #[must_use]
     pub fn reporting_all_exits(&self) -> Self {
         self.in_version(2)
     }
 
-    /// Returns a copy in another format version. No command is required to take effect.
+    /// Returns a copy in another format version, with [unchecked outcomes](Self::with_outcomes_unchecked).
     #[doc(hidden)]
     #[must_use]
     pub fn in_version(&self, new_version: u32) -> Self {
@@ -91,6 +91,7 @@ impl Scenario {
     #[doc(hidden)]
     #[must_use]
     pub fn with_jars(&self, jar_releases: &[Release]) -> Self {
+        // Each `release` line also changes the default release, so a last one restores it.
         let default_release = jar_releases.first().map(|_| &Release::V4_4_0);
         let header = jar_releases
             .iter()
@@ -140,7 +141,7 @@ impl Scenario {
     /// All statements, including those in `repeat`.
     pub fn all_statements(&self) -> Vec<&Statement> {
         let mut all = Vec::new();
-        collect(&self.lines, &mut all);
+        collect_statements(&self.lines, &mut all);
         all
     }
 
@@ -178,7 +179,7 @@ impl Scenario {
 
     /// Returns `text`, the scenario's source, with the actual output in place of the expected output.
     ///
-    /// `printed` is in the order of [`Scenario::statements`]. The rest of the text does not change.
+    /// `printed` has the output lines of each statement, in the order of [`Scenario::statements`]. The rest of the text does not change.
     pub fn bless(&self, text: &str, printed: &[Vec<String>]) -> String {
         let mut out = String::with_capacity(text.len());
         let mut copied_up_to = 0;
@@ -234,11 +235,11 @@ fn allow_any_outcome(lines: &mut [ScenarioLine], is_selected: fn(&Command) -> bo
     }
 }
 
-fn collect<'a>(lines: &'a [ScenarioLine], into: &mut Vec<&'a Statement>) {
+fn collect_statements<'a>(lines: &'a [ScenarioLine], into: &mut Vec<&'a Statement>) {
     for statement in statements(lines) {
         into.push(statement);
         if let Command::Timing(Timing::Repeat(_, body)) = &statement.command.value {
-            collect(body, into);
+            collect_statements(body, into);
         }
     }
 }

@@ -24,11 +24,11 @@ pub fn parse(word: &str) -> Result<Time, Problem> {
         return Err(error(format!("`{word}` is a time without a unit"))
             .with_suggestion(format!("write `{word}s` or `{word}ms`")));
     }
-    let Some((_, micros)) = Time::UNITS.iter().find(|(name, _)| *name == unit) else {
+    let Some((_, unit_micros)) = Time::UNITS.iter().find(|(name, _)| *name == unit) else {
         return Err(error(format!("`{unit}` is not a unit of time"))
             .with_suggestion("units are us, ms, s, min, h"));
     };
-    scale_decimal(amount, *micros)
+    scale_decimal(amount, *unit_micros)
         .map(Time::from_micros)
         .ok_or_else(|| {
             if amount.contains('.') {
@@ -65,7 +65,7 @@ fn scale_decimal(amount: &str, unit: u64) -> Option<u64> {
     Some(total)
 }
 
-/// The duration in a readable form: whole hours, minutes, seconds or milliseconds if possible, else seconds or
+/// Formats a duration: whole hours, minutes, seconds or milliseconds if possible, else seconds or
 /// milliseconds with a fraction.
 pub fn print(time: Time) -> String {
     time.format_with_unit()

@@ -15,7 +15,7 @@ pub(crate) fn entity(input: &mut Input<'_>) -> ParseResult<Entity> {
     alt((
         after("topic", (word("a topic"), partitions))
             .map(|(name, partitions)| Entity::Topic { name, partitions }),
-        after("partition", partition_state),
+        after("partition", partition_entity),
         after("config", config),
         after("acl", acl).map(Entity::Acl),
         after("scram-user", (word("a user"), opt(mechanism), iterations)).map(
@@ -29,7 +29,7 @@ pub(crate) fn entity(input: &mut Input<'_>) -> ParseResult<Entity> {
     .parse_next(input)
 }
 
-fn partition_state(input: &mut Input<'_>) -> ParseResult<Entity> {
+fn partition_entity(input: &mut Input<'_>) -> ParseResult<Entity> {
     let (topic, index) = partition(input)?;
     let leader = alt((broker, keyword("none").value(NodeId(-1))));
     let members = node_numbers.map(|ids| ids.into_iter().map(|id| id.value).collect());

@@ -28,7 +28,7 @@ pub(crate) enum Expected {
     Kind(&'static str),
     /// A word that the message may suggest, but does not list. Used for aliases and for the members of a `Kind`.
     Candidate(&'static str),
-    /// The maximum that a number has exceeded.
+    /// A number up to this maximum. Recorded when the token is a larger number.
     AtMost(u64),
 }
 
@@ -49,7 +49,7 @@ pub(crate) struct FurthestFailure {
 }
 
 impl FurthestFailure {
-    pub(crate) fn expect(&mut self, position: usize, expected: Expected) {
+    pub(crate) fn record(&mut self, position: usize, expected: Expected) {
         if position > self.position {
             self.position = position;
             self.expected.clear();
@@ -60,7 +60,7 @@ impl FurthestFailure {
     }
 
     pub(crate) fn words(&self) -> impl Iterator<Item = &'static str> {
-        self.expected.iter().filter_map(|expect| match expect {
+        self.expected.iter().filter_map(|expected| match expected {
             Expected::Word(word) | Expected::Candidate(word) => Some(*word),
             Expected::Kind(_) | Expected::AtMost(_) => None,
         })
@@ -74,7 +74,7 @@ impl FurthestFailure {
         let expected: Vec<String> = self
             .expected
             .iter()
-            .filter_map(|expect| match expect {
+            .filter_map(|expected| match expected {
                 Expected::Word(word) => Some(format!("`{word}`")),
                 Expected::Kind(kind) => Some((*kind).to_owned()),
                 Expected::Candidate(_) | Expected::AtMost(_) => None,

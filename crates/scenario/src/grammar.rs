@@ -44,7 +44,7 @@ fn peek_word<'t>(input: &Input<'t>) -> Option<(&'t str, &'t Span)> {
 /// Records that `expected` would be accepted at the current position.
 pub(crate) fn record_expected(input: &mut Input<'_>, expected: Expected) {
     let position = input.previous_tokens().count();
-    input.state.expect(position, expected);
+    input.state.record(position, expected);
 }
 
 fn fail<T>(input: &mut Input<'_>, expected: Expected) -> ParseResult<T> {
@@ -101,7 +101,7 @@ fn keyword_expecting<'t>(
     }
 }
 
-/// Parses `word`, and then runs `parser`.
+/// Parses the keyword `word`, and then runs `parser`. Once the keyword has matched, there is no backtracking.
 pub(crate) fn after<'t, T>(
     word: &'static str,
     parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
@@ -262,7 +262,7 @@ pub(crate) fn number<'t, N: Number>(
         let token = word_of_kind(input, kind, |word| word.parse().ok());
         token
             .map(|token| token.value)
-            .inspect_err(|_| expect_at_most(input, N::MAX_VALUE))
+            .inspect_err(|_| record_overflow(input, N::MAX_VALUE))
     }
 }
 
@@ -277,7 +277,7 @@ pub(crate) fn node_number(input: &mut Input<'_>) -> ParseResult<Spanned<NodeId>>
     let token = word_of_kind(input, "a node number", |word| {
         is_digits(word).then(|| word.parse().ok().map(NodeId))?
     });
-    token.inspect_err(|_| expect_at_most(input, i32::MAX_VALUE))
+    token.inspect_err(|_| record_overflow(input, i32::MAX_VALUE))
 }
 
 pub(crate) fn is_digits(word: &str) -> bool {
@@ -285,7 +285,7 @@ pub(crate) fn is_digits(word: &str) -> bool {
 }
 
 /// Called after a number failed to parse. If the token is all digits and nonzero, it overflowed, so `max` is recorded for the error.
-fn expect_at_most(input: &mut Input<'_>, max: u64) {
+fn record_overflow(input: &mut Input<'_>, max: u64) {
     if let Some((word, _)) = peek_word(input)
         && is_digits(word)
         && word.bytes().any(|b| b != b'0')
@@ -352,7 +352,7 @@ pub(crate) fn feature_level(input: &mut Input<'_>) -> ParseResult<(String, i16)>
             let (name, level) = word.split_once('=')?;
             (!name.is_empty()).then_some((name.to_owned(), level.parse().ok()?))
         })?;
-    match names::feature(&value.0, &(span.start..span.start + value.0.len())) {
+    match names::check_feature(&value.0, &(span.start..span.start + value.0.len())) {
         Ok(()) => Ok(value),
         Err(problem) => abort(input, problem),
     }

@@ -66,10 +66,10 @@ pub fn with_quantifier(quantifier: Quantifier, fact: &Fact) -> Fact {
     }
 }
 
-/// Whether a clause could mean either `any of` or `all of` its nodes. `follows_never` is true in a `never` command.
-pub(crate) fn is_ambiguous(clause: &Clause, follows_never: bool) -> bool {
+/// Whether a clause could mean either `any of` or `all of` its nodes. `in_never` is true in a `never` command, which negates it.
+pub(crate) fn is_ambiguous(clause: &Clause, in_never: bool) -> bool {
     use NodeSelector::{All, Brokers, Controllers, Followers, Running};
-    let is_negated = follows_never || clause.sense == Polarity::HoldsNot;
+    let is_negated = in_never || clause.sense == Polarity::HoldsNot;
     nodes_of(&clause.fact).is_some_and(|nodes| match nodes.0.as_slice() {
         [] => false,
         [only] => is_negated && matches!(only.value, Brokers | Controllers | Followers | Running),
@@ -81,11 +81,9 @@ pub(crate) fn is_ambiguous(clause: &Clause, follows_never: bool) -> bool {
 /// An error for the first ambiguous clause of a command, which suggests both quantifiers; `None` if there is no such
 /// clause.
 pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
-    let follows_never = matches!(command, Command::Judging(Assertion::Never(_)));
+    let in_never = matches!(command, Command::Judging(Assertion::Never(_)));
     let mut clauses = command.condition()?.without_secrets().clauses.into_iter();
-    let fact = clauses
-        .find(|clause| is_ambiguous(clause, follows_never))?
-        .fact;
+    let fact = clauses.find(|clause| is_ambiguous(clause, in_never))?.fact;
     let mut nodes = nodes_of(&fact)?;
     if nodes.0.first()?.value == NodeSelector::All {
         nodes.0.remove(0);

@@ -60,7 +60,7 @@ pub use condition::Condition;
 pub use document::{ExpectedOutcome, Scenario, ScenarioLine, Statement};
 pub use limits::VERSION;
 pub use modernize::modernize_syntax;
-pub use names::feature as known_feature;
+pub use names::check_feature as known_feature;
 pub use names::feature_level;
 pub use nearest::{nearest, nearest_key};
 pub use parse::{parse, parse_command};

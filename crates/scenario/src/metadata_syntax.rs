@@ -7,7 +7,7 @@ use winnow::prelude::*;
 
 use crate::grammar::{Input, ParseResult, after, keyword, node_number, number, one_of, text};
 
-// The codes of `4.4:clients/…/common/acl` and `common/resource`.
+// Kafka's wire codes for ACL fields, from `4.4:clients/…/common/acl` and `common/resource`.
 pub(crate) const ANY: i8 = 1;
 pub(crate) const LITERAL: i8 = 3;
 const PREFIXED: i8 = 4;

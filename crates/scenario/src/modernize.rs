@@ -1,4 +1,4 @@
-//! Rewrites conditions in the syntax of scenario version 3. Only single words change, so layout and comments are
+//! Rewrites conditions in the syntax of format version 3. Words are replaced or inserted in place, so layout and comments are
 //! preserved.
 
 use crate::condition_table::standard_name;
@@ -55,13 +55,13 @@ fn modernize_line(line: &str) -> Result<String, Problem> {
 }
 
 fn ambiguous_clause_count(command: &Command) -> usize {
-    let follows_never = matches!(command, Command::Judging(Assertion::Never(_)));
+    let in_never = matches!(command, Command::Judging(Assertion::Never(_)));
     let clauses = command
         .condition()
         .into_iter()
         .flat_map(|condition| &condition.clauses);
     clauses
-        .filter(|clause| is_ambiguous(clause, follows_never))
+        .filter(|clause| is_ambiguous(clause, in_never))
         .count()
         + command.deferred().map_or(0, ambiguous_clause_count)
 }

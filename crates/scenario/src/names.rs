@@ -14,7 +14,7 @@ use crate::nearest::{nearest, nearest_key};
 use crate::{Problem, Span, Spanned};
 
 /// Names of the records of the metadata log, both as class names and as `MetadataRecordType` constants.
-pub(super) fn records() -> impl Iterator<Item = &'static str> {
+pub(super) fn record_types() -> impl Iterator<Item = &'static str> {
     let kinds = RecordKind::ALL.iter();
     let jar_records = Build::all().flat_map(|build| &build.records);
     kinds
@@ -22,8 +22,8 @@ pub(super) fn records() -> impl Iterator<Item = &'static str> {
         .chain(jar_records.map(|record| record.type_name.as_str()))
 }
 
-/// The feature tables of all release lines and of the loaded jars.
-fn tables() -> impl Iterator<Item = &'static FeatureTable> {
+/// The feature tables of all release lines, and of each `Build`: a real Kafka build whose jars were loaded at run time.
+fn feature_tables() -> impl Iterator<Item = &'static FeatureTable> {
     ReleaseLine::ALL
         .into_iter()
         .map(FeatureTable::for_line)
@@ -32,20 +32,20 @@ fn tables() -> impl Iterator<Item = &'static FeatureTable> {
 
 /// Names of the levels of `metadata.version` in all releases.
 pub(super) fn metadata_versions() -> impl Iterator<Item = &'static str> {
-    tables().flat_map(|table| table.metadata_versions.iter().map(|info| info.name))
+    feature_tables().flat_map(|table| table.metadata_versions.iter().map(|info| info.name))
 }
 
 /// Names of the features in all releases.
 pub(super) fn features() -> impl Iterator<Item = &'static str> {
     let table_features =
-        tables().flat_map(|table| table.features.iter().map(|feature| feature.name));
+        feature_tables().flat_map(|table| table.features.iter().map(|feature| feature.name));
     [METADATA_VERSION, KRAFT_VERSION]
         .into_iter()
         .chain(table_features)
 }
 
 /// Checks that at least one release has a feature called `name`.
-pub fn feature(name: &str, span: &Span) -> Result<(), Problem> {
+pub fn check_feature(name: &str, span: &Span) -> Result<(), Problem> {
     if features().any(|known| known == name) {
         return Ok(());
     }
@@ -105,7 +105,7 @@ const FILES: [&str; 18] = [
     METADATA_LOG_DIR_NAME,
 ];
 
-/// The suffixes of temporary files.
+/// No suffix, and the suffixes of temporary files.
 const SUFFIXES: [&str; 5] = ["", ".tmp", ".part", ".deleted", ".swap"];
 
 /// Checks the path of a file in a node's directory. An unknown path is accepted if it is not similar to a known one,
@@ -156,6 +156,7 @@ pub(super) fn check_pattern(text: &str, span: &Span) -> Result<(), Problem> {
     Err(Problem::new(span.clone(), message).suggest_nearest(text, known))
 }
 
+/// Replaces every digit with 0, as in `FILES`.
 fn zero_digits(name: &str) -> String {
     let zero = |c: char| if c.is_ascii_digit() { '0' } else { c };
     name.chars().map(zero).collect()

@@ -45,7 +45,7 @@ fn loads_classes(config: &ServerConfig, key: &str) -> bool {
     // (`4.4:clients/…/common/config/AbstractConfig.java`, `valuesWithPrefixOverride`).
     if definition.kind == ValueKind::Class {
         return prefix.is_empty()
-            || Channel::all(config).any(|channel| prefix.starts_with(&channel.key("")));
+            || Channel::all(config).any(|channel| prefix.starts_with(&channel.prefixed_key("")));
     }
     let is_broker = config.has_role(ProcessRole::Broker);
     match key {

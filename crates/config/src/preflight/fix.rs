@@ -138,7 +138,7 @@ fn super_users_with_controllers(config: &ServerConfig, nodes: &[ServerConfig]) -
     for sender in nodes {
         let client = Channel::outbound(sender)?;
         let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);
-        let principal = client.peer(config, port)?.principal_of(client)?;
+        let principal = client.server_side(config, port)?.principal_of(client)?;
         if !users.contains(&principal) {
             users.push(principal);
         }

@@ -1,4 +1,4 @@
-//! [`Problem`]: a failure that follows from the configurations.
+//! [`Problem`]: a startup or connection failure that can be predicted from the nodes' `server.properties` alone.
 
 use std::fmt;
 
@@ -71,8 +71,8 @@ pub fn problems_with(
     for config in &controllers {
         let rejections = controllers.iter().filter_map(|sender| {
             let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);
-            // A node needs no request for its own vote, but the leader registers through its own listener. If the caller
-            // passed only one of several voters, the other voters are assumed to have the same configuration.
+            // A node sends itself no vote request, only its registration once it leads, so a rejection that ends with loading the
+            // metadata matters only between peers. If only one of several voters was passed, it also stands for its peers.
             let is_peer = sender.node_id != config.node_id
                 || controllers.len() == 1 && config.quorum_voters.len() > 1;
             let startup_rejection = requests::security_rejection(sender, config, port, None);

@@ -1,4 +1,4 @@
-//! Decides from their configurations whether a controller accepts the requests of another node.
+//! Decides from their configurations whether a controller or broker accepts the requests of another node.
 
 use super::lines::{is_unresolved, items, property};
 use super::security::{Channel, EARLY_START, SERVER_HANDLER, has_standard_authorizer, super_users};
@@ -61,7 +61,7 @@ pub(super) fn security_rejection(
         config: sender,
         listener,
     };
-    let server = client.peer(receiver, port)?;
+    let server = client.server_side(receiver, port)?;
     let (used, expected) = (
         client.listener.security_protocol,
         server.listener.security_protocol,
@@ -125,15 +125,15 @@ fn authentication_failure(
         "SCRAM-SHA-256" => 1,
         "SCRAM-SHA-512" => 2,
         "PLAIN" => {
-            let users = server.password_entry(&mechanism)?;
-            let user = format!("user_{}", client.credential("username")?);
-            let matches = users.options.contains_key(user.as_str())
-                && users.option(&user)? == client.credential("password")?;
+            let jaas = server.password_entry(&mechanism)?;
+            let user_key = format!("user_{}", client.credential("username")?);
+            let matches = jaas.options.contains_key(user_key.as_str())
+                && jaas.option(&user_key)? == client.credential("password")?;
             return (!matches).then_some(Cause::PlainCredentialsRejected { listener });
         }
         _ => return None,
     };
-    // Only `ScramPublisher` fills the credential cache (`4.4:core/…/server/ControllerServer.scala`).
+    // SCRAM credentials come only from the metadata log, via `ScramPublisher` (`4.4:core/…/server/ControllerServer.scala`).
     let Some(metadata) = metadata else {
         return Some(Cause::ScramBetweenControllers { mechanism });
     };
@@ -141,7 +141,7 @@ fn authentication_failure(
     (!is_known).then_some(Cause::UnknownScramUser { mechanism })
 }
 
-/// Detects a listener that waits for the authorizer. See `4.4:metadata/…/authorizer/StandardAuthorizer.java`, `start`.
+/// Detects a listener that opens only once the ACLs are loaded. See `4.4:metadata/…/authorizer/StandardAuthorizer.java`, `start`.
 fn late_listener_failure(server: Channel<'_>) -> Option<Cause> {
     let listener = &server.listener.name;
     let is_early = items(property(server.config, EARLY_START)?, ',').any(|name| name == listener);

@@ -38,7 +38,7 @@ impl<'a> Channel<'a> {
         Self::all(config).find(|channel| channel.listener.name == name)
     }
 
-    /// The channel for outgoing connections: the first controller listener (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
+    /// For connections to controllers: the first controller listener (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
     pub(super) fn outbound(config: &'a ServerConfig) -> Option<Self> {
         Self::named(config, config.controller_listener_names.first()?)
     }
@@ -47,8 +47,8 @@ impl<'a> Channel<'a> {
         Self::named(config, &config.inter_broker_listener_name()?)
     }
 
-    /// The controller listener of `receiver` on `port`, or else the listener of `receiver` with this channel's name.
-    pub(super) fn peer(self, receiver: &'a ServerConfig, port: Option<u16>) -> Option<Self> {
+    /// The other end of this channel: the controller listener of `receiver` on `port`, or else its listener with the same name.
+    pub(super) fn server_side(self, receiver: &'a ServerConfig, port: Option<u16>) -> Option<Self> {
         let mut listeners = receiver.controller_listeners();
         let listener = listeners.find(|listener| Some(listener.port) == port.map(i32::from));
         Self::named(receiver, &listener.unwrap_or(self.listener).name)
@@ -59,18 +59,18 @@ impl<'a> Channel<'a> {
     }
 
     /// Returns `key` with this listener's prefix: `listener.name.NAME.KEY`.
-    pub(super) fn key(self, key: &str) -> String {
+    pub(super) fn prefixed_key(self, key: &str) -> String {
         format!("listener.name.{}.{key}", self.listener.name.to_lowercase())
     }
 
     /// Returns `listener.name.NAME.MECHANISM.KEY`.
     pub(super) fn mechanism_key(self, mechanism: &str, key: &str) -> String {
-        self.key(&format!("{}.{key}", mechanism.to_lowercase()))
+        self.prefixed_key(&format!("{}.{key}", mechanism.to_lowercase()))
     }
 
     /// The listener-prefixed value of `key`, or else the server-wide value.
     pub(super) fn get(self, key: &str) -> Option<&'a str> {
-        property(self.config, &self.key(key)).or_else(|| property(self.config, key))
+        property(self.config, &self.prefixed_key(key)).or_else(|| property(self.config, key))
     }
 
     /// The value of `listener.name.NAME.MECHANISM.KEY`. Unlike [`Self::get`], it has no server-wide fallback.
@@ -108,7 +108,7 @@ impl<'a> Channel<'a> {
             .filter(|entry| PASSWORD_MODULES.contains(&entry.module))
     }
 
-    /// The `username` or `password` with which this node connects, unless a plug-in or a token may replace it.
+    /// The `username` or `password` with which this node connects; `None` if it is unknown, or a plug-in or token may replace it.
     pub(super) fn credential(self, option: &str) -> Option<&'a str> {
         let mechanism = self.client_mechanism();
         let is_set = |key: &&str| {

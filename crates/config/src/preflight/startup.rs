@@ -30,13 +30,13 @@ pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
             causes.push(Cause::AuthorizerNeedsZooKeeper);
         }
     }
-    // `createRemoteStorageManager` in `4.3:storage/…/remote/storage/RemoteLogManager.java` loads the class without a check.
+    // `createRemoteStorageManager` in `4.3:storage/…/remote/storage/RemoteLogManager.java` fails if no class is set.
     if classes::has_remote_storage(config)
         && property(config, classes::REMOTE_STORAGE_MANAGER).is_none()
     {
         causes.push(Cause::RemoteStorageWithoutPlugin);
     }
-    // `4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`.
+    // Kafka rejects a voter at the wildcard address (`4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`).
     if config
         .quorum_voters
         .iter()
@@ -78,7 +78,7 @@ fn lacks_expected_claim(channel: Channel<'_>, mechanism: &str, claim: &str) -> b
             .filter(|value| !value.is_empty())
     };
     let opt_out = format!("sasl.oauthbearer.allow.unverified.{claim}");
-    let is_kafkas_validator = |class: &str| {
+    let is_builtin_validator = |class: &str| {
         let name = class.strip_prefix("org.apache.kafka.common.security.oauthbearer.");
         matches!(name, Some("DefaultJwtValidator" | "BrokerJwtValidator"))
     };
@@ -86,7 +86,7 @@ fn lacks_expected_claim(channel: Channel<'_>, mechanism: &str, claim: &str) -> b
         .get(&opt_out)
         .is_some()
         && channel.mechanism_property(mechanism, SERVER_HANDLER) == Some(OAUTH_VALIDATOR)
-        && get("sasl.oauthbearer.jwt.validator.class").is_none_or(is_kafkas_validator)
+        && get("sasl.oauthbearer.jwt.validator.class").is_none_or(is_builtin_validator)
         && get("sasl.oauthbearer.jwks.endpoint.url").is_some()
         && get(&format!("sasl.oauthbearer.expected.{claim}")).is_none()
         && get(&opt_out).is_none_or(|value| value.eq_ignore_ascii_case("false"))

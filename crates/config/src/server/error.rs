@@ -3,20 +3,17 @@
 /// Why a configuration is invalid. Each message also suggests a fix.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
-    /// A required property is missing.
     #[error("{key} is missing: it is required")]
     Missing { key: &'static str },
-    /// The value is invalid for this key.
     #[error("{key}={found}: expected {expected}")]
     Value {
         key: String,
         found: String,
         expected: String,
     },
-    /// A role appears twice.
     #[error("process.roles contains `{found}` twice: name each role once")]
     DuplicateRole { found: String },
-    /// Both ids are set and are different.
+    /// `node.id` and `broker.id` are both set, and differ.
     #[error("node.id={node} but broker.id={broker}: set node.id alone, or both to the same value")]
     TwoNodeIds {
         /// `node.id`.
@@ -24,17 +21,14 @@ pub enum ConfigError {
         /// `broker.id`.
         broker: i32,
     },
-    /// The list of log directories is empty.
     #[error("log.dirs is empty: name at least one directory in log.dirs or log.dir")]
     NoLogDirectory,
-    /// A listener entry is invalid.
     #[error("{key} contains `{found}`: {expected}")]
     Listener {
         key: &'static str,
         found: String,
         expected: String,
     },
-    /// Neither static voters nor bootstrap servers are configured.
     #[error(
         "process.roles is set, but neither controller.quorum.bootstrap.servers nor controller.quorum.voters names a \
          controller: set one of them"
@@ -100,6 +94,7 @@ pub(super) fn invalid_value(key: &str, value: &str, expected: &str) -> ConfigErr
     }
 }
 
+/// Fails with the message "`list` contains `entry`: `remedy`".
 pub(super) fn reject_entry(list: &str, entry: &str, remedy: &str) -> Result<(), ConfigError> {
     reject(format!("{list} contains {entry}"), remedy)
 }

@@ -82,11 +82,11 @@ pub(super) fn check_sasl(values: &Values) -> Result<(), ConfigError> {
 }
 
 pub(super) fn check_connections(values: &Values) -> Result<(), ConfigError> {
-    let queued = values.long("queued.max.request.bytes");
-    let request = values.long("socket.request.max.bytes");
-    if queued > 0 && queued < request {
+    let max_queued = values.long("queued.max.request.bytes");
+    let max_request = values.long("socket.request.max.bytes");
+    if max_queued > 0 && max_queued < max_request {
         return reject(
-            format!("queued.max.request.bytes={queued}"),
+            format!("queued.max.request.bytes={max_queued}"),
             "it must be at least socket.request.max.bytes, or not positive",
         );
     }

@@ -67,7 +67,7 @@ pub(super) fn normalize_name(key: &'static str, name: &str) -> Result<String, Co
 }
 
 /// Maps listener names to security protocols. Without an explicit map, controller listeners default to `PLAINTEXT`, unless a listener is
-/// named after a secure protocol. Kafka does not upper-case the defaulted names (4.4:server/…/AbstractKafkaConfig.java).
+/// named after a secure protocol, such as `SSL`. As in Kafka, their names keep their case (4.4:server/…/AbstractKafkaConfig.java).
 pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protocols, ConfigError> {
     let duplicates = values.rules.listener_map_duplicates;
     let mut protocols = Protocols::new();
@@ -82,6 +82,7 @@ pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protoc
             ));
         }
     }
+    // `Known`: the release still supports `ZooKeeper` mode.
     let is_zookeeper_mode =
         values.rules.zookeeper_server == ZooKeeperServer::Known && roles.is_empty();
     if values.is_set(PROTOCOL_MAP) || is_zookeeper_mode {
@@ -205,6 +206,7 @@ fn listener_error(key: &'static str, found: &str, expected: &str) -> ConfigError
     }
 }
 
+/// The items of `controller.listener.names`.
 pub(super) fn controller_names(values: &Values) -> Vec<String> {
     const KEY: &str = "controller.listener.names";
     match values.rules.controller_listener_names {

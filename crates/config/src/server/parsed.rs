@@ -18,13 +18,12 @@ use super::settings::{MetadataLogSettings, QuorumSettings, TopicSettings};
 /// it, and `process_roles` is then empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerConfig {
-    /// The release that reads the configuration.
     pub release: Release,
     /// `process.roles` in ascending order; empty in a configuration for `ZooKeeper`.
     pub process_roles: Vec<ProcessRole>,
     /// `node.id`, or `broker.id` if `node.id` is missing.
     pub node_id: NodeId,
-    /// `log.dirs`, or else `log.dir`, with the paths and the order of the file.
+    /// `log.dirs`, or else `log.dir`, as written in the file.
     pub log_dirs: Vec<String>,
     /// `metadata.log.dir`, or else the first log directory.
     pub metadata_log_dir: String,
@@ -32,9 +31,9 @@ pub struct ServerConfig {
     pub listeners: Vec<Listener>,
     /// `advertised.listeners`; `None` if the property is not set.
     pub advertised_listeners: Option<Vec<Listener>>,
-    /// `controller.listener.names`, in the order of the file. The first one is the default.
+    /// `controller.listener.names`, in the order of the file. Outgoing connections use the first one.
     pub controller_listener_names: Vec<String>,
-    /// `controller.quorum.voters`: the static voters in the order of Kafka's map; empty in a dynamic quorum.
+    /// `controller.quorum.voters`: the static voters in the iteration order of Kafka's `HashMap`; empty in a dynamic quorum.
     pub quorum_voters: Vec<(NodeId, HostAndPort)>,
     /// `controller.quorum.bootstrap.servers`, in the order of the file.
     pub quorum_bootstrap_servers: Vec<HostAndPort>,
@@ -42,7 +41,6 @@ pub struct ServerConfig {
     pub metadata_log: MetadataLogSettings,
     pub topics: TopicSettings,
     pub min_insync_replicas: i32,
-    /// `unstable.feature.versions.enable`.
     pub unstable_feature_versions: UnstableFeatureVersions,
     /// `inter.broker.protocol.version`; `None` if the property is not set. Only releases up to 3.9 use it.
     pub inter_broker_protocol_version: Option<String>,
@@ -86,7 +84,6 @@ impl ServerConfig {
         ))
     }
 
-    /// Whether `process.roles` contains this role.
     pub fn has_role(&self, role: ProcessRole) -> bool {
         self.process_roles.contains(&role)
     }
@@ -101,8 +98,8 @@ impl ServerConfig {
     }
 
     /// The listeners at which other nodes reach this controller, in the order of `controller.listener.names`. An advertised
-    /// listener takes precedence over the bound one. `unadvertised` selects the address of a wildcard listener that is not
-    /// advertised. A missing host means the machine's host name.
+    /// listener takes precedence over the bound one. `unadvertised` is the release's rule for the address of a listener that
+    /// binds all interfaces and is not advertised. In the result, a `host` of `None` means the machine's host name.
     pub fn effective_advertised_controller_listeners(
         &self,
         unadvertised: UnadvertisedController,
@@ -151,7 +148,6 @@ impl ServerConfig {
         effective
     }
 
-    /// The controller listeners in `listeners`.
     pub fn controller_listeners(&self) -> impl Iterator<Item = &Listener> {
         self.listeners
             .iter()
@@ -174,7 +170,7 @@ impl ServerConfig {
             .then(|| name.to_uppercase())
     }
 
-    /// The listener with this name, as the broker registers it.
+    /// The listener with this name, as the broker registers it; `None` if the node has no such broker listener.
     pub fn advertised_broker_listener(&self, name: &str) -> Option<&Listener> {
         let mut listeners = self
             .advertised_listeners

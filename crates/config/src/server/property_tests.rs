@@ -1,4 +1,4 @@
-//! Checks that random lines are accepted or refused, and never cause a panic.
+//! Checks that random `server.properties` entries are accepted or rejected, and never cause a panic.
 
 use proptest::prelude::*;
 use releases::{Definitions, Release};

@@ -22,7 +22,7 @@ pub struct HostAndPort {
 }
 
 impl HostAndPort {
-    /// Reads `host:port` or `[v6]:port`. `prefix` decides which text can precede it
+    /// Reads `host:port` or `[v6]:port`. `prefix` is the release's rule for what may precede the host, such as `PLAINTEXT://`
     /// (4.4:clients/…/utils/Utils.java, `getHost`, `getPort`).
     fn parse(text: &str, prefix: HostPrefix) -> Option<Self> {
         let (host_part, port) = text.rsplit_once(':')?;
@@ -72,7 +72,7 @@ pub(super) fn is_host_char(character: char) -> bool {
     character.is_ascii_alphanumeric() || matches!(character, '-' | '.' | '_' | '%' | ':')
 }
 
-/// The static voters in the order of Kafka's map (`4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`). If an id
+/// The static voters in Java's `HashMap` order (`4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`). If an id
 /// appears several times, its last address applies. The error describes the expected syntax.
 pub(super) fn voters(
     entries: Vec<String>,

@@ -81,13 +81,11 @@ pub struct MetadataLogSettings {
     pub segment_bytes: i32,
     /// `metadata.log.segment.min.bytes`: the lower bound of `segment_bytes`; 0 in a release without this key.
     pub segment_min_bytes: i32,
-    /// `metadata.log.segment.ms`
     pub segment_ms: i64,
     /// `metadata.max.retention.bytes`; a negative value means no limit.
     pub max_retention_bytes: i64,
     /// `metadata.max.retention.ms`; a negative value means no limit.
     pub max_retention_ms: i64,
-    /// `metadata.log.max.record.bytes.between.snapshots`
     pub max_record_bytes_between_snapshots: i64,
     /// `metadata.log.max.snapshot.interval.ms`; 0 disables time-based snapshots.
     pub max_snapshot_interval_ms: i64,
@@ -124,7 +122,7 @@ pub enum LeaderRebalance {
     Enabled,
 }
 
-/// Settings of a controller for topics. Each field is named after its key.
+/// Topic defaults and preferred leader election. Each field is named after its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicSettings {
     pub default_replication_factor: i32,

@@ -231,7 +231,7 @@ fn validation_differs_between_releases() {
 }
 
 #[test]
-fn startup_checks_more_than_formatting() {
+fn startup_rejects_values_that_storage_format_accepts() {
     let parse_4_0 = |extra_lines: &str| {
         parse_for(Release::V4_0_2, &format!("{STATIC_CONFIG}\n{extra_lines}")).unwrap()
     };

@@ -34,7 +34,7 @@ pub(super) fn check_early_start_listeners(
     Ok(())
 }
 
-/// The classic protocol cannot be disabled. The new protocol does not work in a `ZooKeeper` cluster.
+/// Checks the group rebalance protocols: `classic` cannot be disabled, and `consumer` (KIP-848) does not work in `ZooKeeper` mode.
 pub(super) fn check_rebalance_protocols(
     values: &Values,
     roles: &[ProcessRole],
@@ -48,6 +48,7 @@ pub(super) fn check_rebalance_protocols(
             .iter()
             .any(|protocol| protocol.eq_ignore_ascii_case(name))
     };
+    // `Known`: the release still supports `ZooKeeper` mode.
     let is_zookeeper = roles.is_empty() && values.rules.zookeeper_server == ZooKeeperServer::Known;
     if !has_protocol("classic") || (is_zookeeper && has_protocol("consumer")) {
         return Err(invalid_value(
@@ -62,7 +63,7 @@ pub(super) fn check_rebalance_protocols(
 /// Checks the node id and the `ZooKeeper` settings, as releases up to 3.9 do.
 pub(super) fn check_zookeeper_settings(
     values: &Values,
-    table: &FeatureTable,
+    features: &FeatureTable,
     roles: &[ProcessRole],
     id: i32,
 ) -> Result<(), ConfigError> {
@@ -73,7 +74,7 @@ pub(super) fn check_zookeeper_settings(
             return Err(ConfigError::Missing { key: "node.id" });
         }
         if let Some(version) = values.entries.get(PROTOCOL_VERSION)
-            && table.metadata_version_named(trim(version)).is_none()
+            && features.metadata_version_named(trim(version)).is_none()
         {
             return Err(invalid_value(
                 PROTOCOL_VERSION,
@@ -116,7 +117,7 @@ pub(super) fn validate(
 ) -> Result<(), ConfigError> {
     let is_controller = config.has_role(ProcessRole::Controller);
     let is_broker = config.has_role(ProcessRole::Broker);
-    let unadvertised = rules.config.unadvertised_controller;
+    let address_rule = rules.config.unadvertised_controller;
     check_tiered_storage(config, values)?;
     if (is_controller || is_broker)
         && rules.config.quorum_addresses == QuorumAddresses::StaticVoters
@@ -140,16 +141,16 @@ pub(super) fn validate(
         for name in &config.controller_listener_names {
             normalize_name("controller.listener.names", name)?;
         }
-        check_routable_voters(config, unadvertised)?;
+        check_routable_voters(config, address_rule)?;
     }
     match (is_controller, is_broker) {
         (false, false) => check_zookeeper_listeners(config, values)?,
         (false, true) => check_broker_only(config, values)?,
         (true, false) => {
-            check_controller_only(config, rules, values, unadvertised)?;
-            check_controller(config, unadvertised)?;
+            check_controller_only(config, rules, values, address_rule)?;
+            check_controller(config, address_rule)?;
         }
-        (true, true) => check_controller(config, unadvertised)?,
+        (true, true) => check_controller(config, address_rule)?,
     }
     let advertised = config
         .advertised_listeners
@@ -183,7 +184,7 @@ fn check_tiered_storage(config: &ServerConfig, values: &Values) -> Result<(), Co
     Ok(())
 }
 
-/// The checks of the releases without KIP-853 (3.8:core/…/KafkaConfig.scala).
+/// The checks of releases without dynamic quorums (KIP-853; 3.8:core/…/KafkaConfig.scala).
 fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
     let release = config.release;
     if config.quorum_voters.is_empty() {
@@ -256,7 +257,7 @@ fn check_routable_listeners(
     Ok(())
 }
 
-/// A server of a `ZooKeeper` cluster has no controller listeners, unless it migrates.
+/// A broker in `ZooKeeper` mode must not set `controller.listener.names`, unless it is migrating to KRaft, which requires it.
 fn check_zookeeper_listeners(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
     if values.is_enabled("zookeeper.metadata.migration.enable") {
         return match (
@@ -281,7 +282,7 @@ fn check_zookeeper_listeners(config: &ServerConfig, values: &Values) -> Result<(
 
 fn check_controller(
     config: &ServerConfig,
-    unadvertised: UnadvertisedController,
+    address_rule: UnadvertisedController,
 ) -> Result<(), ConfigError> {
     let (id, voters) = (config.node_id, &config.quorum_voters);
     if !voters.is_empty() && config.quorum_voter(id).is_none() {
@@ -295,7 +296,7 @@ fn check_controller(
         );
     }
     if config
-        .effective_advertised_controller_listeners(unadvertised)
+        .effective_advertised_controller_listeners(address_rule)
         .is_empty()
     {
         return reject_entry(
@@ -323,7 +324,7 @@ fn check_controller(
 /// Rejects voters at 0.0.0.0 if this node would take its advertised address from `controller.quorum.voters`.
 fn check_routable_voters(
     config: &ServerConfig,
-    unadvertised: UnadvertisedController,
+    address_rule: UnadvertisedController,
 ) -> Result<(), ConfigError> {
     let is_default_listener =
         |listener: &&Listener| Some(&listener.name) == config.controller_listener_names.first();
@@ -333,7 +334,7 @@ fn check_routable_voters(
         .flatten()
         .any(|listener| is_default_listener(&listener));
     let listener = config.listeners.iter().find(is_default_listener);
-    let uses_voter_address = unadvertised == UnadvertisedController::AtItsVoterAddress
+    let uses_voter_address = address_rule == UnadvertisedController::AtItsVoterAddress
         && !is_advertised
         && listener.is_some_and(Listener::binds_all_interfaces);
     let mut voters = config.quorum_voters.iter();
@@ -351,9 +352,9 @@ fn check_controller_only(
     config: &ServerConfig,
     rules: &Rules,
     values: &Values,
-    unadvertised: UnadvertisedController,
+    address_rule: UnadvertisedController,
 ) -> Result<(), ConfigError> {
-    let listeners = config.effective_advertised_controller_listeners(unadvertised);
+    let listeners = config.effective_advertised_controller_listeners(address_rule);
     if listeners.len() != config.listeners.len() {
         return reject_entry(
             "process.roles=controller, but listeners",

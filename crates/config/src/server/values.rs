@@ -1,4 +1,4 @@
-//! The values of a configuration, read with the definitions of a release.
+//! Typed access to `server.properties` values, checked against a release's key definitions (Kafka's `ConfigDef`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
@@ -17,7 +17,7 @@ pub const MAX_ITEMS: usize = 1000;
 /// The raw properties of a configuration by key. If a key appears several times, the last line applies.
 pub(crate) type Entries = BTreeMap<String, String>;
 
-/// Typed access to the configured properties, with the release's defaults for the missing ones.
+/// The configured properties, with the release's defaults for the missing ones.
 pub(super) struct Values<'a> {
     pub(super) definitions: &'static Definitions,
     pub(super) rules: &'a ConfigRules,
@@ -100,7 +100,7 @@ impl Values<'_> {
         Ok(())
     }
 
-    /// `Counts` constrains the length of a list, `Names` its allowed items, and the other operators compare numbers.
+    /// `Counts` fixes the length of a list. `Names` limits its items to the listed names or class names. The others compare numbers.
     fn relation_holds(&self, relation: &Relation) -> bool {
         if relation.is == Comparison::Counts {
             let count = self.list(relation.left).map_or(0, |items| items.len());
@@ -151,7 +151,7 @@ impl Values<'_> {
         })
     }
 
-    /// An integer of 64 bits, for a key with a default in every release.
+    /// A 64-bit integer, for a key with a default in every release.
     pub(super) fn long(&self, key: &str) -> i64 {
         self.number(key).expect("every release has a default")
     }
@@ -367,7 +367,7 @@ fn validator_error(definition: &Definition, text: &str, values: &Values) -> Opti
     }
 }
 
-/// The releases before `KRaft` that 3.9 still accepts, each with its number of internal versions (`-IV0`, `-IV1`, ...).
+/// The pre-KRaft metadata.version names that 3.9 still accepts, each with its number of internal versions (`-IV0`, `-IV1`, ...).
 const BEFORE_KRAFT: [(&str, u8); 20] = [
     ("0.8.0", 0),
     ("0.8.1", 0),

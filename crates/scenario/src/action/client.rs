@@ -11,13 +11,13 @@ pub const RELEASE_VERSION: &str = "release-version";
 /// A request from an admin client or a simulated broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientAction {
-    /// `add-voter N`: adds the directory on the node's disk, with the configured address of the node.
+    /// `add-voter N`: adds the node to the voter set, with the directory id on its disk and its configured address.
     AddVoter(Spanned<NodeSelector>),
-    /// `remove-voter N [directory ID]`: the default is the directory id in the voter set, or, if the node is not a
-    /// voter, the one on its disk.
+    /// `remove-voter N [directory ID]`: removes a voter. `ID` defaults to the node's directory id in the voter set, or, if
+    /// the node is not a voter, to the one on its disk.
     RemoveVoter {
         node: Spanned<NodeSelector>,
-        /// An id, or its placeholder, such as `"<dir 3>"`.
+        /// A directory id, or the placeholder that the output prints for it, such as `"<dir 3>"`.
         directory: Option<Spanned<String>>,
     },
     /// `upgrade-feature NAME LEVEL [dry-run]`, `downgrade-feature NAME LEVEL [unsafe] [dry-run]`
@@ -62,12 +62,12 @@ pub enum ClientAction {
     MeetBug,
     /// `describe-quorum`: the state of the quorum according to the leader.
     DescribeQuorum,
-    /// Any other request about the metadata, or one of the above with further options.
+    /// Any other request that changes the metadata (not Kafka's Metadata API), or one of the above with further options.
     Metadata(MetadataRequest),
 }
 
 impl ClientAction {
-    /// The preferred alias for [`Self::MeetBug`].
+    /// The preferred name of [`Self::MeetBug`], the `inject-error` command.
     pub const INJECT_EXCEPTION: Self = Self::MeetBug;
 }
 

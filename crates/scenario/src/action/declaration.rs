@@ -21,7 +21,7 @@ pub enum Declaration {
     Observers(Vec<Spanned<NodeId>>),
     /// `brokers 11 12`: nodes with the broker role. A broker that is also a controller is a combined node.
     Brokers(Vec<Spanned<NodeId>>),
-    /// `release 4.4.0`: the default release for running and formatting.
+    /// `release 4.4.0`: the default Kafka release for starting nodes and formatting their storage.
     Release(Release),
     /// `quorum static`: how nodes discover the voter set.
     Quorum(QuorumKind),
@@ -40,15 +40,15 @@ pub enum Declaration {
     },
     /// `clock 2026-12-17T08:00:00Z`: the initial time of every node's clock, in ms since 1970.
     Clock(i64),
-    /// `with KAFKA-…`: adds the bug to every release.
+    /// `with KAFKA-…`: enables this known Kafka bug in every release.
     With(Spanned<String>),
-    /// `without KAFKA-…`: removes the bug from every release.
+    /// `without KAFKA-…`: disables this known Kafka bug in every release.
     Without(Spanned<String>),
     /// `random delays`: adds a random delay to each message.
     RandomDelays,
     /// `small appends 2`: controllers append a transaction in batches of this many records.
     SmallAppends(u32),
-    /// `wire on`: every message is encoded and decoded.
+    /// `wire on`: every message is serialized to Kafka's wire format and parsed again.
     Wire(Wire),
     /// `connection errors`: the network client reports an error for every lost Raft request.
     ConnectionErrors,

@@ -14,7 +14,7 @@ pub enum DiskAction {
         node: Spanned<NodeId>,
         /// The path as written, relative to the scenario file.
         path: Spanned<String>,
-        /// The target directory, in which case other files are preserved. `None` wipes the disk and uses the metadata log directory.
+        /// The target directory; the rest of the disk is kept. `None` wipes the disk and loads into the metadata log directory.
         into: Option<String>,
     },
     /// `copy 1:FILE as NAME`: saves a file's content under a name.
@@ -68,14 +68,10 @@ pub enum TruncateTo {
     Bytes(u64),
     /// `to 1 batches`
     Batches(u32),
-    /// `to control batches`: only the batches that raft wrote; the metadata records are removed.
+    /// `to control batches`: only the Raft control batches; the metadata records are removed.
     ControlBatches,
     /// `to 1 batches and 2 records`: also the first records of the next batch, as a separate batch.
-    Records {
-        batches: u32,
-        /// Number of records from the next batch.
-        records: u32,
-    },
+    Records { batches: u32, records: u32 },
 }
 
 /// `format NODES [with RELEASE] [QUORUM] [cluster-id ID] [metadata-version V] [feature F=L]… [scram USER]… [again|ignore-formatted]`
@@ -129,7 +125,8 @@ pub enum FormatVoters {
 /// What happens if a directory is already formatted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReformatPolicy {
-    /// The directory is emptied first.
+    /// `again`: the directory is emptied and reformatted.
     Again,
+    /// `--ignore-formatted`: the directory is skipped.
     IgnoreFormatted,
 }

@@ -28,7 +28,6 @@ pub enum ClockChange {
 }
 
 impl MachineAction {
-    /// The nodes that the action targets.
     pub fn nodes_mut(&mut self) -> &mut Nodes {
         match self {
             MachineAction::Clock(nodes, _) | MachineAction::Disk(nodes, _) => nodes,

@@ -6,7 +6,7 @@ use protocol::controller::{
 };
 use records::{Float64, NodeId};
 
-/// A request to the active controller. A broker id need not belong to a simulated node.
+/// A request that changes the cluster metadata (not the Metadata API). A broker id need not belong to a simulated node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum MetadataRequest {
@@ -37,6 +37,7 @@ pub enum MetadataRequest {
     Reassign {
         topic: String,
         partition: i32,
+        /// The new replicas, and whether their number may change; `None` cancels the reassignment.
         target: Option<(Vec<NodeId>, ReplicationFactorChange)>,
     },
     /// `elect-leader TOPIC PARTITION [unclean]`
@@ -59,7 +60,9 @@ pub enum MetadataRequest {
     /// `set-credential USER MECHANISM iterations N`, `delete-credential USER MECHANISM`
     AlterCredential {
         user: String,
+        /// 1 for SCRAM-SHA-256, 2 for SCRAM-SHA-512.
         mechanism: i8,
+        /// `None` deletes the credential.
         iterations: Option<i32>,
     },
     /// `register-broker ID [directories N] [clean | amend]`
@@ -81,6 +84,7 @@ pub enum MetadataRequest {
         is_stale: bool,
         /// The offline log directory, as a 1-based index into the broker's registration.
         offline: Option<u32>,
+        /// The cordoned log directories, indexed like `offline`.
         cordoned: Option<Vec<u32>>,
     },
     /// `alter-partition TOPIC PARTITION isr BROKER… [recovering] [from BROKER] [with EPOCH]`
@@ -116,7 +120,7 @@ pub enum Incarnation {
     Same,
 }
 
-/// An epoch in an `AlterPartition` request that is off by one.
+/// The epoch (leader, partition or broker) in an `AlterPartition` request that is off by one: too low (`Old…`) or too high (`New…`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum WrongEpoch {

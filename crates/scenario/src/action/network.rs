@@ -4,7 +4,7 @@ use protocol::delivery::MessageFault;
 use super::{NodeSelector, Nodes};
 use crate::Spanned;
 
-/// A change of the network links.
+/// A network fault, or its repair.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NetworkAction {
     /// `cut 1 2`: drops all messages between two nodes.
@@ -35,7 +35,7 @@ pub enum NetworkAction {
     },
     /// `limit 1 to 3 to 20000 bytes per second`: limits the bandwidth, so that messages queue up.
     Limit(LinkEnds, u64),
-    /// Drops, delays or strands individual messages. Stranding closes the connection, but a request is still delivered late.
+    /// Injects a fault into individual messages. `strand` closes the connection, but still delivers a request late.
     /// `drop|delay|strand KIND [A to B] [by TIME|for TIME] [next N [after K]|number K]`
     Single {
         /// The fault to apply to the matching messages.
@@ -62,7 +62,6 @@ pub enum MessageRange {
     /// `next 3`: the next three messages. `next 3 after 5`: three messages, after five others have arrived.
     /// `number 14` means `next 1 after 13`.
     Next {
-        /// Number of affected messages.
         count: u32,
         /// Number of matching messages to skip first.
         after: u32,

@@ -32,7 +32,6 @@ pub enum NodeSelector {
 pub struct Nodes(pub Vec<Spanned<NodeSelector>>);
 
 impl Nodes {
-    /// The selector `all`.
     pub fn all() -> Self {
         Nodes(vec![Spanned::unspanned(NodeSelector::All)])
     }
@@ -41,7 +40,6 @@ impl Nodes {
         Nodes(vec![Spanned::unspanned(NodeSelector::Number(id))])
     }
 
-    /// Selects the nodes with the given ids.
     pub fn from_ids(ids: impl IntoIterator<Item = NodeId>) -> Self {
         let numbers = ids.into_iter().map(NodeSelector::Number);
         Nodes(numbers.map(Spanned::unspanned).collect())

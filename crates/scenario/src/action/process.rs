@@ -38,7 +38,6 @@ pub enum ProcessAction {
 }
 
 impl ProcessAction {
-    /// The nodes that the action targets.
     pub fn nodes_mut(&mut self) -> &mut Nodes {
         match self {
             ProcessAction::Start(nodes, _)
@@ -61,7 +60,7 @@ impl ProcessAction {
 pub struct PowerLoss {
     /// `at …`: just before this operation; `None` means immediately.
     pub at: Option<DiskPoint>,
-    /// `torn N`: the seed that selects the unsynced data that survives; `None` loses all unsynced data.
+    /// `torn N`: a torn write. The seed `N` selects the unsynced data that survives; `None` loses all unsynced data.
     pub torn: Option<u64>,
 }
 
@@ -70,6 +69,6 @@ pub struct PowerLoss {
 pub struct DiskPoint {
     /// The target: an operation and a file name pattern. `None` matches any operation that changes the disk.
     pub what: Option<(Operation, String)>,
-    /// The number of the matching operation, counted from 1.
+    /// The fault fires at the `nth` matching operation, counted from 1.
     pub nth: u32,
 }

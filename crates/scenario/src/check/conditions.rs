@@ -1,4 +1,4 @@
-//! Checks the nodes and files that conditions refer to.
+//! Checks the nodes and files that conditions refer to. A condition is a conjunction of [`Fact`]s, predicates on the cluster state.
 
 use super::{CheckResult, Checker};
 use crate::condition::{Condition, Fact};

@@ -71,7 +71,7 @@ pub(super) fn condition() -> Gen<Condition> {
         (feature(), on()).prop_map(|((name, level), on)| Fact::Feature(name, level, on)),
         (source, on()).prop_map(|(source, on)| Fact::Source(source, on)),
         (count(), on()).prop_map(|(count, on)| Fact::BootstrapRecords(count, on)),
-        (one_of(names::records()), count(), on())
+        (one_of(names::record_types()), count(), on())
             .prop_map(|(name, count, on)| Fact::Records(name, count, on)),
         file().prop_map(Fact::File),
         nodes().prop_map(Fact::SameLog),
