@@ -20,7 +20,7 @@ impl SeedResult {
         accepted: &AcceptedBugs,
     ) {
         let mut earlier_causes = BTreeSet::new();
-        let records = distinct(judgement).into_iter().map(|violation| {
+        let records = distinct_violations(judgement).into_iter().map(|violation| {
             let mut causes = judgement.likely_causes(violation, releases);
             earlier_causes.extend(causes.iter().copied());
             if causes.is_empty() {
@@ -41,14 +41,14 @@ impl SeedResult {
             hash: self.hash,
             violations: self.violations.clone(),
         };
-        self.excused = build_run.accept(accepted);
+        self.excused = build_run.remove_accepted(accepted);
         self.keep_violations(build_run.violations);
     }
 }
 
 impl BuildRun {
     /// Removes the violations that the user accepts, and returns their signatures.
-    pub(crate) fn accept(&mut self, accepted: &AcceptedBugs) -> Vec<String> {
+    pub(crate) fn remove_accepted(&mut self, accepted: &AcceptedBugs) -> Vec<String> {
         let is_accepted = |record: &mut ViolationRecord| match accepted {
             AcceptedBugs::Only(names) => {
                 names.contains(&record.signature)
@@ -58,7 +58,7 @@ impl BuildRun {
             _ => false,
         };
         let removed: Vec<_> = self.violations.extract_if(.., is_accepted).collect();
-        // One event can violate several invariants.
+        // One event can violate several invariants, so also remove the violations with the same time and node as an accepted one.
         self.violations.retain(|record| {
             removed
                 .iter()
@@ -78,7 +78,7 @@ fn earliest_onset(violation: &Violation) -> Time {
 }
 
 /// The first violation with each signature, in time order. Violations with the same exit reason count as one.
-pub(crate) fn distinct(judgement: &Judgement) -> Vec<&Violation> {
+pub(crate) fn distinct_violations(judgement: &Judgement) -> Vec<&Violation> {
     let mut violations: Vec<&Violation> = judgement
         .violations()
         .map(|entry| &entry.violation)
@@ -111,6 +111,6 @@ fn a_periodically_checked_violation_is_ordered_by_earliest_onset() {
         run.report(Time::from_secs(5), node, property, breach);
         let policy = engine::judge::Policy::for_random_runs(AcceptedBugs::Standard);
         let judgement = Judgement::of(run.violations(), run.remarks(), policy);
-        assert_eq!(distinct(&judgement)[0].id, first);
+        assert_eq!(distinct_violations(&judgement)[0].id, first);
     }
 }

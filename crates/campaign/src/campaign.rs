@@ -28,7 +28,8 @@ enum Kind {
     /// A round-robin of profiles. The seed selects one slot.
     Faults(Vec<Slot>),
     /// The upgrade paths of the `upgrade` profile.
-    Paths(ProfilePaths),
+    ProfilePaths(ProfilePaths),
+    /// The upgrade paths of a [`Generator`].
     Upgrades(Upgrades),
 }
 
@@ -144,7 +145,7 @@ impl Campaign {
             bug_overrides,
             with_brokers: false,
         };
-        Campaign::new(Kind::Paths(paths), AcceptedBugs::Standard)
+        Campaign::new(Kind::ProfilePaths(paths), AcceptedBugs::Standard)
     }
 
     /// A campaign that runs the upgrade paths of `generator`. Fails if its releases or the bug overrides are invalid.
@@ -169,10 +170,10 @@ impl Campaign {
         ))
     }
 
-    /// Runs the upgrade paths in clusters with brokers or combined nodes. Other kinds of campaign are unchanged.
+    /// Adds brokers or combined nodes to the paths of the `upgrade` profile. Other kinds of campaign are unchanged.
     #[must_use]
     pub fn with_brokers(mut self) -> Self {
-        if let Kind::Paths(paths) = &mut self.kind {
+        if let Kind::ProfilePaths(paths) = &mut self.kind {
             paths.with_brokers = true;
         }
         self
@@ -185,23 +186,23 @@ impl Campaign {
                 let targets = slots[0].exploration.coverage_goals();
                 targets.into_iter().map(CoveragePoint::from).collect()
             }
-            Kind::Paths(_) | Kind::Upgrades(_) => BTreeSet::new(),
+            Kind::ProfilePaths(_) | Kind::Upgrades(_) => BTreeSet::new(),
         }
     }
 
-    /// The rules that [`Self::run_seed`] can vary to test whether they affect a run.
+    /// The release-specific behaviors (rules) that [`Self::run_seed`] can vary to test whether they affect a run.
     pub fn rules(&self) -> Vec<ActiveRule> {
         match &self.kind {
             Kind::Faults(slots) => slots[0].exploration.active_rules(),
-            Kind::Paths(_) | Kind::Upgrades(_) => Vec::new(),
+            Kind::ProfilePaths(_) | Kind::Upgrades(_) => Vec::new(),
         }
     }
 
-    /// Runs a seed and attributes its failures to known causes. The seed is rerun once for each of `rules`.
+    /// Runs a seed and attributes its failures to known causes. For coverage, it is rerun with each of `rules` varied.
     pub fn run_seed(&self, seed: u64, rules: &[ActiveRule]) -> SeedResult {
         match &self.kind {
             Kind::Faults(slots) => self.fault_result(slot_of(slots, seed), seed, rules),
-            Kind::Paths(paths) => paths.result(seed, &self.policy.accepted),
+            Kind::ProfilePaths(paths) => paths.result(seed, &self.policy.accepted),
             Kind::Upgrades(paths) => paths.result(seed, &self.policy.accepted),
         }
     }
@@ -228,7 +229,7 @@ impl Campaign {
             .extend(covered_rules.into_iter().map(CoverageEvent::from));
         let (mut violations, mut excused, mut has_hidden) = (Vec::new(), BTreeSet::new(), false);
         let judgement = self.judge(exploration, &outcome);
-        // The summary counts one seed per record, so the same failure on two nodes is recorded once.
+        // The summary counts each record as one failed seed, so the same failure on two nodes is recorded once.
         let mut seen_failures = BTreeSet::new();
         for entry in judgement.violations() {
             let (violation, causes) = (&entry.violation, entry.causes.iter().flatten().copied());
@@ -271,7 +272,7 @@ impl Campaign {
     pub(crate) fn hash_of(&self, seed: u64) -> u64 {
         match &self.kind {
             Kind::Faults(slots) => slot_of(slots, seed).exploration.run_seed(seed).hash,
-            Kind::Paths(paths) => paths.hash_of(seed),
+            Kind::ProfilePaths(paths) => paths.hash_of(seed),
             Kind::Upgrades(paths) => paths.verdict(seed, &self.policy.accepted).hash,
         }
     }
@@ -287,7 +288,7 @@ impl Campaign {
     ) -> Replay {
         match &self.kind {
             Kind::Faults(_) => self.replay(seed),
-            Kind::Paths(paths) => paths.shrink(seed, event_budget, should_stop),
+            Kind::ProfilePaths(paths) => paths.shrink(seed, event_budget, should_stop),
             Kind::Upgrades(paths) => paths.shrink(
                 (seed, signature),
                 &self.policy.accepted,
@@ -313,6 +314,7 @@ impl Campaign {
         for line in steps.chain(recovery) {
             writeln!(description, "  {line}").expect("writing to a string cannot fail");
         }
+        // The default scenario reports only the violations that the hash covers, which excludes most process exits.
         let has_unhashed_failure = !outcome.remarks.exits.is_empty()
             && self
                 .judge(exploration, &outcome)

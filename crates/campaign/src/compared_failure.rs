@@ -48,10 +48,11 @@ pub struct ComparedFailure {
     pub example_seed: u64,
     /// The violation in the run of `example_seed`.
     pub violation: ViolationRecord,
-    /// The signature of the first failure of `example_seed`; `None` if this failure can occur independently.
+    /// The signature of the failure that precedes this one in `example_seed`; `None` if this one can occur on its own.
     pub follows: Option<String>,
     /// The attempts to reproduce the failure.
     pub search: Attempts,
+    /// The number of seeds with this failure on both builds.
     #[serde(skip)]
     pub(crate) common_seeds: u64,
     /// Whether all likely causes of the failure were inherited from earlier violations in the same run.
@@ -60,7 +61,7 @@ pub struct ComparedFailure {
 }
 
 impl ComparedFailure {
-    /// Whether the patched build may have a new bug, so that the comparison has no verdict.
+    /// Whether the failure is undecided and may be a new bug of the patched build. The comparison is then inconclusive.
     pub fn is_possible_regression(&self) -> bool {
         let is_on_baseline = self.baseline_seeds + self.search.failed_on_other_build > 0;
         // Doubt the likely known cause in two cases: the failure is easy to reproduce, or it inherited the cause from an earlier violation
@@ -72,8 +73,8 @@ impl ComparedFailure {
             && (self.violation.likely_causes.is_empty() || is_cause_doubtful && !is_on_baseline)
     }
 
-    /// The index of the build on which `example_seed` fails.
-    pub(crate) fn build(&self) -> usize {
+    /// The build on which `example_seed` fails: [`PATCHED`] or [`BASELINE`].
+    pub(crate) fn failing_build(&self) -> usize {
         if self.seeds > 0 { PATCHED } else { BASELINE }
     }
 }

@@ -54,7 +54,7 @@ pub(super) fn read_state_file(path: &Path, option: &str) -> Result<String, Diagn
 pub struct CoverageFile(BTreeMap<CoveragePoint, u64>);
 
 impl CoverageFile {
-    /// Reads the file. If it does not exist, there were no runs yet.
+    /// Reads the file. A missing file reads as empty.
     pub fn read(path: &Path) -> Result<Self, Diagnosis> {
         let unreadable = |found: String| {
             Diagnosis::new("the coverage of earlier runs cannot be read")
@@ -81,22 +81,21 @@ impl CoverageFile {
         lines.collect::<Result<_, _>>().map(CoverageFile)
     }
 
-    /// Whether any run reached this coverage point.
     pub fn has(&self, point: &CoveragePoint) -> bool {
         let seeds = self.0.get(point);
         seeds.is_some_and(|seeds| *seeds > 0)
     }
 
-    /// Adds a run and writes the file. The file is reread first, because another exploration may have updated it.
+    /// Adds `new_counts`, lists unreached `targets` with 0, and writes the file. It rereads first, as another process may have changed it.
     pub(super) fn add(
         &mut self,
         path: &Path,
-        run: &Counts<CoveragePoint>,
+        new_counts: &Counts<CoveragePoint>,
         targets: &BTreeSet<CoveragePoint>,
     ) -> Result<(), Diagnosis> {
         *self = CoverageFile::read(path)?;
         let zero_counts = targets.iter().map(|point| (point, 0));
-        let reached = run.iter().map(|(point, count)| (point, count.times));
+        let reached = new_counts.iter().map(|(point, count)| (point, count.times));
         for (point, seeds) in zero_counts.chain(reached) {
             let total = self.0.entry(point.clone()).or_default();
             *total = total.saturating_add(seeds);

@@ -13,7 +13,7 @@ use terminal::{Diagnosis, Interrupt, until_interrupted};
 
 /// The maximum number of jobs, which exceeds the processor count of any expected machine.
 pub const MAX_JOBS: i64 = 1_024;
-/// The number of candidates per job in one batch. If an early candidate matches, the work on the others is wasted.
+/// The number of candidates per job in one batch of [`Jobs::find_first`]. If an early one matches, the work on the others is wasted.
 const CANDIDATES_PER_JOB: usize = 4;
 
 /// A pool of worker threads (jobs) that run simulations.
@@ -23,8 +23,7 @@ pub struct Jobs {
 }
 
 impl Jobs {
-    /// Creates `count` jobs, or one per processor by default. From now on, Ctrl-C stops their runs instead of the
-    /// program.
+    /// Creates `count` jobs, or one per processor by default. From now on, Ctrl-C stops their runs instead of the program.
     pub fn new(count: Option<u16>) -> Result<Self, Diagnosis> {
         Ok(Jobs {
             interrupt: Some(Interrupt::install()),
@@ -56,8 +55,7 @@ impl Jobs {
         self.interrupt.is_some_and(Interrupt::is_received)
     }
 
-    /// Applies `run` to each item and returns the results in order. An item that Ctrl-C interrupted or skipped yields
-    /// `None`.
+    /// Applies `run` to each item and returns the results in order. An item that Ctrl-C interrupted or skipped yields `None`.
     pub fn map<T: Send, R: Send>(
         &self,
         items: Vec<T>,
@@ -161,8 +159,7 @@ impl Jobs {
         result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
 
-    /// The index of the first of `count` candidates that satisfies `predicate`. It does not depend on the number of
-    /// jobs.
+    /// The index of the first of `count` candidates that satisfies `predicate`. It does not depend on the number of jobs.
     pub fn find_first(
         &self,
         count: usize,

@@ -35,7 +35,7 @@ pub struct Ledger {
     coverage_targets: BTreeSet<CoveragePoint>,
     pending: Updates,
     /// The failed seeds. They are withheld until their failures are saved, so that an interrupted campaign reruns them.
-    failed: Updates,
+    withheld: Updates,
     withholds_failed: bool,
     last_write: Instant,
 }
@@ -67,7 +67,7 @@ impl Ledger {
             coverage: coverage.transpose()?,
             coverage_targets,
             pending: Updates::default(),
-            failed: Updates::default(),
+            withheld: Updates::default(),
             last_write: Instant::now(),
         };
         ledger.write()?;
@@ -92,7 +92,7 @@ impl Ledger {
     pub fn record(&mut self, result: &SeedResult) {
         let is_withheld = self.withholds_failed && result.has_failed();
         let updates = if is_withheld {
-            &mut self.failed
+            &mut self.withheld
         } else {
             &mut self.pending
         };
@@ -117,10 +117,10 @@ impl Ledger {
     /// Writes the remaining updates. They include the failed seeds only if their failures were written.
     pub fn finish(&mut self, failures_are_written: bool) -> Result<(), Diagnosis> {
         if failures_are_written {
-            let failed = std::mem::take(&mut self.failed);
-            self.pending.seeds.extend(failed.seeds);
-            self.pending.failing.extend(failed.failing);
-            self.pending.reached.merge(failed.reached);
+            let withheld = std::mem::take(&mut self.withheld);
+            self.pending.seeds.extend(withheld.seeds);
+            self.pending.failing.extend(withheld.failing);
+            self.pending.reached.merge(withheld.reached);
         }
         self.write()
     }
@@ -140,12 +140,10 @@ impl Ledger {
         Ok(())
     }
 
-    /// The content of the coverage file.
     pub fn coverage(&self) -> Option<&CoverageFile> {
         self.coverage.as_ref().map(|(_, file)| file)
     }
 
-    /// The coverage points that the campaign is expected to reach.
     pub fn coverage_targets(&self) -> &BTreeSet<CoveragePoint> {
         &self.coverage_targets
     }

@@ -70,13 +70,12 @@ impl ProfileKind {
         matches!(self, ProfileKind::Recipe { recipe, .. } if recipe.contract == FaultContract::OUTSIDE)
     }
 
-    /// The name without its directory and extension.
+    /// The name without its directory and extension, for use in file names; `seed` if there is none.
     pub fn stem(&self) -> &str {
         let stem = Path::new(self.name()).file_stem();
         stem.and_then(|stem| stem.to_str()).unwrap_or("seed")
     }
 
-    /// The names of all built-in and bundled profiles.
     pub fn names() -> impl Iterator<Item = &'static str> {
         let built_in = Profile::all().map(Profile::name);
         let files = BUNDLED_FILES.iter().map(|(name, _)| *name);
@@ -121,7 +120,6 @@ impl ProfileKind {
         ProfileKind::from_toml(name, &text)
     }
 
-    /// Parses the text of a profile file.
     pub fn from_toml(name: &str, text: &str) -> Result<Self, String> {
         Ok(ProfileKind::Recipe {
             name: name.to_owned(),
@@ -190,7 +188,7 @@ mod tests {
         }
     }
 
-    /// Earlier versions stored the `Debug` output. If a rename breaks this test, freeze the expected strings here.
+    /// Resume files identify a profile by a frozen copy of its `Debug` output. If a rename breaks this test, inline the old text.
     #[test]
     fn the_stored_identity_matches_earlier_resume_files() {
         for name in ProfileKind::names() {

@@ -46,7 +46,7 @@ pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan, audit: Option<StepAudit
 /// A callback that runs instead of the plan's edits, first start and steps. It returns whether it completed.
 type Operator<'a> = &'a dyn Fn(&mut PlanRunner<'_>) -> bool;
 
-/// A run of one phase, in which `operator` acts.
+/// Runs a single phase, in which the `operator` callback replaces the plan's steps.
 pub(crate) fn rehearse_with_operator(
     plan: &Plan,
     inventory: &Inventory,
@@ -76,10 +76,10 @@ fn run_phases(
         ends.max().unwrap_or(0)
     };
     let initial_end = log_end(&runner);
-    let last = operator.map_or(plan.steps.len(), |_| 0);
+    let last_phase = operator.map_or(plan.steps.len(), |_| 0);
     let initial_state =
         (plan.way_back == RollbackCheck::Tried).then(|| (runner.clone(), auditor.clone()));
-    let phases = (0..=last).map(|phase| {
+    let phases = (0..=last_phase).map(|phase| {
         let mut outcome = run_phase(&mut runner, &mut auditor, phase, operator);
         past_releases.extend(running_releases(runner.run()));
         if let Some(initial_state) = &initial_state {
@@ -104,9 +104,9 @@ fn run_phases(
     }
 }
 
-/// A copy of the cluster after the phase `last`. A real node cannot be cloned, so the phases are repeated from before the first start.
+/// A copy of the cluster after `last_phase`. A node on real Kafka jars cannot be cloned, so the phases are then rerun from `initial_state`.
 fn copy_after<'a>(
-    last: usize,
+    last_phase: usize,
     runner: &PlanRunner<'a>,
     initial_state: &(PlanRunner<'a>, Auditor<'_>),
     operator: Option<Operator<'_>>,
@@ -115,7 +115,7 @@ fn copy_after<'a>(
         return runner.clone();
     }
     let (mut copy, mut auditor) = initial_state.clone();
-    for phase in 0..=last {
+    for phase in 0..=last_phase {
         run_phase(&mut copy, &mut auditor, phase, operator);
     }
     copy.run().require_same_as(runner.run());
@@ -151,17 +151,17 @@ fn run_phase(
     let fault = runner.plan.troubles.get(&phase);
     let step = phase.checked_sub(1).map(|step| &runner.plan.steps[step]);
     if let Some((audit, step)) = runner.audit.as_ref().zip(step) {
-        audit.before(&mut runner.cluster, step);
+        audit.before_step(&mut runner.cluster, step);
     }
     if let Some(fault) = fault {
         runner.begin_fault(fault);
     }
     let faults_before = runner.cluster.director.fault_count();
-    let crashes = runner.run().observer().crashes_at_disk();
+    let crashes_before = runner.run().observer().crashes_at_disk();
     if let Some(step) = step {
         auditor.record_step(step);
     }
-    let mut quiet = match operator {
+    let mut has_settled = match operator {
         None => runner.run_phase(step),
         Some(operator) => {
             for step in &runner.plan.steps {
@@ -174,14 +174,14 @@ fn run_phase(
     };
     let has_fired = fault.is_some_and(|fault| runner.end_fault(fault, faults_before));
     if has_fired {
-        quiet = runner.settle();
+        has_settled = runner.settle();
     }
-    let mut outcome = observe_phase(runner, &before, quiet, auditor.inventory);
+    let mut outcome = observe_phase(runner, &before, has_settled, auditor.inventory);
     crate::feature_update::insert_level_name(step, &mut outcome.answers);
-    // Replacing a disk also disarms its crash, although the crash has not happened.
+    // `troubled` records that the fault occurred. Replacing a disk disarms a pending crash, so a crash is confirmed by the crash count.
     let is_crash = matches!(fault, Some(PhaseFault::Crash(..)));
     outcome.troubled =
-        has_fired && (!is_crash || runner.run().observer().crashes_at_disk() > crashes);
+        has_fired && (!is_crash || runner.run().observer().crashes_at_disk() > crashes_before);
     let (brokers, old_brokers) = runner.brokers.end_phase(&runner.cluster.run);
     outcome.audit = Audit {
         brokers,
@@ -200,7 +200,7 @@ fn run_phase(
             .extend(crate::diagnose::resignation_finding(runner.run().world()));
     }
     if let Some(audit) = &mut runner.audit {
-        audit.after(&mut runner.cluster, phase == runner.plan.steps.len());
+        audit.after_step(&mut runner.cluster, phase == runner.plan.steps.len());
     }
     outcome
 }
@@ -225,7 +225,7 @@ fn without_directory_ids(text: &str) -> String {
 fn observe_phase(
     runner: &PlanRunner<'_>,
     before: &PhaseStart,
-    quiet: bool,
+    has_settled: bool,
     inventory: &Inventory,
 ) -> PhaseOutcome {
     let run = runner.run();
@@ -249,7 +249,7 @@ fn observe_phase(
             (None, false) => PhaseVerdict::Exited,
         },
         leader,
-        end: if quiet {
+        end: if has_settled {
             PhaseEnd::Quiet
         } else {
             PhaseEnd::TimeLimit
@@ -302,7 +302,7 @@ fn node_outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
 }
 
 fn activation(activation: &quorum_controller::Activation) -> ActivationOutcome {
-    let is_marker = |record: &&VersionedRecord| {
+    let is_transaction_marker = |record: &&VersionedRecord| {
         matches!(
             record.record,
             MetadataRecord::AbortTransaction(_) | MetadataRecord::BeginTransaction(_)
@@ -314,7 +314,7 @@ fn activation(activation: &quorum_controller::Activation) -> ActivationOutcome {
         records: activation
             .records
             .iter()
-            .skip_while(is_marker)
+            .skip_while(is_transaction_marker)
             .take(activation.bootstrap_records)
             .cloned()
             .collect(),

@@ -40,7 +40,6 @@ pub struct RunKey {
 }
 
 impl RunResults {
-    /// Groups rehearsals of the same plan.
     pub fn of(rehearsals: impl IntoIterator<Item = Rehearsal>) -> Self {
         let mut results = RunResults::default();
         for rehearsal in rehearsals {
@@ -76,7 +75,7 @@ impl RunResults {
         }
     }
 
-    /// The data loss checks of one example run per group.
+    /// The results of the data loss checks, from one example run per group.
     pub(crate) fn audits(&self) -> Vec<RunAudit<'_>> {
         let audits = self.endings.iter().map(|group| {
             let phases = &group.example.phases;
@@ -128,11 +127,11 @@ struct PhaseSignature {
     /// Nodes whose process exited or hangs.
     down: Vec<NodeId>,
     unhealthy: Vec<NodeId>,
-    replaced: Vec<NodeId>,
+    replaced_voters: Vec<NodeId>,
     audit: Audit,
     responses: Vec<String>,
     facts: Option<QuorumFacts>,
-    is_complete: bool,
+    has_completed_roll: bool,
 }
 
 impl Signature {
@@ -147,7 +146,7 @@ impl Signature {
                 .map(|(id, _)| *id)
                 .collect(),
             unhealthy: phase.unhealthy().collect(),
-            replaced: phase.replaced.clone(),
+            replaced_voters: phase.replaced.clone(),
             audit: phase.audit.clone(),
             responses: phase
                 .answers
@@ -155,7 +154,7 @@ impl Signature {
                 .map(|(_, response)| response.clone())
                 .collect(),
             facts: phase.facts.clone(),
-            is_complete: phase.stopped_after.is_none(),
+            has_completed_roll: phase.stopped_after.is_none(),
         });
         Signature {
             phases: phases.collect(),

@@ -14,7 +14,7 @@ const SETTLE_TIME: Time = Time::from_millis(600);
 
 #[derive(Clone, Debug)]
 pub(crate) struct StepAudit {
-    /// `None` if the path has real brokers, which produce metadata changes themselves.
+    /// Generates the metadata changes. `None` if the path has broker processes, which change the metadata themselves.
     request_rng: Option<Rng>,
 }
 
@@ -25,7 +25,7 @@ impl StepAudit {
     }
 
     /// Before a feature update, upgrades the scripted brokers (registrations without a process), which would otherwise block it.
-    pub(crate) fn before(&self, cluster: &mut Cluster, step: &Step) {
+    pub(crate) fn before_step(&self, cluster: &mut Cluster, step: &Step) {
         if matches!(step, Step::UpdateFeature { .. }) {
             self.upgrade_brokers(cluster);
         }
@@ -38,10 +38,10 @@ impl StepAudit {
         }
     }
 
-    pub(crate) fn after(&mut self, cluster: &mut Cluster, is_last: bool) {
+    pub(crate) fn after_step(&mut self, cluster: &mut Cluster, is_last_step: bool) {
         cluster.audit();
-        if is_last && cluster.run.active().is_some() {
-            // Few paths enable this feature. Enabling it changes configs, and a controller that does not support it rejects the request.
+        if is_last_step && cluster.run.active().is_some() {
+            // Few paths enable eligible leader replicas, which changes configs, so try it at the end. Older controllers reject the request.
             self.upgrade_brokers(cluster);
             let [feature, level] = ["eligible.leader.replicas.version", "1"]
                 .map(|word| Spanned::unspanned(word.to_owned()));

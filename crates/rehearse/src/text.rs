@@ -14,9 +14,9 @@ use super::plan::{NodeChanges, PhaseFault, RollOrder, Step};
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Step::Restart(changes, _) => write!(f, "restart{}", describe_update(changes, " on ")),
+            Step::Restart(changes, _) => write!(f, "restart{}", describe_changes(changes, " on ")),
             Step::Roll(changes, order) => {
-                write!(f, "roll{}, ", describe_update(changes, " to "))?;
+                write!(f, "roll{}, ", describe_changes(changes, " to "))?;
                 match order {
                     RollOrder::LeaderLast => f.write_str("the leader last"),
                     RollOrder::Given(ids) => write!(f, "nodes {}", join_ids(ids)),
@@ -57,7 +57,7 @@ impl fmt::Display for PhaseFault {
     }
 }
 
-fn describe_update(changes: &NodeChanges, preposition: &str) -> String {
+fn describe_changes(changes: &NodeChanges, preposition: &str) -> String {
     let mut text = String::new();
     if !changes.releases.is_empty() {
         text.push_str(preposition);

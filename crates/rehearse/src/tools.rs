@@ -20,7 +20,7 @@ pub struct ToolOutput {
     pub lines: Vec<String>,
 }
 
-/// Queries a copy of the cluster. The result is empty if there is no leader.
+/// Runs the tools against `copy`, a disposable copy of the cluster. The result is empty if there is no leader.
 pub(super) fn outputs(mut copy: PlanRunner<'_>) -> Vec<ToolOutput> {
     copy.send(ClientAction::DescribeQuorum);
     let run = copy.run();
@@ -102,7 +102,7 @@ fn directory_id(state: &ReplicaStateInfo) -> Option<Uuid> {
     state.replica.directory_id.filter(|id| *id != Uuid::ZERO)
 }
 
-/// `tools/…/MetadataQuorumCommand.java`, `handleDescribeReplication`; the columns are those of `ToolsUtils.prettyPrintTable`.
+/// The output of `describe --replication`; `None` without a leader. Source: `MetadataQuorumCommand.handleDescribeReplication`.
 fn replication(response: &DescribeQuorumResponse) -> Option<Vec<String>> {
     let quorum = response.partition.as_ref()?;
     let is_leader = |state: &&ReplicaStateInfo| state.replica.id == NodeId(quorum.leader_id);
@@ -144,8 +144,8 @@ fn replication(response: &DescribeQuorumResponse) -> Option<Vec<String>> {
     Some(rows.iter().map(line).collect())
 }
 
-/// `tools/…/FeatureCommand.java`, `handleDescribe`. Returns `None` if no metadata.version is finalized, and for a real node,
-/// which does not report the epoch of its features.
+/// The output of `kafka-features describe` (`FeatureCommand.handleDescribe`). `None` without an active controller or a finalized
+/// metadata.version, and for a node on real Kafka jars, which does not report the epoch of its features.
 fn features(run: &Run) -> Option<Vec<String>> {
     let machine = run.world().machine(run.active()?)?;
     let (node, rules) = (machine.process()?, machine.rules());

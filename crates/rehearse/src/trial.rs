@@ -11,17 +11,16 @@ use crate::run_results::RunResults;
 /// A summary of the runs of one plan with several seeds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trial {
-    /// The number of runs.
     pub runs: usize,
     /// The number of runs in which each node is the final leader.
     pub led_by: BTreeMap<NodeId, usize>,
-    /// The unhealthy nodes: those that are down, fenced or know no leader at the end of some run.
+    /// The unhealthy nodes, which are left out of the cluster: they are down, fenced or know no leader at the end of some run.
     pub left_out: BTreeSet<NodeId>,
     /// The number of runs that end with a leader that has no metadata.version.
     pub without_version: usize,
     /// Records that are lost in some run.
     pub losses: Vec<Loss>,
-    /// Entities that are lost in some run.
+    /// The metadata entities, such as topics and configs, that are lost in some run.
     pub missing: BTreeSet<Entity>,
     /// The topic messages that any run loses or leaves unchecked.
     pub messages: Messages,
@@ -30,7 +29,6 @@ pub struct Trial {
 }
 
 impl Trial {
-    /// Summarizes the runs of one plan.
     pub fn of(results: &RunResults) -> Self {
         let runs = || results.endings.iter().map(|group| &group.example.phases);
         let unhealthy = results.last_phases().flat_map(PhaseOutcome::unhealthy);
@@ -39,7 +37,7 @@ impl Trial {
             let facts = run.phases.last().and_then(|phase| phase.facts.as_ref());
             facts.is_some_and(|facts| facts.metadata_version.is_none())
         });
-        let last = results.active.last().into_iter().flatten();
+        let final_leaders = results.active.last().into_iter().flatten();
         let mut messages = Messages::default();
         runs()
             .flatten()
@@ -49,7 +47,7 @@ impl Trial {
             messages,
             offline: results.last_phases().map(offline).max().unwrap_or(0),
             runs: results.count(),
-            led_by: last
+            led_by: final_leaders
                 .filter_map(|(node, count)| Some(((*node)?, *count)))
                 .collect(),
             left_out: unhealthy.collect(),
@@ -72,7 +70,7 @@ impl Trial {
             && !self.has_losses()
     }
 
-    /// Whether this result justifies a recovery procedure: every run has a leader, and something improved since `before`.
+    /// Whether every run ends with a leader that has a metadata.version, and something improved on `before`, the trial without recovery.
     pub fn improves_on(&self, before: &Trial) -> bool {
         let has_improved = !before.always_has_leader()
             || before.without_version > 0

@@ -13,7 +13,7 @@ use super::cache::Cache;
 use super::decision::{Evidence, ratio};
 use super::reproducer::{ReleaseMapping, Reproducer};
 use super::tally::tally;
-use crate::build_run::distinct;
+use crate::build_run::distinct_violations;
 use crate::campaign::Campaign;
 use crate::compared_failure::{BASELINE, Change, ComparedFailure};
 use crate::jobs::Jobs;
@@ -23,7 +23,7 @@ use crate::summary::Summary;
 /// The shrinking budget in events, for a possibly new failure and for a known one. A real node runs a few thousand events a second.
 const SHRINK_BUDGET_EVENTS: [u64; 2] = [60_000, 10_000];
 
-/// A patched build and the baseline build that replaces it. Both arrays are `[patched, baseline]`.
+/// A patched build, and the baseline build that takes its place in the baseline runs. Both arrays are `[patched, baseline]`.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Replacement {
@@ -76,7 +76,7 @@ impl Gate {
             }
             build_run
         });
-        build_run.accept(campaign.accepted());
+        build_run.remove_accepted(campaign.accepted());
         result.baseline = Some(build_run);
     }
 
@@ -89,8 +89,9 @@ impl Gate {
     ) {
         let diverged = ratio(summary.diverged, summary.seed_count());
         let mut failures = tally(summary.pending.iter());
-        // Failures that can fail the gate are searched first. A consequence needs the result of its cause.
-        let stage = |failure: &ComparedFailure| (failure.build(), failure.follows.is_some());
+        // Classify the failures of the patched build first, and each failure before those that follow it, which need its result.
+        let stage =
+            |failure: &ComparedFailure| (failure.failing_build(), failure.follows.is_some());
         failures.sort_by_key(|failure| {
             (
                 stage(failure),
@@ -107,10 +108,10 @@ impl Gate {
                     .find(|cause| failure.follows.as_ref() == Some(&cause.signature));
                 let is_consequence = cause.is_some_and(|cause| {
                     cause.result == Change::Introduced && failure.baseline_seeds == 0
-                        || failure.build() == BASELINE
+                        || failure.failing_build() == BASELINE
                 });
                 if !is_consequence {
-                    self.search(campaign, &mut failure, diverged, deadline);
+                    self.classify(campaign, &mut failure, diverged, deadline);
                 }
                 // Following another failure does not prove causation, so an unexplained failure stays undecided.
                 if is_consequence
@@ -132,20 +133,21 @@ impl Gate {
     }
 
     /// Classifies `failure`, if necessary by reproducing it on both builds. `diverged` is the fraction of seeds whose runs differ.
-    fn search(
+    fn classify(
         &self,
         campaign: &Campaign,
         failure: &mut ComparedFailure,
         diverged: f64,
         deadline: Option<Instant>,
     ) {
-        let (build, common) = (failure.build(), failure.common_seeds);
+        let (build, common) = (failure.failing_build(), failure.common_seeds);
         let mut campaigns = [campaign, &self.baseline];
         let mut seeds = [
             failure.seeds - common,
             failure.baseline_seeds - common,
             common,
         ];
+        // From here on, index 0 is the build on which the example seed failed, and index 1 is the other build.
         campaigns.swap(0, build);
         seeds.swap(0, build);
         let is_known = build == BASELINE || !failure.violation.likely_causes.is_empty();
@@ -180,9 +182,10 @@ impl Gate {
             {
                 return None;
             }
+            // The failure's position among the run's violations: `Some(None)` if it is absent, `None` if the build cannot run.
             let position = |build| {
                 let judgement = reproducer.as_ref()?.run(build, schedule)?;
-                let mut signatures = distinct(&judgement).into_iter().map(signature);
+                let mut signatures = distinct_violations(&judgement).into_iter().map(signature);
                 Some(signatures.position(|name| name == failure.signature))
             };
             // If the baseline cannot run the reproducer of a new failure, the round counts as a pass on the baseline.
@@ -215,7 +218,7 @@ impl Gate {
     }
 }
 
-/// Keeps only the violations that the patch introduced, and lists the shared and the fixed ones.
+/// Keeps only the violations that the patch introduced in `result`, and records the labels of the shared and the fixed ones.
 pub(super) fn apply_verdicts(verdicts: &[ComparedFailure], result: &mut SeedResult) {
     let has_change = |change, record: &ViolationRecord| {
         verdicts

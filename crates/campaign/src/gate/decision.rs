@@ -6,13 +6,13 @@
 
 use crate::compared_failure::{Attempts, Change};
 
-/// The significance level for a failure that the other build has never shown, and that matches no known bug.
+/// The significance level for a failure that never occurred on the other build, and that matches no known bug.
 const ALPHA_NEW: f64 = 0.02;
 /// The significance level for other failures. It is stricter because each campaign tests about a dozen of them repeatedly.
 const ALPHA_KNOWN: f64 = 0.0005;
 /// If the p-value of the seed counts exceeds this limit, a known failure of both builds is not worth reproducing.
 const MAX_P_TO_SEARCH: f64 = 0.13;
-/// The number of rounds before a search can conclude that the other build lacks a failure.
+/// The number of rounds (one run on each build) before a search can conclude that the other build lacks a failure.
 const MIN_ROUNDS: u64 = 4;
 const MAX_ROUNDS: u64 = 200;
 
@@ -56,7 +56,7 @@ impl Evidence {
         let is_new = !self.is_known && !is_on_both;
         // Exclude the first failing seed to avoid selection bias: that seed is the reason why this failure is tested.
         let prior = (2.0 * p_seeds).min(1.0) * if is_new { p_divergence } else { 1.0 };
-        let mut is_explained = false;
+        let mut has_stopped_early = false;
         while attempts.runs < MAX_ROUNDS
             && let Some([fails, other_fails]) = round(
                 attempts.runs + 1,
@@ -81,13 +81,13 @@ impl Evidence {
             let has_similar_rate = failed_on_other_build > 0 && failed <= 3 * failed_on_other_build;
             let is_too_rare = !is_new && runs >= MIN_ROUNDS * (failed + 1);
             if !is_significant && (has_similar_rate || is_too_rare) {
-                is_explained = true;
+                has_stopped_early = true;
                 break;
             }
         }
         // If the failure rate may have risen, an unfinished search leaves the failure undecided.
         let is_shared = (is_on_both || attempts.failed_on_other_build > 0)
-            && (is_explained || p_seeds > MAX_P_TO_SEARCH);
+            && (has_stopped_early || p_seeds > MAX_P_TO_SEARCH);
         if is_shared {
             (Change::Shared, attempts)
         } else {

@@ -1,4 +1,4 @@
-//! Reproduces one failure: runs its shrunk scenario or upgrade path under other schedules, on either build.
+//! Reproduces one failure: runs its shrunk scenario or upgrade path with other event timings (schedules), on either build.
 //! The suspected build is the build on which the failure was observed.
 
 use engine::judge::{AcceptedBugs, Judgement};
@@ -31,7 +31,7 @@ pub(super) struct ReleaseMapping {
 }
 
 impl<'a> Reproducer<'a> {
-    /// Shrinks the failure of a seed for about `event_budget` events.
+    /// Shrinks the failure with the signature `target` for about `event_budget` events. `None` if the seed does not reproduce it.
     pub(super) fn from_seed(
         [suspected, other]: [&'a Campaign; 2],
         release_mapping: &ReleaseMapping,
@@ -79,7 +79,7 @@ impl<'a> Reproducer<'a> {
             let translated = scenario::parse(&shrunk.to_string())
                 .ok()?
                 .with_jars(&release_mapping.bindings);
-            // Every run with a real node records this skip.
+            // `Skip::RealNode` marks every run in which a node ran on real Kafka jars.
             let ran_real_node = run_scenario(&translated)?
                 .checks()
                 .skipped()
@@ -89,7 +89,7 @@ impl<'a> Reproducer<'a> {
         Some(Reproducer::Faults(explorations, seed, scenarios))
     }
 
-    /// Runs one schedule; `None` if this build cannot run the reproducer.
+    /// Runs one schedule on `build` (0 is the suspected build, 1 the other); `None` if that build cannot run the reproducer.
     pub(super) fn run(&self, build: usize, schedule: u64) -> Option<Judgement> {
         match self {
             Reproducer::Faults(_, _, Some(scenarios)) => {

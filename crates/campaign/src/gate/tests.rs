@@ -32,7 +32,7 @@ fn count_regressions(seed_rates: [u64; 2], search_rates: [u64; 2], is_known: boo
     (0..1000).filter(|_| campaign()).count()
 }
 
-/// Classifies a new failure for which every search round returns `round`.
+/// Classifies a new failure. In every attempt to reproduce it, `round` is whether the `[patched, baseline]` builds fail.
 fn decide_new(seeds: [u64; 3], diverged: f64, round: Option<[bool; 2]>) -> Change {
     let evidence = Evidence {
         seeds,
@@ -163,9 +163,9 @@ fn a_likely_known_cause_rules_out_a_regression_only_with_evidence() {
 #[test]
 fn accepting_a_signature_keeps_other_violations() {
     let mut build_run = run("ab");
-    assert!(build_run.accept(&AcceptedBugs::All).is_empty());
+    assert!(build_run.remove_accepted(&AcceptedBugs::All).is_empty());
     assert_eq!(
-        build_run.accept(&AcceptedBugs::Only(["a".to_owned()].into())),
+        build_run.remove_accepted(&AcceptedBugs::Only(["a".to_owned()].into())),
         ["a"]
     );
     assert_eq!(build_run.violations, run("ab").violations[1..]);

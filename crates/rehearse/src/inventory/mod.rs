@@ -63,7 +63,7 @@ pub struct Inventory {
     obligations: Vec<Obligation>,
     /// The node and path of a folder that refers to newer records than any metadata log has, if there is one.
     pub(crate) later_records: Option<(NodeId, String)>,
-    /// Runs check metadata images only from this offset on: below it, a known bug may cause damage that a later input record repairs.
+    /// The first offset at which runs check metadata images. Earlier images may show a known bug whose damage a later record repairs.
     pub(crate) first_checked_image: i64,
     folders: Vec<Folder>,
     /// The folders of topics that disappear at offsets that no input log covers.
@@ -93,8 +93,8 @@ fn logs_of(node: &PlannedNode) -> BTreeSet<(String, String)> {
 }
 
 impl Inventory {
-    /// Reads every metadata log, bootstrap file and partition folder on the disks of the plan's nodes. Those disks have no segments
-    /// of topics, so topic messages are reported as unchecked, unless the other files prove a loss.
+    /// Reads every metadata log, bootstrap file and partition folder on the disks of the plan's nodes. A plan does not include the log
+    /// segments of topic partitions, so their messages are reported as unchecked, unless the other files prove a loss.
     pub fn of(plan: &Plan) -> Self {
         Self::with_segments(plan, &Segments::new())
     }

@@ -58,7 +58,7 @@ pub(super) fn collect(
     findings.extend_from_slice(&inputs.next_restart.warnings);
     // Adding voters repairs nothing else, so it must not be offered as the recovery procedure of a broken cluster.
     if verdict.status() < Status::Unhealthy {
-        findings.extend(inputs.observers(plan, results));
+        findings.extend(inputs.observers_finding(plan, results));
     }
     (findings, logs_agree)
 }

@@ -270,7 +270,7 @@ impl Search<'_> {
             }
             // A majority of lagging voters could elect its own leader, and act as a second cluster until a higher epoch wins.
             let voters = &results.endings[0].example.phases[0].facts.as_ref()?.voters;
-            let mut behind = self.inputs.behind(voters);
+            let mut behind = self.inputs.lagging_voters(voters);
             behind.retain(|id| procedure.votes_with_current_log(*id));
             if behind.len() > voters.len() / 2 && !trial.loses_metadata() {
                 return None;

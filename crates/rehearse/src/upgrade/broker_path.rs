@@ -21,12 +21,11 @@ pub struct BrokerPath {
 }
 
 impl BrokerPath {
-    /// Combines the controllers' path with a broker topology.
     pub fn new(path: Path, topology: Topology) -> Self {
         BrokerPath { path, topology }
     }
 
-    /// Runs the path like [`run_with`](super::run_with). It ends as requested only if every broker is unfenced and every ISR is full.
+    /// Runs the path like [`run_with`](super::run_with). Success also requires that every broker is unfenced and every ISR is full.
     pub fn run(&self, seed: u64, bugs: &BugOverrides) -> Outcome {
         self.run_with_invariants(seed, bugs, &[])
     }
@@ -50,11 +49,11 @@ impl BrokerPath {
         };
         let mut steps = vec![without_fault(Step::CreateTopic("orders".to_owned(), 4))];
         for mut entry in self.path.legs.iter().cloned() {
-            let mut roll = None;
+            let mut broker_roll = None;
             match &mut entry.step {
                 Step::Roll(changes, _) if self.topology.brokers > 0 => {
                     let release = changes.releases.values().next();
-                    roll = release.map(|release| without_fault(Step::RollBrokers(*release)));
+                    broker_roll = release.map(|release| without_fault(Step::RollBrokers(*release)));
                 }
                 Step::Restart(changes, _) => {
                     let release = changes.releases.values().next().copied();
@@ -65,9 +64,9 @@ impl BrokerPath {
                 }
                 _ => {}
             }
-            steps.extend(roll.take_if(|_| self.topology.brokers_first));
+            steps.extend(broker_roll.take_if(|_| self.topology.brokers_first));
             steps.push(entry);
-            steps.extend(roll);
+            steps.extend(broker_roll);
         }
         Path {
             legs: steps,

@@ -98,23 +98,23 @@ impl PathBuilder {
         self
     }
 
-    /// Whether the voters are static or dynamic.
     pub fn quorum(mut self, quorum: QuorumKind) -> Self {
         self.path.quorum = quorum;
         self
     }
 
-    /// How often controllers write snapshots.
+    /// Sets how often controllers write snapshots (`.checkpoint` files).
     pub fn checkpoints(mut self, checkpoints: Checkpoints) -> Self {
         self.path.checkpoints = checkpoints;
         self
     }
 
-    /// The release of `kafka-storage`, and its `--release-version`.
+    /// Sets the release of the `kafka-storage` tool that formats the nodes, and its `--release-version`.
     pub fn formatted_by(mut self, tool: Release, metadata_version: Option<&str>) -> Self {
         self.path.tool = tool;
-        self.path.metadata_version =
-            metadata_version.map(|name| records::feature::MetadataVersion(self.level(tool, name)));
+        self.path.metadata_version = metadata_version.map(|name| {
+            records::feature::MetadataVersion(self.resolve_metadata_version(tool, name))
+        });
         self
     }
 
@@ -132,11 +132,10 @@ impl PathBuilder {
 
     /// Raises metadata.version to a level such as `4.4-IV2`.
     pub fn upgrade_metadata_version(mut self, name: &str) -> Self {
-        let level = self.level(self.release, name);
+        let level = self.resolve_metadata_version(self.release, name);
         self.upgrade_feature(METADATA_VERSION, level)
     }
 
-    /// Adds a step that raises a feature to a level.
     pub fn upgrade_feature(self, feature: &str, level: i16) -> Self {
         let (feature, change) = (feature.to_owned(), UpgradeType::Upgrade);
         self.step(Step::UpdateFeature {
@@ -146,7 +145,7 @@ impl PathBuilder {
         })
     }
 
-    /// Any other step, such as [`Step::AddVoter`] or [`Step::Kill`].
+    /// Adds any step, such as [`Step::AddVoter`] or [`Step::Kill`].
     pub fn step(mut self, step: Step) -> Self {
         self.path.legs.push(PathStep {
             step,
@@ -169,7 +168,7 @@ impl PathBuilder {
     pub fn build(mut self) -> Result<Path, PathError> {
         self.error.map_or(Ok(()), Err)?;
         self.path.check()?;
-        // The placeholder is resolved only now, because `nodes` may be called after `roll`.
+        // `ALL_NODES` is expanded only now, because `nodes` may be called after `roll`.
         let nodes = self.path.nodes();
         for entry in &mut self.path.legs {
             if let Step::Roll(changes, _) | Step::Restart(changes, _) = &mut entry.step
@@ -192,7 +191,8 @@ impl PathBuilder {
         NodeChanges::for_release(&[ALL_NODES], release)
     }
 
-    fn level(&mut self, release: Release, name: &str) -> i16 {
+    /// The level that has this name. An unknown name returns 0, and makes [`Self::build`] fail.
+    fn resolve_metadata_version(&mut self, release: Release, name: &str) -> i16 {
         let version = release.rules().features.metadata_version_named(name);
         if version.is_none() {
             let name = name.to_owned();

@@ -1,4 +1,4 @@
-//! Checks whether the outcome of a path is expected, and if not, which known bugs and findings explain it.
+//! Checks whether the outcome of a path is expected, and if not, which known bugs or findings (`docs/findings`) explain it.
 
 use std::collections::BTreeSet;
 use std::iter::zip;
@@ -26,14 +26,14 @@ fn is_known_bug(cause: &str) -> bool {
 }
 
 impl Outcome {
-    /// Whether the outcome is expected. That means as requested or, for a path with an unsupported step, one that
-    /// [`UnsupportedOperation::allows`] accepts, if the cluster was healthy before that step and the step explains every exit. It does
+    /// Whether the cluster ended in the requested state, or in a state that an unsupported step excuses. The step excuses what
+    /// [`UnsupportedOperation::allows`] accepts, if the cluster was healthy before it and it explains every process exit. This does
     /// not include the audit, a second run that checks the metadata against a model: see [`Path::verify`](super::Path::verify).
     pub fn is_expected(&self) -> bool {
         self.failures().is_empty()
     }
 
-    /// The violations, exits and unexpected outcomes that need a known cause.
+    /// The violations, process exits and unexpected final states that no unsupported step excuses, each with its time.
     fn failures(&self) -> Vec<(Failure, Time)> {
         if self.topology.is_audited {
             let violations = self.violations().iter();
@@ -44,14 +44,14 @@ impl Outcome {
         if self.is_as_requested() {
             return Vec::new();
         }
-        let mut unsupported = self.path.unsupported();
+        let mut unsupported = self.path.unsupported_operations();
         // A static voter remains a voter after a request to remove it, so later steps can do more harm than intended.
-        let (mut effective, mut phase) = (self.path.clone(), 0);
-        effective.legs.retain(|_| {
+        let (mut without_static_changes, mut phase) = (self.path.clone(), 0);
+        without_static_changes.legs.retain(|_| {
             phase += 1;
             !unsupported.contains(&(phase, UnsupportedOperation::StaticVoters))
         });
-        unsupported.extend(effective.unsupported());
+        unsupported.extend(without_static_changes.unsupported_operations());
         let phases = &self.rehearsal.phases;
         let is_excused = unsupported
             .first()
@@ -80,8 +80,8 @@ impl Outcome {
                 || self.ending < baseline.ending.min(OutcomeKind::NodesDown))
             && !self.has_ineffective_update();
         if failures.is_empty() && !is_allowed {
-            let last = phases.last().and_then(|phase| phase.facts.as_ref());
-            let symptom = match last {
+            let final_facts = phases.last().and_then(|phase| phase.facts.as_ref());
+            let symptom = match final_facts {
                 _ if self.ending == OutcomeKind::NoLeader => Symptom::NoActiveController,
                 Some(facts) if facts.voters != self.path.expected_state().0.facts.voters => {
                     Symptom::VoterChangePending
@@ -127,14 +127,15 @@ impl Outcome {
         })
     }
 
-    /// The causes of the path up to a step that formats a node during an outage, if that step is needed for the failure.
+    /// Attributes `failure` to a node that was reformatted during an outage, and adds the causes of that outage. `None` if there is no
+    /// such step, if the outage has no known cause, or if the failure needs an injected bug.
     fn causes_before_reformat_during_outage(
         &self,
         failure: &Failure,
-        depth: usize,
+        remaining_depth: usize,
     ) -> Option<Vec<&'static str>> {
-        let unsupported = self.path.unsupported();
-        let entry = (1..).zip(&self.path.legs).position(|(phase, entry)| {
+        let unsupported = self.path.unsupported_operations();
+        let reformat_index = (1..).zip(&self.path.legs).position(|(phase, entry)| {
             // A leader may count an acknowledgement that was in flight when the majority was erased.
             let erases_majority = failure.symptom == Symptom::NoMajority
                 && unsupported.contains(&(phase, UnsupportedOperation::MajorityLost));
@@ -142,9 +143,9 @@ impl Outcome {
                 && (erases_majority || !self.is_healthy_before(phase))
         })?;
         let mut path = self.path.clone();
-        path.legs.truncate(entry);
+        path.legs.truncate(reformat_index);
         let before = run_in(&path, self.topology, self.rehearsal.seed, &self.quirks, &[]);
-        let mut causes = before.find_causes(depth.checked_sub(1)?)?;
+        let mut causes = before.find_causes(remaining_depth.checked_sub(1)?)?;
         causes.push(FORMATTED_IN_OUTAGE);
         self.as_released()
             .is_none_or(|run| run.has(failure))
@@ -176,23 +177,23 @@ impl Outcome {
     }
 
     /// The known causes of all failures; `None` if any failure has none.
-    fn find_causes(&self, depth: usize) -> Option<Vec<&'static str>> {
+    fn find_causes(&self, remaining_depth: usize) -> Option<Vec<&'static str>> {
         let run = self.evidence();
         let mut all = Vec::new();
         for ((failure, _), mut ids) in run.failures.iter().zip(causes(self, &run)) {
             // The rest of the path can fail for a reason that these bugs have hidden.
             let is_rest_explained = |bugs: &[&str]| {
-                depth > 0
+                remaining_depth > 0
                     && self
                         .rerun_without(bugs, self.rehearsal.seed)
-                        .find_causes(depth - 1)
+                        .find_causes(remaining_depth - 1)
                         .is_some()
             };
             if ids.first().is_some_and(|id| is_known_bug(id)) && !is_rest_explained(&ids) {
                 ids.clear();
             }
             if ids.is_empty() {
-                ids = self.causes_before_reformat_during_outage(failure, depth)?;
+                ids = self.causes_before_reformat_during_outage(failure, remaining_depth)?;
                 if !ids.iter().any(|id| is_known_bug(id)) {
                     ids.extend(bugs_that_exit_first(self, &run, failure));
                 }

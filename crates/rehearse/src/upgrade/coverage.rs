@@ -48,21 +48,18 @@ fn crash_name(operation: Operation, file: &str) -> String {
 pub struct Coverage(BTreeMap<Transition, u64>);
 
 impl Coverage {
-    /// Counts the transitions of one more path.
     pub fn add(&mut self, outcome: &Outcome) {
         for transition in outcome.transitions() {
             *self.0.entry(transition).or_default() += 1;
         }
     }
 
-    /// Adds the counts of `other`.
     pub fn merge(&mut self, other: Coverage) {
         for (transition, count) in other.0 {
             *self.0.entry(transition).or_default() += count;
         }
     }
 
-    /// Every transition that occurred, with its count.
     pub fn transitions(&self) -> impl Iterator<Item = (&Transition, u64)> {
         self.0
             .iter()
@@ -71,7 +68,6 @@ impl Coverage {
 }
 
 impl Outcome {
-    /// The transitions of the path, in order.
     pub fn transitions(&self) -> Vec<Transition> {
         let mut release = self.path.start.release;
         let mut transitions = vec![Transition {

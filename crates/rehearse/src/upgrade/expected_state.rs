@@ -19,9 +19,9 @@ pub struct ExpectedState {
     pub release: Release,
     pub facts: QuorumFacts,
     /// The newest release that formatted a directory, and the newest metadata.version used for formatting.
-    formatted: (Release, MetadataVersion),
-    /// Voters whose directory is gone.
-    lost: BTreeSet<NodeId>,
+    newest_format: (Release, MetadataVersion),
+    /// The voters whose directory was reformatted, so that they do not count toward a majority.
+    wiped_voters: BTreeSet<NodeId>,
 }
 
 impl Path {
@@ -37,7 +37,7 @@ impl Path {
     }
 
     /// Every unsupported operation on the path, with the number of its phase.
-    pub(super) fn unsupported(&self) -> Vec<(usize, UnsupportedOperation)> {
+    pub(super) fn unsupported_operations(&self) -> Vec<(usize, UnsupportedOperation)> {
         let mut state = ExpectedState::formatted(self);
         let first = state.start(self.start.release);
         let phases =
@@ -68,26 +68,25 @@ impl ExpectedState {
                 features,
                 voters: nodes[..path.voters].to_vec(),
             },
-            formatted: (path.tool, version),
-            lost: BTreeSet::new(),
+            newest_format: (path.tool, version),
+            wiped_voters: BTreeSet::new(),
         }
     }
 
-    /// Whether a voter's directory is gone.
-    pub(super) fn lacks_voters(&self) -> bool {
-        !self.lost.is_empty()
+    pub(super) fn has_wiped_voters(&self) -> bool {
+        !self.wiped_voters.is_empty()
     }
 
-    /// Switches all nodes to a release.
+    /// Switches all nodes to a release. The state changes even if the result is an error, as it does in [`Self::apply`].
     pub(super) fn start(&mut self, release: Release) -> Result<(), UnsupportedOperation> {
         self.release = release;
         let rules = release.rules();
-        let (tool, formatted) = self.formatted;
+        let (tool, formatted_version) = self.newest_format;
         let uses_zero_checkpoint = tool.rules().storage.bootstrap_file != BootstrapFile::LegacyFile;
         if uses_zero_checkpoint && release.base() < tool.base() {
             return Err(UnsupportedOperation::OlderThanTool);
         }
-        if formatted > rules.features.latest_production
+        if formatted_version > rules.features.latest_production
             || self.facts.unsupported_by(&rules).is_some()
         {
             return Err(UnsupportedOperation::UnknownLevel);
@@ -102,7 +101,7 @@ impl ExpectedState {
                 feature,
                 level,
                 change,
-            } => self.update(feature, *level, *change),
+            } => self.update_feature(feature, *level, *change),
             Step::AddVoter(id) => {
                 let is_voter = self.facts.voters.contains(id);
                 if !is_voter {
@@ -114,7 +113,7 @@ impl ExpectedState {
             Step::RemoveVoter(id) => {
                 let is_possible = self.facts.voters.contains(id) && self.facts.voters.len() > 1;
                 self.facts.voters.retain(|voter| voter != id);
-                self.lost.remove(id);
+                self.wiped_voters.remove(id);
                 self.check_voter_change(is_possible)
             }
             Step::Stop(_)
@@ -147,28 +146,28 @@ impl ExpectedState {
     /// Whether so many voters lost their directories that the others are not a majority.
     fn has_no_majority(&self) -> bool {
         let voters = self.facts.voters.len();
-        voters - self.lost.len() <= voters / 2
+        voters - self.wiped_voters.len() <= voters / 2
     }
 
     fn reformat(&mut self, id: NodeId) -> Result<(), UnsupportedOperation> {
         let newest = self.release.rules().features.latest_production;
-        let (tool, version) = self.formatted;
-        self.formatted = (tool.max(self.release), version.max(newest));
+        let (tool, version) = self.newest_format;
+        self.newest_format = (tool.max(self.release), version.max(newest));
         if !self.facts.voters.contains(&id) {
             return Ok(());
         }
-        self.lost.insert(id);
+        self.wiped_voters.insert(id);
         if self.has_no_majority() {
             return Err(UnsupportedOperation::MajorityLost);
         }
         if self.facts.level(KRAFT_VERSION) == 0 {
             // A static voter has no directory id, so it is the same voter once it has caught up.
-            self.lost.remove(&id);
+            self.wiped_voters.remove(&id);
         }
         Ok(())
     }
 
-    fn update(
+    fn update_feature(
         &mut self,
         feature: &str,
         level: i16,
@@ -202,8 +201,8 @@ impl ExpectedState {
         let mut between = table.metadata_versions.iter().filter(|info| {
             info.version > MetadataVersion(to) && info.version <= MetadataVersion(from)
         });
-        let changes = between.any(|info| info.changes_metadata == MetadataChange::Changed);
-        if name != METADATA_VERSION || changes {
+        let changes_records = between.any(|info| info.changes_metadata == MetadataChange::Changed);
+        if name != METADATA_VERSION || changes_records {
             return Err(UnsupportedOperation::Downgrade);
         }
         Ok(())

@@ -55,7 +55,7 @@ pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
         if failures.iter().any(|(known, _)| *known == failure) {
             continue;
         }
-        // An exit in other circumstances needs its own explanation.
+        // Keep the first exit for each set of circumstances (preconditions of known failures), because each needs its own explanation.
         let mut times = BTreeMap::new();
         for exit in &rehearsal.remarks.process_exits {
             if exit.violation.breach.exit_reason() == Some(reason) {
@@ -64,8 +64,8 @@ pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
                     .or_insert(exit.violation.at);
             }
         }
-        let unobserved = times.is_empty().then_some(Time::ZERO);
-        for at in times.into_values().chain(unobserved) {
+        let fallback_time = times.is_empty().then_some(Time::ZERO);
+        for at in times.into_values().chain(fallback_time) {
             failures.push((failure.clone(), at));
         }
     }

@@ -26,7 +26,7 @@ impl Scope {
     pub const WITH_UNSUPPORTED: Self = Self::Beyond;
 }
 
-/// The disk operations at which a process can crash, at their first to fourth occurrence.
+/// The disk operations and files at which a process can crash. A generated crash hits one of the first four occurrences.
 pub const CRASH_POINTS: [(Operation, &str); 7] = [
     (Operation::Create, "*.log"),
     (Operation::Append, "*.log"),
@@ -37,7 +37,7 @@ pub const CRASH_POINTS: [(Operation, &str); 7] = [
     (Operation::Rename, "leader-epoch-checkpoint"),
 ];
 
-/// The metadata.version that kraft.version 1 depends on. Some releases format with a lower one, and others refuse (KAFKA-19719).
+/// The lowest metadata.version for kraft.version 1. Some releases refuse to format a dynamic quorum below it (KAFKA-19719).
 const MIN_DYNAMIC_QUORUM_VERSION: &str = "3.9-IV0";
 const MAX_STEPS: u64 = 5;
 /// The maximum number of attempts to generate a step that is within the scope.
@@ -58,7 +58,7 @@ impl Path {
             has_unsupported_step: false,
         };
         loop {
-            if let Some(path) = generator.path() {
+            if let Some(path) = generator.try_path() {
                 return path;
             }
         }
@@ -78,7 +78,7 @@ struct Generator<'a> {
 }
 
 impl Generator<'_> {
-    fn path(&mut self) -> Option<Path> {
+    fn try_path(&mut self) -> Option<Path> {
         self.has_unsupported_step = false;
         let mut rules = self.releases.iter().map(|release| release.rules());
         let quorum = if rules.any(|rules| rules.raft.voter_records == VoterRecords::Unsupported) {
@@ -95,7 +95,7 @@ impl Generator<'_> {
             metadata_version: self
                 .rng
                 .chance(1, 2)
-                .then(|| self.first_version(tool, quorum)),
+                .then(|| self.random_initial_version(tool, quorum)),
             checkpoints: self.pick(&[Checkpoints::Hourly, Checkpoints::Hourly, Checkpoints::Often]),
             start: Start {
                 release: self.random_release(),
@@ -105,16 +105,16 @@ impl Generator<'_> {
         };
         let mut state = ExpectedState::formatted(&path);
         let started = state.start(path.start.release);
-        self.accepts(started.is_ok()).then_some(())?;
-        path.start.trouble = self.fault(&path);
+        self.try_admit(started.is_ok()).then_some(())?;
+        path.start.trouble = self.random_fault(&path);
         for _ in 0..self.rng.below(MAX_STEPS + 1) {
             path.legs.extend(self.path_step(&path, &mut state));
         }
         Some(path)
     }
 
-    /// Whether the scope allows a step. Only one unsupported step is accepted.
-    fn accepts(&mut self, is_supported: bool) -> bool {
+    /// Returns whether the scope allows a step. It allows at most one unsupported step per path, which this records.
+    fn try_admit(&mut self, is_supported: bool) -> bool {
         if is_supported {
             return true;
         }
@@ -125,20 +125,20 @@ impl Generator<'_> {
 
     fn path_step(&mut self, path: &Path, state: &mut ExpectedState) -> Option<PathStep> {
         for _ in 0..MAX_ATTEMPTS {
-            let step = self.step(path, state);
+            let step = self.random_step(path, state);
             let mut next = state.clone();
             let is_supported = next.apply(&step).is_ok();
-            if self.accepts(is_supported) {
+            if self.try_admit(is_supported) {
                 *state = next;
                 // Inject no fault during a reformat or a voter change, because a majority must keep all records.
                 let needs_majority = matches!(
                     step,
                     Step::Reformat(_) | Step::AddVoter(_) | Step::RemoveVoter(_)
                 );
-                let fault = if needs_majority || state.lacks_voters() {
+                let fault = if needs_majority || state.has_wiped_voters() {
                     None
                 } else {
-                    self.fault(path)
+                    self.random_fault(path)
                 };
                 return Some(PathStep {
                     step,
@@ -149,12 +149,12 @@ impl Generator<'_> {
         None
     }
 
-    fn step(&mut self, path: &Path, state: &ExpectedState) -> Step {
+    fn random_step(&mut self, path: &Path, state: &ExpectedState) -> Step {
         let node = self.pick(&path.nodes());
         match self.rng.below(20) {
             0..8 => Step::Roll(self.node_changes(path), RollOrder::LeaderLast),
             8..10 => Step::Restart(self.node_changes(path), StartOrder::RANDOM),
-            10..13 => update(
+            10..13 => update_feature_step(
                 METADATA_VERSION,
                 state.release.rules().features.latest_production.0,
                 UpgradeType::Upgrade,
@@ -170,9 +170,9 @@ impl Generator<'_> {
                 } else {
                     UpgradeType::Upgrade
                 };
-                update(METADATA_VERSION, level.0, change)
+                update_feature_step(METADATA_VERSION, level.0, change)
             }
-            14 => update(KRAFT_VERSION, 1, UpgradeType::Upgrade),
+            14 => update_feature_step(KRAFT_VERSION, 1, UpgradeType::Upgrade),
             15 | 16 => Step::AddVoter(node),
             17 => Step::RemoveVoter(node),
             _ => Step::Reformat(node),
@@ -183,7 +183,7 @@ impl Generator<'_> {
         NodeChanges::for_release(&path.nodes(), self.random_release())
     }
 
-    fn fault(&mut self, path: &Path) -> Option<PhaseFault> {
+    fn random_fault(&mut self, path: &Path) -> Option<PhaseFault> {
         match self.rng.below(12) {
             0..4 => {
                 let (operation, file) = self.pick(&CRASH_POINTS);
@@ -214,7 +214,7 @@ impl Generator<'_> {
     }
 
     /// A random metadata.version with which `tool` can format this kind of quorum.
-    fn first_version(&mut self, tool: Release, quorum: QuorumKind) -> MetadataVersion {
+    fn random_initial_version(&mut self, tool: Release, quorum: QuorumKind) -> MetadataVersion {
         let table = tool.rules().features;
         let dynamic_minimum = table.metadata_version_named(MIN_DYNAMIC_QUORUM_VERSION);
         let minimum = match (quorum, dynamic_minimum) {
@@ -230,7 +230,7 @@ impl Generator<'_> {
     }
 }
 
-fn update(feature: &str, level: i16, change: UpgradeType) -> Step {
+fn update_feature_step(feature: &str, level: i16, change: UpgradeType) -> Step {
     Step::UpdateFeature {
         feature: feature.to_owned(),
         level,

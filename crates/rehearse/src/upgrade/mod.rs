@@ -1,7 +1,7 @@
 //! Generates upgrade paths from a seed, runs them, and checks the results against Kafka's documentation.
 //!
-//! A path is a [`rehearse::Plan`](crate::Plan) whose nodes are formatted instead of loaded. This module deliberately does not depend on a
-//! property testing framework: the caller supplies a seed, and asks for [simpler paths](Path::simpler) if one fails.
+//! A path is a [`rehearse::Plan`](crate::Plan) whose nodes start on newly formatted disks. This module deliberately does not depend on a
+//! property testing framework: the caller supplies a seed, and tries [simpler paths](Path::simpler) if one fails.
 //!
 //! Reading order: [`Path`], `generation` (a path from a seed, within a [`Scope`]), [`ExpectedState`] (the expected state after each
 //! step) and [`UnsupportedOperation`], [`run`], [`Outcome`] and its [`OutcomeKind`], `causes` and

@@ -80,7 +80,6 @@ impl OutcomeKind {
         }
     }
 
-    /// Describes the state of a cluster with this outcome.
     pub fn description(self) -> &'static str {
         match self {
             Self::AsAsked => {
@@ -122,26 +121,27 @@ impl OutcomeKind {
 
 /// Whether a request was refused, and the steps that succeeded lead to the final features and voters.
 fn is_explained_by_refusal(path: &Path, rehearsal: &Rehearsal) -> bool {
-    let mut possible = vec![ExpectedState::formatted(path)];
+    let mut candidates = vec![ExpectedState::formatted(path)];
     for (entry, phase) in path.legs.iter().zip(&rehearsal.phases[1..]) {
-        // A request that timed out may have taken effect, but one that reached no active controller has not.
+        // A failed step may or may not have taken effect (a timeout), so both states stay possible. A step without a response
+        // has succeeded if a controller is active.
         let succeeded = phase
             .codes
             .last()
             .map_or(phase.verdict == PhaseVerdict::Active, |code| {
                 *code == ResponseCode::NONE
             });
-        let skipped = if succeeded {
+        let states_without_step = if succeeded {
             Vec::new()
         } else {
-            possible.clone()
+            candidates.clone()
         };
-        for state in &mut possible {
+        for state in &mut candidates {
             state.apply(&entry.step).ok();
         }
-        for state in skipped {
-            if possible.iter().all(|other| other.facts != state.facts) {
-                possible.push(state);
+        for state in states_without_step {
+            if candidates.iter().all(|other| other.facts != state.facts) {
+                candidates.push(state);
             }
         }
     }
@@ -151,7 +151,7 @@ fn is_explained_by_refusal(path: &Path, rehearsal: &Rehearsal) -> bool {
         .and_then(|phase| phase.facts.as_ref());
     let mut codes = rehearsal.phases.iter().flat_map(|phase| &phase.codes);
     codes.any(|code| *code != ResponseCode::NONE)
-        && possible.iter().any(|state| Some(&state.facts) == facts)
+        && candidates.iter().any(|state| Some(&state.facts) == facts)
 }
 
 impl UnsupportedOperation {
@@ -177,10 +177,10 @@ impl UnsupportedOperation {
 
     /// Whether a process on such a path may exit for this reason.
     pub(super) fn allows_exit(self, reason: ExitReason) -> bool {
-        let is_level = matches!(reason, ExitReason::LevelTooOld | ExitReason::LevelTooNew);
+        let is_bad_level = matches!(reason, ExitReason::LevelTooOld | ExitReason::LevelTooNew);
         match self {
-            Self::OlderThanTool => is_level || reason == ExitReason::NoMetadataVersion,
-            Self::UnknownLevel | Self::UnsupportedLevel | Self::Downgrade => is_level,
+            Self::OlderThanTool => is_bad_level || reason == ExitReason::NoMetadataVersion,
+            Self::UnknownLevel | Self::UnsupportedLevel | Self::Downgrade => is_bad_level,
             _ => false,
         }
     }
@@ -253,7 +253,7 @@ impl Outcome {
         self.ending == OutcomeKind::AsAsked
     }
 
-    /// The same path in an [audited](Topology::is_audited) run; `None` unless it is supported and has ended as requested.
+    /// Reruns the path with the [audit](Topology::is_audited); `None` unless the path is supported and this run ended as requested.
     pub fn audited(&self) -> Option<Outcome> {
         let topology = Topology {
             is_audited: true,
@@ -284,7 +284,7 @@ impl Outcome {
         self.unfired_faults().into_iter().map(|(step, fault)| {
             let during = step.checked_sub(1).map_or_else(
                 || "the first start".to_owned(),
-                |entry| format!("step {step} ({})", self.path.legs[entry].step),
+                |index| format!("step {step} ({})", self.path.legs[index].step),
             );
             format!("did not happen during {during}: {fault}")
         })

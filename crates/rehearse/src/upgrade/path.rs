@@ -21,7 +21,6 @@ const MAX_REQUEST_ATTEMPTS: u32 = 4;
 /// An upgrade path: how a cluster is formatted, the release that it first starts on, and the steps that follow.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Path {
-    /// Whether the quorum is static or dynamic.
     pub quorum: QuorumKind,
     /// The number of initial voters. Their ids begin at 1.
     pub voters: usize,
@@ -32,7 +31,6 @@ pub struct Path {
     /// The `--release-version` passed to `kafka-storage`; `None` for its default.
     pub metadata_version: Option<MetadataVersion>,
     pub checkpoints: Checkpoints,
-    /// The first start of all nodes.
     pub start: Start,
     /// The steps after the first start.
     pub legs: Vec<PathStep>,
@@ -70,7 +68,7 @@ impl Path {
         (1..=count as i32).map(NodeId).collect()
     }
 
-    /// Every release on the path, the tool's included.
+    /// Every release on the path, including that of `kafka-storage`.
     pub fn releases(&self) -> BTreeSet<Release> {
         let changed = self.legs.iter().flat_map(|entry| match &entry.step {
             Step::Restart(changes, _) | Step::Roll(changes, _) => {

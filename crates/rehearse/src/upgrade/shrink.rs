@@ -25,9 +25,9 @@ impl Path {
             path
         };
         let mut paths = vec![
-            variant(&|path| path.keep_nodes(1, 0)),
-            variant(&|path| path.keep_nodes(3, 0)),
-            variant(&|path| path.keep_nodes(path.voters, 0)),
+            variant(&|path| path.limit_nodes(1, 0)),
+            variant(&|path| path.limit_nodes(3, 0)),
+            variant(&|path| path.limit_nodes(path.voters, 0)),
         ];
         for index in (0..self.legs.len()).rev() {
             paths.push(variant(&|path| _ = path.legs.remove(index)));
@@ -45,9 +45,9 @@ impl Path {
     }
 
     /// Limits the number of voters and observers, and drops the steps and faults of the removed nodes.
-    fn keep_nodes(&mut self, voters: usize, observers: usize) {
+    fn limit_nodes(&mut self, voters: usize, observers: usize) {
         if voters < self.voters && self.observers > 0 {
-            // The ids above the voters belong to observers.
+            // Removing voters would renumber the observers, whose ids follow those of the voters.
             return;
         }
         self.voters = self.voters.min(voters);

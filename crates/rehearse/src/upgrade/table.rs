@@ -9,7 +9,7 @@ use super::unsupported::UnsupportedOperation;
 pub struct Table(BTreeMap<(Option<UnsupportedOperation>, OutcomeKind), u64>);
 
 impl Table {
-    /// Counts one more path. A path with an unsupported operation counts only if its outcome is expected, because the effect of a known
+    /// Counts one more path. A path with an unsupported operation is skipped if its outcome is unexpected, because the effect of a known
     /// bug says nothing about the operation.
     pub fn add(&mut self, outcome: &Outcome) {
         if outcome.beyond.is_none() || outcome.is_expected() {
@@ -23,7 +23,6 @@ impl Table {
         cells.map(|((operation, kind), count)| (*operation, *kind, *count))
     }
 
-    /// Adds the counts of `other`.
     pub fn merge(&mut self, other: Table) {
         for (cell, count) in other.0 {
             *self.0.entry(cell).or_default() += count;

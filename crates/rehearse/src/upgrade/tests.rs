@@ -74,7 +74,7 @@ fn an_unsupported_operation_is_reported() {
     assert_eq!(outcome.ending, OutcomeKind::Refused, "{outcome}");
 }
 
-/// KAFKA-20839 occurs if new leaders are cut off on a release that has the bug.
+/// KAFKA-20839 occurs if newly elected leaders are isolated from the network, on a release that has the bug.
 #[test]
 fn a_known_bug_is_reported_as_the_cause() {
     let outcome = run(

@@ -11,7 +11,7 @@ use engine::describe::counted;
 pub struct Topology {
     /// Number of nodes that are only brokers. Their ids begin at 11.
     pub brokers: usize,
-    /// Whether the initial voters are brokers too.
+    /// Whether the initial voters have both the controller and the broker role.
     pub is_combined: bool,
     /// Whether the brokers are rolled before the controllers.
     pub brokers_first: bool,

@@ -1,4 +1,4 @@
-/// An operation that Kafka's documentation does not support.
+/// An operation that Kafka's documentation does not support. [`Self::description`] explains each variant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum UnsupportedOperation {
     OlderThanTool,

@@ -9,7 +9,7 @@ use super::broker_path::BrokerPath;
 use super::outcome::{Outcome, run_with_invariants};
 use super::path::Path;
 
-/// The plain run of a path, its audited run (which also changes and checks metadata), and the verdict on both.
+/// The normal run of a path, its audited rerun (which changes metadata and checks it against a model), and the verdict on both.
 #[derive(Clone, Debug)]
 #[doc(hidden)]
 #[non_exhaustive]
@@ -37,19 +37,19 @@ impl JudgedOutcome {
         }
         let last_run = result.audited.as_ref().unwrap_or(&result.outcome);
         let mut remarks = last_run.rehearsal.remarks.clone();
-        // An unsupported step can make exits expected, so they are judged by the kind of outcome.
+        // An unsupported step can excuse process exits. `is_expected` has judged them already, so they must not count again.
         remarks.exits.clear();
         remarks.process_exits.clear();
         result.judgement = Judgement::of(&violations, remarks, checker.policy());
         result
             .judgement
-            .attribute(Status::Failed, &result.outcome.quirks.with, |all| {
-                vec![result.causes.clone(); all.len()]
+            .attribute(Status::Failed, &result.outcome.quirks.with, |failed| {
+                vec![result.causes.clone(); failed.len()]
             });
         result
     }
 
-    /// The audited run if it has failed, and otherwise the plain one.
+    /// The audited run if it has failed, and otherwise the normal run.
     pub fn deciding_outcome(&self) -> &Outcome {
         self.audited
             .as_ref()

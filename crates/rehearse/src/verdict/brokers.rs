@@ -4,7 +4,7 @@ use records::NodeId;
 
 use crate::{Availability, OldBroker, join_ids, level_name};
 
-/// Partitions that clients cannot fully use.
+/// Partitions that are offline or below `min.insync.replicas`, and when.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Unavailable {
     pub(super) partitions: Availability,
@@ -65,8 +65,8 @@ pub fn named_brokers(ids: &[NodeId]) -> String {
 }
 
 /// Formats one line for each group of brokers with the same message.
-pub(super) fn group_by_message(all: &[(NodeId, String)]) -> Vec<String> {
-    let groups = all.chunk_by(|a, b| a.1 == b.1);
+pub(super) fn group_by_message(messages: &[(NodeId, String)]) -> Vec<String> {
+    let groups = messages.chunk_by(|a, b| a.1 == b.1);
     groups
         .map(|group| {
             let ids: Vec<_> = group.iter().map(|(id, _)| *id).collect();

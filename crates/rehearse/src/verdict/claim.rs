@@ -21,9 +21,10 @@ pub enum MetadataState {
 /// Whether the metadata and the messages are kept in a set of runs.
 #[derive(Clone, Debug)]
 pub(crate) struct Claim {
+    /// The logs and images whose contents must survive, each with the result of its check.
     pub(crate) obligations: Vec<Obligation>,
     pub(crate) metadata: MetadataState,
-    /// The most serious reason why an obligation (a log or image that must be verified) could not be verified.
+    /// The most serious reason why one of `obligations` could not be verified.
     uncertainty: Option<Uncertainty>,
     messages: MessageState,
 }
@@ -38,7 +39,7 @@ impl Claim {
         let (mut obligations, mut messages) = (obligations.to_vec(), messages.state());
         for problem in problems {
             let uncertainty = match &problem.kind {
-                // The comparison reads only the leader's image.
+                // These invariants report a wrong metadata image on some node, which comparing only the leader's image cannot detect.
                 ProblemKind::Violation(violation)
                     if ["SNAP-3", "BRK-1"].contains(&violation.id) =>
                 {
@@ -69,7 +70,7 @@ impl Claim {
         obligations.dedup();
         let states = obligations
             .iter()
-            .map(|obligation| state(&obligation.status));
+            .map(|obligation| metadata_state(&obligation.status));
         Claim {
             metadata: states.max().unwrap_or(MetadataState::Unknown),
             uncertainty: obligations.iter().filter_map(Obligation::uncertainty).max(),
@@ -78,14 +79,14 @@ impl Claim {
         }
     }
 
-    /// Whether the runs were compared with the input, and no loss was found. Obligations may be unknown.
+    /// Whether the runs were compared with the input, and no loss was found. Uncertainties up to a gap between logs are tolerated.
     pub(crate) fn finds_no_loss(&self) -> bool {
         self.metadata != MetadataState::Lost
             && self.messages <= MessageState::Unchecked
             && self.uncertainty <= Some(Uncertainty::Gap)
     }
 
-    /// Why an input log may not be kept; `None` if the only doubts are absent nodes or empty logs.
+    /// Why an input log may be lost; `None` if the only uncertainties are nodes that the input lacks, or empty logs.
     pub(crate) fn input_uncertainty(&self) -> Option<Uncertainty> {
         self.uncertainty
             .filter(|uncertainty| *uncertainty > Uncertainty::NoContent)
@@ -96,7 +97,7 @@ impl Claim {
     }
 
     /// Why a requirement about data is not met. `None` if it is met, or is about something else.
-    pub(super) fn unmet(&self, requirement: Requirement) -> Option<String> {
+    pub(super) fn unmet_reason(&self, requirement: Requirement) -> Option<String> {
         let is_met = match requirement {
             Requirement::Messages if self.messages != MessageState::Kept => {
                 return Some("messages were not checked".to_owned());
@@ -137,7 +138,7 @@ impl Claim {
     }
 }
 
-pub(super) fn state(status: &LogStatus) -> MetadataState {
+pub(super) fn metadata_state(status: &LogStatus) -> MetadataState {
     match status {
         LogStatus::Kept(_) => MetadataState::Kept,
         LogStatus::Unknown(..) => MetadataState::Unknown,

@@ -71,10 +71,10 @@ fn without_volume(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Pr
     let input = inputs.nodes.get(&id)?;
     let has_data = !input.is_formatted_in_memory && node.disk.files_in("").next().is_some();
     let dir = input.without_volume.first()?.clone();
-    let changes = |(config, release): (&NodeConfig, Release)| {
+    let differs_from_input = |(config, release): (&NodeConfig, Release)| {
         release != node.release || config.server().lines != node.server().lines
     };
-    let step = plan.starts(node).position(changes);
+    let step = plan.starts(node).position(differs_from_input);
     let is_replaced = step.is_some();
     // Report an empty directory too if a step replaces the container, because the node will have written data by then.
     (has_data || is_replaced).then_some(Problem {
@@ -88,7 +88,7 @@ fn without_volume(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Pr
     })
 }
 
-/// The properties that a node has at some start, and that the release of that start has removed.
+/// The configured properties that the release on which a node starts no longer supports, over all of its starts.
 fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
     let mut ignored = BTreeSet::new();
     for (config, release) in plan.nodes.iter().flat_map(|node| plan.starts(node)) {
@@ -98,10 +98,10 @@ fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
     ignored
 }
 
-/// Reports that a majority of the voters lacks records, unless `--start-order` fixes who starts first.
+/// Reports that a majority of the voters lacks records, unless `--start-order` determines which nodes start first.
 pub(super) fn majority_behind(inputs: &Inputs, results: &RunResults) -> Option<ProblemKind> {
     let facts = results.endings.first()?.example.phases[0].facts.as_ref()?;
-    let behind = inputs.behind(&facts.voters);
+    let behind = inputs.lagging_voters(&facts.voters);
     let is_possible =
         inputs.plans[0].order == StartOrder::RANDOM && behind.len() > facts.voters.len() / 2;
     is_possible.then_some(ProblemKind::MajorityBehind(behind))
@@ -111,7 +111,7 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults) -> Vec<Problem> {
     let mut problems: Vec<Problem> = Vec::new();
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
     for (index, step) in steps.enumerate() {
-        problems.extend(loss(results, index));
+        problems.extend(metadata_loss(results, index));
         problems.extend(message_loss(results, index));
         for group in &results.endings {
             let phases = &group.example.phases;
@@ -119,9 +119,10 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults) -> Vec<Problem> {
             kinds.extend(permanent_effects(step, phases, index));
             for kind in kinds {
                 let (step, runs) = (Some(index), group.runs.len());
-                let is_same = |known: &&mut Problem| known.step == step && known.kind == kind;
+                let is_same =
+                    |existing: &&mut Problem| existing.step == step && existing.kind == kind;
                 match problems.iter_mut().find(is_same) {
-                    Some(known) => *known.runs.get_or_insert(0) += runs,
+                    Some(existing) => *existing.runs.get_or_insert(0) += runs,
                     None => problems.push(Problem {
                         kind,
                         step,
@@ -145,8 +146,8 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults) -> Vec<Problem> {
     problems
 }
 
-/// Everything that any run loses in a phase.
-fn loss(results: &RunResults, index: usize) -> Option<Problem> {
+/// The metadata that any run loses in the phase `index`; `None` if no run loses any.
+fn metadata_loss(results: &RunResults, index: usize) -> Option<Problem> {
     let runs = results.count_where(|run| run.phases[index].loses_metadata());
     let phases = || results.phase_outcomes(index);
     let mut ranges = Vec::new();
@@ -174,10 +175,10 @@ fn message_loss(results: &RunResults, index: usize) -> Option<Problem> {
         .flat_map(|phase| phase.audit.messages.losses.clone())
         .collect();
     crate::MessageLoss::dedup(&mut losses);
-    let worst = losses.iter().map(|loss| loss.certain).max()?;
+    let is_certain = losses.iter().map(|loss| loss.certain).max()?;
     let runs = results.count_where(|run| {
         let losses = &run.phases[index].audit.messages.losses;
-        losses.iter().any(|loss| loss.certain == worst)
+        losses.iter().any(|loss| loss.certain == is_certain)
     });
     Some(Problem {
         kind: ProblemKind::Messages(losses),
@@ -186,7 +187,7 @@ fn message_loss(results: &RunResults, index: usize) -> Option<Problem> {
     })
 }
 
-/// The irreversible changes of a step, and the registrations that block it or outlast the plan.
+/// The irreversible changes of a step, and the stale node registrations that block it or remain after the last step.
 fn permanent_effects(
     step: Option<&Step>,
     phases: &[PhaseOutcome],

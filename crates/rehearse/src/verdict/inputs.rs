@@ -20,7 +20,7 @@ use crate::{Inventory, Plan, catch_up};
 pub struct NodeInput {
     /// Whether its directories hold symbolic links, which a backup must follow.
     pub has_links: bool,
-    /// For the path of each partition folder, the offsets in its segments. Messages count as checked only with these.
+    /// The offsets in each partition folder's segments, by path. Without them, its messages are reported as unchecked.
     pub segments: BTreeMap<String, SegmentOffsets>,
     /// The partition folders whose segments exist but could not be read, by path.
     pub unread_folders: BTreeMap<String, crate::UnreadFolder>,
@@ -48,7 +48,7 @@ pub struct NodeInput {
     pub is_formatted_in_memory: bool,
     /// The environment variable from which the container image takes the cluster id.
     pub cluster_id_variable: Option<&'static str>,
-    /// Directories on its disk that its configuration lacks.
+    /// Directories on its disk that its configuration does not list.
     pub other_directories: Vec<String>,
 }
 
@@ -81,14 +81,15 @@ pub struct Inputs {
     pub(crate) original_nodes: Vec<crate::PlannedNode>,
     pub(crate) inventory: Inventory,
     pub(crate) nodes: BTreeMap<NodeId, NodeInput>,
+    /// Whether the nodes may have been running while they were copied.
     pub(crate) is_live: bool,
     pub(crate) check: CrossCheck,
     pub(crate) next_restart: NextRestart,
-    confirmed: Vec<String>,
+    confirmed_names: Vec<String>,
 }
 
 impl Inputs {
-    /// Reads copies of stopped nodes. All plans have the same nodes, and `nodes` may leave some out.
+    /// Reads copies of stopped nodes. All plans must have the same nodes; `nodes` need not have an entry for each.
     ///
     /// # Panics
     /// If there is no plan.
@@ -151,7 +152,7 @@ impl Inputs {
             nodes,
             is_live,
             check: CrossCheck::default(),
-            confirmed: Vec::new(),
+            confirmed_names: Vec::new(),
         };
         inputs.check = inputs.cross_check(&original_plan);
         inputs
@@ -159,7 +160,7 @@ impl Inputs {
 
     /// Records that the operator confirmed the assumptions with this name, one of [`Assumption::NAMES`].
     pub fn confirm(&mut self, name: &str) {
-        self.confirmed.push(name.to_owned());
+        self.confirmed_names.push(name.to_owned());
         self.check
             .faults
             .retain(|fault| !fault.is_dismissed_by(name));
@@ -167,18 +168,22 @@ impl Inputs {
 
     fn is_unconfirmed(&self, finding: &Finding) -> bool {
         !self
-            .confirmed
+            .confirmed_names
             .iter()
             .any(|name| finding.is_dismissed_by(name))
     }
 
-    /// The controllers that are not voters, unless the operator has confirmed that they are intended.
-    pub(crate) fn observers(&self, plan: &Plan, results: &crate::RunResults) -> Option<Finding> {
+    /// A finding about controllers that are not voters. `None` if the input has other faults, or the operator confirmed the observers.
+    pub(crate) fn observers_finding(
+        &self,
+        plan: &Plan,
+        results: &crate::RunResults,
+    ) -> Option<Finding> {
         super::observers::finding(plan, results)
             .filter(|finding| self.check.faults.is_empty() && self.is_unconfirmed(finding))
     }
 
-    /// The plans to run. Copies of running nodes have caught up in them.
+    /// The plans to run. In them, logs that were copied from running nodes have already caught up with the longest log.
     pub fn plans(&self) -> &[Plan] {
         &self.plans
     }
@@ -188,7 +193,9 @@ impl Inputs {
     }
 
     pub(crate) fn is_confirmed(&self, assumption: &Assumption) -> bool {
-        self.confirmed.iter().any(|name| name == assumption.name())
+        self.confirmed_names
+            .iter()
+            .any(|name| name == assumption.name())
     }
 
     /// Whether the node may have been running while it was copied.
@@ -227,15 +234,15 @@ impl Inputs {
             let controllers = plan
                 .servers()
                 .filter(|server| server.has_role(ProcessRole::Controller));
-            let (unsure, verified): (Vec<_>, Vec<_>) =
+            let (unverified, verified): (Vec<_>, Vec<_>) =
                 controllers.partition(|server| uncertain.contains(&server.node_id));
-            let decides_leader = !unsure.is_empty() && verified.len() <= unsure.len();
+            let decides_leader = !unverified.is_empty() && verified.len() <= unverified.len();
             check.assumptions.push(Assumption::Deployment {
                 what,
                 decides_leader,
             });
         }
-        // Editing files does not help if the next new container generates or receives the wrong id again.
+        // Editing files does not help, because a new container would be formatted with a different cluster id again.
         let mut formatted = self
             .nodes
             .values()
@@ -254,7 +261,7 @@ impl Inputs {
     }
 
     /// The voters that lack records of another node. If they are a majority, they can elect a leader without those records.
-    pub(crate) fn behind(&self, voters: &[NodeId]) -> Vec<NodeId> {
+    pub(crate) fn lagging_voters(&self, voters: &[NodeId]) -> Vec<NodeId> {
         let skew = self.inventory.skew().filter(|_| self.is_live);
         let caught_up = skew.map(|skew| skew.behind).unwrap_or_default();
         let mut behind = self.inventory.behind();

@@ -60,15 +60,15 @@ impl<'a> Verdict<'a> {
     pub fn of(inputs: &Inputs, plan: &'a Plan, results: &'a RunResults) -> Self {
         let messages = Trial::of(results).messages;
         let obligations = inputs.inventory.obligations_after(&results.audits());
-        let mut not_checked = unchecked::all(inputs, &obligations, &messages);
+        let mut not_checked = unchecked::collect(inputs, &obligations, &messages);
         not_checked.extend(unchecked::on_real_nodes(results));
-        let unknown = obligations.iter().filter(|log| {
+        let unverified_logs = obligations.iter().filter(|log| {
             matches!(
                 log.uncertainty(),
                 Some(Uncertainty::Gap | Uncertainty::NoOrigin)
             )
         });
-        let unknown: Vec<_> = unknown.filter_map(Obligation::node).collect();
+        let log_owners: Vec<_> = unverified_logs.filter_map(Obligation::node).collect();
         let mut verdict = Verdict {
             plan,
             timings: results,
@@ -79,10 +79,10 @@ impl<'a> Verdict<'a> {
             obligations,
             fails_from: Status::Failed,
         };
-        verdict.add((!unknown.is_empty()).then(|| ProblemKind::UnknownLogs(unknown).into()));
+        verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
         verdict.add(detection::run_problems(plan, results));
         verdict.add(detection::input_problems(inputs, plan));
-        let observers = inputs.observers(plan, results);
+        let observers = inputs.observers_finding(plan, results);
         verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));
         if verdict.is_lossless() {
             verdict.add(detection::majority_behind(inputs, results).map(Problem::from));
@@ -111,7 +111,7 @@ impl<'a> Verdict<'a> {
         });
         let claim = Claim::of(&self.obligations, &self.messages, problems);
         let unproven = claim
-            .unmet(requirement)
+            .unmet_reason(requirement)
             .filter(|_| self.timings.count() > 0 || requirement != Requirement::NoLoss);
         let violates = |problem: &&Problem| match (requirement, &problem.kind) {
             (_, Kind::Assumption(assumption)) => assumption.decides_leader(),
@@ -152,7 +152,7 @@ impl<'a> Verdict<'a> {
         Claim::of(&self.obligations, &self.messages, &self.problems)
     }
 
-    /// Whether the metadata is shown to be kept or lost. Unlike [`Self::is_lossless`], this needs evidence for every node.
+    /// Whether the metadata is kept, lost or unknown. Unlike [`Self::is_lossless`], `Kept` needs evidence for every node.
     pub fn metadata(&self) -> MetadataState {
         self.claim().metadata
     }
@@ -181,14 +181,13 @@ impl<'a> Verdict<'a> {
             .map_or(Status::Passed, |problem| problem.kind.status())
     }
 
-    /// Whether the kind of any problem satisfies a predicate.
     pub fn has(&self, is_selected: impl Fn(&ProblemKind) -> bool) -> bool {
         self.problems
             .iter()
             .any(|problem| is_selected(&problem.kind))
     }
 
-    /// Whether every run was made and compared with the input, and no loss was found. Messages may be unchecked.
+    /// Whether every run completed and was compared with the input, and no loss was found. Topic messages may be unchecked.
     pub fn is_lossless(&self) -> bool {
         self.claim().finds_no_loss()
     }
@@ -236,7 +235,7 @@ impl<'a> Verdict<'a> {
         Some(root_cause.unwrap_or(worst)).filter(|problem| problem.kind.status() > Status::Passed)
     }
 
-    /// The first line of `rehearse`.
+    /// The first line that `kraftsim rehearse` prints.
     pub fn headline(&self) -> String {
         let frequency = text::frequency(self.timings.count(), self.timings);
         let claim = self.claim().text();

@@ -49,8 +49,11 @@ fn is_unintended_observer(plan: &Plan, last_phase: &PhaseOutcome, id: NodeId) ->
         .filter(|config| config.node_id() == id)
         .last();
     config.map(node::NodeConfig::server).is_some_and(|server| {
-        let joins = server.quorum.auto_join == config::AutoJoin::Enabled
+        let auto_joins = server.quorum.auto_join == config::AutoJoin::Enabled
             && node.release.rules().raft.auto_join == AutoJoin::Configurable;
-        server.has_role(ProcessRole::Controller) && node.leader.is_some() && !joins && !is_planned
+        server.has_role(ProcessRole::Controller)
+            && node.leader.is_some()
+            && !auto_joins
+            && !is_planned
     })
 }

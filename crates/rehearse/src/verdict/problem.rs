@@ -33,7 +33,6 @@ pub struct Problem {
     pub runs: Option<usize>,
 }
 
-/// The category of a [`Problem`], with its details.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum ProblemKind {
@@ -41,6 +40,7 @@ pub enum ProblemKind {
         missing: BTreeSet<Entity>,
         ranges: Vec<LostRange>,
     },
+    /// Topic messages are lost, or may be.
     Messages(BTreeSet<MessageLoss>),
     /// A log directory is inside a container, and not on a volume.
     NoVolume {
@@ -76,6 +76,7 @@ pub enum ProblemKind {
     /// Every node follows the leader, but there is a finding with this cause.
     Degraded(Cause),
     Interrupted,
+    /// The registrations of these brokers do not support the requested level of `feature`.
     OldBrokers {
         feature: String,
         brokers: Vec<OldBroker>,
@@ -83,6 +84,7 @@ pub enum ProblemKind {
     BrokersDown(Vec<(NodeId, String)>),
     BrokerWarnings(Vec<(NodeId, String)>),
     Partitions(Unavailable),
+    /// The quorum has no majority while any one of these nodes is down.
     Outage(Vec<NodeId>),
     IgnoredProperty(RemovedProperty),
     /// A step that stops all nodes, as the user requested.
@@ -97,9 +99,9 @@ pub enum ProblemKind {
     Leftover(LeftoverRegistration),
     /// Enabling eligible leader replicas removes these settings of single brokers.
     RemovedConfigs(BTreeSet<Entity>),
-    /// Nothing fails in a step, but the cluster is not what the step requested.
+    /// Nothing fails in a step, but the cluster does not reach the requested state.
     NoEffect(MissingEffect),
-    /// No file shows whether the leader has the changes in the logs of these nodes.
+    /// The input cannot prove that the leader has every change in the logs of these nodes.
     UnknownLogs(Vec<NodeId>),
 }
 
@@ -231,7 +233,9 @@ impl ProblemKind {
             ],
             Self::IgnoredProperty(property) => vec![property.to_string()],
             Self::Violation(violation) => vec![violation.to_string()],
-            Self::Unmet(requirement, why) => vec![format!("{}: {why}", unmet(*requirement))],
+            Self::Unmet(requirement, why) => {
+                vec![format!("{}: {why}", unmet_headline(*requirement))]
+            }
             Self::Interrupted => {
                 vec!["the result is partial: the runs that were not made may end worse".to_owned()]
             }
@@ -276,7 +280,7 @@ impl ProblemKind {
     }
 }
 
-fn unmet(requirement: Requirement) -> String {
+fn unmet_headline(requirement: Requirement) -> String {
     let name = match requirement {
         Requirement::Rollback => "rollback",
         _ => requirement.name(),
@@ -290,7 +294,7 @@ fn loss_frequency(results: &RunResults) -> String {
     text::frequency(count, results)
 }
 
-fn partitions_lost(losses: &BTreeSet<MessageLoss>) -> String {
+fn message_loss_headline(losses: &BTreeSet<MessageLoss>) -> String {
     let is_certain = losses.iter().any(|loss| loss.certain);
     let selected = losses.iter().filter(|loss| loss.certain == is_certain);
     let names: BTreeSet<&str> = selected.map(|loss| loss.partition.as_str()).collect();
@@ -303,7 +307,7 @@ fn partitions_lost(losses: &BTreeSet<MessageLoss>) -> String {
 }
 
 /// `step` is the number of the step that replaces the container, or 0 if there is none.
-fn without_volume(node: NodeId, step: usize) -> String {
+fn no_volume_headline(node: NodeId, step: usize) -> String {
     match step {
         0 => format!("node {node} keeps its data only as long as its container"),
         _ => {
@@ -312,19 +316,19 @@ fn without_volume(node: NodeId, step: usize) -> String {
     }
 }
 
-fn majority_behind(ids: &[NodeId]) -> String {
+fn majority_behind_headline(ids: &[NodeId]) -> String {
     let nodes = nodes(ids);
     format!("loss is possible: {nodes} can elect a leader without another node's records")
 }
 
-fn missing_log_end(node: NodeId, folder: &str) -> String {
+fn missing_log_end_headline(node: NodeId, folder: &str) -> String {
     let name = disk::path::file_name(folder);
     format!(
         "a loss cannot be ruled out: {name} of node {node} shows newer metadata than any log has"
     )
 }
 
-fn exits_early(node: NodeId, exit: &EarlyExit) -> String {
+fn early_exit_headline(node: NodeId, exit: &EarlyExit) -> String {
     let launcher = if exit.is_container {
         "container"
     } else {
@@ -334,7 +338,6 @@ fn exits_early(node: NodeId, exit: &EarlyExit) -> String {
 }
 
 impl Problem {
-    /// The problem in a few words.
     pub fn headline(&self, results: &RunResults) -> String {
         use ProblemKind as Kind;
         let in_runs = self.runs.map(|runs| text::frequency(runs, results));
@@ -347,8 +350,8 @@ impl Problem {
         };
         match &self.kind {
             Kind::Loss { .. } => format!("LOSS{}", loss_frequency(results)),
-            Kind::Messages(losses) => format!("{}{in_runs}", partitions_lost(losses)),
-            Kind::NoVolume { node, .. } => without_volume(*node, step),
+            Kind::Messages(losses) => format!("{}{in_runs}", message_loss_headline(losses)),
+            Kind::NoVolume { node, .. } => no_volume_headline(*node, step),
             Kind::Fault(finding) | Kind::Irregularity(finding) => finding.headline().to_owned(),
             Kind::Assumption(assumption) => format!("it is assumed that {assumption}"),
             Kind::Damage(FileDamage { kind, node, .. }) => match kind {
@@ -362,18 +365,18 @@ impl Problem {
                 "a loss cannot be ruled out: the logs of {} all end in an incomplete batch",
                 nodes(ids)
             ),
-            Kind::MissingLogEnd(node, folder) => missing_log_end(*node, folder),
-            Kind::EntryPoint(id, exit) => exits_early(*id, exit),
+            Kind::MissingLogEnd(node, folder) => missing_log_end_headline(*node, folder),
+            Kind::EntryPoint(id, exit) => early_exit_headline(*id, exit),
             Kind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)
             }
             Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
-            Kind::Unmet(requirement, _) => unmet(*requirement),
+            Kind::Unmet(requirement, _) => unmet_headline(*requirement),
             Kind::NoController => format!("no controller is active {when}{in_runs}"),
             Kind::NoMetadataVersion => {
                 format!("the leader knows no metadata.version {when}{in_runs}")
             }
-            Kind::MajorityBehind(ids) => majority_behind(ids),
+            Kind::MajorityBehind(ids) => majority_behind_headline(ids),
             Kind::RollStopped => format!("a rolling restart stops halfway{in_runs}"),
             Kind::NodesDown(ids) => {
                 let verb = if ids.len() == 1 { "is" } else { "are" };
@@ -417,12 +420,12 @@ impl Problem {
 
 #[cfg(test)]
 mod tests {
-    use super::{Requirement, unmet};
+    use super::{Requirement, unmet_headline};
 
     #[test]
     fn an_unmet_requirement_has_its_standard_name() {
         assert_eq!(
-            unmet(Requirement::Rollback),
+            unmet_headline(Requirement::Rollback),
             "--require rollback is not met"
         );
         assert_eq!(Requirement::Rollback.name(), "way-back");

@@ -1,4 +1,4 @@
-//! Describes leftover registrations and their remedies.
+//! Describes the registrations of nodes that are stopped or missing from the input, which can block feature upgrades, and their remedies.
 
 use crate::leftover::{LeftoverRegistration, NodeKind};
 use crate::level_name;
@@ -66,13 +66,13 @@ impl LeftoverRegistration {
                 is_quorum_static, ..
             } => {
                 // An observer of a static quorum knows no voters, and so never registers.
-                let first = if is_quorum_static {
+                let prerequisite = if is_quorum_static {
                     "raise kraft.version to 1, which needs 4.1 and cannot be undone; then "
                 } else {
                     ""
                 };
                 format!(
-                    "{first}(1) start a controller with node.id={id} on the new release, formatted with --no-initial-controllers; (2) raise the level; (3) stop that controller; (4) from metadata.version 4.4-IV2 on, {unregister}"
+                    "{prerequisite}(1) start a controller with node.id={id} on the new release, formatted with --no-initial-controllers; (2) raise the level; (3) stop that controller; (4) from metadata.version 4.4-IV2 on, {unregister}"
                 )
             }
         };

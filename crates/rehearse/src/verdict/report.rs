@@ -9,7 +9,6 @@ use super::{ProblemKind, Status, Verdict};
 use crate::inventory::{LogStatus, ObligationScope, Uncertainty};
 use crate::{Entity, MessageLoss, MessageState, Messages};
 
-/// The serializable form of a [`Verdict`].
 #[derive(Clone, Debug, Serialize)]
 pub struct VerdictReport {
     status: Status,
@@ -94,7 +93,7 @@ impl MetadataReport {
                 kind,
                 node: obligation.node().map(|id| id.0),
                 path,
-                state: claim::state(&obligation.status),
+                state: claim::metadata_state(&obligation.status),
                 reason: obligation.uncertainty(),
                 differences: match &obligation.status {
                     LogStatus::Kept(_) => Vec::new(),

@@ -7,7 +7,7 @@
 pub enum Status {
     Passed,
     Warning,
-    /// Some runs were not made.
+    /// The command was interrupted before all runs had completed.
     Incomplete,
     /// The cluster does not behave as requested. `rehearse` still exits with status 0, unless `--require` says otherwise.
     Unhealthy,
@@ -32,10 +32,12 @@ impl Status {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Requirement {
+    /// A controller is active after every step, and no rolling restart stops halfway.
     Active,
     NoLoss,
     Rollback,
     Healthy,
+    /// Like `Active`, and no partition is ever offline or below `min.insync.replicas`.
     Available,
     /// Nothing is lost, and the messages of all partitions were checked.
     Messages,

@@ -70,7 +70,7 @@ pub fn run_noun(results: &RunResults) -> &'static str {
     }
 }
 
-/// A range of records that is lost in some run, with all nodes that lead without it.
+/// A range of records that is lost in some run. `leaders` are the nodes that lack it and became leader in such a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LostRange {
     offsets: (i64, i64),
@@ -80,7 +80,6 @@ pub struct LostRange {
 }
 
 impl LostRange {
-    /// Merges a loss into `ranges`.
     pub(crate) fn add(ranges: &mut Vec<LostRange>, loss: &Loss) {
         let is_same = |range: &&mut LostRange| {
             (range.offsets, range.epoch, &range.held_by)

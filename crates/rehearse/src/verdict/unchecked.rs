@@ -41,7 +41,7 @@ impl Unchecked {
     }
 }
 
-pub(super) fn all(
+pub(super) fn collect(
     inputs: &Inputs,
     obligations: &[Obligation],
     messages: &Messages,
@@ -49,9 +49,9 @@ pub(super) fn all(
     let mut all: Vec<Unchecked> = Vec::new();
     let mut add = |name: &'static str, description: String, node: Option<NodeId>| match all
         .iter_mut()
-        .find(|known| known.description == description)
+        .find(|existing| existing.description == description)
     {
-        Some(known) => known.nodes.extend(node),
+        Some(existing) => existing.nodes.extend(node),
         None => all.push(Unchecked {
             name,
             description,
@@ -59,9 +59,9 @@ pub(super) fn all(
         }),
     };
     for config in inputs.plans[0].all_configs() {
-        let all = config::preflight::not_checked(config.server()).into_iter();
+        let parts = config::preflight::not_checked(config.server()).into_iter();
         // A rehearsal simulates the broker, so that part is checked.
-        for part in all.filter(|part| *part != config::preflight::NotChecked::BrokerHalf) {
+        for part in parts.filter(|part| *part != config::preflight::NotChecked::BrokerHalf) {
             add(part.name(), part.to_string(), Some(config.node_id()));
         }
     }
@@ -199,12 +199,12 @@ fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Optio
     if let Some(description) = describe_brokers(&brokers) {
         add("brokers", description, None);
     }
-    let mut input_brokers = inputs.inventory.brokers();
-    input_brokers.retain(|id| {
+    let mut brokers_without_partitions = inputs.inventory.brokers();
+    brokers_without_partitions.retain(|id| {
         inputs.inventory.partitions.not_copied.contains(id)
             && inputs.inventory.lacks_partitions(*id)
     });
-    for id in input_brokers {
+    for id in brokers_without_partitions {
         let description = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
         add("no-partitions", description.to_owned(), Some(id));
     }
