@@ -61,6 +61,14 @@ impl Run {
 }
 
 #[doc(hidden)]
+impl IdPlaceholders {
+    deprecated_aliases! {
+        directory => add_directory_id(&mut self, node: NodeId, id: records::Uuid);
+        cluster => add_cluster_id(&mut self, id: &str);
+    }
+}
+
+#[doc(hidden)]
 impl Session<'_, '_> {
     deprecated_aliases! {
         say => execute(&mut self, commands: &str) -> Result<Vec<String>, Problem>;

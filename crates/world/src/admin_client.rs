@@ -7,7 +7,7 @@ use quorum_controller::ControllerRequest;
 use records::NodeId;
 
 use super::World;
-use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse, FIRST_BROKER_REQUEST};
+use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse, BROKER_REQUEST_BASE};
 use super::pending_message::{Delivery, Envelope};
 
 impl World {
@@ -25,7 +25,7 @@ impl World {
     /// Sends a request on behalf of a broker that has no simulated machine. The request does not count as a pending admin request.
     pub fn send_broker_request(&mut self, to: NodeId, request: ControllerRequest) -> u32 {
         self.administrator.broker_request_count += 1;
-        let number = FIRST_BROKER_REQUEST + self.administrator.broker_request_count;
+        let number = BROKER_REQUEST_BASE + self.administrator.broker_request_count;
         self.send_with_number(to, AdminRequest::Controller(request), number)
     }
 
@@ -54,19 +54,18 @@ impl World {
         std::mem::take(&mut self.administrator.responses)
     }
 
-    /// The number of admin requests that await a response.
     pub fn pending_admin_requests(&self) -> u32 {
         self.administrator.request_count - self.administrator.response_count
     }
 
-    pub(super) fn receive_admin_response(&mut self, message: u32) {
+    pub(super) fn receive_admin_response(&mut self, message_key: u32) {
         let Envelope {
             direction,
             connection,
             sender_rules,
             content,
             ..
-        } = self.messages.remove(message);
+        } = self.messages.remove(message_key);
         if !self.in_flight.close(connection) {
             return;
         }
@@ -91,7 +90,7 @@ impl World {
                 }
             }
         };
-        let is_for_broker = matches!(response, Some((FIRST_BROKER_REQUEST.., _)));
+        let is_for_broker = matches!(response, Some((BROKER_REQUEST_BASE.., _)));
         self.administrator.response_count += u32::from(!is_for_broker);
         self.administrator.responses.extend(response);
     }
@@ -109,6 +108,7 @@ fn to_admin_response(payload: Payload) -> Option<(u32, AdminResponse)> {
         Payload::UpdateFeaturesReply { number, outcome } => {
             Some((number, AdminResponse::Features(outcome)))
         }
+        // `Told` is the response that lists the finalized features.
         Payload::Features { number, features } => Some((number, AdminResponse::Told(features))),
         Payload::ControllerReply { number, outcome } => {
             Some((number, AdminResponse::Controller(outcome)))

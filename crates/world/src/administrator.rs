@@ -18,7 +18,6 @@ pub enum AdminRequest {
     Controller(ControllerRequest),
 }
 
-/// The response to an [`AdminRequest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminResponse {
     Raft(Response),
@@ -28,7 +27,7 @@ pub enum AdminResponse {
     Told(FinalizedFeatures),
     /// The controller's response to any other request.
     Controller(Result<ControllerResponse, RequestError>),
-    /// The process that received the request has exited.
+    /// The connection was lost before a response arrived, for example because the receiver exited.
     Disconnected,
 }
 
@@ -37,10 +36,10 @@ pub enum AdminResponse {
 pub(super) struct Administrator {
     pub(super) request_count: u32,
     pub(super) response_count: u32,
-    /// The number of requests sent on behalf of brokers that have no simulated machine. See [`FIRST_BROKER_REQUEST`].
+    /// The number of requests sent on behalf of brokers that have no simulated machine. See [`BROKER_REQUEST_BASE`].
     pub(super) broker_request_count: u32,
     pub(super) responses: Vec<(u32, AdminResponse)>,
 }
 
 /// Broker requests are numbered above this value, which distinguishes them from admin requests.
-pub(super) const FIRST_BROKER_REQUEST: u32 = 1 << 30;
+pub(super) const BROKER_REQUEST_BASE: u32 = 1 << 30;

@@ -11,7 +11,7 @@ use records::metadata::AccessControlEntryRecord;
 use super::World;
 use crate::Direction;
 
-// Codes of `ResourceType`, `PatternType`, `AclOperation` and `AclPermissionType`.
+// Kafka's codes for `ResourceType`, `PatternType`, `AclOperation` and `AclPermissionType`.
 const CLUSTER: i8 = 4;
 const PREFIXED: i8 = 4;
 const ALL_OPERATIONS: i8 = 2;
@@ -70,7 +70,7 @@ impl World {
         };
         let image = LoadedImage::from_node(receiver);
         let metadata = image.as_ref().map(LoadedImage::as_dyn);
-        // Raft treats a denial as fatal, and retries after all other errors in the same way
+        // Raft treats an authorization failure as fatal and retries after any other error, so one code can stand for all of those
         // (`4.0:raft/…/KafkaRaftClient.java`, `handleTopLevelError`).
         Some(
             match preflight::rejection(sender, receiver.config().server(), port, metadata)? {
@@ -145,7 +145,7 @@ mod tests {
     const DENY: i8 = 2;
 
     #[test]
-    fn deny_wins_and_any_cluster_acl_disables_the_default() {
+    fn deny_wins_and_any_cluster_acl_denies_unlisted_principals() {
         let acl = |resource_type, principal: &str, permission_type| AccessControlEntryRecord {
             resource_type,
             resource_name: "*".to_owned(),

@@ -7,7 +7,7 @@ const THREADS_PER_MACHINE: usize = Thread::ALL.len();
 /// is faster than updating the event queue.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Alarms {
-    /// For each machine, the alarm of each thread.
+    /// One alarm per thread, grouped by machine index.
     slots: Vec<Alarm>,
 }
 
@@ -27,7 +27,6 @@ const UNSET: Alarm = Alarm {
     busy_until: Time::ZERO,
 };
 
-/// A pending wake-up of one thread.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Wakeup {
     pub(super) at: Time,
@@ -85,18 +84,18 @@ impl Alarms {
         self.slots[wakeup.slot].at = Time::MAX;
     }
 
-    /// Sets a thread's alarm to `at`, or to the end of its busy period if later. Calls `rank` only if the alarm changes.
+    /// Sets a thread's alarm to `at`, or to the end of its busy period if later. Calls `new_rank` only if the alarm changes.
     pub(super) fn set(
         &mut self,
         machine: u16,
         thread: Thread,
         at: Time,
-        rank: impl FnOnce() -> u32,
+        new_rank: impl FnOnce() -> u32,
     ) {
         let alarm = self.alarm_mut(machine, thread);
         let at = at.max(alarm.busy_until);
         if alarm.at != at {
-            (alarm.at, alarm.rank) = (at, rank());
+            (alarm.at, alarm.rank) = (at, new_rank());
         }
     }
 

@@ -49,7 +49,7 @@ impl Choice {
 pub struct NotEnabled(pub Choice);
 
 impl World {
-    /// All events that can happen next, the earliest first. In a seeded world, [`Self::step`] applies the first one.
+    /// All events that can happen next, the earliest first. Unless scheduling is manual, [`Self::step`] applies the first one.
     pub fn enabled(&self) -> Vec<EnabledEvent> {
         let node_id = |machine: u16| self.machines[usize::from(machine)].id;
         let mut events: Vec<(u32, EnabledEvent)> = match &self.scheduler {

@@ -6,7 +6,7 @@ use records::NodeId;
 use super::World;
 use super::machine::ProcessState;
 
-/// Changes of a machine's wall clock. The monotonic clock of every machine is the simulated time.
+/// Changes to a machine's wall clock. The monotonic clock of every machine is the simulated time.
 impl World {
     /// Moves the wall clock by this many milliseconds, backwards if the number is negative.
     ///

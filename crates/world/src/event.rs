@@ -5,7 +5,7 @@ use determinism::Time;
 type MachineIndex = u16;
 type Generation = u32;
 
-/// A scheduler event. `message` is a key into `World::messages`, which keeps events small.
+/// A scheduler event. To keep events small, `message` is only a key into `World::messages`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Event {
     Arrive {
@@ -37,7 +37,7 @@ impl Event {
     }
 }
 
-/// An event in the queue. Events are sorted by time, then by `rank` (a random tie-breaker), and then by sequence number.
+/// An event in the queue. Events are sorted by time, then by `rank` (a random tie-breaker), and then by the sequence `number`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ScheduledEvent {
     pub(super) at: Time,

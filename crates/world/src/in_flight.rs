@@ -5,7 +5,6 @@ use records::NodeId;
 
 use crate::Direction;
 
-/// A request that waits for its response.
 #[derive(Clone, Copy, Debug)]
 struct PendingRequest {
     direction: Direction,
@@ -35,7 +34,6 @@ impl InFlight {
         self.pending.remove(&connection).is_some()
     }
 
-    /// Whether the sender still waits for the response.
     pub(super) fn is_open(&self, connection: Connection) -> bool {
         self.pending.contains_key(&connection)
     }
@@ -46,7 +44,6 @@ impl InFlight {
             .any(|pending| pending.direction == direction)
     }
 
-    /// The connections with pending Raft requests in this direction.
     pub(super) fn raft_connections(
         &self,
         direction: Direction,

@@ -10,7 +10,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use crate::disk::SimDisk;
 
-/// The maximum size in bytes of a copied file that no controller uses.
+/// Files that no controller uses are copied only up to this size.
 const MAX_UNRELATED_FILE_BYTES: u64 = 1 << 20;
 
 /// A real node's configuration, and a copy of the files that a controller reads.
@@ -29,7 +29,6 @@ pub struct LoadedNode {
     pub notes: Vec<String>,
 }
 
-/// The result of reading one configured directory.
 #[derive(Debug)]
 pub struct ScannedDirectory {
     /// The path in the configuration.
@@ -119,15 +118,15 @@ impl LoadedNode {
             }
         }
         // Unreadable entries in unrelated folders only cause a warning: no controller opens them, and `lost+found` usually needs root.
-        let (in_folders, required_files): (Vec<_>, Vec<_>) =
+        let (in_unrelated, required_files): (Vec<_>, Vec<_>) =
             skipped_entries.into_iter().partition(|file| {
                 let folder = file.path.split('/').next().unwrap_or_default();
                 !folder.is_empty() && unrelated_folders.contains(&path::join(dir, folder))
             });
-        if let Some(first) = in_folders.first() {
+        if let Some(first) = in_unrelated.first() {
             self.notes.push(format!(
                 "{source}: the topic id of {} of its folders is unknown; {first}",
-                in_folders.len()
+                in_unrelated.len()
             ));
         }
         self.not_read
@@ -152,7 +151,7 @@ pub fn is_metadata_log(folder: &str) -> bool {
     folder.starts_with(METADATA_LOG_DIR_NAME)
 }
 
-/// The top-level folder of an entry; `None` if a controller uses that name.
+/// The top-level folder that is or contains `entry`; `None` for a top-level file, or a folder that a controller uses.
 fn unrelated_folder<'a>(entry: &Candidate<'a>) -> Option<&'a str> {
     let folder = match entry.path.split_once('/') {
         Some((folder, _)) => folder,
@@ -175,10 +174,9 @@ fn filter_unrelated_entry(entry: &Candidate) -> ReadPolicy {
     }
 }
 
-/// Decides whether to read an entry of a log directory.
 fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPolicy {
     let name = entry.name();
-    let in_partition = match entry.path.split_once('/') {
+    let in_metadata_log = match entry.path.split_once('/') {
         None => false,
         Some((folder, inner)) if is_metadata_log(folder) && !inner.contains('/') => true,
         // Skip deeper entries, which an archive lists even if their parent directory was skipped.
@@ -190,7 +188,7 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPo
     };
     match (FileKind::from_name(name), entry.kind) {
         _ if entry.path == METADATA_LOG_DIR_NAME => ReadPolicy::Whole,
-        (_, EntryKind::Directory) if !in_partition && is_metadata_log(name) => ReadPolicy::Whole,
+        (_, EntryKind::Directory) if !in_metadata_log && is_metadata_log(name) => ReadPolicy::Whole,
         (FileKind::Lock, EntryKind::File { .. }) => {
             notes.push(format!(
                 "{} exists: a process uses {dir}, or was killed in it",
@@ -200,9 +198,9 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPo
         }
         (FileKind::Index, _) => ReadPolicy::Openable,
         (FileKind::Unknown, EntryKind::Directory) => ReadPolicy::Nothing,
-        // A server looks at every file of the metadata log's directory, whatever its name
+        // Kafka examines every file of the metadata log's directory, whatever its name
         // (4.4:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java).
-        (FileKind::Unknown, EntryKind::File { .. }) if in_partition => ReadPolicy::File,
+        (FileKind::Unknown, EntryKind::File { .. }) if in_metadata_log => ReadPolicy::File,
         (FileKind::Unknown, EntryKind::File { size }) if size <= MAX_UNRELATED_FILE_BYTES => {
             ReadPolicy::Whole
         }

@@ -66,7 +66,6 @@ impl fmt::Display for DownReason {
     }
 }
 
-/// The process of a machine.
 #[derive(Clone, Debug)]
 pub(super) enum ProcessState {
     Down(DownReason),
@@ -101,13 +100,14 @@ pub struct Machine {
     pub(super) exited_process: Option<AnyNode>,
     /// The reason and the exception with which a real Kafka process has refused to start.
     pub(super) refusal: Option<(ExitReason, Option<&'static str>)>,
+    /// The fatal fault because of which the process is about to exit.
     pub(super) halt_reason: Option<Termination>,
     /// For each thread, whether a fatal fault has stopped it.
     pub(super) stopped_threads: [bool; Thread::ALL.len()],
     /// Incremented by every pause and resume, to invalidate scheduled resumes.
     pub(super) pause_generation: u32,
     pub(super) starts: u32,
-    /// Whether the last process found a segment that was not durable.
+    /// Whether a log segment was not durable when the last process started.
     pub(super) started_with_unsynced_log: bool,
     /// Whether the machine ever lost power while `started_with_unsynced_log` was set.
     pub(super) lost_unsynced_log: bool,
@@ -276,7 +276,7 @@ impl Machine {
         self.process()?.model()
     }
 
-    /// The internals of the running process, or else of the last one; `None` for a real node. Prefer [`Self::last_process`].
+    /// The running simulated node, or else the last one; `None` for a real node. Prefer [`Self::last_process`].
     pub fn last_node(&self) -> Option<&Node> {
         self.last_process()?.model()
     }
@@ -318,7 +318,7 @@ impl Machine {
         self.clock_behind_until
     }
 
-    /// The time of the last fetch of a replica from this machine, successful or not.
+    /// When `replica` last fetched from this machine, successful or not.
     pub fn last_fetch_of(&self, replica: NodeId) -> Option<Time> {
         let mut fetches = self.fetches.iter();
         let entry = fetches.find(|(id, _)| *id == replica);

@@ -28,7 +28,7 @@ impl World {
         self.start_with(id, |_| (components, rng));
     }
 
-    /// Sets the clock. The new time can be earlier than the old one.
+    /// Sets the simulated time. The new time can be earlier than the old one.
     pub fn set_clock(&mut self, now: Time) {
         self.now = now;
     }
@@ -51,7 +51,7 @@ impl World {
         self.run(index, thread, observer)
     }
 
-    /// Calls a function with a running process and its disk. `None` if there is no running process.
+    /// Calls `f` with a running process and its disk. `None` if the process is down, paused, or runs Kafka's jars.
     /// [`Self::take_pending`] returns the messages that the process sends.
     pub fn with_node<T>(
         &mut self,

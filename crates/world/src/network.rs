@@ -7,7 +7,7 @@ use records::NodeId;
 /// The limit on head-of-line blocking. After Kafka's default request timeout, the sender opens a new connection.
 const MAX_BLOCKING_TIME: Time = Time::from_secs(2);
 
-/// The direction from one machine to another.
+/// One direction of the link between two machines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Direction {
     pub from: NodeId,
@@ -53,7 +53,7 @@ impl MessageRule {
             && self.kind.is_none_or(|filter| kinds.contains(&filter))
     }
 
-    /// Counts this message, and returns whether the rule applies to it.
+    /// Counts a matching message against `after` or `count`, and returns whether to inject the rule's fault into it.
     fn count_and_apply(&mut self, direction: Direction, kinds: &[&str]) -> bool {
         if !self.matches(direction, kinds) {
             return false;
@@ -82,7 +82,7 @@ impl<T> std::fmt::Debug for Statistics<T> {
 #[non_exhaustive]
 pub struct Traffic {
     pub passed: u64,
-    /// Messages dropped because the link was down.
+    /// Messages dropped because the link was cut.
     pub cut: u64,
     /// Requests whose receiver was resolved through a DNS override.
     pub misdirected: u64,
@@ -94,7 +94,7 @@ pub(crate) struct Link {
     state: LinkState,
     /// The arrival time of the last message. Later messages arrive after it, because a connection preserves order.
     last_arrival: Time,
-    /// The bandwidth limit; `None` if there is no limit.
+    /// `None` if the bandwidth is unlimited.
     bytes_per_second: Option<u64>,
     /// The link is busy with earlier messages until this time.
     busy_until: Time,
@@ -113,7 +113,6 @@ impl Link {
     }
 }
 
-/// The result of sending a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SendOutcome {
     /// The message arrives at this time.
@@ -138,7 +137,6 @@ pub struct Network {
     lost_kinds: BTreeSet<&'static str>,
 }
 
-/// The result of resolving the host name of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DnsResult {
     /// The name does not resolve to a listening address, so no connection is possible.
@@ -179,7 +177,6 @@ impl Network {
         })
     }
 
-    /// Opens or cuts one direction of a link.
     pub fn set_state(&mut self, direction: Direction, state: LinkState) {
         self.link(direction).state = state;
     }
@@ -227,7 +224,6 @@ impl Network {
         }
     }
 
-    /// Limits the bandwidth of one direction of a link.
     pub fn set_bandwidth(&mut self, direction: Direction, bytes_per_second: u64) {
         self.link(direction).bytes_per_second = Some(bytes_per_second);
     }
@@ -245,7 +241,6 @@ impl Network {
         self.link(direction).delay = delay;
     }
 
-    /// Adds a rule that drops or delays messages.
     pub fn add_rule(&mut self, rule: MessageRule) {
         self.rules
             .push((rule, Statistics(self.has_applied.0.len())));
@@ -353,7 +348,6 @@ impl Network {
         (self.state(direction) == LinkState::Open).then_some(latency)
     }
 
-    /// The kinds of the messages that were lost so far.
     pub fn lost_kinds(&self) -> &BTreeSet<&'static str> {
         &self.lost_kinds
     }
@@ -432,7 +426,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_message_delays_those_behind_it() {
+    fn a_delayed_message_delays_those_behind_it() {
         let mut network = Network::new(Time::from_millis(1));
         network.add_rule(MessageRule {
             direction: Some(ONE_TO_TWO),

@@ -97,7 +97,7 @@ pub(super) fn run_with(
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     executor.agent.saver = saver;
-    executor.run.shared = shared;
+    executor.run.shared_files = shared;
     executor.run.set_echo(echo);
     let (mut journal_starts, mut printed) = (Vec::new(), Vec::new());
     for (number, statement) in scenario.statements().enumerate() {
@@ -196,7 +196,7 @@ impl<'l, 's> Executor<'l, 's> {
         }
         self.in_preamble = false;
         if let Command::Judging(Assertion::Expect(condition, _)) = command {
-            self.run.check_exit_texts(condition, span)?;
+            self.run.reject_model_only_exit_text(condition, span)?;
         }
         if self
             .run
@@ -357,7 +357,7 @@ pub(super) fn coverage_warnings(
     // Most scenarios with brokers have requests that no invariant checks, so only those that declare `strict` get that warning.
     let strict = Command::Declaration(Declaration::Strict);
     let mut statements = scenario.statements();
-    run.unchecked_requests()
+    run.lin3_coverage_warning()
         .filter(|_| statements.any(|statement| statement.command.value == strict))
         .into_iter()
         .chain(session_warning(scenario, run))

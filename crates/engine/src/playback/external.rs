@@ -62,7 +62,7 @@ impl ExternalRun {
     /// Records what has changed. Call it after the start, and once after each event of a thread.
     pub fn observe(&mut self) {
         self.run.observe(self.id);
-        self.recorder.observe(&self.run, SavePoint::Turn);
+        self.recorder.observe(&self.run, SavePoint::Iteration);
     }
 
     /// Records a message that was received from `peer`, or sent to `peer` if `is_received` is false.

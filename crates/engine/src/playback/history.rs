@@ -115,8 +115,8 @@ impl History {
         let mut replay = self.nearest_saved_state(after);
         for (number, stop) in self.stops.iter().enumerate().skip(after + 1) {
             while let Some(state) = later_states.next_if(|state| state.next_stop <= number) {
-                // Replaying reproduces the states saved while time advances (`is_turn`). The others must be restored.
-                if !state.is_turn {
+                // Replaying reproduces the states saved while time advances (`is_periodic`). The others must be restored.
+                if !state.is_periodic {
                     replay.clone_from(state);
                 }
             }
@@ -139,7 +139,7 @@ impl History {
 
 impl SavedState<ScenarioAgent> {
     fn replay_to(&mut self, stop: &Stop) {
-        let has_reached_stop = |run: &Run| run.turns() >= stop.turns;
+        let has_reached_stop = |run: &Run| run.iterations() >= stop.iterations;
         let result = self
             .run
             .advance(Time::MAX, &mut self.agent, has_reached_stop);

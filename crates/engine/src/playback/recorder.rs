@@ -145,7 +145,7 @@ impl Recorder {
 impl RecordedNode {
     fn update_files(&mut self, machine: &Machine, point: SavePoint) -> Vec<StateDelta> {
         let (disk, dir) = (machine.disk(), machine.metadata_dir());
-        let is_process_event = point == SavePoint::Turn;
+        let is_process_event = point == SavePoint::Iteration;
         if is_process_event && disk.operations() == self.disk_operations {
             return Vec::new();
         }

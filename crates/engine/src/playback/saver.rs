@@ -6,10 +6,10 @@ use determinism::Time;
 
 use crate::run::Run;
 
-/// The number of turns (iterations of the event loop) between two saved states.
+/// The number of event loop iterations between two saved states.
 const SAVE_INTERVAL: u64 = 1_000;
-/// Maximum number of periodic states ([`SavePoint::Turn`]) that are kept. If there are more, every second one is dropped.
-const MAX_TURN_STATES: usize = 100;
+/// Maximum number of periodic states ([`SavePoint::Iteration`]) that are kept. If there are more, every second one is dropped.
+const MAX_PERIODIC_STATES: usize = 100;
 
 /// A point at which the debugger can stop: a command, or an event that added journal entries.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,14 +22,14 @@ pub struct Stop {
     /// The number of events and actions so far, as the `after step` command counts them.
     pub step: u64,
     /// The number of event loop iterations up to and including this stop.
-    pub(super) turns: u64,
+    pub(super) iterations: u64,
 }
 
 /// The point in the execution at which the state saver is called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SavePoint {
     /// After one iteration of the event loop, which handles an event or an action of the agent.
-    Turn,
+    Iteration,
     /// After a command that waited, which may have detected a violation.
     Wait,
     /// After a command that only prints state or checks an assertion.
@@ -48,7 +48,7 @@ pub(super) struct SavedState<S> {
     pub(super) run: Run,
     pub(super) agent: S,
     /// Whether the event loop alone leads to this state from the previous one.
-    pub(super) is_turn: bool,
+    pub(super) is_periodic: bool,
 }
 
 /// Saves periodic copies of a run for replay. `S` is the state of the agent that drives the run.
@@ -85,15 +85,15 @@ impl<S: Clone> StateSaver<S> {
                 statement: self.statement,
                 entries: self.journal_len..journal_len,
                 step,
-                turns: run.turns(),
+                iterations: run.iterations(),
             });
             self.journal_len = journal_len;
         }
-        let is_turn = point == SavePoint::Turn;
-        let last_saved_turns = self.saved.last().map_or(0, |saved| saved.run.turns());
+        let is_periodic = point == SavePoint::Iteration;
+        let last_saved = self.saved.last().map_or(0, |saved| saved.run.iterations());
         // A state that the event loop can reach from the last saved one is saved only to speed up replay.
         let is_needed = match point {
-            SavePoint::Turn => run.turns() - last_saved_turns >= self.save_interval,
+            SavePoint::Iteration => run.iterations() - last_saved >= self.save_interval,
             SavePoint::Wait | SavePoint::Inspection => has_new_entries || self.saved.is_empty(),
             SavePoint::Action | SavePoint::PartOfAction => true,
         };
@@ -101,29 +101,30 @@ impl<S: Clone> StateSaver<S> {
             return;
         }
         // This state replaces the last one if both have the same next stop and the event loop did not run in between.
-        let is_replaced =
-            |saved: &mut SavedState<S>| saved.next_stop == next_stop && !is_turn && !saved.is_turn;
+        let is_replaced = |saved: &mut SavedState<S>| {
+            saved.next_stop == next_stop && !is_periodic && !saved.is_periodic
+        };
         self.saved.pop_if(is_replaced);
         self.saved.push(SavedState {
             next_stop,
             run: run.clone_without_journal(),
             agent: agent.clone(),
-            is_turn,
+            is_periodic,
         });
-        if is_turn {
+        if is_periodic {
             self.downsample_states();
         }
     }
 
     /// Bounds the memory of a long run: if there are too many periodic states, drops every second one and doubles the interval.
     fn downsample_states(&mut self) {
-        if self.saved.iter().filter(|saved| saved.is_turn).count() <= MAX_TURN_STATES {
+        if self.saved.iter().filter(|saved| saved.is_periodic).count() <= MAX_PERIODIC_STATES {
             return;
         }
         let mut number = 0_usize;
         self.saved.retain(|saved| {
-            number += usize::from(saved.is_turn);
-            !saved.is_turn || number.is_multiple_of(2)
+            number += usize::from(saved.is_periodic);
+            !saved.is_periodic || number.is_multiple_of(2)
         });
         self.save_interval *= 2;
     }

@@ -96,7 +96,7 @@ impl Agent for ScenarioAgent {
             self.execute(run, &command, &span)?;
             self.end_step(run)?;
         }
-        self.save_state(run, SavePoint::Turn);
+        self.save_state(run, SavePoint::Iteration);
         Ok(())
     }
 
@@ -123,7 +123,7 @@ impl Agent for ScenarioAgent {
         }
         self.end_step(run)?;
         self.fire_triggers(run)?;
-        self.save_state(run, SavePoint::Turn);
+        self.save_state(run, SavePoint::Iteration);
         Ok(())
     }
 }

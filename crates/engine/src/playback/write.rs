@@ -74,7 +74,7 @@ impl Executor<'_, '_> {
             .process(active)
             .is_some_and(|node| node.model().is_none())
         {
-            return Err(crate::run::needs_model_error("`write`", &(0..0)));
+            return Err(crate::run::model_only_error("`write`", &(0..0)));
         }
         let end = self.log_end_offset(active) + records.len() as i64;
         let admin_request = AdminRequest::Controller(ControllerRequest::WriteRecords(records));

@@ -42,7 +42,7 @@ impl Run {
         // On Kafka's jars, broker sessions always expire, even if no broker process is simulated.
         server.has_live_brokers = self.has_real_node()
             || !self.spec.brokers.is_empty()
-            || !self.light_brokers.all.is_empty();
+            || !self.machineless_brokers.all.is_empty();
         // A deposed leader's `DescribeQuorum` response is stale, so it is not compared with the model.
         let is_stale = self
             .last_processes()
@@ -120,6 +120,6 @@ pub(super) fn convert_response(response: &AdminResponse) -> model::Response {
                 voters: voters.map(|voter| voter.replica.id).collect(),
             }
         }
-        _ => model::Response::Code(super::responses::error(response)),
+        _ => model::Response::Code(super::responses::first_error_code(response)),
     }
 }

@@ -56,7 +56,7 @@ impl Run {
     ) -> Result<bool, Problem> {
         // Check for an interruption on entry too, because repeated calls may process no event.
         self.check_stopped(deadline)?;
-        self.skipped_to = None;
+        self.time_after_stop = None;
         loop {
             if until(self) {
                 return self.check_drivers().and(Ok(true));
@@ -64,26 +64,26 @@ impl Run {
             if self.stops_at_endless_loop && self.has_looping_real_node() {
                 self.horizon = self.now();
                 self.check_stopped(deadline)?;
-            } else if self.turns.is_multiple_of(STOP_CHECK_INTERVAL) {
+            } else if self.iterations.is_multiple_of(STOP_CHECK_INTERVAL) {
                 self.check_stopped(deadline)?;
             }
             let event_at = self.world.next_at().unwrap_or(Time::MAX);
             let action_at = agent.next_at().unwrap_or(Time::MAX).max(self.now());
-            let broker_at = self.light_brokers.next_at().max(self.now());
+            let broker_at = self.machineless_brokers.next_at().max(self.now());
             if broker_at < event_at && broker_at <= action_at.min(deadline) {
-                self.turns += 1;
+                self.iterations += 1;
                 self.world.advance_to(broker_at);
                 self.poll_registered_broker();
                 agent.touched(self, None)?;
             } else if event_at <= action_at && event_at <= deadline {
-                self.turns += 1;
+                self.iterations += 1;
                 self.world.step();
                 self.flush_trace();
                 let touched = self.observe_touched();
                 self.detect_busy_loop(touched);
                 agent.touched(self, touched)?;
             } else if action_at <= deadline {
-                self.turns += 1;
+                self.iterations += 1;
                 self.world.advance_to(action_at);
                 agent.woken(self)?;
             } else {
@@ -99,7 +99,7 @@ impl Run {
         } else {
             self.check_drivers()
         };
-        result.inspect_err(|_| self.skipped_to = Some(deadline.max(self.now())))
+        result.inspect_err(|_| self.time_after_stop = Some(deadline.max(self.now())))
     }
 
     /// Interrupts the run soon after `horizon`, like [`until_stopped`](super::until_stopped). The caller must ignore later violations.
@@ -116,7 +116,7 @@ impl Run {
 
     /// Whether [`until_stopped`](super::until_stopped) has ended the last [`Self::advance`].
     pub fn is_stopped(&self) -> bool {
-        self.skipped_to.is_some()
+        self.time_after_stop.is_some()
     }
 
     /// Advances time by `length` without an agent.

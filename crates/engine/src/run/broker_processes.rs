@@ -16,13 +16,13 @@ use crate::observer::JournalEvent;
 impl Run {
     /// The brokers that `start-broker` has started, by id.
     pub fn registered_brokers(&self) -> &BTreeMap<NodeId, RegisteredBroker> {
-        &self.light_brokers.all
+        &self.machineless_brokers.all
     }
 
     /// The brokers of all live processes, with or without a machine.
     pub fn brokers(&self) -> impl Iterator<Item = &Broker> {
         let registered = self
-            .light_brokers
+            .machineless_brokers
             .all
             .values()
             .filter(|entry| entry.is_up());
@@ -61,8 +61,8 @@ impl Run {
             self.observer
                 .check(now, id, Observed::BrokerStarted { incarnation, rules });
         }
-        self.light_brokers.offset = self.light_brokers.offset.min(offset);
-        self.light_brokers.all.insert(
+        self.machineless_brokers.offset = self.machineless_brokers.offset.min(offset);
+        self.machineless_brokers.all.insert(
             id,
             RegisteredBroker {
                 broker,
@@ -70,19 +70,19 @@ impl Run {
                 logged_state: None,
             },
         );
-        self.light_brokers.reschedule();
+        self.machineless_brokers.reschedule();
     }
 
     pub(super) fn stop_registered_broker(&mut self, id: NodeId, span: &Span) {
         let now = self.now();
-        match self.light_brokers.all.get_mut(&id) {
+        match self.machineless_brokers.all.get_mut(&id) {
             Some(entry) if entry.is_up() => entry.broker.begin_stop(now),
             _ => self.warn(
                 span,
                 format!("`start-broker` has not started broker {id}, or it is down"),
             ),
         }
-        self.light_brokers.reschedule();
+        self.machineless_brokers.reschedule();
     }
 
     /// Polls the lightweight broker with the earliest deadline.
@@ -94,7 +94,7 @@ impl Run {
             expansions,
             next,
             ..
-        } = &mut self.light_brokers;
+        } = &mut self.machineless_brokers;
         let Some(entry) = next.and_then(|(_, id)| all.get_mut(&id)) else {
             return;
         };
@@ -121,12 +121,12 @@ impl Run {
         if let Some(event) = event {
             self.observer.record_cluster_event(now, event);
         }
-        if let Some(fault) = self.light_brokers.all[&id].fault.clone() {
+        if let Some(fault) = self.machineless_brokers.all[&id].fault.clone() {
             self.record_outages();
             self.observer
-                .broker_exited(now, &self.light_brokers.all[&id].broker, &fault);
+                .broker_exited(now, &self.machineless_brokers.all[&id].broker, &fault);
         }
-        self.light_brokers.reschedule();
+        self.machineless_brokers.reschedule();
         self.flush_trace();
     }
 }

@@ -50,7 +50,7 @@ pub use facts::Truth;
 pub use partitions::PartitionStates;
 pub(crate) use phrase::{Phrase, Wording};
 pub use placeholders::IdPlaceholders;
-pub(crate) use real_nodes::needs_model_error;
+pub(crate) use real_nodes::model_only_error;
 pub use registered_brokers::RegisteredBroker;
 pub use rolling_restart::RollingRestart;
 pub use run::{Files, Run};

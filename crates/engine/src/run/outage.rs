@@ -15,7 +15,7 @@ impl Run {
             .filter(|machine| machine.has_role(ProcessRole::Broker) && machine.starts() > 0);
         let brokers = machines
             .map(Machine::id)
-            .chain(self.light_brokers.all.keys().copied());
+            .chain(self.machineless_brokers.all.keys().copied());
         let affected: Vec<NodeId> = brokers.filter(|id| !self.is_available_to(*id)).collect();
         for broker in affected {
             self.observer.record_outage(self.world.now(), broker);

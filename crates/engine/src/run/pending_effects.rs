@@ -185,7 +185,7 @@ impl Run {
     fn must_have_effect(&self, declaration: &Declaration) -> bool {
         let is_bug_override = matches!(declaration, Declaration::With(_) | Declaration::Without(_));
         self.spec.has_default(VersionDefault::IgnoredSettingsFail)
-            && !(is_bug_override && self.spec.forced.is_some())
+            && !(is_bug_override && self.spec.forced_release.is_some())
     }
 
     /// The settings that made no difference, and that do not fail the scenario.

@@ -8,7 +8,7 @@ use crate::describe;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Wording {
     Standard,
-    /// For text that a run hash, or a transcript of version 1 or 2, contains.
+    /// For text that is part of a run hash, or of the transcript of a scenario in language version 1 or 2.
     Frozen,
 }
 
@@ -49,8 +49,8 @@ impl Phrase<'_> {
             Self::NotConverged(id) => {
                 format!("node {id} differs from the first node in leader, epoch or log end")
             }
-            Self::SameLogEnd(committed) => {
-                format!("all logs end at the same offset; the high watermark is {committed}")
+            Self::SameLogEnd(high_watermark) => {
+                format!("all logs end at the same offset; the high watermark is {high_watermark}")
             }
             Self::Voter(id) => format!("node {id} is a voter"),
             Self::NonVoter(id) => format!("node {id} is not a voter"),

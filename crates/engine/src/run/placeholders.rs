@@ -13,14 +13,14 @@ pub struct IdPlaceholders {
 
 impl IdPlaceholders {
     /// Adds the id of a node's metadata directory. Further ids of the same node get numbered placeholders.
-    pub fn directory(&mut self, node: NodeId, id: Uuid) {
+    pub fn add_directory_id(&mut self, node: NodeId, id: Uuid) {
         if !id.is_reserved() {
             self.add(&format!("dir {node}"), id.to_string());
         }
     }
 
     /// Adds the cluster id. A short id is not replaced, because other words can contain it.
-    pub fn cluster(&mut self, id: &str) {
+    pub fn add_cluster_id(&mut self, id: &str) {
         if id.len() >= MIN_CLUSTER_ID_BYTES {
             self.add("cluster", id.to_owned());
         }
@@ -45,14 +45,14 @@ impl IdPlaceholders {
     }
 
     /// The id for a placeholder such as `<dir 1>`.
-    pub fn id_of(&self, label: &str) -> Option<&str> {
+    pub fn id_of(&self, placeholder: &str) -> Option<&str> {
         let mut entries = self.entries.iter();
         entries
-            .find(|(_, name)| name == label)
+            .find(|(_, name)| name == placeholder)
             .map(|(id, _)| id.as_str())
     }
 
-    /// Replaces every known id in a text by its placeholder.
+    /// Replaces every added id in `text` by its placeholder.
     pub fn replace(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for (id, name) in &self.entries {
@@ -72,12 +72,12 @@ mod tests {
     fn ids_are_replaced_by_placeholders() {
         let id = |n| Uuid::from_bytes([n; 16]);
         let mut placeholders = IdPlaceholders::default();
-        placeholders.directory(NodeId(1), id(7));
-        placeholders.directory(NodeId(1), id(7));
-        placeholders.directory(NodeId(11), id(6));
-        placeholders.directory(NodeId(1), id(8));
-        placeholders.cluster("some-cluster");
-        placeholders.directory(NodeId(2), Uuid::ZERO);
+        placeholders.add_directory_id(NodeId(1), id(7));
+        placeholders.add_directory_id(NodeId(1), id(7));
+        placeholders.add_directory_id(NodeId(11), id(6));
+        placeholders.add_directory_id(NodeId(1), id(8));
+        placeholders.add_cluster_id("some-cluster");
+        placeholders.add_directory_id(NodeId(2), Uuid::ZERO);
         let text = format!("{} {} {} {} some-cluster", id(7), id(8), id(6), Uuid::ZERO);
         let zero = Uuid::ZERO;
         assert_eq!(

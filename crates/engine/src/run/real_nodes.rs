@@ -1,4 +1,4 @@
-//! The restrictions on real nodes, which run Kafka's jars instead of the model.
+//! The restrictions on real nodes, which run Kafka's jars instead of the model (kraftsim's own implementation of a node).
 
 use config::ProcessRole;
 use disk::Operation;
@@ -27,18 +27,17 @@ impl Run {
             .has_skipped(invariants::Skip::RealNode)
     }
 
-    /// Whether Kafka's jars have run the storage tool or a node.
     pub(crate) fn has_used_jars(&self) -> bool {
         !self.used_jars.is_empty()
     }
 
     /// Rejects an unmet condition that searches a real node's exit for a message that only the model prints.
-    pub(crate) fn check_exit_texts(
+    pub(crate) fn reject_model_only_exit_text(
         &self,
         condition: &Condition,
         span: &Span,
     ) -> Result<(), Problem> {
-        let quotes_model = |fact: &Fact| {
+        let quotes_model_text = |fact: &Fact| {
             let Fact::Exited(nodes, Some(text)) = fact else {
                 return false;
             };
@@ -58,10 +57,10 @@ impl Run {
             && condition
                 .clauses
                 .iter()
-                .any(|clause| quotes_model(&clause.fact))
+                .any(|clause| quotes_model_text(&clause.fact))
             && !self.holds(condition)
         {
-            let problem = needs_model_error("the description of an exit", span);
+            let problem = model_only_error("the description of an exit", span);
             return Err(problem.with_suggestion(
                 "name the class of the exception instead, or run it without jars",
             ));
@@ -69,7 +68,7 @@ impl Run {
         Ok(())
     }
 
-    /// Whether a real node is in an endless loop, and the run has failed. After a disk fault, such a loop does not violate EXIT-1.
+    /// Whether a real node is in an endless loop, and an invariant is violated. After an injected disk fault, the loop alone violates none.
     pub(super) fn has_looping_real_node(&self) -> bool {
         let mut looping_machines = self
             .machines()
@@ -78,12 +77,12 @@ impl Run {
     }
 
     fn release_at_start(&self, id: NodeId, explicit_release: Option<Release>) -> Release {
-        let before = self.machine(id).filter(|machine| machine.starts() > 0);
+        let started = self.machine(id).filter(|machine| machine.starts() > 0);
         self.spec
-            .process_release(explicit_release.or(before.map(|machine| machine.rules().release)))
+            .process_release(explicit_release.or(started.map(|machine| machine.rules().release)))
     }
 
-    /// The feature of this action that only the model supports; `None` if the action can run on its nodes.
+    /// Describes the part of `action` that a real node cannot perform; `None` if there is no such part, or no real node is involved.
     #[doc(hidden)]
     pub fn needs_model(&self, action: &Action) -> Option<&'static str> {
         let any_real =
@@ -107,14 +106,14 @@ impl Run {
             Action::Process(ProcessAction::Start(nodes, explicit_release)) => {
                 let mut ids = self.select_all(nodes).into_iter();
                 ids.find_map(|id| {
-                    self.start_needs_model(id, self.release_at_start(id, *explicit_release))
+                    self.model_only_start_feature(id, self.release_at_start(id, *explicit_release))
                 })
             }
             _ => None,
         }
     }
 
-    fn start_needs_model(&self, id: NodeId, release: Release) -> Option<&'static str> {
+    fn model_only_start_feature(&self, id: NodeId, release: Release) -> Option<&'static str> {
         let (spec, machine) = (self.spec(), self.machine(id)?);
         let is_read = |fault: &world::DiskFault| {
             fault
@@ -139,7 +138,7 @@ impl Run {
         }
     }
 
-    /// Binds a release name to these jars for later actions. Fails if the name is already bound to other jars.
+    /// Makes later actions that name this release run on `release`'s jars. Fails if the name is already bound to other jars.
     #[doc(hidden)]
     pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
         let release_name = Release::parse_jars_name(release.name()).unwrap_or(release.base());
@@ -160,7 +159,7 @@ impl Run {
         used.find_map(|release| Runner::for_release(*release)?.failure())
     }
 
-    /// Fails the drivers of Kafka's jars if this rerun has a different hash than `original`, which indicates nondeterminism.
+    /// Records a [driver failure](Self::driver_failure) if this rerun has a different hash than `original`: the jars are nondeterministic.
     #[doc(hidden)]
     pub fn require_same_as(&self, original: &Run) {
         if self.hash() != original.hash() && !self.is_stopped() {
@@ -213,7 +212,7 @@ impl Run {
             }
         }
         self.needs_model(action)
-            .map_or(Ok(()), |feature| Err(needs_model_error(feature, span)))
+            .map_or(Ok(()), |feature| Err(model_only_error(feature, span)))
     }
 }
 
@@ -224,8 +223,7 @@ fn missing_jars_error(release: Release, span: &Span) -> Problem {
     ))
 }
 
-/// The error for something that a real node cannot do.
-pub(crate) fn needs_model_error(feature: &str, span: &Span) -> Problem {
+pub(crate) fn model_only_error(feature: &str, span: &Span) -> Problem {
     Problem::new(
         span.clone(),
         format!("this scenario cannot run on real nodes: {feature} needs the model"),

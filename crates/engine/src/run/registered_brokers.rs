@@ -1,4 +1,4 @@
-//! Brokers that are simulated from their registrations: `start-broker` and `stop-broker`.
+//! Lightweight brokers, which `start-broker` and `stop-broker` control.
 //!
 //! Such a broker has no simulated machine. It shares the active controller's metadata image instead of replaying the log, and sends its
 //! requests through the admin client, so hundreds of brokers are cheap to simulate.
@@ -10,7 +10,7 @@ use node::{Broker, BrokerFault, BrokerState, IsrExpansions};
 use records::{NodeId, Uuid};
 use world::{AdminResponse, Machine};
 
-/// The last process of a broker without a machine.
+/// The latest incarnation of a broker without a machine.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct RegisteredBroker {
@@ -80,7 +80,7 @@ impl RegisteredBrokers {
         number: u32,
         response: &AdminResponse,
     ) -> bool {
-        let Some((id, incarnation, number)) = self.open_requests.remove(&number) else {
+        let Some((id, incarnation, broker_number)) = self.open_requests.remove(&number) else {
             return false;
         };
         if let Some(entry) = self.all.get_mut(&id)
@@ -90,7 +90,7 @@ impl RegisteredBrokers {
                 AdminResponse::Controller(outcome) => Some(outcome),
                 _ => None,
             };
-            entry.broker.on_response(now, number, outcome);
+            entry.broker.on_response(now, broker_number, outcome);
             self.reschedule();
         }
         true

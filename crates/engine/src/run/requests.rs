@@ -13,9 +13,9 @@ use world::{AdminRequest, AdminResponse, Machine, World};
 
 use super::Run;
 use super::admin_changes::{classify_response, possible_changes, single_change};
-use super::responses::{LastRequest, kind};
+use super::responses::{LastRequest, command_kind};
 
-/// Normalizes a request for the invariants. The controller receives the original, because the hash covers it.
+/// Converts `CreateTopics` and `SetConfigs` to their general variants for the invariants. The original is sent, as the run hash covers it.
 fn normalize(admin_request: &AdminRequest) -> AdminRequest {
     match admin_request {
         AdminRequest::Controller(request) => {
@@ -60,7 +60,7 @@ impl Run {
             self.observer.check(now, node, requested);
         }
         self.open_requests
-            .insert(number, (node, command, kind(&normalized)));
+            .insert(number, (node, command, command_kind(&normalized)));
         self.last_request = Some(LastRequest {
             number: Some(number),
             code: None,
@@ -68,20 +68,20 @@ impl Run {
         let possible = possible
             .iter()
             .map(|change| (change, Some(AdminOutcome::INCONCLUSIVE)));
-        // A validate-only change must never be applied, so it counts as refused.
+        // A validate-only change must never be applied, so it is reported to the invariants as refused.
         let single = single.iter().map(|(change, execution)| {
             (
                 change,
                 (*execution == Execution::ValidateOnly).then_some(AdminOutcome::Refused),
             )
         });
-        for (change, answer) in possible.chain(single) {
-            let request = Observed::Asked {
+        for (change, known_outcome) in possible.chain(single) {
+            let change_requested = Observed::Asked {
                 number,
                 wish: change,
             };
-            self.observer.check(now, node, request);
-            if let Some(answer) = answer {
+            self.observer.check(now, node, change_requested);
+            if let Some(answer) = known_outcome {
                 self.observer
                     .check(now, node, Observed::Answered { number, answer });
             }
@@ -107,7 +107,7 @@ impl Run {
         let (now, number) = (self.now(), self.world.next_request_number());
         let is_only_client = self.world.pending_admin_requests() == 0
             && self.spec.brokers.is_empty()
-            && self.light_brokers.all.is_empty();
+            && self.machineless_brokers.all.is_empty();
         let active = request
             .filter(|_| is_only_client)
             .and_then(|_| active_controller(&self.world, id));
@@ -128,8 +128,8 @@ impl Run {
         self.world.send_admin_request(id, admin_request)
     }
 
-    /// Reports the completion of a request to LIN-3. `receiver` is the target node and the command text; without it,
-    /// the response is treated as lost.
+    /// Reports a completed request to LIN-3, which compares its effects with a sequential model of the controller. `receiver` is the
+    /// target node and the command text; without it, the response is treated as lost.
     pub(super) fn report_completion(
         &mut self,
         number: u32,
@@ -141,7 +141,7 @@ impl Run {
         }
         let (id, command) = receiver.unwrap_or((world::ADMINISTRATOR, ""));
         let outcome = match response {
-            AdminResponse::Controller(outcome) if self.light_brokers.all.is_empty() => {
+            AdminResponse::Controller(outcome) if self.machineless_brokers.all.is_empty() => {
                 Some(outcome)
             }
             _ => None,
@@ -162,7 +162,7 @@ impl Run {
         self.observer.inspect(self.world.now(), id, &inspection);
     }
 
-    /// Reports a response to LIN-1, LIN-2 and FEAT-1.
+    /// Reports a response to the linearizability checks (LIN-1, LIN-2), or, if it lists the finalized features (`Told`), to FEAT-1.
     pub(super) fn report_response(
         &mut self,
         number: u32,
@@ -195,11 +195,11 @@ impl Run {
         self.observer.invariants().effect_check_counts().0
     }
 
-    /// A warning, if a strict run has requests about metadata that LIN-3 has not checked.
-    pub(crate) fn unchecked_requests(&self) -> Option<Problem> {
+    /// A warning, if a strict run has sent controller requests that LIN-3 could not compare with its model.
+    pub(crate) fn lin3_coverage_warning(&self) -> Option<Problem> {
         let (checked, sent) = self.observer.invariants().effect_check_counts();
-        let (span, before) = self.first_admin_request.clone()?;
-        let (checked, sent) = (checked - before.0, sent - before.1);
+        let (span, (checked_before, sent_before)) = self.first_admin_request.clone()?;
+        let (checked, sent) = (checked - checked_before, sent - sent_before);
         let message = format!(
             "LIN-3 has checked only {checked} of the {sent} requests from here on; it needs Kafka 4.1.1 or later and \
              a pause before each request, and does not model every request: see docs/invariants.md"

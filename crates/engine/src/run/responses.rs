@@ -12,12 +12,12 @@ use crate::observer::{CommandKind, ResponseCode};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LastRequest {
-    /// The number of the request; `None` if the tool refused it without sending it.
+    /// The number of the request; `None` if the admin tool refused it without sending it.
     pub(super) number: Option<u32>,
     pub(super) code: Option<ResponseCode>,
 }
 
-pub(super) fn kind(admin_request: &AdminRequest) -> CommandKind {
+pub(super) fn command_kind(admin_request: &AdminRequest) -> CommandKind {
     match admin_request {
         AdminRequest::Raft(Request::AddRaftVoter(_)) => CommandKind::AddVoter,
         AdminRequest::Raft(Request::RemoveRaftVoter(_)) => CommandKind::RemoveVoter,
@@ -25,15 +25,15 @@ pub(super) fn kind(admin_request: &AdminRequest) -> CommandKind {
     }
 }
 
-pub(super) fn code(response: &AdminResponse) -> ResponseCode {
+pub(super) fn response_code(response: &AdminResponse) -> ResponseCode {
     match response {
         AdminResponse::Disconnected => ResponseCode::DISCONNECTED,
-        _ => error(response).into(),
+        _ => first_error_code(response).into(),
     }
 }
 
-/// The first error code in a response; `NONE` after a disconnect.
-pub(super) fn error(response: &AdminResponse) -> Errors {
+/// The first error code in a response; `NONE` after a disconnect, and for a list of finalized features (`Told`).
+pub(super) fn first_error_code(response: &AdminResponse) -> Errors {
     match response {
         AdminResponse::Disconnected | AdminResponse::Told(_) => Errors::NONE,
         AdminResponse::Raft(Response::DescribeQuorum(response)) => {
@@ -59,8 +59,8 @@ pub(super) fn describe(response: &AdminResponse) -> String {
     match response {
         AdminResponse::Disconnected => "no answer, the connection is gone".to_owned(),
         AdminResponse::Raft(
-            Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed),
-        ) => describe_voter_change(changed),
+            Response::AddRaftVoter(response) | Response::RemoveRaftVoter(response),
+        ) => describe_voter_change(response),
         AdminResponse::Raft(Response::DescribeQuorum(quorum)) => describe_quorum(quorum),
         AdminResponse::Raft(other) => other.top_level_error().to_string(),
         AdminResponse::Told(features) => describe_features(features),

@@ -34,8 +34,8 @@ impl RollingRestart {
         self
     }
 
-    /// The conditions for a restarted broker to count as recovered; empty if `id` is not a broker. Other brokers are ignored, because one
-    /// that stays down would block the restart.
+    /// What must hold before a restarted broker has recovered; empty if `id` is not a broker. Other brokers are ignored, because
+    /// one that stays down would block the restart.
     pub fn broker_recovery_facts(run: &Run, id: NodeId) -> Vec<Fact> {
         if run.has_role(id, ProcessRole::Broker) {
             vec![

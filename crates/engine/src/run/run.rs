@@ -16,7 +16,7 @@ use super::event_stats::EventStats;
 use super::phrase::{Phrase, Wording};
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
-use super::responses::{LastRequest, code, describe};
+use super::responses::{LastRequest, describe, response_code};
 use super::setting::{ClusterSpec, Delays};
 use crate::observer::{CommandKind, JournalEntry, JournalEvent, Observer, ResponseCode};
 
@@ -52,9 +52,9 @@ pub struct Run {
     /// The input files of `load` actions, by path.
     pub(super) input_files: BTreeMap<String, Files>,
     /// One pool of shared files for all disks, because files can move between nodes.
-    pub(crate) shared: disk::SharedFiles,
+    pub(crate) shared_files: disk::SharedFiles,
     /// The number of storage tool runs so far. Each run generates ids from its own random stream.
-    pub(super) formats: u32,
+    pub(super) format_count: u32,
     pub(crate) effects: Effects,
     pub(super) open_requests: BTreeMap<u32, (NodeId, String, CommandKind)>,
     /// `None` if the last request command did not send a request.
@@ -63,14 +63,14 @@ pub struct Run {
     unrecorded_responses: Vec<AdminResponse>,
     output: Vec<ActionOutput>,
     trace_events: u64,
-    pub(super) turns: u64,
+    pub(super) iterations: u64,
     /// The time that a stopped run reports, although its world no longer advances.
-    pub(super) skipped_to: Option<Time>,
-    pub(super) light_brokers: RegisteredBrokers,
+    pub(super) time_after_stop: Option<Time>,
+    pub(super) machineless_brokers: RegisteredBrokers,
     /// See [`Self::stop_at`].
     pub(super) horizon: Time,
     pub(super) stops_at_endless_loop: bool,
-    /// The span of the first metadata request, and the numbers of checked and of sent requests before it.
+    /// The span of the first command that changes metadata, and the numbers of requests checked by LIN-3 and sent before it.
     pub(super) first_admin_request: Option<(Span, (u64, u64))>,
     pub(super) event_stats: EventStats,
     /// The releases whose real Kafka jars have run a tool or a node.
@@ -100,9 +100,9 @@ impl Run {
         }
         configure_jitter(&mut world, &spec);
         let mut placeholders = IdPlaceholders::default();
-        placeholders.cluster(super::setting::CLUSTER_ID);
+        placeholders.add_cluster_id(super::setting::CLUSTER_ID);
         Run {
-            shared: super::sharing::pool(&mut world),
+            shared_files: super::sharing::pool(&mut world),
             world,
             observer: if spec.is_pedantic {
                 Observer::strict(invariants::Invariants::pedantic())
@@ -116,7 +116,7 @@ impl Run {
             copies: BTreeMap::new(),
             backups: BTreeMap::new(),
             input_files: BTreeMap::new(),
-            formats: 0,
+            format_count: 0,
             effects: Effects::default(),
             open_requests: BTreeMap::new(),
             last_request: None,
@@ -124,9 +124,9 @@ impl Run {
             unrecorded_responses: Vec::new(),
             output: Vec::new(),
             trace_events: 0,
-            turns: 0,
-            skipped_to: None,
-            light_brokers: RegisteredBrokers::default(),
+            iterations: 0,
+            time_after_stop: None,
+            machineless_brokers: RegisteredBrokers::default(),
             horizon: Time::MAX,
             stops_at_endless_loop: false,
             first_admin_request: None,
@@ -201,7 +201,6 @@ impl Run {
         self.spec.change_rules(change);
     }
 
-    /// Adds a custom invariant, which is checked from now on.
     pub fn add_invariant(&mut self, invariant: impl CustomInvariant + 'static) {
         self.observer.add_invariant(invariant);
     }
@@ -228,7 +227,7 @@ impl Run {
         self.observer.audit(&self.world, &readers);
     }
 
-    /// Provides the files for a path that `load` and `write` use.
+    /// Provides the files that a `load` or `write` command with this `path` reads.
     pub fn add_input_files(&mut self, path: &str, files: Files) {
         self.input_files.insert(path.to_owned(), files);
     }
@@ -270,14 +269,14 @@ impl Run {
         if !self.world.has_trace() {
             return;
         }
-        for (at, node, event) in self.world.take_trace() {
+        for (at, node, traced) in self.world.take_trace() {
             self.trace_events += 1;
-            self.observer.record(at, node, JournalEvent::Saw(event));
+            self.observer.record(at, node, JournalEvent::Saw(traced));
         }
     }
 
     pub(super) fn observe_touched(&mut self) -> Option<NodeId> {
-        let touched = self.world.touched_machine().map(Machine::id);
+        let event_node = self.world.touched_machine().map(Machine::id);
         if self
             .world
             .touched_machine()
@@ -290,11 +289,11 @@ impl Run {
             self.observer
                 .observe_after(self.world.now(), machine, self.world.touched_thread());
             self.effects.overlaps.on_event(machine, self.world.now());
-            self.light_brokers.publish(self.world.now(), machine);
+            self.machineless_brokers.publish(self.world.now(), machine);
         } else {
             self.record_responses();
         }
-        touched
+        event_node
     }
 
     fn record_responses(&mut self) {
@@ -302,8 +301,8 @@ impl Run {
             if let Some((node, command, kind)) = self.open_requests.remove(&number) {
                 self.report_completion(number, Some((node, &command)), &response);
                 self.report_response(number, node, &response);
-                self.record_response_code(number, code(&response));
-                let outcome = (describe(&response), code(&response));
+                self.record_response_code(number, response_code(&response));
+                let outcome = (describe(&response), response_code(&response));
                 self.observer.record_response(
                     self.world.now(),
                     node,
@@ -311,10 +310,11 @@ impl Run {
                     outcome,
                 );
                 self.responses.push((command, response));
-            } else if !self
-                .light_brokers
-                .deliver_response(self.world.now(), number, &response)
-            {
+            } else if !self.machineless_brokers.deliver_response(
+                self.world.now(),
+                number,
+                &response,
+            ) {
                 self.report_completion(number, None, &response);
                 self.unrecorded_responses.push(response);
             }
@@ -336,7 +336,7 @@ impl Run {
         &self.observer
     }
 
-    /// The results of the checks other than violations.
+    /// What the invariant checks recorded besides violations, such as process exits and skipped checks.
     pub fn remarks(&self) -> Remarks {
         let mut remarks = self.observer.invariants().remarks();
         let has_lost_tail = self.world.has_lost_unsynced_tail();
@@ -357,10 +357,9 @@ impl Run {
 
     /// Simulated time since the run began.
     pub fn now(&self) -> Time {
-        self.skipped_to.unwrap_or(self.world.now())
+        self.time_after_stop.unwrap_or(self.world.now())
     }
 
-    /// The placeholders, such as `<dir 1>`, that replace random ids in output.
     pub fn placeholders(&self) -> &IdPlaceholders {
         &self.placeholders
     }
@@ -376,8 +375,8 @@ impl Run {
     }
 
     /// The number of event loop iterations so far.
-    pub(crate) fn turns(&self) -> u64 {
-        self.turns
+    pub(crate) fn iterations(&self) -> u64 {
+        self.iterations
     }
 
     pub(crate) fn set_echo(&mut self, echo: super::Echo) {
@@ -395,7 +394,7 @@ impl Run {
     /// Whether the latest response to an admin request reports success.
     pub fn last_request_succeeded(&self) -> bool {
         let last = self.responses.last();
-        last.is_some_and(|(_, response)| code(response) == ResponseCode::NONE)
+        last.is_some_and(|(_, response)| response_code(response) == ResponseCode::NONE)
     }
 
     /// The hash of the run. It covers every event, the resulting states, and the violations.
@@ -430,15 +429,13 @@ impl Run {
     pub fn fingerprint(&self, into: &mut Fingerprint) {
         self.world.fingerprint(into);
         self.observer.fingerprint(into);
-        into.add(&(&self.open_requests, &self.light_brokers));
+        into.add(&(&self.open_requests, &self.machineless_brokers));
     }
 
     /// The output of the actions since the last call.
     pub fn take_output(&mut self) -> Vec<ActionOutput> {
         std::mem::take(&mut self.output)
     }
-
-    // ── Helpers for the actions in other modules ────────────────────────────────────────────────────────────────────
 
     /// Adds a declaration to the specification without reconfiguring any machine.
     pub fn record_declaration(&mut self, declaration: &Declaration) {
@@ -453,7 +450,7 @@ impl Run {
         self.output.push(ActionOutput::Line(line.into()));
     }
 
-    /// Reports that an action has no effect.
+    /// Records that an action has no effect, and warns about it.
     pub(crate) fn warn(&mut self, span: &Span, why: String) {
         self.effects.span = span.clone();
         self.effects.record(Effect::None, || why.clone());

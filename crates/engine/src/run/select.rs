@@ -39,7 +39,7 @@ impl Run {
         self.world.machine(id)?.process()
     }
 
-    /// The selected nodes; empty if no node has this role.
+    /// The nodes that `selector` matches now. A node number is returned even if no such node exists.
     pub fn select(&self, selector: NodeSelector) -> Vec<NodeId> {
         if let NodeSelector::Number(id) = selector {
             return vec![id];
@@ -70,7 +70,7 @@ impl Run {
         }
     }
 
-    /// The nodes of several selectors without duplicates, in the written order.
+    /// The nodes of several selectors without duplicates, in the order of the selectors.
     pub fn select_all(&self, nodes: &Nodes) -> Vec<NodeId> {
         let mut selected = Vec::new();
         for selector in &nodes.0 {
@@ -98,7 +98,7 @@ impl Run {
         self.processes().filter(follows).map(NodeView::id).min()
     }
 
-    /// The internals of the current leader; `None` if there is none, or if it runs Kafka's jars instead of the model.
+    /// The simulated node of the current leader; `None` if there is none, or if it runs Kafka's jars instead of the model.
     pub fn leading_node(&self) -> Option<&node::Node> {
         self.leading_process()?.model()
     }
@@ -120,18 +120,16 @@ impl Run {
         self.active_process().map(NodeView::id)
     }
 
-    /// Whether the configuration of a node has a role.
     pub fn has_role(&self, id: NodeId, role: ProcessRole) -> bool {
         self.machine(id)
             .is_some_and(|machine| machine.has_role(role))
     }
 
-    /// The internals of the [active](Self::active) controller; `None` if there is none, or if it runs Kafka's jars.
+    /// The simulated node of the [active](Self::active) controller; `None` if there is none, or if it runs Kafka's jars.
     pub fn active_node(&self) -> Option<&node::Node> {
         self.active_process()?.model()
     }
 
-    /// The process of the [active](Self::active) controller.
     pub fn active_process(&self) -> Option<NodeView<'_>> {
         let active = self.processes().filter(|node| is_active(*node));
         active.max_by_key(|node| node.epoch())
@@ -150,7 +148,7 @@ impl Run {
 
 /// Whether a controller leads and has completed its activation.
 pub(crate) fn is_active(node: NodeView<'_>) -> bool {
-    let claimed = node.claim_epoch();
+    let claimed_epoch = node.claim_epoch();
     let latest = node.activations().last();
-    claimed.is_some() && claimed == latest.map(|activation| activation.epoch)
+    claimed_epoch.is_some() && claimed_epoch == latest.map(|activation| activation.epoch)
 }

@@ -19,7 +19,7 @@ pub use crate::compat::Setting;
 
 /// The cluster id in all scenarios.
 pub const CLUSTER_ID: &str = "c2NlbmFyaW8tY2x1c3Rlcg";
-const PORT: u16 = 9093;
+const CONTROLLER_PORT: u16 = 9093;
 const BROKER_PORT: u16 = 9092;
 /// The directory of the metadata log on every node.
 pub const DIRECTORY: &str = "/data";
@@ -40,16 +40,15 @@ pub struct ClusterSpec {
     pub quorum: QuorumKind,
     /// The initial time of every node's clock, in ms since 1970.
     pub clock_ms: i64,
-    /// Whether each message has its own random delay.
     pub delays: Delays,
     /// If set, transactions are split into batches of this many records.
     pub small_appends: Option<u32>,
     /// Whether messages are encoded and decoded.
     pub wire: Wire,
-    /// Rules that are varied to test whether they affect the run.
+    /// Release rules that are given another value, to test whether they affect the run.
     pub variation: Variation,
     pub(crate) echo: Echo,
-    /// The version of the scenario; 1 if the run has none.
+    /// The language version of the scenario; 1 for a run without a scenario.
     pub(crate) version: u32,
     /// Whether the run may use `start-broker`, which simulates a broker without a machine.
     pub(crate) may_start_brokers: bool,
@@ -60,7 +59,7 @@ pub struct ClusterSpec {
     /// The default release for running and formatting.
     release: Release,
     /// A release for all processes, which overrides the scenario.
-    pub(super) forced: Option<Release>,
+    pub(super) forced_release: Option<Release>,
     /// The declared releases that run on Kafka's jars. Each replaces the modelled release of the same name in later commands.
     jar_releases: Vec<Release>,
     /// The known bugs that declarations add or remove, in order.
@@ -126,7 +125,7 @@ impl Default for ClusterSpec {
             is_pedantic: false,
             format_seed: None,
             release: Release::V4_4_0,
-            forced: None,
+            forced_release: None,
             jar_releases: Vec::new(),
             declared_bugs: Vec::new(),
             forced_bugs: BugOverrides::default(),
@@ -141,10 +140,10 @@ impl ClusterSpec {
     /// Uses this release for every process, even if an action specifies another one.
     pub fn force_release(&mut self, release: Release) {
         self.bind(release);
-        self.forced = Some(release);
+        self.forced_release = Some(release);
     }
 
-    /// Binds a release name to these jars for later commands.
+    /// If `release` has jars, makes later commands that name it run on them.
     pub(super) fn bind(&mut self, release: Release) {
         self.jar_releases.extend(release.runner().map(|_| release));
     }
@@ -260,7 +259,11 @@ impl ClusterSpec {
 
     /// The release of a process: the forced release, or else the release in the command, or else the default.
     pub fn process_release(&self, explicit_release: Option<Release>) -> Release {
-        self.resolve_jars(self.forced.or(explicit_release).unwrap_or(self.release))
+        self.resolve_jars(
+            self.forced_release
+                .or(explicit_release)
+                .unwrap_or(self.release),
+        )
     }
 
     fn resolve_jars(&self, release: Release) -> Release {
@@ -315,15 +318,15 @@ impl ClusterSpec {
         rules
     }
 
-    /// Checks that the `RULE=BEHAVIOUR` overrides are valid for a release.
+    /// Checks that the `RULE=BEHAVIOUR` overrides are valid for a release. Skips the check if `forced_bugs` removes such an override.
     pub(crate) fn check_rules(&self, release: Release, span: &Span) -> Result<(), Problem> {
         let mut added = self
             .declared_bugs
             .iter()
             .map(|(_, id)| id)
             .chain(&self.forced_bugs.with);
-        let is_suspended = self.forced_bugs.without.iter().any(|id| id.contains('='));
-        if is_suspended || !added.any(|id| id.contains('=')) {
+        let has_removed_override = self.forced_bugs.without.iter().any(|id| id.contains('='));
+        if has_removed_override || !added.any(|id| id.contains('=')) {
             return Ok(());
         }
         let hint = "`with` and --rule change every release; --with RELEASE+RULE=BEHAVIOUR changes only that one";
@@ -350,7 +353,7 @@ impl ClusterSpec {
         key
     }
 
-    /// Parses a configuration. The result is cached, because all seeds of a profile share a few configurations.
+    /// Parses a configuration. The result is cached, because all runs of a seed sweep share a few configurations.
     pub(super) fn parse_config(
         &self,
         release: Release,
@@ -411,11 +414,11 @@ impl ClusterSpec {
 
     /// Whether any declaration enables auto-join, with which controllers request voter changes themselves.
     pub(super) fn has_auto_join(&self) -> bool {
-        let joins = |property: &SetProperty| {
+        let enables_auto_join = |property: &SetProperty| {
             property.key == "controller.quorum.auto.join.enable"
                 && property.value.as_deref() == Some("true")
         };
-        self.properties.iter().any(joins)
+        self.properties.iter().any(enables_auto_join)
     }
 
     /// The span of the declaration with the longest key that the error mentions, or else of the last declaration.
@@ -427,7 +430,7 @@ impl ClusterSpec {
         culprit.map_or(self.span.clone(), |property| property.span.clone())
     }
 
-    /// A node's `server.properties`, as a release reads them.
+    /// A node's `server.properties`, as parsed by `release`.
     ///
     /// # Errors
     ///
@@ -457,9 +460,9 @@ fn push_text(key: &mut Vec<u8>, text: &str) {
     key.extend(text.as_bytes());
 }
 
-/// The address of a node's controller listener.
+/// The `host:port` of a node's controller listener.
 pub fn address(node: NodeId) -> String {
-    format!("node-{node}:{PORT}")
+    format!("node-{node}:{CONTROLLER_PORT}")
 }
 
 /// A minimal `server.properties` for a controller.

@@ -6,7 +6,7 @@ thread_local! {
     static SHOULD_STOP: Cell<fn() -> bool> = const { Cell::new(|| false) };
 }
 
-/// The number of events between two checks for a stop.
+/// The number of event loop iterations between two calls of [`must_stop`].
 pub(super) const STOP_CHECK_INTERVAL: u64 = 256;
 
 /// Calls `work` on this thread. Every simulation that the closure starts is interrupted soon after `should_stop` returns true.
@@ -26,7 +26,7 @@ impl Drop for Restore {
     }
 }
 
-/// Whether [`until_stopped`] ends the run. Inside [`determinism::unless_stopped`], a stop unwinds the stack instead.
+/// Calls the `should_stop` given to [`until_stopped`]. Inside [`determinism::unless_stopped`], a stop unwinds the stack instead.
 pub(super) fn must_stop() -> bool {
     determinism::unwind_if_stopped();
     SHOULD_STOP.get()()
@@ -49,9 +49,9 @@ mod tests {
     #[test]
     fn a_stop_interrupts_a_loop_without_events() {
         let mut run = Run::new(ClusterSpec::default()).unwrap();
-        run.turns = 1;
-        let rounds = || (0..1_000).for_each(|_| run.run_for(Time::from_secs(1)));
-        assert_eq!(unless_stopped(|| true, rounds), None);
+        run.iterations = 1;
+        let idle_loop = || (0..1_000).for_each(|_| run.run_for(Time::from_secs(1)));
+        assert_eq!(unless_stopped(|| true, idle_loop), None);
     }
 
     #[test]

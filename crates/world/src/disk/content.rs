@@ -29,7 +29,8 @@ impl FileContent {
     /// Appends bytes. If they directly follow the last extent in one of the `shared` buffers, that extent grows instead.
     pub(super) fn append_shared(&mut self, bytes: &Bytes, shared: &SharedFiles) {
         if let Some(last) = self.extents.last_mut()
-            && let Some((2, joined)) = shared.join([&*last, bytes])
+            && let Some((part_count, joined)) = shared.join([&*last, bytes])
+            && part_count == 2
         {
             *last = joined;
             self.size += bytes.len() as u64;
@@ -42,10 +43,10 @@ impl FileContent {
     pub(super) fn truncate(&mut self, size: u64) {
         while self.size > size {
             let last = self.extents.pop().expect("a file with bytes has an extent");
-            let before = self.size - last.len() as u64;
-            self.size = before;
-            if before < size {
-                self.append(last.slice(..(size - before) as usize));
+            let extent_start = self.size - last.len() as u64;
+            self.size = extent_start;
+            if extent_start < size {
+                self.append(last.slice(..(size - extent_start) as usize));
             }
         }
     }

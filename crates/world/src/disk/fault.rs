@@ -12,12 +12,11 @@ pub enum FaultEffect {
     Fail(String),
     /// A sync succeeds, and does nothing.
     IgnoreSync,
-    /// A read returns one flipped bit. The value is its index, modulo the number of bits read.
+    /// A read returns its data with one bit flipped. The value is the index of that bit, modulo the number of bits read.
     FlipBit(u64),
 }
 
 impl FaultEffect {
-    /// A short name for reports.
     #[doc(hidden)]
     pub fn name(&self) -> &'static str {
         match self {

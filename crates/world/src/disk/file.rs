@@ -20,7 +20,7 @@ pub(super) struct File {
 /// The content of a file that survives a power loss.
 #[derive(Clone, Debug)]
 pub(super) enum DurableContent {
-    /// The first bytes of the current content, because data was only appended since the last sync.
+    /// This many leading bytes of the current content, because data was only appended since the last sync.
     Prefix(u64),
     /// The content at the last sync. The file has since been truncated to `min_size` bytes.
     Truncated {

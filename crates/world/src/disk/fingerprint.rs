@@ -11,12 +11,12 @@ impl SimDisk {
             names,
             durable_names,
             files,
-            unsynced_names,
+            unsynced_entries,
             faults,
             errors,
             truncated,
             crash_at_operation,
-            state,
+            crash_state,
             ignores_sync,
             pending_flip,
             disk_state,
@@ -34,22 +34,22 @@ impl SimDisk {
             operation_log: _,
         } = self;
         let mut file_ids: Vec<FileId> = Vec::new();
-        let changes = unsynced_names
+        let changes = unsynced_entries
             .iter()
             .flatten()
-            .map(|(path, name)| (path, *name));
+            .map(|(path, entry)| (path, *entry));
         let entries = names
             .iter()
             .chain(durable_names)
-            .map(|(path, name)| (path, Some(*name)));
+            .map(|(path, entry)| (path, Some(*entry)));
         hasher.add(&(
             names.len(),
             durable_names.len(),
-            unsynced_names.iter().map(Vec::len).collect::<Vec<_>>(),
+            unsynced_entries.iter().map(Vec::len).collect::<Vec<_>>(),
         ));
-        for (path, name) in entries.chain(changes) {
+        for (path, entry) in entries.chain(changes) {
             hasher.add_bytes(path.as_bytes());
-            match name {
+            match entry {
                 Some(DirEntry::File(id)) => {
                     let index = file_ids.iter().position(|known| *known == id);
                     hasher.add(&index);
@@ -69,7 +69,7 @@ impl SimDisk {
             faults,
             errors,
             operations_until_crash,
-            state,
+            crash_state,
             ignores_sync,
             pending_flip,
             disk_state,

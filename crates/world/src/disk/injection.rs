@@ -36,7 +36,7 @@ impl SimDisk {
         path: &str,
         source: Option<&str>,
     ) -> Result<()> {
-        if self.state == CrashState::Crashed {
+        if self.crash_state == CrashState::Crashed {
             return Err(DiskError::Crash);
         }
         if let Some(operation_log) = &mut self.operation_log {
@@ -47,7 +47,7 @@ impl SimDisk {
             self.operations += 1;
             if self.crash_at_operation == Some(number) {
                 self.crash_at_operation = None;
-                self.state = CrashState::Crashed;
+                self.crash_state = CrashState::Crashed;
                 return Err(DiskError::Crash);
             }
         }
@@ -118,12 +118,12 @@ impl SimDisk {
         self.record_fault(effect.name(), operation);
         match effect {
             FaultEffect::Crash => {
-                self.state = CrashState::Crashed;
+                self.crash_state = CrashState::Crashed;
                 Err(DiskError::Crash)
             }
             FaultEffect::PowerLoss(seed) => {
                 self.lose_unsynced(seed.map(Rng::from_seed));
-                self.state = CrashState::Crashed;
+                self.crash_state = CrashState::Crashed;
                 Err(DiskError::Crash)
             }
             FaultEffect::IgnoreSync => {

@@ -1,7 +1,7 @@
 //! The disk of a simulated machine: written data, durable data, and faults.
 //!
 //! Reading order: [`SimDisk`] (file names and contents, written and durable), `operations` (the implementation of the
-//! disk trait), `file` (one file, written and durable), `content` (its bytes as shared byte strings), `sharing` (input files
+//! disk trait), `file` (one file, written and durable), `content` (its bytes as a list of extents), `sharing` (input files
 //! that several disks have in common), `view` (read-only inspection), [`DiskFault`]
 //! (an operation at which the process dies or gets an error), [`DiskState`] (a disk that is full, read-only or slow).
 

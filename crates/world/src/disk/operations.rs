@@ -14,9 +14,9 @@ impl Disk for SimDisk {
         self.check_faults(Operation::List, dir)?;
         self.require_directory(Operation::List, dir)?;
         let prefix = prefix_of(dir);
-        let entries = children(&self.names, &prefix).map(|(path, name)| Entry {
+        let entries = children(&self.names, &prefix).map(|(path, entry)| Entry {
             name: path[prefix.len()..].to_owned(),
-            kind: match name {
+            kind: match entry {
                 DirEntry::Directory => EntryKind::Directory,
                 DirEntry::File(id) => EntryKind::File {
                     size: self.files.get(id).map_or(0, |file| file.written.size()),

@@ -12,14 +12,14 @@ use super::sim_disk::SimDisk;
 
 impl SimDisk {
     /// Makes all segments and checkpoints of these disks [shared files](SharedFiles). A file that is equal to another one of the
-    /// same name, or a prefix of it, becomes a slice of that file, so it needs no memory and no index of its own. Call this before
+    /// same name, or a prefix of it, becomes a slice of that file, so it needs no memory and no batch index of its own. Call this before
     /// the first run, because it discards the cached indexes of the files.
     pub fn share_files<'a>(disks: impl IntoIterator<Item = &'a mut SimDisk>) {
         let mut disks: Vec<&mut SimDisk> = disks.into_iter().collect();
         let mut files = Vec::new();
         for (disk_index, disk) in disks.iter().enumerate() {
-            for (path, name) in disk.names.iter().filter(|(path, _)| is_shareable(path)) {
-                if let (DirEntry::File(id), Some(content)) = (name, disk.peek(path)) {
+            for (path, entry) in disk.names.iter().filter(|(path, _)| is_shareable(path)) {
+                if let (DirEntry::File(id), Some(content)) = (entry, disk.peek(path)) {
                     files.push((path::file_name(path).to_owned(), disk_index, *id, content));
                 }
             }
@@ -29,10 +29,10 @@ impl SimDisk {
         let mut buffers_by_name: BTreeMap<String, Vec<Bytes>> = BTreeMap::new();
         for (name, disk_index, id, mut content) in files {
             let buffers = buffers_by_name.entry(name).or_default();
-            let contains = |longer: &&Bytes| {
+            let has_content_as_prefix = |longer: &&Bytes| {
                 longer.as_ptr() == content.as_ptr() || longer.starts_with(&content)
             };
-            if let Some(longer) = buffers.iter().find(contains) {
+            if let Some(longer) = buffers.iter().find(has_content_as_prefix) {
                 content = longer.slice(..content.len());
             } else {
                 shared.insert(&content);

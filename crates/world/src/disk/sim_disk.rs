@@ -18,7 +18,7 @@ use super::names::{DirEntry, descendants, is_root, is_shareable, normalize, pref
 /// `sync_dir` of their directory. A truncation is durable after the next sync of any file, with all earlier directory changes.
 /// Directories themselves are always durable, because Kafka never syncs a parent of its log directories.
 ///
-/// A fault ([`Self::arm`]) happens at a chosen operation. After [`super::FaultEffect::Crash`], every operation fails with
+/// A fault ([`Self::arm`]) fires at a chosen operation. After [`super::FaultEffect::Crash`], every operation fails with
 /// [`DiskError::Crash`] until [`Self::recover`], so that the process unwinds.
 #[derive(Clone, Debug, Default)]
 pub struct SimDisk {
@@ -30,25 +30,23 @@ pub struct SimDisk {
     pub(super) unlinked: Vec<FileId>,
     pub(super) shared: SharedFiles,
     /// The directory entry changes that no `sync_dir` has made durable yet, in order.
-    pub(super) unsynced_names: Vec<EntryChange>,
+    pub(super) unsynced_entries: Vec<EntryChange>,
     /// The paths whose durable entry may differ from the current one.
     pub(super) changed_paths: Vec<Arc<str>>,
     pub(super) next_file: FileId,
     pub(super) faults: Vec<DiskFault>,
     pub(super) fired_faults: Vec<(&'static str, Operation)>,
     pub(super) errors: u64,
-    /// The number of operations that `disk_state` has delayed or refused.
     pub(super) degraded_operations: u64,
-    /// The number of injected bit flips that had no effect.
     pub(super) ineffective_flips: u64,
     pub(super) operations: u64,
     pub(super) changes: Changes,
     /// The files that were truncated since the last sync of any file.
     pub(super) truncated: Vec<FileId>,
-    /// The recorded operations since the last call of `take_recorded_operations`, if recording is enabled.
+    /// The operations since the last call of `take_recorded_operations`; `None` unless recording is enabled.
     pub(super) operation_log: Option<Vec<(Operation, Arc<str>)>>,
     pub(super) crash_at_operation: Option<u64>,
-    pub(super) state: CrashState,
+    pub(super) crash_state: CrashState,
     /// Whether the current sync does nothing.
     pub(super) ignores_sync: bool,
     /// The bit that the current read flips.
@@ -85,7 +83,7 @@ impl SimDisk {
         self.faults.iter().any(has_same_target)
     }
 
-    /// The faults that have not happened yet, in the order of [`Self::arm`].
+    /// The faults that have not fired yet, in the order of [`Self::arm`].
     pub fn armed_faults(&self) -> &[DiskFault] {
         &self.faults
     }
@@ -159,7 +157,7 @@ impl SimDisk {
 
     /// Allows operations again after a crash.
     pub fn recover(&mut self) {
-        self.state = CrashState::Up;
+        self.crash_state = CrashState::Up;
     }
 
     /// Simulates a power loss: only durable data stays.
@@ -175,12 +173,12 @@ impl SimDisk {
 
     pub(super) fn lose_unsynced(&mut self, mut rng: Option<Rng>) {
         self.changes.invalidate(self.operations);
-        let changes = std::mem::take(&mut self.unsynced_names);
+        let changes = std::mem::take(&mut self.unsynced_entries);
         let mut dir_changes_survive = changes.is_empty();
         if let Some(rng) = &mut rng {
             let surviving = rng.below(changes.len() as u64 + 1) as usize;
             dir_changes_survive = surviving == changes.len();
-            self.persist_names(changes.into_iter().take(surviving));
+            self.persist_entries(changes.into_iter().take(surviving));
         }
         self.names = self.durable_names.clone();
         self.changed_paths.clear();
@@ -199,7 +197,7 @@ impl SimDisk {
         }
         self.changed_paths
             .extend(change.iter().map(|(path, _)| path.clone()));
-        self.unsynced_names.push(change);
+        self.unsynced_entries.push(change);
     }
 
     /// Makes the entries of `dir` durable.
@@ -209,19 +207,19 @@ impl SimDisk {
             .extract_if(.., |path| paths::parent(path) == dir)
         {
             self.changes.record(&path, self.operations, false);
-            if let Some(name) = self.names.get(&path) {
-                self.durable_names.insert(path, *name);
+            if let Some(entry) = self.names.get(&path) {
+                self.durable_names.insert(path, *entry);
             } else if self.durable_names.remove(&path) == Some(DirEntry::Directory) {
                 // Removing a directory also removes its contents.
-                for entry in descendants(&self.durable_names.clone(), &prefix_of(&path)) {
-                    self.durable_names.remove(entry.0);
+                for (descendant, _) in descendants(&self.durable_names.clone(), &prefix_of(&path)) {
+                    self.durable_names.remove(descendant);
                 }
             }
         }
-        for change in &mut self.unsynced_names {
+        for change in &mut self.unsynced_entries {
             change.retain(|(path, _)| paths::parent(path) != dir);
         }
-        self.unsynced_names.retain(|change| !change.is_empty());
+        self.unsynced_entries.retain(|change| !change.is_empty());
     }
 
     /// Makes pending truncations durable after any sync. A journaling file system writes metadata in order, so pending
@@ -231,23 +229,23 @@ impl SimDisk {
         pending.retain(|id| self.files.get(id).is_some_and(File::is_truncated));
         if !pending.is_empty() {
             self.changes.invalidate(self.operations);
-            let changes = std::mem::take(&mut self.unsynced_names);
-            self.persist_names(changes);
+            let changes = std::mem::take(&mut self.unsynced_entries);
+            self.persist_entries(changes);
             for id in pending {
                 self.file_mut(id).sync_truncation();
             }
         }
     }
 
-    fn persist_names(&mut self, changes: impl IntoIterator<Item = EntryChange>) {
-        for (path, name) in changes.into_iter().flatten() {
+    fn persist_entries(&mut self, changes: impl IntoIterator<Item = EntryChange>) {
+        for (path, entry) in changes.into_iter().flatten() {
             // The parent directory may have been removed and created again, and only the removal is among the changes.
             let dir = paths::parent(&path);
-            if name.is_some() && !is_root(dir) && !self.durable_names.contains_key(dir) {
+            if entry.is_some() && !is_root(dir) && !self.durable_names.contains_key(dir) {
                 self.durable_names.insert(dir.into(), DirEntry::Directory);
             }
-            match name {
-                Some(name) => self.durable_names.insert(path, name),
+            match entry {
+                Some(entry) => self.durable_names.insert(path, entry),
                 None => self.durable_names.remove(&path),
             };
         }
@@ -257,7 +255,7 @@ impl SimDisk {
     pub fn sync_all(&mut self) {
         self.changes.invalidate(self.operations);
         self.durable_names = self.names.clone();
-        self.unsynced_names.clear();
+        self.unsynced_entries.clear();
         self.changed_paths.clear();
         self.drop_unnamed_files();
         let unsynced = self
@@ -290,7 +288,7 @@ impl SimDisk {
     pub fn files_below(&mut self, dir: &str) -> Vec<(String, Bytes)> {
         let prefix = prefix_of(&normalize(dir));
         let files: Vec<(String, FileId)> = descendants(&self.names, &prefix)
-            .filter_map(|(path, name)| match name {
+            .filter_map(|(path, entry)| match entry {
                 DirEntry::File(id) => Some((path[prefix.len()..].to_owned(), *id)),
                 DirEntry::Directory => None,
             })
@@ -348,16 +346,18 @@ impl SimDisk {
 
     pub(super) fn drop_unnamed_files(&mut self) {
         for id in std::mem::take(&mut self.unlinked) {
-            let name = Some(DirEntry::File(id));
+            let file_entry = Some(DirEntry::File(id));
             let paths = self.files.get(&id).map_or(&[][..], |file| &file.paths);
             let is_in = |names: &OrdMap<Arc<str>, DirEntry>| {
-                paths.iter().any(|path| names.get(path).copied() == name)
+                paths
+                    .iter()
+                    .any(|path| names.get(path).copied() == file_entry)
             };
             if is_in(&self.names) {
                 continue;
             }
-            let mut unsynced = self.unsynced_names.iter().flatten();
-            if is_in(&self.durable_names) || unsynced.any(|(_, entry)| *entry == name) {
+            let mut unsynced = self.unsynced_entries.iter().flatten();
+            if is_in(&self.durable_names) || unsynced.any(|(_, entry)| *entry == file_entry) {
                 self.unlinked.push(id);
             } else {
                 self.files.remove(&id);

@@ -89,7 +89,7 @@ fn a_power_loss_before_a_sync_loses_the_append() {
 }
 
 #[test]
-fn an_unsynced_truncation_is_undone() {
+fn a_power_loss_undoes_an_unsynced_truncation() {
     let mut d = disk();
     d.put("/d/a", Bytes::from_static(b"synced"));
     d.truncate("/d/a", 2).unwrap();
@@ -172,7 +172,7 @@ fn a_slow_disk_takes_time_for_every_operation() {
 }
 
 #[test]
-fn one_read_returns_a_wrong_bit() {
+fn a_bit_flip_corrupts_only_one_read() {
     let mut disk = disk();
     disk.put("/d/log", Bytes::from_static(b"aaaa"));
     let pattern = NamePattern::new("log");
@@ -187,7 +187,7 @@ fn one_read_returns_a_wrong_bit() {
 }
 
 #[test]
-fn a_fault_at_a_rename_can_use_either_name() {
+fn a_fault_at_a_rename_matches_the_source_or_the_target() {
     for (name, fires) in [("a.part", true), ("a", true), ("b", false)] {
         let mut d = disk();
         d.create("/d/a.part").unwrap();
@@ -199,7 +199,7 @@ fn a_fault_at_a_rename_can_use_either_name() {
 }
 
 #[test]
-fn appends_do_not_hide_other_changes() {
+fn only_appended_to_is_none_after_any_other_change() {
     let only_appended = |change: fn(&mut SimDisk)| {
         let (mut d, bytes) = (disk(), Bytes::from_static(b"one"));
         d.put("/d/a", bytes.clone());

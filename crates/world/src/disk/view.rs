@@ -71,7 +71,7 @@ impl SimDisk {
         }
     }
 
-    /// The current content of a file; `None` if it does not exist. This read triggers no fault.
+    /// The current content of a file; `None` if it does not exist.
     pub fn peek(&self, path: &str) -> Option<Bytes> {
         self.peek_from(path, 0)
     }
@@ -124,7 +124,7 @@ impl SimDisk {
             .range::<_, str>((Bound::Included(&*dir), Bound::Unbounded));
         names
             .take_while(move |(path, _)| path.starts_with(&*dir))
-            .filter_map(move |(path, name)| {
+            .filter_map(move |(path, entry)| {
                 let relative_path = &path[prefix_len..];
                 Some(FileView {
                     disk: self,
@@ -134,7 +134,7 @@ impl SimDisk {
                     } else {
                         relative_path.strip_prefix('/')?
                     },
-                    id: match name {
+                    id: match entry {
                         DirEntry::File(id) => *id,
                         DirEntry::Directory => return None,
                     },

@@ -1,4 +1,4 @@
-//! Performs `load`, `copy`, `put`, `remove`, `truncate`, `corrupt`, `wipe`, `swap` and `clone`.
+//! Performs `load`, `copy`, `put`, `remove`, `truncate`, `corrupt`, `wipe`, `swap`, `clone`, `back-up` and `restore`.
 
 use std::collections::BTreeSet;
 
@@ -27,14 +27,14 @@ impl Run {
             action,
             DiskAction::Format(_) | DiskAction::Copy { .. } | DiskAction::BackUp { .. }
         );
-        let before = self.disks().filter(|_| !skips_comparison);
+        let before = self.disks_for_comparison().filter(|_| !skips_comparison);
         self.perform_disk(action, span)?;
         self.report_if_unchanged(before);
         Ok(())
     }
 
-    /// Copies of all disks, if effects are tracked.
-    pub(super) fn disks(&self) -> Option<Vec<SimDisk>> {
+    /// Copies of all disks, for [`Self::report_if_unchanged`]; `None` if the run does not track whether commands have an effect.
+    pub(super) fn disks_for_comparison(&self) -> Option<Vec<SimDisk>> {
         let disks = self.machines().map(|machine| machine.disk().clone());
         self.effects.is_tracked.then(|| disks.collect())
     }
@@ -52,8 +52,8 @@ impl Run {
         }
     }
 
-    fn perform_disk(&mut self, disk: &DiskAction, span: &Span) -> Result<(), Problem> {
-        match disk {
+    fn perform_disk(&mut self, action: &DiskAction, span: &Span) -> Result<(), Problem> {
+        match action {
             DiskAction::Format(format) => self.format(format, span),
             DiskAction::Load { node, path, into } => {
                 self.load(node.value, path, into.as_deref(), span)
@@ -101,9 +101,9 @@ impl Run {
                 Ok(())
             }
             DiskAction::Swap(a, b) => {
-                let (first, other) = (self.disk_of(a.value), self.disk_of(b.value));
-                self.replace_disk(a.value, other, span)?;
-                self.replace_disk(b.value, first, span)
+                let (disk_a, disk_b) = (self.disk_of(a.value), self.disk_of(b.value));
+                self.replace_disk(a.value, disk_b, span)?;
+                self.replace_disk(b.value, disk_a, span)
             }
             DiskAction::BackUp { node, name } => {
                 let mut disk = self.disk_of(node.value);
@@ -165,7 +165,7 @@ impl Run {
         Ok(())
     }
 
-    /// Reports a command's change to a disk. `before` is the disk before the command.
+    /// Reports a command's change to a disk to the observer. `before` is the disk before the command.
     pub(super) fn report_disk_change(&mut self, id: NodeId, before: SimDisk, change: DiskChange) {
         let now = self.now();
         self.register_ids(id);
@@ -189,11 +189,11 @@ impl Run {
             return;
         };
         if let Some(cluster) = &meta.cluster_id {
-            self.placeholders.cluster(cluster);
+            self.placeholders.add_cluster_id(cluster);
             self.observer.record_cluster_id(id, cluster);
         }
         if let Some(directory) = meta.directory_id {
-            self.placeholders.directory(id, directory);
+            self.placeholders.add_directory_id(id, directory);
         }
     }
 
@@ -256,7 +256,7 @@ impl Run {
             self.warn(span, format!("{} does not exist", file.value));
             return Ok(());
         }
-        // The last process may have crashed at a disk operation.
+        // After an injected crash, the disk fails every operation until `recover`.
         disk.recover();
         let result = if has_no_children {
             disk::Disk::remove(disk, &path)
@@ -292,7 +292,7 @@ impl Run {
             let prefix = find_metadata_directory(&files, path)?;
             (SimDisk::new(), dir.to_owned(), prefix)
         };
-        disk.add_shared_files(&self.shared);
+        disk.add_shared_files(&self.shared_files);
         let mut count = 0;
         for (name, content) in &files {
             if let Some(relative_path) = name.strip_prefix(prefix.as_str()) {
@@ -300,7 +300,7 @@ impl Run {
                 count += 1;
             }
         }
-        self.shared.extend(&disk::Disk::shared_files(&disk));
+        self.shared_files.extend(&disk::Disk::shared_files(&disk));
         self.replace_disk(id, disk, span)?;
         self.print_line(format!("node {id}: {count} files"));
         Ok(())
@@ -345,7 +345,6 @@ fn find_metadata_directory(
     Ok(candidates.pop_first().unwrap_or_default())
 }
 
-/// The part of a file that remains after a truncation.
 fn truncate(content: &Bytes, keep: TruncateTo, file: &Spanned<FileRef>) -> Result<Bytes, Problem> {
     let too_short =
         |size: String| Problem::new(file.span.clone(), format!("{} has only {size}", file.value));

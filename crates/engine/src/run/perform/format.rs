@@ -19,8 +19,8 @@ use crate::run::effects::Effect;
 use crate::run::setting::{CLUSTER_ID, address};
 
 impl Run {
-    /// The configuration of a machine, as this release reads it.
-    fn config_read_by(&self, id: NodeId, release: Release) -> Result<NodeConfig, Problem> {
+    /// The configuration of a machine, as parsed by `release`.
+    fn config_for_release(&self, id: NodeId, release: Release) -> Result<NodeConfig, Problem> {
         let current = self.machine(id).map(Machine::config);
         match current.filter(|config| config.server().release == release) {
             Some(config) => Ok(config.clone()),
@@ -35,7 +35,7 @@ impl Run {
         for id in self.select_or_warn(&format.nodes, span) {
             self.ensure_down(id, span)?;
             let mut request = self.format_request(format);
-            // Brokers ignore the quorum option, so that `format all initial-controllers` formats them too.
+            // Omit the quorum option for broker-only nodes, so that `format all initial-controllers` can format them too.
             let is_controller = self.has_role(id, config::ProcessRole::Controller);
             if !is_controller {
                 request.quorum = QuorumFlag::None;
@@ -43,13 +43,13 @@ impl Run {
             if format.formatted == Some(ReformatPolicy::Again) {
                 self.replace_disk(id, SimDisk::new(), span)?;
             }
-            self.formats += 1;
-            let config = self.config_read_by(id, release)?;
-            let rng = self.format_rng(&format!("format {}", self.formats));
-            let directory =
+            self.format_count += 1;
+            let config = self.config_for_release(id, release)?;
+            let rng = self.format_rng(&format!("format {}", self.format_count));
+            let directory_id =
                 (format.voters == Some(FormatVoters::Standalone)).then(|| self.directory_id(id));
             let rules = self.spec.rules(release);
-            let was_empty = self.machine(id).and_then(meta_properties_of).is_none();
+            let was_blank = self.machine(id).and_then(meta_properties_of).is_none();
             let Some(disk) = self.world.disk_mut(id) else {
                 continue;
             };
@@ -58,14 +58,14 @@ impl Run {
                 config: config.server(),
                 request: &request,
                 rng,
-                directory,
+                directory_id,
             };
             let before = disk.clone();
             let result = tool.run(disk);
             let (message, effect) = (result.to_string(), result.effect());
             let (formatted_version, outcome) = match result {
                 ToolResult::Formatted(version) => (Some(version.version), Some(Ok(()))),
-                ToolResult::Refused(why) => (None, Some(Err(why)).filter(|_| was_empty)),
+                ToolResult::Refused(why) => (None, Some(Err(why)).filter(|_| was_blank)),
                 ToolResult::AlreadyFormatted | ToolResult::Failed(_) => (None, None),
             };
             disk.recover();
@@ -154,10 +154,10 @@ impl Run {
         let voters = self.spec.controllers.iter().map(|id| {
             let configured = self.machine(*id).and_then(|machine| {
                 let mut endpoints = machine.config().endpoints().iter();
-                endpoints.next().map(|(_, at)| at.to_string())
+                endpoints.next().map(|(_, endpoint)| endpoint.to_string())
             });
-            let at = configured.unwrap_or_else(|| address(*id));
-            format!("{id}@{at}:{}", self.directory_id(*id))
+            let endpoint = configured.unwrap_or_else(|| address(*id));
+            format!("{id}@{endpoint}:{}", self.directory_id(*id))
         });
         voters.collect::<Vec<_>>().join(",")
     }

@@ -14,7 +14,7 @@ use crate::observer::{checkpoint_content, legacy_records};
 use crate::run::Run;
 
 impl Run {
-    /// In strict mode, checks the result of formatting an empty disk against the reference model of `kafka-storage format`.
+    /// In strict mode, compares the tool's `outcome` with the reference model of `kafka-storage format`. `None` skips the comparison.
     pub(super) fn check_format(
         &mut self,
         id: NodeId,
@@ -25,9 +25,9 @@ impl Run {
         let Some(outcome) = outcome.filter(|_| self.spec.is_strict) else {
             return;
         };
-        let has_all_options =
+        let has_quorum_options =
             rules.storage.format_options == releases::storage::FormatOptions::FeaturesAndQuorum;
-        let Some(machine) = self.machine(id).filter(|_| has_all_options) else {
+        let Some(machine) = self.machine(id).filter(|_| has_quorum_options) else {
             return;
         };
         let mut options = FormatOptions::default();
@@ -41,8 +41,8 @@ impl Run {
         };
         options.release_version = format.metadata_version.as_deref();
         (options.features, options.users) = (&format.features, &format.scram);
-        let has_content = !format.features.is_empty() || !format.scram.is_empty();
-        let records = has_content.then(|| {
+        let adds_records = !format.features.is_empty() || !format.scram.is_empty();
+        let records = adds_records.then(|| {
             [
                 legacy_records(machine),
                 checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1,
@@ -88,15 +88,15 @@ impl Run {
             }
             (None, _) => version,
         };
-        let is_default = |name: &str| {
+        let keeps_default = |name: &str| {
             format
                 .features
                 .iter()
                 .all(|(requested, _)| requested != name)
         };
         let levels = rules.features.default_levels(version);
-        let levels =
-            levels.filter(|(name, level)| *level > 0 && *name != KRAFT_VERSION && is_default(name));
+        let levels = levels
+            .filter(|(name, level)| *level > 0 && *name != KRAFT_VERSION && keeps_default(name));
         let levels: Vec<(&str, i16)> = levels.chain([(METADATA_VERSION, version.0)]).collect();
         let Some(machine) = self.machine(id) else {
             return;

@@ -1,4 +1,4 @@
-//! Performs `clock` and `disk`.
+//! Performs `clock` (jumps, and drift in microseconds per second) and `disk` (a full, read-only or slow disk).
 
 use records::NodeId;
 use scenario::Span;

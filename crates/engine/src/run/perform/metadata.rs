@@ -1,4 +1,4 @@
-//! Turns a [`MetadataRequest`] into Kafka's request. Ids and epochs come from the leader's metadata.
+//! Converts a scenario's [`MetadataRequest`] (a change, not Kafka's Metadata API) to a controller request with the leader's ids and epochs.
 
 use bytes::Bytes;
 use image::MetadataImage;
@@ -29,7 +29,7 @@ fn raw_ids(brokers: &[NodeId]) -> Vec<i32> {
     brokers.iter().map(|id| id.0).collect()
 }
 
-fn epoch_of(image: &MetadataImage, broker: NodeId) -> i64 {
+fn broker_epoch(image: &MetadataImage, broker: NodeId) -> i64 {
     image
         .cluster()
         .broker(broker)
@@ -74,7 +74,7 @@ impl Run {
                 ref cordoned,
             } => ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
                 broker_id: broker,
-                broker_epoch: epoch_of(image, broker) - i64::from(is_stale),
+                broker_epoch: broker_epoch(image, broker) - i64::from(is_stale),
                 metadata_offset: node.high_watermark().filter(|_| !is_behind).unwrap_or(0) - 1,
                 wish: requested_state,
                 offline_log_dirs: Vec::from_iter(offline.map(|number| directory(broker, number))),
@@ -92,7 +92,7 @@ impl Run {
                 directory: number,
             } => ControllerRequest::AssignReplicas(AssignReplicas {
                 broker: broker.0,
-                broker_epoch: epoch_of(image, broker),
+                broker_epoch: broker_epoch(image, broker),
                 directories: vec![(
                     directory(broker, number),
                     vec![(topic_id(image, topic), vec![partition])],
@@ -101,7 +101,7 @@ impl Run {
             MetadataRequest::AllocateProducerIds(broker) => {
                 ControllerRequest::AllocateProducerIds {
                     broker,
-                    broker_epoch: epoch_of(image, broker),
+                    broker_epoch: broker_epoch(image, broker),
                 }
             }
             _ => {
@@ -120,7 +120,10 @@ impl Run {
         let current_id = record
             .filter(|_| incarnation == Incarnation::Same)
             .map(|record| record.incarnation_id);
-        let purpose = format!("broker {broker} after epoch {}", epoch_of(image, broker));
+        let purpose = format!(
+            "broker {broker} after epoch {}",
+            broker_epoch(image, broker)
+        );
         ControllerRequest::RegisterBroker(BrokerRegistration {
             broker_id: broker,
             incarnation_id: current_id.unwrap_or_else(|| self.seeded_id(&purpose)),
@@ -161,7 +164,10 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
         .filter(|leader| leader.0 >= 0);
     let sender = sender.or(leader).or(isr.first().copied())?;
     let skew = |epoch| i32::from(*wrong_epoch == Some(epoch));
-    let mut isr: Vec<(i32, i64)> = isr.iter().map(|id| (id.0, epoch_of(image, *id))).collect();
+    let mut isr: Vec<(i32, i64)> = isr
+        .iter()
+        .map(|id| (id.0, broker_epoch(image, *id)))
+        .collect();
     if let Some((_, epoch)) = isr.last_mut() {
         *epoch -= i64::from(skew(WrongEpoch::OldReplica));
     }
@@ -178,7 +184,7 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
     };
     Some(ControllerRequest::AlterPartition(AlterPartition {
         broker: sender.0,
-        broker_epoch: epoch_of(image, sender) - i64::from(skew(WrongEpoch::OldBroker)),
+        broker_epoch: broker_epoch(image, sender) - i64::from(skew(WrongEpoch::OldBroker)),
         form: TopicAddressing::ById,
         topics: vec![AlteredTopic {
             name: String::new(),
@@ -188,7 +194,7 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
     }))
 }
 
-/// Converts a request that needs no cluster state; `None` for other requests.
+/// Converts a request that needs no ids or epochs from the metadata image; `None` for other requests.
 fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
     Some(match request {
         MetadataRequest::CreateTopic {
@@ -199,9 +205,10 @@ fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
             configs,
             execution,
         } => {
-            let default = if assignments.is_empty() { 1 } else { -1 };
-            let partitions =
-                partitions.map_or(default, |count| i32::try_from(count).unwrap_or(i32::MAX));
+            let default_count = if assignments.is_empty() { 1 } else { -1 };
+            let partitions = partitions.map_or(default_count, |count| {
+                i32::try_from(count).unwrap_or(i32::MAX)
+            });
             let mut topic = ConfiguredTopic::new(NewTopic {
                 name,
                 partitions,

@@ -15,7 +15,6 @@ use crate::run::Run;
 use crate::run::effects::{Expectation, Impairment};
 use crate::run::phrase::Phrase;
 
-/// The link from each source to each target other than itself.
 fn links_between(sources: &[NodeId], targets: &[NodeId]) -> Vec<Direction> {
     let links_from = |from| targets.iter().map(move |&to| Direction { from, to });
     let links = sources.iter().copied().flat_map(links_from);
@@ -46,7 +45,7 @@ impl Run {
         }
     }
 
-    /// Registers the impairment as pending until it affects a message. Must be called before the network is changed.
+    /// Records that the impairment should affect a message, so that an ineffective command is reported. Must precede the change.
     fn expect_impairment(&mut self, directions: &[Direction], impairment: Impairment) {
         let network = self.world.network();
         let is_new = |direction: &&Direction| !impairment.is_in_force(network, **direction);
@@ -112,7 +111,7 @@ impl Run {
                     None => self.all_nodes(),
                 };
                 for name in self.select_side(name, span) {
-                    self.resolve(name, to.as_deref(), &clients);
+                    self.override_dns(name, to.as_deref(), &clients);
                 }
             }
             NetworkAction::Limit(link, bytes_per_second) => {
@@ -128,12 +127,12 @@ impl Run {
                 }
             }
             NetworkAction::Single {
-                fate,
+                fate: fault,
                 kind,
                 link,
-                which,
+                which: range,
             } => {
-                self.add_rule(*fate, *kind, link.as_ref(), *which, span);
+                self.add_rule(*fault, *kind, link.as_ref(), *range, span);
             }
         }
     }
@@ -146,7 +145,7 @@ impl Run {
     ) {
         let (a, b) = (self.select_side(a, span), self.select_side(b, span));
         let links = links_between(&a, &b);
-        self.warn_without_link(&a, &b, span);
+        self.warn_if_no_link(&a, &b, span);
         let is_busy = |link: &Direction| self.world.has_requests_between(link.from, link.to);
         if !links.iter().any(is_busy) {
             self.effects
@@ -173,8 +172,8 @@ impl Run {
         }
     }
 
-    /// Changes how a name resolves. Kafka resolves a name only when it connects, so the open connections are closed.
-    fn resolve(&mut self, name: NodeId, to: Option<&[NodeId]>, clients: &[NodeId]) {
+    /// Points the host name of node `name` at `to` (`None`: at nothing). Closes open connections, as Kafka resolves names only to connect.
+    fn override_dns(&mut self, name: NodeId, to: Option<&[NodeId]>, clients: &[NodeId]) {
         let resolved = match to {
             None => Some(DnsResult::Nothing),
             Some([to]) if *to == name => None,
@@ -211,7 +210,7 @@ impl Run {
         self.select_or_warn(&Nodes(vec![node.clone()]), span)
     }
 
-    /// The directions of a link between two nodes, which may be selected by role.
+    /// The one-way links from the nodes that `link.from` selects to those that `link.to` selects. Warns if there is none or an end is down.
     fn directions(&mut self, link: &LinkEnds, span: &Span) -> Vec<Direction> {
         let from = self.select_side(&link.from, span);
         let to = self.select_side(&link.to, span);
@@ -240,7 +239,6 @@ impl Run {
         }
     }
 
-    /// Resets a link to its initial state.
     fn repair(&mut self, link: &LinkEnds, span: &Span) {
         for direction in self.directions(link, span) {
             self.world.network_mut().repair(direction);
@@ -255,12 +253,12 @@ impl Run {
                 directions.push(Direction { from: *b, to: *a });
             }
         }
-        self.warn_without_link(first, other, span);
+        self.warn_if_no_link(first, other, span);
         self.cut(directions, span);
     }
 
     /// Warns if two sides have no link between them. If a side is empty, there was already a warning.
-    fn warn_without_link(&mut self, first: &[NodeId], other: &[NodeId], span: &Span) {
+    fn warn_if_no_link(&mut self, first: &[NodeId], other: &[NodeId], span: &Span) {
         if links_between(first, other).is_empty() && !first.is_empty() && !other.is_empty() {
             self.warn(span, "there is no link between these nodes".to_owned());
         }
@@ -268,8 +266,8 @@ impl Run {
 
     fn cut(&mut self, directions: Vec<Direction>, span: &Span) {
         let network = self.world.network();
-        let cut = |direction: &Direction| network.state(*direction) == LinkState::Cut;
-        if !directions.is_empty() && directions.iter().all(cut) {
+        let is_cut = |direction: &Direction| network.state(*direction) == LinkState::Cut;
+        if !directions.is_empty() && directions.iter().all(is_cut) {
             self.warn_phrase(span, Phrase::AlreadyCut);
         }
         self.expect_impairment(&directions, Impairment::Cut);
@@ -282,10 +280,10 @@ impl Run {
 
     fn add_rule(
         &mut self,
-        fate: MessageFault,
+        fault: MessageFault,
         kind: MessageKind,
         link: Option<&LinkEnds>,
-        which: MessageRange,
+        range: MessageRange,
         span: &Span,
     ) {
         let is_registration = kind == MessageKind::ControllerRegistrationRequest;
@@ -293,12 +291,12 @@ impl Run {
             MessageKind::Any => None,
             kind => Some(kind.name()),
         };
-        let (after, count) = match which {
+        let (after, count) = match range {
             MessageRange::All => (0, u64::MAX),
             MessageRange::Next { count, after } => (u64::from(after), u64::from(count)),
         };
-        if count == 0 || fate == MessageFault::Delayed(Time::ZERO) {
-            let warning = match fate {
+        if count == 0 || fault == MessageFault::Delayed(Time::ZERO) {
+            let warning = match fault {
                 MessageFault::Dropped => "nothing is dropped",
                 MessageFault::Delayed(_) => "nothing is delayed",
                 MessageFault::Stranded(_) => "nothing is stranded",
@@ -322,7 +320,7 @@ impl Run {
                 kind,
                 after,
                 count,
-                fate,
+                fate: fault,
             });
         }
     }

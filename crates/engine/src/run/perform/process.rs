@@ -10,7 +10,7 @@ use world::{DiskFault, DownReason, FaultEffect, Machine, NamePattern, STOP_TIMEO
 use crate::run::Run;
 use crate::run::effects::{Effect, Expectation, Refusal};
 
-/// Whether a transcript has a warning for a node on which a command has no effect.
+/// Whether to print a warning for a node on which a command has no effect. Only scenarios of language version 1 print such warnings.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum PrintWarning {
     No,
@@ -72,7 +72,7 @@ impl Run {
             ProcessAction::LoseUnsynced(nodes, PowerLoss { at: None, torn }) => {
                 let ids = self.select_or_warn(nodes, span);
                 let before = self
-                    .disks()
+                    .disks_for_comparison()
                     .filter(|_| !ids.iter().any(|id| self.is_up(*id)));
                 for id in ids {
                     self.world.power_loss(id, *torn);
@@ -80,7 +80,7 @@ impl Run {
                 }
                 self.report_if_unchanged(before);
             }
-            ProcessAction::Pause(nodes, length) => self.pause(nodes, *length, span),
+            ProcessAction::Pause(nodes, duration) => self.pause(nodes, *duration, span),
             ProcessAction::Resume(nodes) => {
                 let reason = ("is not paused", PrintWarning::InVersion1);
                 for id in self.select_except(nodes, span, |run, id| !run.is_paused(id), reason) {
@@ -109,8 +109,8 @@ impl Run {
         }
     }
 
-    fn pause(&mut self, nodes: &Nodes, length: Option<Time>, span: &Span) {
-        if length == Some(Time::ZERO) {
+    fn pause(&mut self, nodes: &Nodes, duration: Option<Time>, span: &Span) {
+        if duration == Some(Time::ZERO) {
             self.warn(span, "a pause of 0s ends at once".to_owned());
         }
         let running = self.select_running(nodes, span);
@@ -122,8 +122,8 @@ impl Run {
                 self.expect_on(nodes, id, Expectation::Pause(id, self.now()));
             }
             self.world.pause(id);
-            if let Some(length) = length {
-                self.world.resume_after(id, length);
+            if let Some(duration) = duration {
+                self.world.resume_after(id, duration);
             }
         }
     }
@@ -176,7 +176,7 @@ impl Run {
         affected
     }
 
-    /// Reports each unaffected node that the command selects individually, or all selected nodes if none is affected.
+    /// Records "no effect" for each unaffected node that the command names individually, or for all selected nodes if none is affected.
     pub(super) fn report_unaffected(
         &mut self,
         nodes: &Nodes,
@@ -203,8 +203,8 @@ impl Run {
         let release = self.spec.process_release(release.or(previous_release));
         let rules = self.spec.rules(release);
         self.world.set_rules(id, rules);
-        // Attach the shared files again, because the disk may have been replaced.
-        let shared = self.shared.clone();
+        // Attach the pool of decoded input files again, because the disk may have been replaced.
+        let shared = self.shared_files.clone();
         if let Some(disk) = self.world.disk_mut(id) {
             disk.add_shared_files(&shared);
         }

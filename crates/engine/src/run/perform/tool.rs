@@ -1,4 +1,4 @@
-//! Runs `kafka-storage format` on one disk: either the model, or the real tool from Kafka's jars.
+//! Runs `kafka-storage format` on one disk: either its simulated version (the model), or the real tool from Kafka's jars.
 
 use std::fmt;
 
@@ -25,7 +25,7 @@ pub(super) struct Tool<'a> {
     pub(super) request: &'a FormatRequest,
     pub(super) rng: Rng,
     /// The id for the first directory; `None` generates a random one.
-    pub(super) directory: Option<Uuid>,
+    pub(super) directory_id: Option<Uuid>,
 }
 
 pub(super) enum ToolResult {
@@ -51,13 +51,13 @@ impl Tool<'_> {
             directories: self.config.all_directories(),
             arguments: arguments(self.request),
             first_directory: self
-                .directory
+                .directory_id
                 .unwrap_or_else(|| SeededValues::new(self.rng.clone(), EPOCH_MS).directory_id("")),
         };
-        let before = (disk.operations(), disk.errors());
+        let counts_before = (disk.operations(), disk.errors());
         let outputs = driver.format(&format, disk);
         outputs
-            .and_then(|outputs| self.interpret_real_output(&outputs, disk, before))
+            .and_then(|outputs| self.interpret_real_output(&outputs, disk, counts_before))
             .unwrap_or_else(|error| {
                 let why = error.to_string();
                 driver.fail(error);
@@ -67,7 +67,7 @@ impl Tool<'_> {
 
     fn run_model(self, disk: &mut SimDisk) -> ToolResult {
         let mut ids = PresetValues::with_fallback(SeededValues::new(self.rng, EPOCH_MS));
-        if let Some(id) = self.directory {
+        if let Some(id) = self.directory_id {
             ids.push_directory_id(id);
         }
         match storage_tool::plan(self.rules, self.config, self.request, disk, &mut ids) {
@@ -84,15 +84,17 @@ impl Tool<'_> {
         &self,
         outputs: &[Output],
         disk: &SimDisk,
-        (operations, errors): (u64, u64),
+        (operations_before, errors_before): (u64, u64),
     ) -> Result<ToolResult, DriverError> {
         match outputs.first() {
-            Some(Output::Fault(fault)) if disk.errors() == errors => {
+            Some(Output::Fault(fault)) if disk.errors() == errors_before => {
                 return Ok(ToolResult::Refused(fault.message.clone()));
             }
             Some(Output::Fault(fault)) => return Ok(ToolResult::Failed(fault.message.clone())),
             Some(_) => return Ok(ToolResult::Failed(disk::DiskError::Crash.to_string())),
-            None if disk.operations() == operations => return Ok(ToolResult::AlreadyFormatted),
+            None if disk.operations() == operations_before => {
+                return Ok(ToolResult::AlreadyFormatted);
+            }
             None => {}
         }
         let zero_checkpoint_path = path::join(
@@ -111,13 +113,13 @@ impl Tool<'_> {
         // Formatting can succeed without writing bootstrap records. Assume the latest production level in that case.
         let level = level.unwrap_or(self.rules.features.latest_production);
         let info = self.rules.features.metadata_version(level);
-        let unknown = || {
+        let unknown_level = || {
             DriverError(format!(
                 "the tool has written metadata.version level {}, which its jars do not declare",
                 level.0
             ))
         };
-        info.map(ToolResult::Formatted).ok_or_else(unknown)
+        info.map(ToolResult::Formatted).ok_or_else(unknown_level)
     }
 }
 

@@ -52,7 +52,7 @@ fn truncates_to_whole_batches() {
 }
 
 #[test]
-fn the_first_records_of_the_next_batch_become_a_batch() {
+fn a_partly_kept_batch_is_rebuilt_as_a_valid_batch() {
     let keep = |batches, records| TruncateTo::Records { batches, records };
     assert_eq!(record_counts(keep(2, 2)), [1, 2, 2]);
     assert_eq!(record_counts(keep(2, 3)), [1, 2, 3]);
@@ -82,7 +82,7 @@ fn keeps_only_control_batches() {
 }
 
 #[test]
-fn truncates_to_at_most_the_file_size() {
+fn truncates_to_a_byte_count_unless_it_exceeds_the_file_size() {
     let size = file().len() as u64;
     for bytes in [0, 5, size] {
         let kept = truncate(&file(), TruncateTo::Bytes(bytes), &file_ref()).unwrap();
