@@ -51,7 +51,7 @@ fn decode_with_kafka_protocol(bytes: &Bytes) -> Vec<RecordFields> {
 }
 
 #[test]
-fn both_decode_real_batches_equally() {
+fn both_implementations_decode_real_batches_to_the_same_records() {
     let files = distinct_files();
     let batch_files = files.iter().filter(|file| {
         !file.tampered

@@ -1,4 +1,4 @@
-//! Tests `explore --shard` and `merge`.
+//! Tests `explore --shard`, which runs a part of a seed range, and `merge`, which combines the result files of such shards.
 
 use std::fs;
 
@@ -36,7 +36,7 @@ fn run_shards() -> Workdir {
 #[test]
 fn merged_shards_equal_an_unsharded_run() {
     let folder = run_shards();
-    let result = |command: &str| {
+    let results_of = |command: &str| {
         let output = run(
             &folder,
             &format!("{command} --json --effort 1 --failures @failures --coverage @reached"),
@@ -51,9 +51,9 @@ fn merged_shards_equal_an_unsharded_run() {
         fs::remove_file(folder.join("reached")).unwrap();
         (output.code, output.out, failures, coverage)
     };
-    let merged = result("merge @3 @1 @2");
+    let merged = results_of("merge @3 @1 @2");
     assert!(merged.0 == 1 && !merged.2.is_empty(), "{}", merged.1);
-    assert_eq!(merged, result(CAMPAIGN));
+    assert_eq!(merged, results_of(CAMPAIGN));
 }
 
 #[test]

@@ -16,6 +16,7 @@ fn cases(folder: &str) -> Vec<RecordedCase> {
 
 #[test]
 fn causes_md_lists_the_cause_of_every_outage() {
+    // The recordings of startup cases, of long cluster histories, and of recovery procedures.
     let cases: Vec<RecordedCase> = ["golden", "lived", "ways-out"]
         .into_iter()
         .flat_map(cases)
@@ -81,9 +82,9 @@ fn procedures_that_recovered_real_kafka_are_offered_and_work() {
         );
         let after_recovery = diagnose_phase(&kraftsim, &unpacked, outage_phase + 1, after).unwrap();
         // The failed start left a producer snapshot for offset 100. `diagnose` reports it as a sign of deleted segments.
-        let expected_findings = usize::from(case.id() == "w-segment-behind-a-gap-4.4.0");
+        let expected_count = usize::from(case.id() == "w-segment-behind-a-gap-4.4.0");
         assert!(
-            after_recovery.findings.len() == expected_findings
+            after_recovery.findings.len() == expected_count
                 && after_recovery
                     .findings
                     .iter()

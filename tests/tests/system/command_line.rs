@@ -1,5 +1,5 @@
-//! Compares the complete output of commands with the files in `tests/cli`.
-//!
+//! Compares the complete output of commands with the expected output in `tests/cli` (test snapshots, not Raft snapshots).
+//! `unpack_golden` extracts the node directories of a case that was recorded from real Kafka.
 //! `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- command_line` regenerates the files.
 
 use kraftsim_tests::cli::{Session, unpack_golden};
@@ -77,7 +77,7 @@ fn rehearse_output() {
 }
 
 #[test]
-fn a_trace_shows_messages_and_disk_operations_when_asked() {
+fn trace_options_select_messages_and_disk_operations() {
     let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
     let scenario = tmp.write(
         "trace.scenario",

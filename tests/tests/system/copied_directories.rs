@@ -14,14 +14,14 @@ use crate::support::{Workdir, assert_contains};
 const HOST_LOG_DIR: &str = "var/lib/kafka/data";
 const METADATA_KEPT: &str = "the given metadata is kept";
 
-/// The directory of a real controller in the repository.
+/// The path of a log directory that a real controller wrote.
 fn data_dir(node: u32) -> String {
     let data = format!("simulations/upgrades/three-controllers/node-{node}/data");
     root().join(data).display().to_string()
 }
 
 /// Writes the `server.properties` of three hosts, and returns the folder and the paths. `{n}` in `extra_lines` becomes the node id.
-fn configurations(extra_lines: &str) -> (TempDir, Vec<String>) {
+fn write_configs(extra_lines: &str) -> (TempDir, Vec<String>) {
     let folder = tempfile::tempdir().unwrap();
     let voters = "1@controller-1:9093,2@controller-2:9093,3@controller-3:9093";
     let paths = [1, 2, 3].map(|node| {
@@ -68,7 +68,7 @@ fn pack(folder: &Path, node: u32, name: &str) -> String {
 
 #[test]
 fn hosts_may_use_the_same_log_dirs_path() {
-    let (folder, configs) = configurations("");
+    let (folder, configs) = write_configs("");
     let data_args = [1, 2, 3].map(|node| format!("{node}={}", data_dir(node)));
     assert_metadata_kept(&rehearse(&configs, &data_args));
     // An archive may be relative to the root directory of the host, or to the parent of the log directory.
@@ -80,21 +80,21 @@ fn hosts_may_use_the_same_log_dirs_path() {
 
 #[test]
 fn a_data_path_without_a_log_directory_is_an_error() {
-    let (folder, configs) = configurations("");
+    let (folder, configs) = write_configs("");
     let empty = folder.path().display().to_string();
     for data in [format!("1={empty}"), "1=no/such/place".to_owned()] {
         let output = rehearse(&configs[..1], &[data]);
         assert_eq!((output.code, output.out.as_str()), (2, ""), "{output:?}");
     }
-    let other = format!("7={}", data_dir(1));
-    let output = rehearse(&configs[..1], &[other]);
+    let unconfigured_node_data = format!("7={}", data_dir(1));
+    let output = rehearse(&configs[..1], &[unconfigured_node_data]);
     assert_contains(&output.err, "no configuration is given for node 7");
 }
 
 /// With port mapping, the address of a voter matches its advertised listener instead of its bound listener.
 #[test]
 fn a_voter_address_may_match_an_advertised_listener() {
-    let (_folder, configs) = configurations(
+    let (_folder, configs) = write_configs(
         "advertised.listeners=CONTROLLER://outside:1909{n}\n\
          controller.quorum.voters=1@outside:19091,2@outside:19092,3@outside:19093",
     );

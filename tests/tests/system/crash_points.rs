@@ -17,30 +17,30 @@ const CONFIG: LogConfig = LogConfig {
     retention_bytes: 0,
     retention_ms: -1,
     file_delete_delay_ms: 1_000,
-    missing_snapshot: MissingSnapshot::Forgotten,
-    steps: SafetySteps::ALL,
+    missing_snapshot: MissingSnapshot::Forgotten, // If a snapshot file is missing, the log drops its id and continues.
+    steps: SafetySteps::ALL,                      // No step that protects durability is disabled.
 };
 
-/// The operations that had completed before the crash.
+/// What the workload had done when it crashed.
 #[derive(Default)]
 struct Progress {
-    /// All batches that were appended since the last truncation, in order.
+    /// The batches whose append has started, in order, without those that were truncated.
     appended: Vec<Batch>,
     /// The end offset of the last completed flush.
     flushed_offset: i64,
     frozen_snapshots: Vec<OffsetAndEpoch>,
-    /// The epochs in `quorum-state`: (last completely written, last attempted).
-    epochs: (i32, i32),
+    last_written_epoch: i32,
+    last_attempted_epoch: i32,
 }
 
-type Crash = Box<dyn std::error::Error>;
+type StepResult = Result<(), Box<dyn std::error::Error>>;
 
 fn append(
     log: &mut MetadataLog,
     disk: &mut SimDisk,
     progress: &mut Progress,
     epoch: i32,
-) -> Result<(), Crash> {
+) -> StepResult {
     let mut builder = BatchBuilder::data(log.end_offset(), epoch, 0);
     builder.append_data(&VersionedRecord::new(0, NoOpRecord::default()))?;
     let batch = builder.finish();
@@ -49,17 +49,17 @@ fn append(
     Ok(())
 }
 
-fn flush(log: &mut MetadataLog, disk: &mut SimDisk, progress: &mut Progress) -> Result<(), Crash> {
+fn flush(log: &mut MetadataLog, disk: &mut SimDisk, progress: &mut Progress) -> StepResult {
     log.flush(disk)?;
     progress.flushed_offset = log.end_offset();
     log.update_high_watermark(progress.flushed_offset);
     Ok(())
 }
 
-fn vote(disk: &mut SimDisk, progress: &mut Progress, epoch: i32) -> Result<(), Crash> {
-    progress.epochs.1 = epoch;
+fn save_epoch(disk: &mut SimDisk, progress: &mut Progress, epoch: i32) -> StepResult {
+    progress.last_attempted_epoch = epoch;
     QuorumStateFile::v0(epoch, Some(NodeId(1)), None, vec![NodeId(1)]).write(disk, QUORUM_STATE)?;
-    progress.epochs.0 = epoch;
+    progress.last_written_epoch = epoch;
     Ok(())
 }
 
@@ -68,15 +68,15 @@ fn snapshot(
     disk: &mut SimDisk,
     progress: &mut Progress,
     epoch: i32,
-) -> Result<(), Crash> {
+) -> StepResult {
     let id = OffsetAndEpoch {
         offset: log.high_watermark(),
         epoch,
     };
-    let raw = log
+    let raw_writer = log
         .create_new_snapshot(disk, id, 9)?
         .ok_or("the snapshot already exists")?;
-    let mut writer = SnapshotWriter::new(raw, 0, KRaftRecords::Absent, 0)?;
+    let mut writer = SnapshotWriter::new(raw_writer, 0, KRaftRecords::Absent, 0)?;
     writer.append(disk, &[VersionedRecord::new(0, NoOpRecord::default())], 0)?;
     writer.freeze(disk, 0)?;
     log.on_snapshot_frozen(id);
@@ -85,13 +85,9 @@ fn snapshot(
 }
 
 /// The workload: two epochs, a truncation, rolled segments, checkpoints, cleaning, and a clean stop.
-fn run_workload(
-    disk: &mut SimDisk,
-    progress: &mut Progress,
-    config: LogConfig,
-) -> Result<(), Crash> {
+fn run_workload(disk: &mut SimDisk, progress: &mut Progress, config: LogConfig) -> StepResult {
     let mut log = MetadataLog::open(disk, DIR, config, 0)?;
-    vote(disk, progress, 1)?;
+    save_epoch(disk, progress, 1)?;
     log.initialize_leader_epoch(disk, 1)?;
     for _ in 0..4 {
         append(&mut log, disk, progress, 1)?;
@@ -99,7 +95,7 @@ fn run_workload(
     flush(&mut log, disk, progress)?;
     append(&mut log, disk, progress, 1)?;
     // The leader of epoch 3 does not have the last record.
-    vote(disk, progress, 3)?;
+    save_epoch(disk, progress, 3)?;
     log.truncate_to(disk, 4, 0)?;
     progress.appended.truncate(4);
     for _ in 0..5 {
@@ -168,7 +164,7 @@ fn assert_recovers(disk: &mut SimDisk, progress: &Progress, context: &str) {
         .unwrap_or_else(|error| panic!("{context}: quorum-state does not read: {error}"));
     let epoch = state.map_or(0, |state| state.leader_epoch);
     assert!(
-        epoch >= progress.epochs.0 && epoch <= progress.epochs.1,
+        epoch >= progress.last_written_epoch && epoch <= progress.last_attempted_epoch,
         "{context}: epoch {epoch}"
     );
 }
@@ -181,11 +177,11 @@ fn the_log_recovers_from_a_crash_at_any_disk_operation() {
     let operations = intact_disk.operations();
     assert_recovers(&mut intact_disk, &progress, "at the end");
     assert!(operations > 80, "{operations} operations");
-    for number in 0..operations {
+    for crash_point in 0..operations {
         for crash_scope in ["the process", "the machine"] {
-            let context = format!("{crash_scope} ended at operation {number}");
+            let context = format!("{crash_scope} ended at operation {crash_point}");
             let mut disk = SimDisk::new();
-            disk.crash_at_operation(number);
+            disk.crash_at_operation(crash_point);
             let mut progress = Progress::default();
             assert!(
                 run_workload(&mut disk, &mut progress, CONFIG).is_err(),
@@ -210,8 +206,7 @@ fn a_crash_at_any_point_of_recovery_is_recoverable() {
             ..CONFIG
         };
         run_workload(&mut disk, &mut progress, config).expect("nothing fails without a crash");
-        // The damage: a wrong byte in a segment before other segments, an unfinished checkpoint, and an outdated
-        // epoch file.
+        // The damage: a flipped bit in the second-to-last segment, an unfinished checkpoint, and an empty leader epoch file.
         let names = disk.files_in(DIR).map(|file| file.name);
         let segments: Vec<_> = names.filter(|name| name.ends_with("log")).collect();
         let path = format!("{DIR}/{}", segments[segments.len() - 2]);
@@ -230,14 +225,14 @@ fn a_crash_at_any_point_of_recovery_is_recoverable() {
     let before = intact_disk.operations();
     let recovered = MetadataLog::open(&mut intact_disk, DIR, CONFIG, 0).expect("it recovers");
     assert!(!recovered.recovery().is_empty());
-    for number in before..intact_disk.operations() {
+    for crash_point in before..intact_disk.operations() {
         let mut disk = damaged_disk();
-        disk.crash_at_operation(number);
+        disk.crash_at_operation(crash_point);
         assert!(MetadataLog::open(&mut disk, DIR, CONFIG, 0).is_err());
         disk.recover();
         disk.power_loss();
         let reopened_log = MetadataLog::open(&mut disk, DIR, CONFIG, 0).expect("it recovers again");
-        let context = format!("crashed at operation {number}");
+        let context = format!("crashed at operation {crash_point}");
         assert_eq!(reopened_log.end(), recovered.end(), "{context}");
         assert_eq!(reopened_log.epochs(), recovered.epochs(), "{context}");
     }

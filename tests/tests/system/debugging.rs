@@ -38,7 +38,7 @@ fn shrink(scenario: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_shrunk_expectation_keeps_its_cause() {
+fn shrinking_keeps_the_commands_that_make_an_expectation_fail() {
     for last_commands in [
         "crash 1\ncrash 2\nrun 10s\nexpect active",
         "crash 1\ncrash 2\nrun 10s\nrun until active within 5s",
@@ -75,6 +75,7 @@ fn shrinking_keeps_the_request_that_an_expectation_depends_on() {
 fn a_sweep_continues_runs_that_end_before_their_restart() {
     let sweep_outcomes = |scenario: &str| {
         let (code, document) = run_json(&["sweep", "--only", "crashes"], scenario);
+        // `endings` has one row per distinct outcome. `held` means that the runs with that outcome passed.
         let rows = document["endings"].as_array().unwrap().iter();
         let rows = rows.map(|row| (row["held"] == true, row["failed"] == true));
         (code, rows.collect::<Vec<_>>())
@@ -103,10 +104,10 @@ fn a_sweep_continues_runs_that_end_before_their_restart() {
 fn the_causal_trace_includes_the_injected_fault() {
     let start = "controllers 1 2 3\nsmall appends 3\nset controller.quorum.fetch.max.bytes 100\n\
                  format all with 4.3.1 scram alice\nstart all on 4.4.0\nwhen log-end at-least 4 on 2";
-    // Record messages and commands in the journal, as a report does.
+    // Record commands (`Acted`) and message trace events (`Saw`) in the journal. `Ended` is a process exit.
     let mut options = scenarios::Options::default();
     (options.detail.messages, options.states) = (true, scenarios::States::Recorded);
-    for (fault, event) in [("crash", "exit"), ("isolate", "message")] {
+    for (fault, effect_kind) in [("crash", "exit"), ("isolate", "message")] {
         let text = format!("{start} {fault} leader\nrun 15s\n");
         let outcome = scenarios::run(
             &parse(&text).unwrap(),
@@ -117,8 +118,8 @@ fn the_causal_trace_includes_the_injected_fault() {
         let is_command =
             |index: &usize| journal[*index].what == JournalEvent::Acted(format!("{fault} leader"));
         let causes = cause_of_violation(&journal);
-        let command = causes.iter().position(is_command).unwrap();
-        let effect = causes[command + 1..]
+        let command_index = causes.iter().position(is_command).unwrap();
+        let effect = causes[command_index + 1..]
             .iter()
             .map(|index| &journal[*index])
             .find(|entry| {
@@ -128,7 +129,7 @@ fn the_causal_trace_includes_the_injected_fault() {
                 )
             });
         let effect = effect.unwrap();
-        assert_eq!(effect.what.kind(), event);
+        assert_eq!(effect.what.kind(), effect_kind);
         let (_, document) = run_json(&["run"], &text);
         let printed = format!("{}  {effect}", effect.at);
         assert_contains(&document.to_string(), &printed);

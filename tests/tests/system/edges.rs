@@ -163,7 +163,6 @@ fn conflicting_release_and_bug_options_are_refused() {
     }
 }
 
-/// A scenario whose log contains a SCRAM credential.
 const SCRAM_SCENARIO: &str =
     "controllers 1\nformat 1 scram alice\nstart 1\nrun until quiet within 10s\n";
 
@@ -188,13 +187,13 @@ fn no_output_shows_a_secret() {
     run_cli(&["run", &path_of("b.scenario"), "--keep", &path_of("keep")]);
     let other = path_of("keep/b/node-1/data");
     let unredacted_output = run_cli(&["inspect", &other, "--json", "--show-secrets"]);
-    let before = secrets.len();
+    let first_count = secrets.len();
     collect_secrets(&unredacted_output.json(), &mut secrets);
-    assert_ne!(secrets[0], secrets[before], "two salts");
+    assert_ne!(secrets[0], secrets[first_count], "two salts");
     for format_args in [&[][..], &["--json"]] {
         run_cli(&[&["inspect", &data, "--diff", &other][..], format_args].concat()).assert_code(1);
     }
-    let outputs: [&[&str]; 10] = [
+    let commands: [&[&str]; 10] = [
         &["inspect", &data],
         &["inspect", &data, "--json"],
         &["inspect", &data, "--brief"],
@@ -206,7 +205,7 @@ fn no_output_shows_a_secret() {
         &["rehearse", "-c", &config, "--on", "4.4.0"],
         &["rehearse", "-c", &config, "--on", "4.4.0", "--json"],
     ];
-    for command in outputs {
+    for command in commands {
         let output = run_cli(command);
         let printed = format!("{}{}", output.out, output.err);
         for secret in &secrets {
@@ -218,7 +217,7 @@ fn no_output_shows_a_secret() {
     }
 }
 
-/// Collects the salts and keys in a document.
+/// Collects the SCRAM salts and keys at any depth of `value`.
 fn collect_secrets(value: &Value, secrets: &mut Vec<String>) {
     match value {
         Value::Object(fields) => {
@@ -340,7 +339,7 @@ fn hash_in(text: &str) -> String {
 }
 
 #[test]
-fn a_run_has_one_hash_in_every_output() {
+fn text_and_json_output_show_the_same_run_hash() {
     let folder = tempfile::tempdir().unwrap();
     let path_of = |name: &str| folder.path().join(name).display().to_string();
     write_file(path_of("a.scenario"), SCRAM_SCENARIO);

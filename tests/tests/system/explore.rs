@@ -9,12 +9,13 @@ fn explore(args: &[&str]) -> (Exit, String) {
     run_without_warnings(&[&["explore", "--no-failures"], args].concat())
 }
 
+/// Runs kraftsim, and asserts that stderr has at most the note about a `--seeds` value that is a single number.
 fn run_without_warnings(args: &[&str]) -> (Exit, String) {
     let (exit, out, err) = run_captured(args);
     let is_one_seed = |pair: &[&str]| pair[0] == "--seeds" && !pair[1].contains("..");
     let allowed_notes = usize::from(args.windows(2).any(is_one_seed));
-    let expected = err.matches("note: --seeds").take(allowed_notes).count();
-    assert_eq!(expected, err.lines().count(), "{err}");
+    let note_count = err.matches("note: --seeds").take(allowed_notes).count();
+    assert_eq!(note_count, err.lines().count(), "{err}");
     (exit, out)
 }
 
@@ -94,7 +95,7 @@ fn a_seed_exported_as_a_scenario_has_the_same_hash() {
     }
 }
 
-/// Seed 42 triggers KAFKA-20839.
+/// Seed 42 triggers KAFKA-20839. It is a known bug of the releases on the path, so the exit status is still 0.
 #[test]
 fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     let folder = Workdir::new();
@@ -105,7 +106,7 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     assert_contains(&printed, "\nviolated: ");
     assert_contains(&printed, "KAFKA-20839");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];
-    // There is no leader at the end of this path: its last requests have no effect.
+    // This path ends without a leader, so its last requests are exported with `try`, which allows them to fail.
     let (_, replay, _) = run_captured(&["run", &file]);
     assert!(replay.contains(hash), "{hash}: {replay}");
     assert!(std::fs::read_to_string(&file).unwrap().contains("\ntry "));
@@ -153,7 +154,7 @@ fn passing_seeds_exit_with_zero() {
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
     assert_eq!(document["ran"], 4);
-    assert_eq!(document["held"], 4);
+    assert_eq!(document["held"], 4); // The number of seeds that passed.
 }
 
 /// Runs `explore --table`. Returns the exit status and the output lines without wall-clock durations.
@@ -169,7 +170,7 @@ fn table(args: &[&str]) -> (Exit, Vec<String>) {
 }
 
 #[test]
-fn a_table_has_a_line_for_each_situation_and_kind_of_cluster() {
+fn a_table_has_a_line_for_each_fault_situation_and_cluster_setup() {
     let selection = [
         "--situation",
         "split,disk-lost",
@@ -284,17 +285,17 @@ fn until_saturated_reports_that_coverage_still_grows() {
 #[test]
 fn bench_reports_the_totals_of_its_runs() {
     for workload in [Workload::Activate3, Workload::Idle3] {
-        let (first, other) = (workload.run(1, 3), workload.run(2, 3));
+        let (first, second) = (workload.run(1, 3), workload.run(2, 3));
         let (exit, line) =
             run_without_warnings(&["bench", workload.name(), "--runs", "2", "--json"]);
         assert_eq!(exit, Exit::SUCCESS);
         let line: serde_json::Value = serde_json::from_str(&line).expect("a line is a document");
         let sums = [
-            ("events", first.events + other.events),
-            ("messages", first.messages + other.messages),
+            ("events", first.events + second.events),
+            ("messages", first.messages + second.messages),
             (
                 "simulated_us",
-                first.simulated.as_micros() + other.simulated.as_micros(),
+                first.simulated.as_micros() + second.simulated.as_micros(),
             ),
         ];
         for (name, sum) in sums {
@@ -357,7 +358,7 @@ fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
 }
 
 #[test]
-fn coverage_counts_saturate() {
+fn coverage_counts_do_not_overflow() {
     let tmp = Workdir::new();
     let saturated_row = format!("{}\taction\theal\n", u64::MAX);
     let file = tmp.write("reached.tsv", &saturated_row);

@@ -1,5 +1,5 @@
 //! Tests the exit status and JSON report of `explore`, which CI pipelines rely on. A failure is "excused" if all its causes
-//! are accepted known bugs, and then does not affect the exit status.
+//! are accepted known bugs, and then does not affect the exit status. `--with` injects a bug; `--beyond` allows unsupported upgrade steps.
 
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use serde_json::{Value, json};
@@ -20,6 +20,7 @@ fn json_report(line: &str) -> Value {
     explore(&format!("{line} --json")).json()
 }
 
+/// For each distinct failure, the array of known bugs that cause it. An empty array means a new bug.
 fn causes(json_report: &Value) -> Vec<&Value> {
     let distinct = json_report["distinct"].as_array().unwrap().iter();
     distinct.map(|failure| &failure["known_bugs"]).collect()
@@ -64,9 +65,9 @@ fn topic_creation_may_fail_during_an_unrecorded_controlled_shutdown() {
 fn an_injected_bug_is_never_excused() {
     assert_explore_exit("--profile upgrade --kafka 4.3.1,4.4.0 --seeds 42", 0);
     for options in ["", " --accept all"] {
-        let path =
+        let line =
             format!("--profile upgrade --kafka 4.3.1,4.4.0 --with KAFKA-20839 --seeds 42{options}");
-        assert_explore_exit(&path, 1);
+        assert_explore_exit(&line, 1);
     }
     for (options, code) in [
         ("--new-only", 1),
@@ -80,7 +81,7 @@ fn an_injected_bug_is_never_excused() {
 
 #[test]
 fn every_cause_of_a_failure_must_be_accepted() {
-    let seed = "--profile all --seeds 29 --kafka 3.9.2 --accept";
+    let prefix = "--profile all --seeds 29 --kafka 3.9.2 --accept";
     for (accepted, code) in [
         ("all", 0),
         ("KAFKA-18979,KAFKA-19964", 0),
@@ -89,9 +90,9 @@ fn every_cause_of_a_failure_must_be_accepted() {
         ("KAFKA-0", 2),
         ("all,none", 2),
     ] {
-        assert_explore_exit(&format!("{seed} {accepted}"), code);
+        assert_explore_exit(&format!("{prefix} {accepted}"), code);
     }
-    let excused = &json_report(&format!("{seed} all"))["excused"];
+    let excused = &json_report(&format!("{prefix} all"))["excused"];
     assert_eq!(
         excused["KAFKA-19964"],
         json!({ "seeds": 1, "first_seed": 29 })
@@ -102,13 +103,13 @@ fn every_cause_of_a_failure_must_be_accepted() {
 fn a_known_process_exit_is_counted_and_fails_with_accept_none() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("exit.scenario").display().to_string();
-    let seeds = "--profile membership --kafka 4.3.1 --new-only --seeds";
-    let range_report = json_report(&format!("{seeds} 1..31"));
+    let prefix = "--profile membership --kafka 4.3.1 --new-only --seeds";
+    let range_report = json_report(&format!("{prefix} 1..31"));
     assert_eq!(range_report["passed"], true);
     let seed = range_report["excused"]["removed-voter-answers"]["first_seed"]
         .as_u64()
         .unwrap();
-    assert_explore_exit(&format!("{seeds} {seed} --accept none --write {file}"), 1);
+    assert_explore_exit(&format!("{prefix} {seed} --accept none --write {file}"), 1);
     let text = std::fs::read_to_string(&file).unwrap();
     assert_eq!(violated_invariants(&text), ["EXIT-1"]);
     let commands = text.lines().filter(|line| !line.starts_with("| "));
@@ -120,7 +121,7 @@ fn a_known_process_exit_is_counted_and_fails_with_accept_none() {
 }
 
 #[test]
-fn a_skipped_wait_for_a_new_address_is_counted() {
+fn a_skipped_liveness_check_of_a_voter_change_is_counted() {
     let report = json_report("--profile membership --kafka 3.9.2 --new-only --seeds 7");
     assert_eq!(
         (
@@ -156,9 +157,9 @@ fn violated_invariants(text: &str) -> Vec<&'static str> {
 }
 
 #[test]
-fn an_audit_reads_the_snapshots_that_no_node_has_loaded() {
-    let finding = include_str!("../../../simulations/findings/elr-not-in-snapshot.scenario");
-    let (before_the_restart, _) = finding.split_once("\nrestart 1").unwrap();
+fn the_audit_command_checks_snapshots_that_no_node_has_loaded() {
+    let scenario = include_str!("../../../simulations/findings/elr-not-in-snapshot.scenario");
+    let (before_the_restart, _) = scenario.split_once("\nrestart 1").unwrap();
     assert_eq!(violated_invariants(before_the_restart), [""; 0]);
     assert_eq!(
         violated_invariants(&format!("{before_the_restart}\naudit\n")),

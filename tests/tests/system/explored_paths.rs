@@ -15,7 +15,8 @@ const FIXTURES: &str = "tests/fixtures/explored-paths";
 struct Recording {
     responses: Vec<Response>,
     steps: Vec<Step>,
-    stuck: Option<String>,
+    #[serde(rename = "stuck")]
+    abort_reason: Option<String>,
     exits: BTreeMap<String, String>,
 }
 
@@ -35,7 +36,7 @@ struct Step {
     facts: BTreeSet<String>,
 }
 
-fn read(scenario: &Path) -> (String, Recording) {
+fn read_case(scenario: &Path) -> (String, Recording) {
     let json = fs::read_to_string(scenario.with_extension("json")).unwrap();
     (
         fs::read_to_string(scenario).unwrap(),
@@ -75,7 +76,7 @@ fn with_expectations(scenario: &str, steps: &[Step]) -> String {
     lines.join("\n") + "\n"
 }
 
-/// Finds the error code of a request in the output lines of `scenario`. Those lines show a possibly secret argument as `*`.
+/// Finds the error code of a request in the simulator output that is stored in `scenario`, where `*` masks a possibly secret argument.
 fn simulated_code<'a>(scenario: &'a str, response: &Response) -> Option<&'a str> {
     scenario.lines().skip(response.line).find_map(|line| {
         let (request, result) = line.split_once('`')?.1.split_once("`: ")?;
@@ -137,12 +138,12 @@ fn paths_agree_with_real_servers() {
             .extension()
             .is_some_and(|extension| extension == "scenario")
         {
-            let (scenario, recording) = read(&file);
+            let (scenario, recording) = read_case(&file);
             let mismatches = differences(&scenario, &recording);
             assert!(mismatches.is_empty(), "{}: {mismatches:#?}", file.display());
             let audit_count = scenario.lines().filter(|line| *line == "audit").count();
             assert_eq!(recording.steps.len(), audit_count, "{}", file.display());
-            assert!(recording.stuck.is_none() && recording.exits.is_empty());
+            assert!(recording.abort_reason.is_none() && recording.exits.is_empty());
             count += 1;
         }
     }
@@ -152,7 +153,7 @@ fn paths_agree_with_real_servers() {
 #[test]
 fn a_changed_response_feature_or_voter_is_detected() {
     let (scenario, mut recording) =
-        read(&root().join(FIXTURES).join("1002-3.9.2-to-4.4.0.scenario"));
+        read_case(&root().join(FIXTURES).join("1002-3.9.2-to-4.4.0.scenario"));
     recording.responses[0]
         .codes
         .push("INVALID_REQUEST".to_owned());

@@ -24,7 +24,7 @@ const EMPTY_PRODUCER_SNAPSHOT: &[u8] = b"\x00\x01\x48\x67\x4b\xc7\x00\x00\x00\x0
 #[test]
 fn every_file_round_trips() {
     let files = distinct_files();
-    // Files next to a swapped segment and indexes that are being deleted are removed without being read.
+    // "discarded" files are indexes and temporary producer snapshots, which kraftsim does not decode.
     let checked_files = files.par_iter().filter(|file| kind(file) != "discarded");
     let outcomes: Vec<(&'static str, Option<String>)> = checked_files
         .map(|file| (kind(file), round_trip_error(file)))
@@ -71,9 +71,9 @@ fn kind(file: &KafkaFile) -> &'static str {
         "partition.metadata" => "partition.metadata",
         "quorum-state" => "quorum-state",
         "server.properties" => "server.properties",
-        name => match without_suffix(name).rsplit('.').next() {
+        name => match strip_temp_suffix(name).rsplit('.').next() {
             Some("index" | "timeindex") => "discarded",
-            Some("snapshot") if without_suffix(name) != name => "discarded",
+            Some("snapshot") if strip_temp_suffix(name) != name => "discarded",
             Some("log") => "segment",
             Some("snapshot") => "producers",
             Some("checkpoint") => "checkpoint",
@@ -82,8 +82,7 @@ fn kind(file: &KafkaFile) -> &'static str {
     }
 }
 
-/// Strips the suffix that Kafka gives to temporary files.
-fn without_suffix(name: &str) -> &str {
+fn strip_temp_suffix(name: &str) -> &str {
     let suffixes = [".part", ".swap", ".cleaned"];
     let mut stems = suffixes
         .iter()
@@ -113,7 +112,7 @@ fn round_trip_error(file: &KafkaFile) -> Option<String> {
 fn rewrite_file(file: &KafkaFile) -> Result<Bytes, Corrupt> {
     let (name, content) = (file.name.as_str(), &file.content);
     match kind(file) {
-        // After damage, only complete batches are certain to remain.
+        // A damaged checkpoint may lack its header or footer, so it is re-encoded batch by batch.
         "bootstrap.checkpoint" | "checkpoint" if file.tampered => rewrite_batches(name, content),
         "bootstrap.checkpoint" => rewrite_legacy(name, content),
         "leader-epoch-checkpoint" if content.is_empty() => Ok(Bytes::new()),
@@ -190,7 +189,7 @@ fn rewrite_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     let Some(ControlRecord::SnapshotHeader(header)) = control.next() else {
         return Ok(reencoded_batches);
     };
-    let quorum = match (control.next(), control.next()) {
+    let kraft_records = match (control.next(), control.next()) {
         (None, _) => KRaftRecords::Absent,
         (Some(ControlRecord::KRaftVersion(version)), voters) => {
             let voters = voters.map(|record| match record {
@@ -202,8 +201,9 @@ fn rewrite_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
         (Some(other), _) => panic!("{name}: {other:?} after the header"),
     };
     let timestamp = header.last_contained_log_timestamp;
-    let mut writer = CheckpointWriter::new(parsed.id, timestamp, quorum, first.base_timestamp())
-        .expect("decoded records can be encoded");
+    let mut writer =
+        CheckpointWriter::new(parsed.id, timestamp, kraft_records, first.base_timestamp())
+            .expect("decoded records can be encoded");
     let mut written = Vec::new();
     for (_, batch) in batches.iter().filter(|(_, batch)| !batch.is_control()) {
         let records = batch.data_records().expect("read before");
@@ -239,7 +239,7 @@ fn rewrite_legacy(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
 #[test]
 fn unusual_quorum_state_files_are_parsed_as_in_kafka() {
     let fixture = repository::root().join("tests/fixtures/quorum-state.jsonl");
-    let mut counts = [0, 0];
+    let mut counts = [0, 0]; // [rejected files, parsed files]
     for line in std::fs::read_to_string(fixture).unwrap().lines() {
         let kafka_result: Value = serde_json::from_str(line).unwrap();
         let text = kafka_result["text"].as_str().unwrap();

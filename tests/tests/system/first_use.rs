@@ -116,7 +116,7 @@ fn explore_notes_that_a_single_number_selects_one_seed() {
 }
 
 #[test]
-fn upgrade_paths_resume_and_count_their_coverage() {
+fn exploring_upgrade_paths_can_resume_and_records_coverage() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path().display();
     let explore = |seeds| {
@@ -131,7 +131,7 @@ fn upgrade_paths_resume_and_count_their_coverage() {
 }
 
 #[test]
-fn earlier_and_injected_failures_are_reported() {
+fn an_injected_bug_also_fails_a_resumed_run_and_a_new_only_run() {
     let folder = tempfile::tempdir().unwrap();
     let explore = "explore --seeds 448..449 --with KAFKA-20839";
     let resume_command = format!(

@@ -15,7 +15,7 @@ use crate::support::{list, run_captured, text};
 
 const CLUSTER: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
-fn read(path: &Path) -> Value {
+fn read_json(path: &Path) -> Value {
     serde_json::from_str(&fs::read_to_string(path).unwrap()).unwrap()
 }
 
@@ -23,7 +23,7 @@ fn fixtures() -> Vec<Value> {
     let folder = repository::root().join("tests/fixtures/format-accepted");
     let fixtures: Vec<Value> = files_below(&folder)
         .into_iter()
-        .map(|(_, path)| read(&path))
+        .map(|(_, path)| read_json(&path))
         .collect();
     assert_eq!(fixtures.len(), 10, "five releases, static and standalone");
     fixtures
@@ -41,7 +41,7 @@ fn real_kafka_activates_with_the_same_records() {
             continue;
         }
         compared_count += 1;
-        let result = read(&case_dir.join("result.json"));
+        let result = read_json(&case_dir.join("result.json"));
         let node = &result["phases"][0]["nodes"]["1"];
         let expected = json!({
             "outcome": result["phases"][0]["outcome"],

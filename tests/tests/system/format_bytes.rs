@@ -48,7 +48,7 @@ fn every_formatted_directory_is_the_same_byte_for_byte() {
     assert!(count >= 360, "{count} nodes compared");
 }
 
-/// The folder with the formatted directories, or `None` unless the case only formatted each node once, successfully.
+/// The folder with the freshly formatted directories. `None` if the case edited files, formatted a node twice, or had a failed format.
 fn formatted_folder(case: &UnpackedCase) -> Option<std::path::PathBuf> {
     let only_formats = case.spec.steps.iter().all(|step| step.edits.is_empty());
     let phases = &case.spec.phases;
@@ -116,7 +116,7 @@ fn compare(case: &UnpackedCase, folder: &Path, id: &str, node: &Path) -> Result<
     }
 
     let mut written = Vec::new();
-    collect(&mut disk, &format!("{WORK}/node-{id}"), &mut written);
+    read_tree(&mut disk, &format!("{WORK}/node-{id}"), &mut written);
     let names = |files: &[(String, Bytes)]| -> Vec<String> {
         files
             .iter()
@@ -162,7 +162,7 @@ fn recorded_files(node: &Path, id: &str) -> Vec<(String, Bytes)> {
         .collect()
 }
 
-fn collect(disk: &mut MemDisk, dir: &str, collected_files: &mut Vec<(String, Bytes)>) {
+fn read_tree(disk: &mut MemDisk, dir: &str, collected_files: &mut Vec<(String, Bytes)>) {
     let mut folders = vec![dir.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in disk.list(&folder).unwrap() {
@@ -180,7 +180,7 @@ fn collect(disk: &mut MemDisk, dir: &str, collected_files: &mut Vec<(String, Byt
     collected_files.sort();
 }
 
-/// Parses the recorded kafka-storage arguments into a format request.
+/// Parses the recorded kafka-storage arguments, with their placeholders replaced by `recorded_ids`.
 fn request(
     case: &UnpackedCase,
     format: &FormatInvocation,
@@ -275,7 +275,7 @@ fn salts(recorded: &[(String, Bytes)]) -> VecDeque<Vec<u8>> {
     salts
 }
 
-/// The times in the files, in the order in which the plan writes them.
+/// The timestamps in the recorded files, in the order in which the plan writes them.
 fn timestamps(plan: &FormatPlan, recorded: &[(String, Bytes)]) -> Result<VecDeque<i64>, String> {
     let mut timestamps = VecDeque::new();
     for directory in &plan.directories {
@@ -325,7 +325,7 @@ fn parse_date_ms(bytes: &[u8]) -> Result<i64, String> {
         .ok_or("no such month")? as i64;
     let number = |text: &str| text.parse::<i64>().map_err(|error| error.to_string());
     let (day, year) = (number(day)?, number(year)?);
-    // The days of whole years since 1970, and then of whole months.
+    // Count the days since 1970-01-01.
     let is_leap = |year: i64| (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
     let mut days: i64 = (1970..year)
         .map(|year| if is_leap(year) { 366 } else { 365 })

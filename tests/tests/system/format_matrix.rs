@@ -12,14 +12,13 @@ use kraftsim_tests::repository;
 
 const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
-/// One row of the table.
 struct Case<'a> {
     release: &'a str,
     name: &'a str,
     flags: Vec<&'a str>,
     outcome: &'a str,
     metadata_version: &'a str,
-    kinds: &'a str,
+    directory_kinds: &'a str,
     files: &'a str,
     refusal: &'a str,
 }
@@ -78,7 +77,8 @@ fn every_case_matches_its_recorded_result() {
     let mut differences = String::new();
     let mut count = 0;
     for line in table.lines().skip(1) {
-        let case = case(line);
+        let case = parse_case(line);
+        // A case named `NAME#2`, `NAME#3`, ... runs in the directories that the previous case left.
         if !case.name.contains('#') {
             scratch = Some(tempfile::tempdir().unwrap());
         }
@@ -92,7 +92,7 @@ fn every_case_matches_its_recorded_result() {
     assert_eq!(count, 510);
 }
 
-fn case(line: &str) -> Case<'_> {
+fn parse_case(line: &str) -> Case<'_> {
     let columns: Vec<&str> = line.split('\t').collect();
     assert_eq!(columns.len(), 9, "{line}");
     Case {
@@ -104,7 +104,7 @@ fn case(line: &str) -> Case<'_> {
         },
         outcome: columns[4],
         metadata_version: columns[5],
-        kinds: columns[6],
+        directory_kinds: columns[6],
         files: columns[7],
         refusal: columns[8],
     }
@@ -131,7 +131,7 @@ fn check(case: &Case, folder: &Path) -> Result<(), String> {
     if case.outcome == "ok" && case.metadata_version != "-" {
         check_equal(
             "directories",
-            case.kinds,
+            case.directory_kinds,
             &directory_kinds(&output, case.metadata_version)?,
         )?;
     }
@@ -178,7 +178,7 @@ fn format(case: &Case, config: &Path) -> CliOutput {
     run_cli(&args)
 }
 
-/// Builds the `server.properties` of a case from the tags in the case name, such as `broker` or `dyn`.
+/// Builds the `server.properties` of a case from the tags in the case name, such as `dyn` (dynamic quorum) or `mld` (metadata.log.dir).
 fn server_properties(case: &Case, folder: &Path) -> String {
     let folder = folder.display();
     if case.name == "zk" {
@@ -268,7 +268,7 @@ fn files(case: &Case, folder: &Path) -> String {
     }
 }
 
-/// The kinds of the formatted directories in the output, sorted by their names.
+/// The kinds of the formatted directories in the output, such as `metadata directory`, sorted and joined with `;`.
 fn directory_kinds(output: &CliOutput, metadata_version: &str) -> Result<String, String> {
     let mut kinds = Vec::new();
     for line in output

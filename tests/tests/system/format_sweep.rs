@@ -18,7 +18,7 @@ use serde::Deserialize;
 #[derive(Debug, Deserialize)]
 struct Case {
     seed: u64,
-    /// Latin-1 text. `@W@` means the working directory, and `@C@` the configuration.
+    /// Latin-1 text. `@W@` means the working directory, and `@C@` the path of the configuration file.
     properties: String,
     before: Vec<Step>,
     args: Vec<String>,
@@ -34,7 +34,7 @@ struct Case {
     deleted_files: Vec<String>,
 }
 
-/// A step that prepares the working directory.
+/// A step that prepares the working directory before the tool runs.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 enum Step {
@@ -43,13 +43,13 @@ enum Step {
     Link { link: String, to: String },
 }
 
-/// A row of `tests/sweep/kinds.tsv`.
+/// A row of `tests/sweep/kinds.tsv`: a class of errors, and the pattern of kraftsim's message for it.
 struct RefusalKind {
     name: String,
     pattern: Regex,
 }
 
-fn kinds() -> Vec<RefusalKind> {
+fn read_kinds() -> Vec<RefusalKind> {
     let table = fs::read_to_string(repository::root().join("tests/sweep/kinds.tsv")).unwrap();
     let rows = table.lines().skip(1);
     let rows = rows.map(|row| row.split('\t').collect::<Vec<_>>());
@@ -111,12 +111,12 @@ impl Sandbox {
         symlink("target", work_dir.join("link")).unwrap();
         for step in &case.before {
             // An earlier step may make this one impossible.
-            let _ = sandbox.step(step);
+            let _ = sandbox.apply(step);
         }
         sandbox
     }
 
-    fn step(&self, step: &Step) -> std::io::Result<()> {
+    fn apply(&self, step: &Step) -> std::io::Result<()> {
         let work_dir = self.work_dir();
         match step {
             Step::Directory { mkdir } => fs::create_dir_all(work_dir.join(mkdir)),
@@ -217,7 +217,7 @@ fn compare(kinds: &[RefusalKind], release: &str, case: &Case) -> Result<(), Stri
 
 #[test]
 fn kraftsim_formats_and_refuses_as_the_releases_do() {
-    let kinds = kinds();
+    let kinds = read_kinds();
     let folder = repository::root().join("tests/fixtures/format-sweep");
     let mut releases: Vec<PathBuf> = fs::read_dir(&folder)
         .unwrap()

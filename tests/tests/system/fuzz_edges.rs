@@ -1,6 +1,5 @@
-//! Fuzz targets for all inputs of the command line: archives, scenarios, schedules and configurations. For any input,
-//! the exit status must be 0, 1 or 2. The program must print no control characters, and must write only the requested
-//! files.
+//! Fuzz targets for all inputs of the command line: archives, scenarios, schedules (the input of `drive`) and configurations. For any
+//! input, the exit status must be 0, 1 or 2. The program must print no control characters, and must write only the requested files.
 //!
 //! `cargo test` runs each target with a limited number of random inputs. `BOLERO_RANDOM_TEST_TIME_MS=3600000
 //! BOLERO_RANDOM_ITERATIONS=1000000000 cargo test --release -p kraftsim-tests --test system fuzz_edges::TARGET` runs one
@@ -95,9 +94,9 @@ fn unpack(tar: &Path, to: &Path) -> bool {
     let Ok(Some((_, tree))) = open_result else {
         return false;
     };
-    let tree_parts = tree.into_parts();
+    let (files, _skipped) = tree.into_parts();
     fs::create_dir(to).unwrap();
-    for file in &tree_parts.0 {
+    for file in &files {
         // Strip the prefix up to `data/`, so that the files of any node land in the target directory.
         let name = match file.path.find("data/") {
             Some(start) => &file.path[start + "data/".len()..],

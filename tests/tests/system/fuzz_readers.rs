@@ -6,8 +6,9 @@ use kraftsim_tests::readers::{FILE, by_name, with_valid_checksums};
 
 fn fuzz(reader: &str, input: &[u8]) {
     let bytes = Bytes::copy_from_slice(input);
+    let (_, run_parser) = by_name(reader);
     for bytes in [with_valid_checksums(input), bytes] {
-        for error in (by_name(reader).1)(&bytes) {
+        for error in run_parser(&bytes) {
             assert_eq!(error.file, FILE, "{error}");
             assert!(error.position <= bytes.len() as u64, "{error}");
         }

@@ -69,7 +69,7 @@ fn generated_scenarios_are_current() {
     }
 }
 
-/// Applies `change` to a recording, and returns the additional differences between the recording and the simulation.
+/// Applies `change` to a recording, and returns the new differences. In their text, "here" is the simulation and "there" real Kafka.
 fn differences_after(id: &str, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
     let original = recording(id);
     let mut modified_recording = original.clone();
@@ -130,13 +130,13 @@ fn a_changed_voter_set_is_detected() {
 #[test]
 fn a_changed_leader_or_record_order_is_detected() {
     let differences = differences_after("l5-failover-3.9.2", |outcome| {
-        let mut leaders = batches(outcome).filter(|batch| batch.leader().is_some());
-        leaders.nth(4).unwrap().records[0].data["leaderId"] = json!(1);
+        let mut changes = batches(outcome).filter(|batch| batch.leader().is_some());
+        changes.nth(4).unwrap().records[0].data["leaderId"] = json!(1);
     });
     assert_mentions(&differences, "LeaderChange");
     let differences = differences_after("l5-failover-3.9.2", |outcome| {
-        let mut records = batches(outcome).filter(|batch| batch.records[0].kind == "CONFIG_RECORD");
-        let (batch, other) = (records.next().unwrap(), records.next().unwrap());
+        let mut configs = batches(outcome).filter(|batch| batch.records[0].kind == "CONFIG_RECORD");
+        let (batch, other) = (configs.next().unwrap(), configs.next().unwrap());
         std::mem::swap(&mut batch.records, &mut other.records);
     });
     assert!(!differences.is_empty());
@@ -164,10 +164,10 @@ fn a_changed_checkpoint_is_detected() {
 }
 
 #[test]
-fn a_changed_directory_or_exit_is_detected() {
+fn a_changed_quorum_state_or_process_exit_is_detected() {
     let differences = differences_after("l3-autojoin-4.4.0", |outcome| {
-        let node = outcome.directories.get_mut("final").unwrap();
-        let mut files = node.get_mut("1").unwrap().iter_mut();
+        let nodes = outcome.directories.get_mut("final").unwrap();
+        let mut files = nodes.get_mut("1").unwrap().iter_mut();
         let state = files.find(|file| file.name.ends_with("quorum-state"));
         state.unwrap().text =
             vec![r#"{"leaderId":3,"leaderEpoch":3,"votedId":-1,"data_version":0}"#.to_owned()];

@@ -27,14 +27,14 @@ use simulator::{Machine, World};
 
 const PARTITION: &str = "/data/__cluster_metadata-0";
 
-/// One saved directory: the configuration of the node, and its files by relative path.
+/// A copy of a real node's data directory: its `server.properties`, and its files by relative path.
 #[derive(Clone, Debug, Default)]
 struct SavedDirectory {
     properties: Bytes,
     files: BTreeMap<String, Bytes>,
 }
 
-/// The saved directories of a recorded case by label and node.
+/// The saved directories of a recorded case by label (the time of the copy, such as `phase-1` or `final`) and node.
 fn read_directories(archive_path: &Path) -> BTreeMap<(String, NodeId), SavedDirectory> {
     let mut directories: BTreeMap<(String, NodeId), SavedDirectory> = BTreeMap::new();
     for (path, content) in read_archive(archive_path) {
@@ -57,8 +57,7 @@ fn read_directories(archive_path: &Path) -> BTreeMap<(String, NodeId), SavedDire
 }
 
 impl SavedDirectory {
-    /// Adapts the recorded configuration to the simulator. The node listens on its advertised address, which may be a proxy
-    /// address.
+    /// Adapts the recorded configuration to the simulator. The node listens on its advertised address, which may be that of a proxy.
     fn config(&self, release: Release) -> NodeConfig {
         let properties = Properties::parse("server.properties", &self.properties).unwrap();
         let advertised = properties.get("advertised.listeners").map(str::to_owned);
@@ -77,7 +76,7 @@ impl SavedDirectory {
         NodeConfig::new(ServerConfig::parse(&release.rules(), entries).unwrap())
     }
 
-    fn put_into(&self, world: &mut World, id: NodeId, release: Release) {
+    fn add_to(&self, world: &mut World, id: NodeId, release: Release) {
         world.add(self.config(release), release.rules());
         let disk = world.disk_mut(id).unwrap();
         for (path, content) in &self.files {
@@ -100,7 +99,7 @@ impl SavedDirectory {
             .collect()
     }
 
-    /// Whether the metadata contains a metadata.version. Data without it (KAFKA-20839) crashes every newer controller.
+    /// Whether the log sets metadata.version or starts after a snapshot. A missing version (KAFKA-20839) crashes newer releases.
     fn has_metadata_version(&self) -> bool {
         let batches = self.batches();
         let from_checkpoint = batches.first().is_some_and(|batch| batch.base_offset() > 0);
@@ -180,7 +179,7 @@ fn assert_opens(name: &str, id: NodeId, saved_dir: &SavedDirectory, release: Rel
     let mut saved_dir = saved_dir.clone();
     // An older release refuses the bootstrap records of a newer one before it reads the log.
     saved_dir.files.remove("bootstrap.checkpoint");
-    saved_dir.put_into(&mut world, id, release);
+    saved_dir.add_to(&mut world, id, release);
     world.start(id);
     let machine = world.machine(id).unwrap();
     let Some(node) = machine.node() else {
@@ -208,6 +207,7 @@ fn assert_opens(name: &str, id: NodeId, saved_dir: &SavedDirectory, release: Rel
         let name = path
             .strip_prefix("__cluster_metadata-0/")
             .unwrap_or_default();
+        // The stem is a 20-digit offset, a dash and a 10-digit epoch.
         name.len() == 31 + ".checkpoint".len() && name.strip_suffix(".checkpoint").is_some()
     });
     let snapshot_count = replica.log().snapshot_ids().count();
@@ -222,8 +222,7 @@ fn assert_opens(name: &str, id: NodeId, saved_dir: &SavedDirectory, release: Rel
     }
 }
 
-/// The Kafka release with which a recorded cluster was last started.
-fn last_release(recording: &Recording) -> Release {
+fn last_started_release(recording: &Recording) -> Release {
     let actions = recording.actions().iter().rev();
     let mut release_names = actions.filter_map(|action| match &action.action.operation {
         Operation::Start(start) => start.version.as_deref(),
@@ -254,7 +253,7 @@ fn a_simulated_cluster_starts_on_real_directories() {
             if !had_leader || last.leader.is_none() {
                 return None; // Real controllers elected no leader on these directories either.
             }
-            assert_cluster_resumes(&case, &directories, last_release(&recording));
+            assert_cluster_resumes(&case, &directories, last_started_release(&recording));
             if directories
                 .iter()
                 .all(|(_, saved_dir)| saved_dir.has_metadata_version())
@@ -271,7 +270,7 @@ fn a_simulated_cluster_starts_on_real_directories() {
 fn assert_cluster_resumes(case: &str, directories: &[(NodeId, SavedDirectory)], release: Release) {
     let mut world = World::new(1);
     for (id, saved_dir) in directories {
-        saved_dir.put_into(&mut world, *id, release);
+        saved_dir.add_to(&mut world, *id, release);
     }
     for (id, _) in directories {
         world.start(*id);
@@ -332,7 +331,7 @@ fn masked_quorum_state(state: &Bytes) -> serde_json::Value {
 }
 
 /// For each recorded case with three controllers, the final `quorum-state` must match the real one, and
-/// `leader-epoch-checkpoint` must match the log.
+/// `leader-epoch-checkpoint` must match the log. The names of these cases start with `f-`.
 #[test]
 fn final_files_match_those_of_real_controllers() {
     let cases = files(&root().join("tests/golden"), &["input.tar.gz"]);
@@ -347,6 +346,7 @@ fn final_files_match_those_of_real_controllers() {
     assert!(compared_count > 80, "only {compared_count} directories");
 }
 
+/// Returns the number of nodes whose files were compared.
 fn compare_final_files(archive: &Path) -> usize {
     let case = case_name(archive);
     let outcome: Outcome = recorded::read(&archive.with_file_name("result.json")).unwrap();
@@ -360,7 +360,7 @@ fn compare_final_files(archive: &Path) -> usize {
             .get(&id.to_string())
             .and_then(|node| node.version.as_ref());
         if let Some(release) = release_name.filter(|_| *label == input_label) {
-            saved_dir.put_into(&mut world, *id, release.parse().unwrap());
+            saved_dir.add_to(&mut world, *id, release.parse().unwrap());
             world.start(*id);
         }
     }

@@ -35,7 +35,7 @@ fn file_provider_config(path: &Path, times: usize) -> String {
     format!("config.providers=p\nconfig.providers.p.class={class}\nx={value}\n")
 }
 
-/// Properties that kraftsim refuses to read, each with a part of the expected error.
+/// Properties that kraftsim refuses to read (`format` exits with 2), each with a part of the expected error.
 fn unreadable_cases(folder: &Path) -> Vec<(String, &'static str)> {
     vec![
         ("log.dirs=/a\\u12".to_owned(), "properties file"),
@@ -71,7 +71,7 @@ fn unreadable_cases(folder: &Path) -> Vec<(String, &'static str)> {
     ]
 }
 
-/// Properties that Kafka also rejects, each with a part of the expected error.
+/// Properties that Kafka also rejects (`format` exits with 1), each with a part of the expected error.
 fn invalid_cases(folder: &Path) -> Vec<(String, &'static str)> {
     vec![
         // A file that is too large, a link to a device, and a missing file. The program must not wait for them.

@@ -13,7 +13,7 @@ use crate::support::{Workdir, assert_contains, elements, text};
 
 /// Decodes the runs that an HTML report embeds, in order.
 pub(crate) fn runs(html: &str) -> Vec<Value> {
-    let texts = (0..).map_while(|number| element(html, "text/plain", &format!("run-{number}")));
+    let texts = (0..).map_while(|number| script_text(html, "text/plain", &format!("run-{number}")));
     let decoded_runs = texts.map(|text| {
         let bytes = BASE64_STANDARD.decode(text).unwrap();
         serde_json::from_reader(GzDecoder::new(bytes.as_slice())).unwrap()
@@ -23,16 +23,15 @@ pub(crate) fn runs(html: &str) -> Vec<Value> {
 
 /// Parses an HTML report's summary of all runs.
 fn summary(html: &str) -> Value {
-    serde_json::from_str(element(html, "application/json", "about").unwrap()).unwrap()
+    serde_json::from_str(script_text(html, "application/json", "about").unwrap()).unwrap()
 }
 
-/// The content of a script element.
-fn element<'a>(html: &'a str, kind: &str, id: &str) -> Option<&'a str> {
+fn script_text<'a>(html: &'a str, kind: &str, id: &str) -> Option<&'a str> {
     let (_, rest) = html.split_once(&format!(r#"<script type="{kind}" id="{id}">"#))?;
     Some(rest.split_once("</script>")?.0)
 }
 
-/// Returns the events of `kind`. Each event stores its kind as an index into the `names` array of the run.
+/// Returns the events of `kind`. An event is an array, whose item 2 is the index of its kind in the run's `names`.
 fn events<'a>(run: &'a Value, kind: &str) -> Vec<&'a Value> {
     let names = run["names"].as_array().unwrap();
     let kind = names.iter().position(|name| name == kind);
@@ -90,6 +89,7 @@ fn each_matrix_cell_links_to_its_run() {
     assert_eq!(cells.len(), runs.len());
     for cell in cells {
         let run = &runs[usize::try_from(cell["run"].as_u64().unwrap()).unwrap()];
+        // The text of the first activation event names the source of the bootstrap records.
         let active = events(run, "active");
         let decision = active.first().map_or("", |event| text(&event[4]));
         let expected = match cell["text"].as_str().unwrap() {
@@ -117,7 +117,7 @@ fn a_sweep_shows_the_first_run_of_each_outcome() {
     ]);
     let report = output.json();
     let titles: Vec<&str> = elements(&report["endings"])
-        .filter(|entry| entry["held"] == true || entry["failed"] == true)
+        .filter(|entry| entry["held"] == true || entry["failed"] == true) // `held` means passed.
         .map(|entry| entry["outcome"].as_str().unwrap())
         .collect();
     let html = fs::read_to_string(file).unwrap();

@@ -21,7 +21,7 @@ fn inspect(arguments: &[&str]) -> (Exit, String, String) {
 }
 
 /// Returns the JSON report for `path`, and asserts that the exit status shows whether any file is damaged.
-fn document(path: &Path) -> Value {
+fn json_report(path: &Path) -> Value {
     let (exit, out, err) = inspect(&[&path.display().to_string(), "--json"]);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
     let files = report["files"].as_array().expect("files are listed");
@@ -31,8 +31,7 @@ fn document(path: &Path) -> Value {
     report
 }
 
-/// Whether the files of a recorded case were damaged on purpose.
-fn is_damaged(case: &str) -> bool {
+fn is_damaged_on_purpose(case: &str) -> bool {
     let damage_tags = [
         "-corrupt-",
         "-cut-",
@@ -59,12 +58,12 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
     let mut archives = files(&golden(), &["input.tar.gz"]);
     archives.extend(files(&root().join("tests/lived"), &["controllers.tar.xz"]));
     assert!(archives.len() > 500, "{} archives", archives.len());
-    let damaged: usize = archives
+    let total: usize = archives
         .par_iter()
         .map(|path| {
             let case = path.parent().and_then(Path::file_name).unwrap_or_default();
             let case = case.to_string_lossy().into_owned();
-            let report = document(path);
+            let report = json_report(path);
             assert_eq!(report["whole"], true, "{case}");
             assert_eq!(report["not_read"], json!([]), "{case}");
             let file_reports = report["files"].as_array().expect("files are listed");
@@ -74,7 +73,7 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
                 .filter(|file| file["damage"] != Value::Array(Vec::new()));
             let damaged: Vec<&Value> = damaged.collect();
             assert!(
-                damaged.is_empty() || is_damaged(&case),
+                damaged.is_empty() || is_damaged_on_purpose(&case),
                 "{case}: {damaged:#?}"
             );
             let unknown = file_reports
@@ -84,13 +83,13 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
             damaged.len()
         })
         .sum();
-    assert!(damaged > 50, "{damaged} damaged files are reported");
+    assert!(total > 50, "{total} damaged files are reported");
 }
 
 #[test]
 fn a_misnamed_checkpoint_is_reported() {
     let removal_note_count = |case: &str| {
-        let report = document(&golden().join(case).join("input.tar.gz"));
+        let report = json_report(&golden().join(case).join("input.tar.gz"));
         let files = report["files"].as_array().expect("files are listed");
         let notes = files
             .iter()
@@ -122,7 +121,7 @@ fn damaged_archives_give_a_report_or_a_clear_error() {
                 write_file(&copy, damaged);
                 let (exit, out, err) = inspect(&[&copy.display().to_string(), "--brief"]);
                 match exit {
-                    // A header byte that does not affect the content can change.
+                    // The flip may hit a gzip header byte that no checksum covers.
                     Exit::SUCCESS => {
                         assert!(
                             damage_kind == "flipped" && err.is_empty(),
@@ -194,12 +193,12 @@ fn diff_compares_two_directories() {
 #[test]
 fn a_locked_directory_is_read_with_a_warning() {
     let folder = tempfile::tempdir().expect("a temporary folder can be made");
-    let put = |name: &str, content: &[u8]| {
+    let write = |name: &str, content: &[u8]| {
         write_file(folder.path().join(name), content);
     };
-    put(".lock", b"");
-    put("meta.properties", b"version=1\ncluster.id=x\nnode.id=7\n");
-    put("quorum-state", b"{\"leaderId\":1");
+    write(".lock", b"");
+    write("meta.properties", b"version=1\ncluster.id=x\nnode.id=7\n");
+    write("quorum-state", b"{\"leaderId\":1");
     let before = std::fs::metadata(folder.path())
         .and_then(|m| m.modified())
         .expect("the path exists");
@@ -287,13 +286,13 @@ fn diff_ignores_record_order_in_checkpoints() {
         expected_mismatch,
         "another state under the same name"
     );
-    let (name, copies) = checkpoints
+    let ((_, name), copies) = checkpoints
         .iter()
         .find(|(_, files)| files.len() > 1)
         .expect("pairs");
     let truncated = &copies[0].content[..copies[0].content.len() - 1];
     assert_eq!(
-        diff_checkpoints(&name.1, truncated, &copies[1].content),
+        diff_checkpoints(name, truncated, &copies[1].content),
         expected_mismatch,
         "a footer that is cut short"
     );
@@ -303,9 +302,9 @@ fn diff_ignores_record_order_in_checkpoints() {
 fn with_last_offset_delta(segment: &[u8], delta: i32) -> Vec<u8> {
     let bytes = Bytes::copy_from_slice(segment);
     let batches: Vec<_> = read_batches("", &bytes, 0).map_while(Result::ok).collect();
-    let last = batches.last().expect("a segment has batches").size();
+    let last_size = batches.last().expect("a segment has batches").size();
     let mut changed = segment.to_vec();
-    let index = changed.len() - last;
+    let index = changed.len() - last_size;
     changed[index + 23..index + 27].copy_from_slice(&delta.to_be_bytes());
     let checksum = crc32c::crc32c(&changed[index + 21..]);
     changed[index + 17..index + 21].copy_from_slice(&checksum.to_be_bytes());

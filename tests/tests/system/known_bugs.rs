@@ -37,7 +37,7 @@ fn explain_accepts_every_cited_jira_id() {
         );
     }
     assert!(cited_tickets.len() > 100);
-    // The two excluded ids are deliberate typos in tests of error messages.
+    // Keep only the ids that `explain` rejects, except two that are deliberate typos in tests of error messages.
     cited_tickets.retain(|id| {
         !["KAFKA-2083", "KAFKA-20838"].contains(&id.as_str()) && run_cli(&["explain", id]).code != 0
     });
@@ -81,7 +81,7 @@ fn the_limits_profile_fails_only_for_known_bugs() {
 }
 
 #[test]
-fn a_busy_loop_without_pedantic_is_reported_as_skipped() {
+fn the_busy_loop_check_is_skipped_unless_the_scenario_declares_pedantic() {
     let text = fs::read_to_string(root().join("simulations/museum/KAFKA-21657.scenario")).unwrap();
     let lines = text.lines().filter(|line| {
         ["|", "pedantic", "expect"]

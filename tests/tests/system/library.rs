@@ -54,7 +54,7 @@ fn false_expectations_and_timeouts_are_errors() {
 }
 
 #[test]
-fn a_violation_is_an_error_of_the_typed_interface() {
+fn wait_until_returns_an_invariant_violation_as_an_error() {
     let mut cluster = Cluster::described("controllers 1 2 3\nwith MUTANT-VOTE-NOT-STORED").unwrap();
     cluster.execute("format all\nstart all").unwrap();
     let result = cluster.wait_until(State::Quiet, TIMEOUT);

@@ -110,9 +110,9 @@ fn every_constant_is_in_the_list() {
         count += text
             .lines()
             .filter(|line| line.starts_with("pub const ") && !line.contains(" VERSION:"))
-            .filter(|line| !line.contains(" MOST_"))
+            .filter(|line| !line.contains(" MOST_")) // `MOST_*` are old aliases of `MAX_*`.
             .count();
     }
-    // MAX_COMPRESSION_RATIO is in the same row as MIN_UNPACK_LIMIT_BYTES.
+    // `constants` omits `MAX_COMPRESSION_RATIO`, which the page documents in the row of `MIN_UNPACK_LIMIT_BYTES`.
     assert_eq!(count, constants().len() + 1);
 }

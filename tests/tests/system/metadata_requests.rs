@@ -1,5 +1,5 @@
 //! Tests the scenario commands for brokers, partitions, configs and security. Also tests the invariant LIN-3, which compares the
-//! responses and effects of these commands with a reference model.
+//! responses and effects of these commands with a reference model. It reports a mismatch as `OtherResponse` or `OtherEffect`.
 
 use determinism::Time;
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment, ReassignmentEnd};
@@ -76,7 +76,7 @@ fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
         assert_eq!(symptoms(&baseline), [], "{commands}");
         assert_eq!(
             baseline.checked_request_count(),
-            6 + commands.lines().count() as u64,
+            6 + commands.lines().count() as u64, // `SETUP` sends six requests.
             "{commands}"
         );
         assert_eq!(

@@ -27,7 +27,7 @@ impl Fixture {
     }
 
     /// Writes a configuration, in which `@W@` means the folder. Returns its path.
-    fn config(&self, name: &str, lines: &str) -> String {
+    fn write_config(&self, name: &str, lines: &str) -> String {
         let path = self.path(name);
         let text = lines.replace("@W@", self.folder.path().to_str().unwrap());
         fs::write(&path, text).unwrap();
@@ -40,7 +40,7 @@ impl Fixture {
             "process.roles=controller\nnode.id={id}\ncontroller.listener.names=CONTROLLER\n{listeners}\n\
              controller.quorum.voters={voters}\nlog.dirs=@W@/data-{id}\n"
         );
-        self.config(&format!("n{id}.properties"), &lines)
+        self.write_config(&format!("n{id}.properties"), &lines)
     }
 }
 
@@ -114,9 +114,9 @@ fn an_unreachable_voter_is_reported() {
     assert!(printed.contains(reason), "{printed}");
 }
 
-/// Docker and `NodePort`: the port of the process differs from the port that others use.
+/// With Docker port mapping or a Kubernetes `NodePort`, the bound port differs from the advertised port.
 #[test]
-fn mapped_ports_lead_to_a_leader() {
+fn voters_with_mapped_ports_elect_a_leader() {
     let fixture = Fixture::new();
     let voters = "1@h:19091,2@h:19092,3@h:19093";
     let configs: Vec<String> = (1..=3)
@@ -180,7 +180,7 @@ fn config_validation_depends_on_the_release() {
             let fixture = Fixture::new();
             let rest = "node.id=1\ncontroller.listener.names=CONTROLLER\n\
                         controller.quorum.voters=1@h:9093\n";
-            let config = fixture.config("server.properties", &format!("{lines}{rest}"));
+            let config = fixture.write_config("server.properties", &format!("{lines}{rest}"));
             let is_rejected = rejecting_releases.contains(release);
             let format_result =
                 kraftsim(&["format", "-c", &config, "-t", CLUSTER, "--kafka", release]);
@@ -318,7 +318,7 @@ fn use_unknown_host(tmp: &Path) {
 
 fn no_damage(_: &Path) {}
 
-/// The recorded cluster history, the release to start, the ids of the included nodes, the damage, and the expected message.
+/// The recorded cluster history, the release to start, the included node ids (one digit each), the damage, and the expected message.
 type DamageCase = (
     &'static str,
     &'static str,
@@ -389,8 +389,8 @@ fn each_kind_of_damage_is_reported() {
             .zip('1'..)
             .filter(|(_, id)| nodes.contains(*id));
         let config_args = config_args.flat_map(|(config, _)| ["-c", config]);
-        let first = split_args("rehearse --seeds 1 --now 2026-12-17", &["--on", release]);
-        let arguments: Vec<&str> = first.into_iter().chain(config_args).collect();
+        let base_args = split_args("rehearse --seeds 1 --now 2026-12-17", &["--on", release]);
+        let arguments: Vec<&str> = base_args.into_iter().chain(config_args).collect();
         let printed = run_cli(&arguments).out;
         assert!(printed.contains(reason), "{history}, {reason}: {printed}");
     }

@@ -75,7 +75,7 @@ fn every_scenario_reproduces_its_bug_and_passes_without_it() {
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
-/// Bugs that no recorded seed triggers. The list is explicit, so that a test fails if random runs stop finding another bug.
+/// Bugs for which no random seed is recorded. The list is explicit, so that a test fails if random runs stop finding any other bug.
 const ONLY_IN_SCENARIOS: &str =
     "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 KAFKA-18907 KAFKA-20914 LATE-REGISTRATION OLD-LEADER-ADDRESS
     REFUSED-UPGRADE TIMED-OUT-REMOVAL";
@@ -85,7 +85,7 @@ fn is_stall(hit: &Hit) -> bool {
     hit.invariants.iter().any(|id| id == "LIVE-1")
 }
 
-/// Every seed must fail as recorded. The attribution repeats a run many times, so the quick tests attribute only a sample.
+/// Every seed must fail as recorded. Attributing a failure to its bug takes many reruns, so only `.ci/long` does it for all seeds.
 #[test]
 fn the_recorded_seeds_still_find_their_bugs() {
     let searches = read_searches(RESULTS).unwrap();
@@ -108,7 +108,7 @@ fn the_recorded_seeds_still_find_their_bugs() {
             continue;
         }
         let failures = search_target(bug).triage(hit);
-        let is_same = failures
+        let has_same_invariants = failures
             .iter()
             .map(|(failure, _)| failure.id)
             .eq(&hit.invariants);
@@ -119,7 +119,7 @@ fn the_recorded_seeds_still_find_their_bugs() {
             }
             id => causes.contains(&id),
         };
-        if !is_same || !failures.iter().all(is_attributed) {
+        if !has_same_invariants || !failures.iter().all(is_attributed) {
             errors.push(format!("{}, {hit:?}: {failures:?}", bug.id));
         }
     }

@@ -16,7 +16,7 @@ fn mutants_md_is_current() {
     );
 }
 
-/// Each listed mutant fails within a few seeds of any range.
+/// A hit is a seed that violates an invariant. `median` is the hit that took the median number of seeds to find.
 #[test]
 fn selected_mutants_are_detected_within_a_few_seeds() {
     for (mutant, invariant) in [

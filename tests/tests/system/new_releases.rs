@@ -39,7 +39,7 @@ fn a_restart_on_old_directories_matches_real_kafka() {
 }
 
 #[test]
-fn a_lost_old_log_is_detected() {
+fn the_comparison_detects_a_deleted_log_segment() {
     let case = cases("old-directories")[0].unpack().unwrap();
     let log = "phase-2/node-1/data/__cluster_metadata-0/00000000000000000000.log";
     fs::remove_file(case.work_dir().join(log)).unwrap();

@@ -1,5 +1,6 @@
 //! Tests that real Kafka can start on the directories of three simulated controllers. `tests/opened-by-kafka/record` recorded the
 //! results in `tests/fixtures/opened-by-kafka`. This test compares them with the current kraftsim.
+//! In a fixture, `dumped` counts what Kafka's `DumpLogSegments` read from the simulated files.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -15,7 +16,6 @@ use serde_json::{Value, json};
 
 use crate::support::{Workdir, run_captured, text};
 
-/// The failure message for simulated files that differ from the recorded files.
 const RERECORD_HINT: &str = "real Kafka has not seen these bytes: let it open them, which needs Java, by \
      `cargo build --release -p kraftsim && tests/opened-by-kafka/record target/release/kraftsim --write`";
 
@@ -134,7 +134,7 @@ fn the_scenarios_pass() {
     assert_eq!(exit, Exit::SUCCESS, "{out}");
 }
 
-/// The table in `docs/generated/opened-by-kafka.md` must match the fixtures. `UPDATE_EXPECT=1` writes it again.
+/// The table in `docs/generated/opened-by-kafka.md` must match the fixtures. `UPDATE_EXPECT=1` regenerates it.
 #[test]
 fn the_generated_table_matches_the_fixtures() {
     let mut table = String::from(
@@ -172,7 +172,7 @@ fn the_generated_table_matches_the_fixtures() {
 }
 
 #[test]
-fn kept_files_are_not_overwritten() {
+fn the_keep_option_does_not_overwrite_files() {
     let folder = Workdir::new();
     let output_dir = folder.path().display().to_string();
     let scenario = tests_dir()

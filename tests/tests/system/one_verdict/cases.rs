@@ -1,4 +1,4 @@
-//! Tests the verdicts of hand-written scenarios whose expected result is known.
+//! Tests the verdicts of hand-written scenarios. `version N` selects the version of the scenario language.
 
 use kraftsim::judge::{CheckResult, NotChecked, Status};
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ const ROLLBACK: &str = "upgrade 3 to 4.0.2\nrun 5s\n";
 const SOLE_VOTER: &str = "controllers 1\nrelease 3.9.2\nset metadata.max.idle.interval.ms 0\nformat 1\nstart 1\nrun 5s\n";
 
 /// Returns [passed runs, failed runs] from the JSON output of `sweep`, whose `endings` groups the runs by outcome.
-fn counts(sweep: &Value) -> [u64; 2] {
+fn run_counts(sweep: &Value) -> [u64; 2] {
     [false, true].map(|failed| {
         let rows = sweep["endings"].as_array().unwrap().iter();
         rows.filter(|row| row["failed"] == failed)
@@ -74,7 +74,7 @@ fn an_injected_exit_and_an_expected_refusal_pass() {
 }
 
 #[test]
-fn a_check_without_input_is_reported_as_not_checked() {
+fn an_invariant_with_nothing_to_check_is_reported_as_not_checked() {
     let checks = kraftsim::judge(&format!("version 2\n{THREE_VOTERS}"))
         .unwrap()
         .checks();
@@ -118,11 +118,11 @@ fn a_sweep_fails_a_controller_that_stays_down() {
             "sweep --only crashes --write '{}'",
             output_dir.display()
         ));
-        assert_eq!((status, counts(&sweep)[1]), (1, 6), "{sweep}");
+        assert_eq!((status, run_counts(&sweep)[1]), (1, 6), "{sweep}");
         let row = &sweep["endings"][1];
         assert_eq!(row["known_bugs"], json!(["sole-voter-killed-while-voting"]));
         for rerun_command in [
-            row["again"].as_str().unwrap(),
+            row["again"].as_str().unwrap(), // The command that reruns this outcome.
             &format!("kraftsim run '{}'", output_dir.display()),
         ] {
             assert_eq!(command(rerun_command).0, 1, "{rerun_command}");

@@ -63,8 +63,8 @@ pub(super) struct GeneratedScenario {
     pub(super) is_healthy: bool,
 }
 
-/// Generates `count` scenarios deterministically. Each has one of the node lists in `node_lists`, up to `max_steps` harmless steps,
-/// and at most one risky step.
+/// Generates `count` scenarios deterministically. Each has up to `max_steps` harmless steps and at most one risky step.
+/// An item of `node_lists` is the text after `controllers`, and may continue with a `brokers` line.
 pub(super) fn scenarios(
     count: usize,
     node_lists: &'static [&'static str],

@@ -37,7 +37,7 @@ fn case_count(quick_count: usize) -> usize {
     tier::sample_or_full(quick_count, 10 * quick_count)
 }
 
-/// Scenarios without a mutant, and then one with each mutant.
+/// Generates `unmutated_count` scenarios without a mutant, followed by one scenario per mutant.
 fn with_mutants(
     unmutated_count: usize,
     node_lists: &'static [&'static str],
@@ -145,7 +145,7 @@ fn all_entry_points_agree_on_generated_scenarios() {
         assert_eq!(seeds["failed"][0].is_null(), judgement.passed(), "{text}");
         assert_same(&json_results(seeds), &results(&judgement.checks()), &text);
 
-        // A known bug is a cause only if its fix changes the run.
+        // Disabling a known bug that is reported as a cause must change the run.
         let outcome = kraftsim::play(&text).unwrap();
         for bug in judgement
             .causes()
@@ -191,8 +191,8 @@ fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
             kraftsim::judge(&text).unwrap().checks(),
             "{text}"
         );
-        let step = sweep.points.len() / if is_healthy { 12 } else { 2 } + 1;
-        for point in sweep.points.iter().skip(number % step).step_by(step) {
+        let stride = sweep.points.len() / if is_healthy { 12 } else { 2 } + 1;
+        for point in sweep.points.iter().skip(number % stride).step_by(stride) {
             let trial = sweep.judge(point);
             let Some(sweep_judgement) = trial.outcome.map(|outcome| outcome.judgement) else {
                 continue;
@@ -206,7 +206,7 @@ fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
             assert_eq!(sweep_judgement.causes(), judgement.causes(), "{text}");
             if is_healthy {
                 assert_eq!(sweep_judgement.checks(), judgement.checks(), "{text}");
-                // Only a request or an assertion may fail in a cluster that recovers, and no command may be skipped.
+                // If the sweep run passed, the cluster must recover. Otherwise, a known bug, a request or an assertion must be the cause.
                 let extended_text = format!("{text}run 20s\nexpect running all and writable\n");
                 let failures = kraftsim::play(&extended_text).unwrap().failures;
                 let has_failed = |verb| {
@@ -264,7 +264,7 @@ fn each_exhaust_path_has_the_same_verdict_as_its_exported_scenario() {
             continue;
         }
         for outcome in report["outcomes"].as_array().unwrap() {
-            let (status, run) = command(outcome["again"].as_str().unwrap());
+            let (status, run) = command(outcome["again"].as_str().unwrap()); // `again` is the command that reruns the outcome.
             assert_eq!(
                 status,
                 u8::from(!outcome["failures"][0].is_null()),
