@@ -112,8 +112,8 @@ fn add_partitions(
 
 /// The replica count of partition 0, or, with bug KAFKA-21252, of the first partition in hash order. `None` without partitions.
 fn replication_factor(view: View<'_>, topic: &TopicImage) -> Option<usize> {
-    let safeguards = &view.rules.safeguards;
-    if safeguards.factor_is_of_partition_zero.is_present() {
+    let uses_partition_zero = view.rules.safeguards.factor_is_of_partition_zero;
+    if uses_partition_zero.is_present() {
         return Some(topic.partition(0)?.replicas.len());
     }
     let mut table = TimelineTable::new(|index: &i32| *index);

@@ -137,7 +137,7 @@ impl Accumulator {
         let open = self
             .current
             .as_mut()
-            .expect("make_room leaves an open batch");
+            .expect("ensure_capacity leaves an open batch");
         for value in &values {
             open.builder.append_value(value);
         }

@@ -4,7 +4,7 @@ use releases::raft::SetOrder;
 
 use crate::quorum::majority;
 
-/// The votes of one election: which voters granted or rejected it, and which have not responded yet.
+/// The votes of one election: which voters granted or rejected the vote, and which have not responded yet.
 ///
 /// Source: `4.4:raft/…/internals/EpochElection.java`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,7 +61,7 @@ impl EpochElection {
         self.count(VoteState::Granted) >= majority(self.voters.len())
     }
 
-    /// Whether a majority has become impossible.
+    /// Whether so many voters rejected the vote that a majority can no longer grant it.
     pub(crate) fn is_vote_rejected(&self) -> bool {
         self.count(VoteState::Granted) + self.count(VoteState::Unrecorded)
             < majority(self.voters.len())

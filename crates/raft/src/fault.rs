@@ -34,7 +34,7 @@ pub enum RaftFault {
         next_offset: i64,
         end_offset: i64,
     },
-    /// A violated assumption of raft, with a message (`IllegalStateException` and similar exceptions in Kafka).
+    /// An illegal state or argument, with a message (`IllegalStateException` and similar exceptions in Kafka).
     #[error("{0}")]
     Illegal(String),
     /// An assertion that is known to fail in some Kafka release, with the error message.
@@ -52,7 +52,7 @@ pub enum Assertion {
     IsNotLeader,
     /// Only a voter starts an election.
     IsVoter,
-    /// A replica knows the address of the leader that it is to follow.
+    /// A replica that becomes a follower knows the address of its leader.
     LeaderHasEndpoints,
     /// A message does not contradict the known leader of its epoch.
     LeaderIsConsistent,

@@ -20,8 +20,8 @@ pub(crate) struct OutOfOrderError {
 }
 
 impl<T> LogHistory<T> {
-    /// Adds the value that applies from `offset` on. For a value in the bootstrap snapshot, the offset is −1; otherwise
-    /// it is the offset of the record. It must be above all earlier offsets.
+    /// Adds the value that applies from `offset` on: the offset of its record or, for a value from a snapshot, the last offset in
+    /// that snapshot (−1 for the bootstrap snapshot). It must be above all earlier offsets.
     pub(crate) fn add_at(&mut self, offset: i64, value: T) -> Result<(), OutOfOrderError> {
         let last_offset = self.0.last_key_value().map_or(-2, |(offset, _)| *offset);
         if offset <= last_offset {

@@ -2,7 +2,7 @@
 //! committed.
 //!
 //! [`Replica`] follows Kafka's `KafkaRaftClient` step by step. One call of [`Replica::poll`] does one iteration of
-//! Kafka's raft thread, and every random number is drawn at the same point as in Kafka. [`releases::RaftRules`]
+//! Kafka's raft thread, and every random number is generated at the same point as in Kafka. [`releases::RaftRules`]
 //! contains the differences between releases.
 //!
 //! This crate does not access a clock, the network or threads. It treats metadata records only as bytes, and does not

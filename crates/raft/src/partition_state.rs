@@ -37,7 +37,7 @@ enum DataCheck {
     Skip,
 }
 
-/// The value of `next_offset` before anything was read.
+/// The value of `PartitionState::next_offset` before anything was read.
 const STARTING_NEXT_OFFSET: i64 = -1;
 
 const NEWEST_KRAFT_VERSION: i16 = 1;
@@ -155,7 +155,7 @@ impl PartitionState {
                 }
                 self.next_offset = last_contained_offset + 1;
             }
-            // Only with KAFKA-14240 can a log start above 0 although it knows no snapshot.
+            // A log without a snapshot starts at 0, except in releases with the bug KAFKA-14240.
             None if is_first_read && !has_snapshot => self.next_offset = log.start_offset(),
             None if is_first_read => self.next_offset = 0,
             None => {}
@@ -166,7 +166,7 @@ impl PartitionState {
     fn handle_batch(
         &mut self,
         batch: &Batch,
-        override_offset: Option<i64>,
+        snapshot_last_offset: Option<i64>,
         data_check: DataCheck,
     ) -> Result<(), RaftFault> {
         if !batch.is_control() {
@@ -177,7 +177,7 @@ impl PartitionState {
             return Ok(());
         }
         for (delta, record) in (0..).zip(batch.shared_control_records()?.iter()) {
-            let offset = override_offset.unwrap_or(batch.base_offset() + delta);
+            let offset = snapshot_last_offset.unwrap_or(batch.base_offset() + delta);
             let result = match record {
                 ControlRecord::KRaftVoters(_) | ControlRecord::KRaftVersion(_)
                     if self.voter_records == VoterRecords::Unsupported =>
@@ -227,7 +227,7 @@ impl PartitionState {
         }
     }
 
-    /// Drops the entries from `end_offset` on. `rule` decides whether reading resumes at the truncation point or at the old log end.
+    /// Drops the entries from `end_offset` on. `rule` decides whether reading resumes there (`ReadFromTheCut`) or at the old log end.
     pub(crate) fn truncate_new_entries(&mut self, end_offset: i64, rule: VotersAfterTruncation) {
         self.voters.truncate_new_entries(end_offset);
         self.kraft_versions.truncate_new_entries(end_offset);
@@ -309,7 +309,7 @@ mod tests {
     use super::*;
     use crate::control_batch;
 
-    /// The voters whose bits are set in `bits`.
+    /// The voter set that contains node `i` if bit `i` of `bits` is set.
     fn voters(bits: u8) -> VoterSet {
         let ids = (0..8).filter(|id| bits & (1 << id) != 0);
         VoterSet::from_record(ids.map(|id| VoterNode {
@@ -396,8 +396,7 @@ mod tests {
     }
 
     proptest! {
-        /// Compares the state with a list of the records at each offset, which is read again from the beginning every
-        /// time. Any voter set may follow any other (KAFKA-17973), because a replica accepts everything in the log.
+        /// Compares the incrementally updated state with a full scan of a model log. Any voter set may follow any other (KAFKA-17973).
         #[test]
         fn matches_a_full_replay_of_the_log(
             steps in proptest::collection::vec((0..6_u8, 1..=255_u8, 0..30_i64), 1..40),

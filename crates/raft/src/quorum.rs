@@ -17,17 +17,17 @@ pub(crate) fn replicated_to_majority<T: Copy>(
     ends.get(ends.len() / 2).copied().flatten()
 }
 
-/// The new high watermark, computed from `candidate`, the offset that a majority has reached; `None` if it does not advance.
+/// The new high watermark, given the offset that a majority has reached; `None` if it does not advance.
 ///
 /// A leader must first commit a record of its own epoch before it reports older records as committed (KIP-595). An
-/// offset that does not pass the start of the epoch therefore has no effect. The offset can become smaller only if
-/// the voter set changes; such an offset is ignored.
+/// offset that does not pass the start of the epoch therefore has no effect. An offset below `current`, which can occur only after
+/// a change of the voter set, is ignored.
 pub(crate) fn next_high_watermark(
-    candidate: Option<i64>,
+    majority_offset: Option<i64>,
     current: Option<i64>,
     epoch_start_offset: i64,
 ) -> Option<i64> {
-    candidate.filter(|offset| *offset > epoch_start_offset && Some(*offset) > current)
+    majority_offset.filter(|offset| *offset > epoch_start_offset && Some(*offset) > current)
 }
 
 #[cfg(test)]
@@ -66,8 +66,8 @@ mod tests {
             offsets in proptest::collection::vec(proptest::option::of(0..50_i64), 0..30), start in 0..20_i64,
         ) {
             let mut current = None;
-            for candidate in offsets {
-                if let Some(next) = next_high_watermark(candidate, current, start) {
+            for majority_offset in offsets {
+                if let Some(next) = next_high_watermark(majority_offset, current, start) {
                     prop_assert!(current.is_none_or(|hw| next > hw) && next > start);
                     current = Some(next);
                 }

@@ -22,7 +22,7 @@ pub(crate) struct RequestManager {
 #[derive(Clone, Copy, Debug)]
 struct Connection {
     node_id: i32,
-    name_hash: i32,
+    id_hash: i32,
     state: State,
     last_send_ms: i64,
     last_fail_ms: i64,
@@ -140,7 +140,7 @@ impl RequestManager {
         }
     }
 
-    /// The voter that an observer of 3.7 fetches from: the last ready voter after a random start. `None` while a request to any
+    /// The voter that an observer fetches from in Kafka 3.7: the last ready voter after a random start. `None` while a request to any
     /// voter is in flight (`findReadyVoter` in `3.7:raft/…/RequestManager.java`).
     pub(crate) fn find_last_ready_voter(&self, now_ms: i64, draws: &mut Draws) -> Option<Node> {
         let count = self.bootstrap_servers.len();
@@ -156,8 +156,8 @@ impl RequestManager {
             .cloned()
     }
 
-    /// The time until any voter is ready, even if a request to another one is in flight.
-    pub(crate) fn backoff_before_any_voter(&self, now_ms: i64) -> i64 {
+    /// Unlike `backoff_before_available_bootstrap_server`, this does not wait for a request in flight to another voter.
+    pub(crate) fn until_any_voter_ready_ms(&self, now_ms: i64) -> i64 {
         let busy_ms = |node: &Node| {
             self.remaining_backoff_ms(node.id, now_ms)
                 + self.remaining_request_time_ms(node.id, now_ms)
@@ -174,7 +174,7 @@ impl RequestManager {
             .is_some_and(|c| c.has_timed_out(now_ms, self.request_timeout_ms))
     }
 
-    /// Whether a request can be sent to this node now. A connection that has become free is removed.
+    /// Whether a request can be sent to this node now. A connection whose backoff or request timeout has expired is removed.
     pub(crate) fn is_ready(&mut self, node_id: i32, now_ms: i64) -> bool {
         let (backoff, timeout) = (self.retry_backoff_ms, self.request_timeout_ms);
         let Some(connection) = self.connection(node_id) else {
@@ -243,7 +243,7 @@ impl RequestManager {
     pub(crate) fn on_request_sent(&mut self, node_id: i32, correlation_id: i32, now_ms: i64) {
         let connection = Connection {
             node_id,
-            name_hash: hash_string(&node_id.to_string()),
+            id_hash: hash_string(&node_id.to_string()),
             state: State::AwaitingResponse,
             last_send_ms: now_ms,
             last_fail_ms: 0,
@@ -256,7 +256,7 @@ impl RequestManager {
         self.connections.push(connection);
         self.peak_connections = self.peak_connections.max(self.connections.len());
         let table = HashTable::new().grown_to_fit(self.peak_connections);
-        table.sort(&mut self.connections, |connection| connection.name_hash);
+        table.sort(&mut self.connections, |connection| connection.id_hash);
     }
 
     pub(crate) fn reset(&mut self, node_id: i32) {

@@ -59,7 +59,7 @@ impl Replica {
         })
     }
 
-    /// The stored vote, if it takes priority over a stored leader. That is the case in releases that never store both.
+    /// The stored vote, in releases that never store both a vote and a leader and so give the vote priority; otherwise `None`.
     fn vote_overriding_leader(&self, stored: &ElectionState) -> Option<ReplicaKey> {
         match self.shared.rules.raft.vote_memory {
             VoteMemory::ForgottenWithLeader => stored.voted_key,
@@ -113,8 +113,8 @@ impl Replica {
         format!("{dir}/{}", quorum_state::FILE_NAME)
     }
 
-    /// Changes the role. If its election state differs, [`Self::store_election`] must have synced it before.
-    pub(crate) fn memory_transition_to(
+    /// Changes the role without storing it. If the epoch, leader or vote changes, call [`Self::store_election`] first.
+    pub(crate) fn transition_in_memory(
         &mut self,
         cx: &mut Cx<'_>,
         next: State,

@@ -49,7 +49,7 @@ impl Replica {
         cx: &Cx<'_>,
         epoch: i32,
         high_watermark: Option<i64>,
-        retries: u32,
+        attempts: u32,
     ) -> Result<Candidate, RaftFault> {
         let election_timer = Timer::new(cx.now_ms, self.shared.random_election_timeout_ms());
         self.check_voter("Candidate")?;
@@ -59,7 +59,7 @@ impl Replica {
             election: self.new_election("Candidate")?,
             high_watermark,
             election_timer,
-            retries,
+            attempts,
             backoff_timer: Timer::new(cx.now_ms, 0),
             is_backing_off: false,
         })
@@ -145,7 +145,7 @@ impl Replica {
         if !mutant!(self.shared.rules, EpochNotStored) {
             self.store_election(cx, &*next)?;
         }
-        self.memory_transition_to(cx, next)
+        self.transition_in_memory(cx, next)
     }
 
     /// The election timeout for Unattached. A running timeout carries over, so that epoch bumps by peers cannot postpone it forever.
@@ -172,7 +172,7 @@ impl Replica {
     }
 
     /// Votes for `candidate` in the current epoch, as Unattached or Prospective.
-    pub(crate) fn add_vote(
+    pub(crate) fn cast_vote(
         &mut self,
         cx: &mut Cx<'_>,
         candidate: ReplicaKey,
@@ -187,9 +187,9 @@ impl Replica {
                 self.unattached_state(cx, epoch, leader, Some(candidate), high_watermark)
             }
             State::Prospective(state) => {
-                let (retries, endpoints) = (state.retries, state.leader_endpoints.clone());
+                let (attempts, endpoints) = (state.attempts, state.leader_endpoints.clone());
                 let next =
-                    self.prospective_state(cx, leader, endpoints, Some(candidate), retries)?;
+                    self.prospective_state(cx, leader, endpoints, Some(candidate), attempts)?;
                 State::Prospective(next)
             }
             _ => return Err(self.transition_error("a vote", "neither Unattached nor Prospective")),
@@ -197,7 +197,7 @@ impl Replica {
         if !mutant!(self.shared.rules, VoteNotStored) {
             self.store_election(cx, &*next)?;
         }
-        self.memory_transition_to(cx, next)
+        self.transition_in_memory(cx, next)
     }
 
     fn prospective_state(
@@ -206,7 +206,7 @@ impl Replica {
         leader: Option<NodeId>,
         leader_endpoints: Endpoints,
         voted_key: Option<ReplicaKey>,
-        retries: u32,
+        attempts: u32,
     ) -> Result<Prospective, RaftFault> {
         let election_timer = Timer::new(cx.now_ms, self.shared.random_election_timeout_ms());
         Ok(Prospective {
@@ -217,11 +217,11 @@ impl Replica {
             election: self.new_election("Prospective")?,
             high_watermark: self.role.high_watermark(),
             election_timer,
-            retries,
+            attempts,
         })
     }
 
-    /// Whether `endpoints` has more listeners than are known for the leader or, if the rules allow it, a changed address.
+    /// Whether `endpoints` has more listeners than are known for the leader or, in releases that adopt a new address, a changed one.
     pub(crate) fn are_new_leader_endpoints(&self, endpoints: &Endpoints) -> bool {
         let known = self.role.leader_endpoints();
         let has_moved = |(name, address)| known.address(name).is_some_and(|old| old != address);
@@ -268,25 +268,26 @@ impl Replica {
         if !mutant!(self.shared.rules, LeaderNotStored) {
             self.store_election(cx, &*next)?;
         }
-        self.memory_transition_to(cx, next)
+        self.transition_in_memory(cx, next)
     }
 
     /// Changes to Prospective. Nothing is written to disk. Returns true if its own vote is a majority.
     pub(crate) fn become_prospective(&mut self, cx: &mut Cx<'_>) -> Result<bool, RaftFault> {
         self.check_voter("Prospective")?;
-        let retries = match &self.role {
+        let attempts = match &self.role {
             State::Leader(_) | State::Prospective(_) => {
                 return Err(
                     self.transition_error("Prospective", "that role does not stand for election")
                 );
             }
-            State::Candidate(state) => state.retries + 1,
+            State::Candidate(state) => state.attempts + 1,
             _ => 1,
         };
         let (leader, endpoints) = (self.role.leader(), self.role.leader_endpoints());
-        let next = self.prospective_state(cx, leader, endpoints, self.role.voted_key(), retries)?;
+        let next =
+            self.prospective_state(cx, leader, endpoints, self.role.voted_key(), attempts)?;
         let is_vote_granted = next.election.is_vote_granted();
-        self.memory_transition_to(cx, State::Prospective(next))?;
+        self.transition_in_memory(cx, State::Prospective(next))?;
         Ok(is_vote_granted)
     }
 
@@ -296,8 +297,8 @@ impl Replica {
         cx: &mut Cx<'_>,
     ) -> Result<Option<ElectionWin>, RaftFault> {
         self.check_voter("Candidate")?;
-        let retries = match (&self.role, self.shared.rules.raft.pre_vote) {
-            (State::Prospective(state), _) => state.retries,
+        let attempts = match (&self.role, self.shared.rules.raft.pre_vote) {
+            (State::Prospective(state), _) => state.attempts,
             (_, PreVote::Asked) => {
                 return Err(self.transition_error("Candidate", "without a pre-vote"));
             }
@@ -306,22 +307,21 @@ impl Replica {
                     .transition_error("Candidate", "it leads already")
                     .with_assertion(crate::Assertion::IsNotLeader));
             }
-            (State::Candidate(state), PreVote::Absent) => state.retries + 1,
+            (State::Candidate(state), PreVote::Absent) => state.attempts + 1,
             (_, PreVote::Absent) => 1,
         };
         let epoch = self.role.epoch().wrapping_add(1);
-        let next = self.candidate_state(cx, epoch, self.role.high_watermark(), retries)?;
+        let next = self.candidate_state(cx, epoch, self.role.high_watermark(), attempts)?;
         let election_win = next.election_win(self.shared.rules.raft.granting_voters_order);
         let next = State::Candidate(next);
         if !mutant!(self.shared.rules, CandidacyNotStored) {
             self.store_election(cx, &*next)?;
         }
-        self.memory_transition_to(cx, next)?;
+        self.transition_in_memory(cx, next)?;
         Ok(election_win)
     }
 
-    /// The role of a leader at the start of an epoch. It does not know the high watermark until a record of this
-    /// epoch is committed.
+    /// The state of a new leader. It does not know the high watermark until a record of its epoch is committed.
     pub(crate) fn new_leader_state(
         &self,
         cx: &Cx<'_>,

@@ -67,8 +67,7 @@ impl VoterSet {
         VoterSet::default()
     }
 
-    /// Static voters, in the iteration order of Kafka's parsed map. They have no directory ids, and support only
-    /// kraft.version 0.
+    /// Static voters, as in `controller.quorum.voters`. They have no directory ids, and support only kraft.version 0.
     pub fn from_addresses<'a>(
         listener: &ListenerName,
         voters: impl IntoIterator<Item = &'a (NodeId, Address)>,
@@ -140,12 +139,10 @@ impl VoterSet {
             .unwrap_or_default()
     }
 
-    /// Whether the replica `key` is a voter.
     pub fn is_voter(&self, key: ReplicaKey) -> bool {
         self.voter(key.id).is_some_and(|voter| voter.is_voter(key))
     }
 
-    /// Whether the replica `key` is the only voter.
     pub fn is_only_voter(&self, key: ReplicaKey) -> bool {
         self.voters.len() == 1 && self.is_voter(key)
     }

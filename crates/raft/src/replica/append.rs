@@ -65,7 +65,7 @@ impl Leader {
         self.complete_fetches_up_to(shared, cx, end_offset)
     }
 
-    /// Handles an advance of the high watermark.
+    /// Completes the voter changes, appends and fetches that waited for the high watermark to advance, and updates the listeners.
     ///
     /// Source: `onUpdateLeaderHighWatermark` in `4.4:raft/…/KafkaRaftClient.java`.
     pub(super) fn on_high_watermark(
@@ -79,8 +79,8 @@ impl Leader {
         shared.log.update_high_watermark(high_watermark);
         self.complete_committed_voter_changes(shared, high_watermark);
         while let Some(completed) = shared.uncommitted.pop_reached(high_watermark) {
-            let is_intact = shared.buffers.is_intact(completed.buffer, &completed.batch);
-            if completed.origin == BatchOrigin::Listener && is_intact {
+            let is_buffer_intact = shared.buffers.is_intact(completed.buffer, &completed.batch);
+            if completed.origin == BatchOrigin::Listener && is_buffer_intact {
                 shared.commit_from_memory(&completed.batch);
             }
         }

@@ -28,7 +28,7 @@ const FIXED_READ_BYTES: u64 = 8 * 1024 * 1024;
 const FIRST_VERSION_WITH_ENDPOINTS: i16 = 17;
 
 impl Replica {
-    /// Handles FETCH. The result is `None` if the response must wait.
+    /// Handles FETCH. The result is `None` if the request waits in the purgatory for new records.
     pub(super) fn handle_fetch_request(
         &mut self,
         cx: &mut Cx<'_>,
@@ -109,7 +109,7 @@ impl Leader {
         Ok(None)
     }
 
-    /// Builds the fetch response. As in Kafka, an error becomes `UNKNOWN_SERVER_ERROR`, but a disk error is fatal.
+    /// Builds the fetch response. As in Kafka, a fault becomes `UNKNOWN_SERVER_ERROR`; only `RaftFault::Disk` is passed on.
     fn try_complete_fetch(
         &mut self,
         shared: &mut Shared,
@@ -164,7 +164,7 @@ impl Leader {
             (records, partial_batch) = shared.log.read_bytes(request.fetch_offset, max_bytes)?;
             let key = ReplicaKey::new(NodeId(request.replica_id), request.replica_directory_id);
             let end_offset = match (shared.rules.raft.snapshot_alignment, records.first()) {
-                // If a position is inside a batch, the log uses the base offset of that batch.
+                // These releases round a fetch offset inside a batch down to the base offset of that batch.
                 (SnapshotAlignment::BatchBoundary, Some(batch)) => batch.base_offset(),
                 _ => request.fetch_offset,
             };
@@ -381,7 +381,7 @@ impl Follower {
                 let end_offset = shared.log.end_offset();
                 tracing::debug!(epoch, end_offset, "appends fetched batches");
             }
-            // All batches belong to a later epoch. Kafka logs this, and fetches them again.
+            // Nothing was appended, because all batches have a later epoch than this follower. Kafka fetches them again.
             Err(LogAppendError::Empty) => {}
             Err(error) => return Err(error.into()),
         }
@@ -390,7 +390,7 @@ impl Follower {
             && safeguards.observer_controller_syncs.is_present();
         let skips_sync = mutant!(shared.rules, FollowerDoesNotSync);
         if (shared.is_voter() || observer_syncs) && !skips_sync {
-            // The next fetch tells the leader that this replica has the batches, so they must be synced before it.
+            // The next fetch acknowledges these batches to the leader, so they must be synced before it.
             shared.log.flush(cx.disk)?;
         }
         shared.partition.update_state(&mut shared.log, cx.disk)

@@ -175,8 +175,8 @@ impl Follower {
             )));
         }
         download.append(cx.disk, &chunk.unaligned_records)?;
-        let ends_early = mutant!(shared.rules, DownloadEndsEarly);
-        let is_complete = download.size() as i64 == chunk.size || ends_early;
+        let completes_early = mutant!(shared.rules, DownloadEndsEarly);
+        let is_complete = download.size() as i64 == chunk.size || completes_early;
         if let Some(download) = self.fetching_snapshot.take_if(|_| is_complete) {
             self.replace_log_by_snapshot(shared, cx, download)?;
         }
@@ -203,7 +203,7 @@ impl Follower {
         }
         shared.fetched_snapshot = Some(id);
         let rule = shared.rules.raft.voters_after_truncation;
-        // Discard the voter history of the replaced log, if the release rereads voters after a truncation.
+        // Discard the voter history of the replaced log, in releases that reread the voters from the truncation offset.
         if rule == VotersAfterTruncation::ReadFromTheCut {
             shared.partition.truncate_new_entries(0, rule);
         }

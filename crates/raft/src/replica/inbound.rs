@@ -40,7 +40,7 @@ impl Replica {
         }
     }
 
-    /// Whether raft never sees this response: some Kafka releases drop the network errors of `FETCH_SNAPSHOT`.
+    /// Whether this response never reaches the raft thread: some Kafka releases drop the network errors of `FETCH_SNAPSHOT`.
     fn is_dropped_by_network_channel(&self, response: &Response) -> bool {
         let channel_errors = [Errors::BROKER_NOT_AVAILABLE, Errors::NETWORK_EXCEPTION];
         self.shared.rules.raft.lost_fetch_snapshot == LostFetchSnapshot::TimesOut
@@ -142,7 +142,7 @@ impl Replica {
         }
     }
 
-    /// The local leader role, if this replica leads `epoch`; else the error.
+    /// The leader state if this replica leads `epoch` and is not shutting down; otherwise the error code for the response.
     pub(super) fn leader_for_epoch(
         &mut self,
         epoch: i32,
@@ -161,7 +161,7 @@ impl Replica {
 }
 
 impl Leader {
-    /// Checks a request that is meant for the leader of an epoch.
+    /// Fails if a request's `epoch` is not this leader's epoch, or if the leader is shutting down.
     pub(super) fn check_request(&self, shared: &Shared, epoch: i32) -> Result<(), Errors> {
         check_epoch(epoch, self.epoch())?;
         if shared.shutdown.is_some() {

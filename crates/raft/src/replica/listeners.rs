@@ -15,7 +15,7 @@ use crate::role::{EpochState, Leader, State};
 const LIMITED_READ_BYTES: u64 = 8 * 1024 * 1024;
 
 impl Replica {
-    /// Adds a listener. It receives events from the end of the next poll on.
+    /// Adds a listener, which starts to receive events at the end of the next poll.
     pub fn register(&mut self, read_mode: ReadMode) -> ListenerId {
         let dispatcher =
             listener::Dispatcher::new(self.shared.config.node_id).with_read_mode(read_mode);
@@ -37,7 +37,7 @@ impl Replica {
             .find_map(listener::Dispatcher::take_violation)
     }
 
-    /// The contract checker of a listener. The caller reports the controller's state to it.
+    /// The checker of the listener contract, to which the caller reports the controller's state; `None` for an unknown `listener`.
     pub fn contract_mut(&mut self, listener: ListenerId) -> Option<&mut listener::Contract> {
         self.shared
             .listeners
@@ -91,16 +91,16 @@ impl Replica {
 }
 
 impl Leader {
-    /// Notifies the listeners of the local node that this replica leads.
+    /// Notifies each listener that this replica leads, once the listener has read far enough to reach this epoch.
     pub(super) fn announce(&self, shared: &mut Shared) {
         let epoch_start = self.epoch_start_offset();
-        let min_position = match shared.rules.safeguards.leads_after_epoch_start {
+        let min_offset = match shared.rules.safeguards.leads_after_epoch_start {
             _ if mutant!(shared.rules, LeaderToldEarly) => 0,
             Safeguard::Present => epoch_start + 1,
             Safeguard::Missing => epoch_start,
         };
         for dispatcher in shared.active_listeners() {
-            dispatcher.local_leader_changed(self.leader_and_epoch(), epoch_start, min_position);
+            dispatcher.local_leader_changed(self.leader_and_epoch(), epoch_start, min_offset);
         }
     }
 }
@@ -226,7 +226,7 @@ impl Shared {
         }
     }
 
-    /// If a listener closed its reader inside the callback, the next poll is due immediately.
+    /// A `ReadMode::AtOnce` listener closes its batch reader inside the callback, which makes the next poll due immediately.
     fn wakeup_if_reader_closed(&mut self, index: usize) {
         if self.listeners[index].read_mode() == ReadMode::AtOnce {
             self.wakeup();

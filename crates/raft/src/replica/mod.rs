@@ -47,8 +47,7 @@ use crate::shutdown::Shutdown;
 use crate::timer::Timer;
 use crate::{RaftConfig, RaftFault, Role, VoterSet, WallClock};
 
-/// One replica of the metadata partition. It is a plain value with methods, and does not access the clock or the
-/// network.
+/// One replica of the metadata partition. It does not access the clock or the network.
 ///
 /// The caller provides time, the disk and the transport, and calls four groups of methods:
 ///
@@ -66,7 +65,7 @@ use crate::{RaftConfig, RaftFault, Role, VoterSet, WallClock};
 ///
 /// The type is `Clone`. A clone, together with a clone of the disk, behaves exactly like the original.
 ///
-/// Source: `4.4:raft/…/KafkaRaftClient.java`, and the same file of each other branch.
+/// Source: `4.4:raft/…/KafkaRaftClient.java`, and the same file on Kafka's other release branches.
 #[derive(Clone, Debug)]
 pub struct Replica {
     pub(crate) role: State,
@@ -129,7 +128,6 @@ impl Replica {
         self.shared.fetched_snapshot
     }
 
-    /// Log end offset (exclusive).
     pub fn log_end_offset(&self) -> i64 {
         self.shared.log.end_offset()
     }
@@ -176,7 +174,7 @@ impl Replica {
         let jump_ms = clock.millis(now).saturating_sub(config.clock.millis(now));
         let safeguards = &self.shared.rules.safeguards;
         if jump_ms < 0 && safeguards.raft_time_is_monotonic.is_present() {
-            // Raft's clock is monotonic here, so ignore the backward jump and apply only the new drift.
+            // In this release raft's clock is monotonic, so ignore the backward jump and apply only the new drift.
             config.clock = clock.shifted_by(jump_ms.saturating_neg());
             return;
         }
@@ -202,7 +200,7 @@ impl Replica {
         self.shared.wakeup();
     }
 
-    /// Closes the log. A clean stop does this after the shutdown.
+    /// Flushes and closes the log. For a clean stop, call this after the shutdown is complete.
     pub fn close(&mut self, disk: &mut dyn Disk) -> Result<(), RaftFault> {
         self.shared.log.flush(disk)?;
         Ok(self.shared.log.close(disk)?)

@@ -9,7 +9,7 @@ use super::{Cx, Replica};
 use crate::role::{LogComparison, VoteKind};
 use crate::{RaftFault, Role};
 
-/// Whether a mutant grants a vote that the role refuses.
+/// Whether an injected bug grants this vote, even if the current role would reject it.
 pub(super) fn grants_vote(replica: &Replica, log: LogComparison, kind: VoteKind) -> bool {
     let (role, rules) = (&replica.role, &replica.shared.rules);
     match (kind, role.role(), log) {
@@ -33,9 +33,9 @@ pub(super) fn grants_vote(replica: &Replica, log: LogComparison, kind: VoteKind)
 
 /// Whether the replica supports directory ids in Fetch requests, but this version of the request has none.
 pub(super) fn fetch_lacks_directory_id(replica: &Replica, api_version: i16) -> bool {
-    const FIRST_WITH_DIRECTORY_ID: i16 = 17;
+    const FIRST_VERSION_WITH_DIRECTORY_ID: i16 = 17;
     replica.shared.rules.raft.api_versions != RaftApiVersions::StaticVoters
-        && api_version < FIRST_WITH_DIRECTORY_ID
+        && api_version < FIRST_VERSION_WITH_DIRECTORY_ID
 }
 
 /// Rewrites the last batch with the current timestamp, unless it is a control batch.

@@ -20,7 +20,7 @@ use crate::timer::Timer;
 use crate::{Draws, RaftConfig, RaftFault, VoterSet};
 
 /// Interval between two cleanups of snapshots and segments.
-pub(super) const CLEANING_INTERVAL_MS: i64 = 60_000;
+pub(super) const CLEANUP_INTERVAL_MS: i64 = 60_000;
 
 impl Replica {
     /// Opens the partition and restores the role from the stored election state. A sole voter becomes the leader immediately.
@@ -99,7 +99,7 @@ impl Replica {
             listeners: Vec::new(),
             active_listener_count: 0,
             shutdown: None,
-            cleanup_timer: Timer::new(now_ms, CLEANING_INTERVAL_MS),
+            cleanup_timer: Timer::new(now_ms, CLEANUP_INTERVAL_MS),
             outbox: VecDeque::new(),
             next_correlation_id: 0,
             fetched_snapshot: None,
@@ -129,7 +129,7 @@ impl Replica {
         if !mutant!(self.shared.rules, FirstRoleNotStored) {
             self.store_election(cx, &*state)?;
         }
-        self.memory_transition_to(cx, state)?;
+        self.transition_in_memory(cx, state)?;
         match self.shared.rules.raft.single_voter_start {
             SingleVoterStart::CandidateAtStart => {
                 self.resume_role(cx)?;

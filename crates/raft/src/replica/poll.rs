@@ -3,7 +3,7 @@ use disk::Disk;
 use releases::raft::RequestTracking;
 
 use super::Replica;
-use super::open::CLEANING_INTERVAL_MS;
+use super::open::CLEANUP_INTERVAL_MS;
 use super::poll_outcome::PollOutcome;
 use super::shared::Cx;
 use crate::role::State;
@@ -20,13 +20,13 @@ impl Replica {
         disk: &mut dyn Disk,
         queue: impl MessageQueue,
     ) -> Result<(), RaftFault> {
-        let cx = &mut self.begin_event(now, disk)?;
+        let cx = &mut self.begin_step(now, disk)?;
         let Some(outcome) = self.poll_role(cx)? else {
             return Ok(());
         };
         self.begin_wait(cx, now, outcome)?;
         if self.end_wait(cx, queue)? {
-            // Kafka's thread continues immediately.
+            // After handling a message, Kafka's thread polls again immediately.
             self.shared.schedule.due = now;
         }
         Ok(())
@@ -43,7 +43,7 @@ impl Replica {
         disk: &mut dyn Disk,
         queue: impl MessageQueue,
     ) -> Result<(), RaftFault> {
-        let cx = &mut self.begin_event(now, disk)?;
+        let cx = &mut self.begin_step(now, disk)?;
         let was_waiting = self.shared.schedule.wait.timeout_ms.is_some();
         if was_waiting {
             let role_and_epoch = (self.role(), self.epoch());
@@ -63,7 +63,7 @@ impl Replica {
         self.begin_wait(cx, now, outcome)
     }
 
-    fn begin_event<'a>(&mut self, now: Time, disk: &'a mut dyn Disk) -> Result<Cx<'a>, RaftFault> {
+    fn begin_step<'a>(&mut self, now: Time, disk: &'a mut dyn Disk) -> Result<Cx<'a>, RaftFault> {
         self.run_background(now, disk)?;
         let now_ms = self.shared.config.clock.millis(now);
         Ok(Cx { now_ms, disk })
@@ -98,19 +98,19 @@ impl Replica {
                 (0, now)
             }
         };
-        let cleaning_ms = self.maybe_clean(cx)?;
+        let until_next_cleanup_ms = self.maybe_clean(cx)?;
         // Kafka 3.7 blocks indefinitely after sending a request, until the network client's request timeout wakes the thread
         // (`3.7:raft/…/KafkaNetworkChannel.java`).
         let wakeup_ms = match self.shared.rules.raft.request_tracking {
             RequestTracking::PerVoter => {
-                cleaning_ms.min(self.shared.config.request_timeout_ms.into())
+                until_next_cleanup_ms.min(self.shared.config.request_timeout_ms.into())
             }
-            RequestTracking::Shared => cleaning_ms,
+            RequestTracking::Shared => until_next_cleanup_ms,
         };
         let schedule = &mut self.shared.schedule;
         schedule.last_poll = now;
         schedule.due = due.min(deadline(now, wakeup_ms));
-        schedule.wait.timeout_ms = Some(timeout_ms.min(cleaning_ms));
+        schedule.wait.timeout_ms = Some(timeout_ms.min(until_next_cleanup_ms));
         Ok(())
     }
 
@@ -140,6 +140,7 @@ impl Replica {
         Ok(self.shared.log.run_deletions(disk, now_ms)?)
     }
 
+    /// Returns whether a shutdown was requested and the replica can stop now.
     fn maybe_complete_shutdown(&mut self, now_ms: i64) -> bool {
         let shared = &self.shared;
         let can_stop_at_once = shared.shutdown.is_some()
@@ -171,17 +172,18 @@ impl Replica {
         }
     }
 
+    /// Deletes old snapshots and segments if a cleanup is due. Returns the time until the next cleanup, in ms.
     fn maybe_clean(&mut self, cx: &mut Cx<'_>) -> Result<i64, RaftFault> {
         if self.shared.cleanup_timer.is_expired(cx.now_ms) {
             self.shared.log.maybe_clean(cx.disk, cx.now_ms)?;
-            self.shared.cleanup_timer.reset(CLEANING_INTERVAL_MS);
+            self.shared.cleanup_timer.reset(CLEANUP_INTERVAL_MS);
         }
         Ok(self.shared.cleanup_timer.remaining_ms(cx.now_ms))
     }
 }
 
 /// The time `ms` after `now`, at the millisecond resolution of Kafka's clock; `Time::MAX` if `ms` is `i64::MAX`.
-/// A wait of 0 counts as 1 ms, because polling again within the same millisecond has no effect.
+/// A wait of 0 is rounded up to 1 ms, because polling again within the same millisecond has no effect.
 fn deadline(now: Time, ms: i64) -> Time {
     match u64::try_from(ms) {
         Ok(ms) if ms < i64::MAX.unsigned_abs() => {

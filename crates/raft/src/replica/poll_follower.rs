@@ -1,5 +1,5 @@
 //! The work of a follower during a poll: it fetches, and sends its voter information to the leader.
-//! The `maybe_send_*` methods return the time to wait before the next attempt, in ms.
+//! The `maybe_send_*` and `send_*` methods return the time to wait before the next attempt, in ms.
 
 use raft_log::checkpoint::RawSnapshotWriter;
 use records::ReplicaKey;
@@ -50,15 +50,17 @@ impl Follower {
         } else if safeguards.unattached_voter_fetches.is_present() {
             self.maybe_send_fetch_to_best_node(shared, cx)?
         } else {
-            // Before KAFKA-17030, a voter never fetches from the bootstrap servers.
+            // Before the fix of KAFKA-17030, a voter never fetches from the bootstrap servers.
             self.maybe_send_fetch_or_fetch_snapshot(shared, cx)?
         };
-        let fetch_ms = self.fetch_timer.remaining_ms(cx.now_ms);
-        let update_ms = match shared.rules.raft.voter_update_wakeup {
+        let until_timeout_ms = self.fetch_timer.remaining_ms(cx.now_ms);
+        let until_update_ms = match shared.rules.raft.voter_update_wakeup {
             VoterUpdateWakeup::Counted => self.update_voter_timer.remaining_ms(cx.now_ms),
             VoterUpdateWakeup::NotCounted => i64::MAX,
         };
-        Ok(PollOutcome::Wait(backoff_ms.min(fetch_ms).min(update_ms)))
+        Ok(PollOutcome::Wait(
+            backoff_ms.min(until_timeout_ms).min(until_update_ms),
+        ))
     }
 
     /// Sends `UPDATE_RAFT_VOTER` if the leader needs this voter's information, or else fetches. Returns the time to wait in ms.
@@ -126,23 +128,23 @@ impl Follower {
         let safeguards = &shared.rules.safeguards;
         let has_lost_leader = safeguards.joins_only_a_live_leader.is_present()
             && self.fetch_timer.is_expired(cx.now_ms);
-        let join_ms = if shared.should_auto_join() && !has_lost_leader {
+        let until_auto_join_ms = if shared.should_auto_join() && !has_lost_leader {
             self.update_voter_timer.remaining_ms(cx.now_ms)
         } else {
             i64::MAX
         };
-        if join_ms == 0 {
-            return self.join_voters(shared, cx).map(PollOutcome::Wait);
+        if until_auto_join_ms == 0 {
+            return self.send_auto_join(shared, cx).map(PollOutcome::Wait);
         }
         let backoff_ms = self.maybe_send_fetch_to_best_node(shared, cx)?;
         Ok(match self.fetch_timer.remaining_ms(cx.now_ms) {
-            0 => PollOutcome::Spin(backoff_ms.min(join_ms)),
-            fetch_ms => PollOutcome::Wait(backoff_ms.min(fetch_ms)),
+            0 => PollOutcome::Spin(backoff_ms.min(until_auto_join_ms)),
+            until_timeout_ms => PollOutcome::Wait(backoff_ms.min(until_timeout_ms)),
         })
     }
 
     /// Sends `ADD_RAFT_VOTER` for this replica, or first `REMOVE_RAFT_VOTER` if the node is a voter with an old directory id.
-    fn join_voters(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<i64, RaftFault> {
+    fn send_auto_join(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<i64, RaftFault> {
         let leader = self.leader_node(&shared.config.listener_name)?;
         let result = shared.maybe_send_request(cx.now_ms, &leader, |shared| {
             let local_entry = shared.voters().voter(shared.config.node_id);
@@ -165,10 +167,10 @@ impl Follower {
     ) -> Result<i64, RaftFault> {
         let leader = self.leader_node(&shared.config.listener_name)?;
         let requests = &mut shared.requests;
-        let is_per_voter = shared.rules.raft.request_tracking == RequestTracking::PerVoter;
+        let tracks_per_voter = shared.rules.raft.request_tracking == RequestTracking::PerVoter;
         let has_timed_out = requests.has_request_timed_out(self.leader, cx.now_ms);
-        if has_timed_out && is_per_voter {
-            // The reset comes last, so it also drops a fetch that was just sent to the leader.
+        if has_timed_out && tracks_per_voter {
+            // The connection is reset after the send, so if the fetch went to the leader, its response is ignored.
             let wait_ms = shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)?;
             shared.requests.reset(leader.id);
             Ok(wait_ms)
@@ -177,7 +179,7 @@ impl Follower {
             shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)
         } else if requests.is_backing_off(leader.id, cx.now_ms) {
             shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)
-        } else if !is_per_voter && requests.has_any_inflight_request(cx.now_ms) {
+        } else if !tracks_per_voter && requests.has_any_inflight_request(cx.now_ms) {
             Ok(requests.backoff_before_available_bootstrap_server(cx.now_ms))
         } else {
             self.maybe_send_fetch_or_fetch_snapshot(shared, cx)

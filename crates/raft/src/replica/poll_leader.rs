@@ -26,9 +26,9 @@ impl Leader {
             }));
         }
         let voter_change_ms = self.expire_voter_changes(shared, cx.now_ms);
-        let flush_ms = self.maybe_append_batches(shared, cx)?;
-        let begin_ms = self.maybe_send_begin_quorum_epoch(shared, cx)?;
-        let waits_ms = [flush_ms, begin_ms, check_quorum_ms, voter_change_ms];
+        let drain_ms = self.maybe_append_batches(shared, cx)?;
+        let begin_epoch_ms = self.maybe_send_begin_quorum_epoch(shared, cx)?;
+        let waits_ms = [drain_ms, begin_epoch_ms, check_quorum_ms, voter_change_ms];
         Ok(PollOutcome::Wait(
             waits_ms.into_iter().fold(i64::MAX, i64::min),
         ))

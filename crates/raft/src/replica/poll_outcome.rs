@@ -6,7 +6,7 @@ use crate::role::ElectionWin;
 /// The result of a role's work in one poll.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum PollOutcome {
-    /// The role has no work for this time in ms; `i64::MAX` means forever.
+    /// The role has no work for this many ms; `i64::MAX` means forever.
     Wait(i64),
     /// An observer's timer has expired without causing a transition, so Kafka's thread busy-loops. Nothing changes for this many ms.
     Spin(i64),

@@ -12,7 +12,7 @@ use crate::message::{EndQuorumEpochRequest, Node, Request, VoteRequest};
 use crate::role::{Candidate, Prospective, Resigned, Unattached, VoteKind};
 use crate::{Endpoints, RaftFault};
 
-/// Initial backoff after a lost election (3.9, 4.0).
+/// The unit of the exponential backoff after a lost election, in Kafka 3.9 and 4.0.
 const RETRY_BACKOFF_BASE_MS: i32 = 50;
 
 impl Unattached {
@@ -29,19 +29,19 @@ impl Unattached {
                 return Ok(PollOutcome::Change(RoleChange::StartElection));
             }
         }
-        let election_ms = self.election_timer.remaining_ms(cx.now_ms);
+        let until_election_ms = self.election_timer.remaining_ms(cx.now_ms);
         let safeguards = &shared.rules.safeguards;
         let observers_start_elections = !safeguards.only_voters_stand.is_present();
-        if observers_start_elections && self.voted_key.is_some() && election_ms == 0 {
+        if observers_start_elections && self.voted_key.is_some() && until_election_ms == 0 {
             return Ok(PollOutcome::Change(RoleChange::StartElection));
         }
         if !safeguards.unattached_voter_fetches.is_present() && shared.is_voter() {
-            return Ok(PollOutcome::Wait(election_ms));
+            return Ok(PollOutcome::Wait(until_election_ms));
         }
-        let fetch_ms = shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)?;
-        Ok(match election_ms {
-            0 => PollOutcome::Spin(fetch_ms),
-            _ => PollOutcome::Wait(fetch_ms.min(election_ms)),
+        let fetch_wait_ms = shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)?;
+        Ok(match until_election_ms {
+            0 => PollOutcome::Spin(fetch_wait_ms),
+            _ => PollOutcome::Wait(fetch_wait_ms.min(until_election_ms)),
         })
     }
 }
@@ -62,8 +62,8 @@ impl Prospective {
             None => self.election_timer.remaining_ms(cx.now_ms),
         };
         let (epoch, election) = (self.epoch, &self.election);
-        let vote_ms = shared.maybe_send_vote_requests(cx, epoch, election, VoteKind::PreVote)?;
-        Ok(PollOutcome::Wait(vote_ms.min(remaining_ms)))
+        let wait_ms = shared.maybe_send_vote_requests(cx, epoch, election, VoteKind::PreVote)?;
+        Ok(PollOutcome::Wait(wait_ms.min(remaining_ms)))
     }
 
     /// The role after a lost pre-vote: Follower if the endpoints of the leader are known, or else Unattached.
@@ -107,8 +107,8 @@ impl Candidate {
             self.election_timer.remaining_ms(cx.now_ms)
         };
         let (epoch, election) = (self.epoch, &self.election);
-        let vote_ms = shared.maybe_send_vote_requests(cx, epoch, election, VoteKind::Vote)?;
-        Ok(PollOutcome::Wait(vote_ms.min(remaining_ms)))
+        let wait_ms = shared.maybe_send_vote_requests(cx, epoch, election, VoteKind::Vote)?;
+        Ok(PollOutcome::Wait(wait_ms.min(remaining_ms)))
     }
 
     /// Starts the election backoff if the candidate can no longer win, in the releases that have this backoff.
@@ -121,12 +121,12 @@ impl Candidate {
 
     /// Starts a randomized exponential backoff. Returns its length in ms.
     fn start_backing_off(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> i64 {
-        let lost_elections = self.retries.max(1) - 1;
+        let lost_elections = self.attempts.max(1) - 1;
         let factor_bound = 2 << lost_elections.min(10);
         let max_ms = shared.config.election_backoff_max_ms;
         let (rules, draws) = (&shared.rules.raft, &mut shared.draws);
         let backoff_ms = match (rules.election_backoff, rules.election_loss) {
-            // The cap has no jitter, so after a few retries all candidates back off for the same time.
+            // The cap has no jitter, so after a few lost elections all candidates back off for the same time.
             (ElectionBackoff::SoonTheSame, _) => {
                 (100 * draws.next_int(2 << lost_elections.min(20))).min(max_ms)
             }
@@ -199,19 +199,19 @@ impl Resigned {
         if shared.rules.raft.request_order != RequestOrder::ById {
             HashTable::new().sort(&mut nodes, |node| node.hash_code(rule));
         }
-        let mut request_ms = i64::MAX;
+        let mut request_wait_ms = i64::MAX;
         for node in nodes {
             let result = shared.maybe_send_request(cx.now_ms, &node, |shared| {
                 Ok::<_, RaftFault>(self.build_end_quorum_epoch(shared))
             })?;
-            request_ms = request_ms.min(result.time_to_wait_ms);
+            request_wait_ms = request_wait_ms.min(result.time_to_wait_ms);
         }
         if let Some(remaining_ms) = shared.shutdown_remaining_ms(cx.now_ms) {
-            return Ok(PollOutcome::Wait(remaining_ms.min(request_ms)));
+            return Ok(PollOutcome::Wait(remaining_ms.min(request_wait_ms)));
         }
         if !self.election_timer.is_expired(cx.now_ms) {
-            let election_ms = self.election_timer.remaining_ms(cx.now_ms);
-            return Ok(PollOutcome::Wait(election_ms.min(request_ms)));
+            let until_election_ms = self.election_timer.remaining_ms(cx.now_ms);
+            return Ok(PollOutcome::Wait(until_election_ms.min(request_wait_ms)));
         }
         // The epoch increases, so that no replica treats this replica as the leader any more.
         Ok(PollOutcome::Change(

@@ -29,7 +29,7 @@ impl Replica {
             return Ok(self.quorum_epoch_response(context, error));
         }
         let endpoints = self.resolve_leader_endpoints(leader, &request.leader_endpoints);
-        self.maybe_transition(cx, self.shared.known_leader(leader), epoch, endpoints)?;
+        self.maybe_transition(cx, self.shared.parse_leader(leader), epoch, endpoints)?;
         let is_addressed_to_us =
             self.is_valid_voter_key(request.voter_id, request.voter_directory_id);
         let error = if is_addressed_to_us {
@@ -64,7 +64,7 @@ impl Replica {
             return Ok(self.quorum_epoch_response(context, error));
         }
         let endpoints = self.resolve_leader_endpoints(leader, &request.leader_endpoints);
-        self.maybe_transition(cx, self.shared.known_leader(leader), epoch, endpoints)?;
+        self.maybe_transition(cx, self.shared.parse_leader(leader), epoch, endpoints)?;
         let backoff_ms = self.end_epoch_backoff_ms(&request.preferred_candidates);
         if let State::Follower(follower) = &mut self.role
             && follower.leader == NodeId(leader)
@@ -76,8 +76,8 @@ impl Replica {
         Ok(self.quorum_epoch_response(context, Errors::NONE))
     }
 
-    /// The time to wait before an election after the leader resigned. The first preferred successor does not wait.
-    /// The wait doubles with each later position.
+    /// The time to wait before an election after the leader resigned. The first preferred successor does not wait;
+    /// the wait doubles with each later position in `preferred`.
     fn end_epoch_backoff_ms(&self, preferred: &[ReplicaKey]) -> i64 {
         let local = self.shared.local_key();
         let position = preferred.iter().position(|candidate| {

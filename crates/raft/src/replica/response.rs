@@ -43,10 +43,10 @@ impl Replica {
                 _ => Ok(ResponseOutcome::Handled),
             },
             Response::AddRaftVoter(response) => {
-                self.handle_join_response(cx, response.error_code, Errors::DUPLICATE_VOTER)
+                self.handle_auto_join_response(cx, response.error_code, Errors::DUPLICATE_VOTER)
             }
             Response::RemoveRaftVoter(response) => {
-                self.handle_join_response(cx, response.error_code, Errors::VOTER_NOT_FOUND)
+                self.handle_auto_join_response(cx, response.error_code, Errors::VOTER_NOT_FOUND)
             }
             Response::UpdateRaftVoter(response) => self.handle_update_voter_response(cx, response),
             Response::DescribeQuorum(_) => Err(RaftFault::illegal(
@@ -77,7 +77,7 @@ impl Replica {
         Ok(ResponseOutcome::Failed)
     }
 
-    /// Handles the parts that all responses have in common. If it returns `None`, the handler of the API continues.
+    /// Handles the parts that all responses have in common. `None` means that the API-specific handler must process the rest.
     ///
     /// Source: `maybeHandleCommonResponse` in `4.4:raft/…/KafkaRaftClient.java`.
     pub(super) fn maybe_handle_common_response(
@@ -124,7 +124,7 @@ impl Replica {
         }
     }
 
-    /// Changes the role if a response contains a new leader or a new epoch.
+    /// Changes the role if a request or response contains a new epoch, a new leader, or new endpoints of the leader.
     pub(super) fn maybe_transition(
         &mut self,
         cx: &mut Cx<'_>,
@@ -166,8 +166,8 @@ impl Replica {
 }
 
 impl Shared {
-    /// Converts a leader id from a message; `None` if it is negative, or if it is no voter and the release ignores such leaders.
-    pub(super) fn known_leader(&self, id: i32) -> Option<NodeId> {
+    /// Converts a leader id from a message; `None` if it is negative, or if it is not a voter and the release ignores such leaders.
+    pub(super) fn parse_leader(&self, id: i32) -> Option<NodeId> {
         let is_ignored = self.rules.raft.unknown_voter == UnknownVoter::LeaderIgnored
             && self.voters().voter(NodeId(id)).is_none();
         (id >= 0 && !is_ignored).then_some(NodeId(id))
@@ -180,7 +180,7 @@ impl Shared {
         epoch: i32,
         endpoint: Option<&NodeEndpoint>,
     ) -> LeaderHint {
-        let leader = self.known_leader(leader_id);
+        let leader = self.parse_leader(leader_id);
         let endpoints = match (leader, endpoint) {
             (Some(leader), None) => self.voters().listeners(leader),
             (Some(leader), Some(endpoint)) if endpoint.node_id == leader.0 => {

@@ -1,4 +1,4 @@
-//! The effects of a role change: connections, waiting fetches, announcements, and the first batch of a leader.
+//! The side effects of a role change: it resets connections, fails waiting fetches, notifies listeners, and appends a leader's first batch.
 
 use records::{NodeId, ReplicaKey};
 use releases::mutant; // `mutant!` is true if a test has injected that bug.
@@ -41,7 +41,8 @@ impl Replica {
     pub(super) fn start_election(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         match self.shared.rules.raft.pre_vote {
             PreVote::Asked => {
-                if self.become_prospective(cx)? {
+                let has_won_pre_vote = self.become_prospective(cx)?;
+                if has_won_pre_vote {
                     return self.transition_to_candidate(cx);
                 }
                 self.shared.requests.reset_all();
@@ -89,7 +90,7 @@ impl Replica {
         }
         self.shared.log.initialize_leader_epoch(cx.disk, epoch)?;
         leader.append_start_of_epoch_records(&mut self.shared, cx)?;
-        self.memory_transition_to(cx, State::Leader(Box::new(leader)))?;
+        self.transition_in_memory(cx, State::Leader(Box::new(leader)))?;
         self.shared.requests.reset_all();
         Ok(())
     }
@@ -119,7 +120,7 @@ impl Replica {
         self.shared
             .fail_waiting_fetches(&*self.role, Errors::NOT_LEADER_OR_FOLLOWER);
         let state = self.resigned_state(cx, self.role.epoch(), preferred_successors);
-        self.memory_transition_to(cx, state)?;
+        self.transition_in_memory(cx, state)?;
         self.announce_resigned_leader();
         self.shared.requests.reset_all();
         Ok(())
@@ -164,8 +165,8 @@ impl Replica {
 }
 
 impl Leader {
-    /// Appends the first control batch of the epoch. The batch repeats the voter set if the log does not contain it
-    /// yet, or if the entry of this leader is out of date.
+    /// Appends the first control batch of the epoch. It includes the voter set if that is so far only in the bootstrap
+    /// snapshot (offset −1), or if this leader's entry in it is out of date.
     fn append_start_of_epoch_records(
         &mut self,
         shared: &mut Shared,

@@ -108,8 +108,8 @@ impl Shared {
         now_ms: i64,
         state: &dyn EpochState,
     ) -> Result<i64, RaftFault> {
-        let is_per_voter = self.rules.raft.request_tracking == RequestTracking::PerVoter;
-        let ready_node = if is_per_voter {
+        let tracks_per_voter = self.rules.raft.request_tracking == RequestTracking::PerVoter;
+        let ready_node = if tracks_per_voter {
             self.requests.find_last_ready_voter(now_ms, &mut self.draws)
         } else {
             self.requests
@@ -122,7 +122,7 @@ impl Shared {
                 })?;
                 Ok(result.time_to_wait_ms)
             }
-            None if is_per_voter => Ok(self.requests.backoff_before_any_voter(now_ms)),
+            None if tracks_per_voter => Ok(self.requests.until_any_voter_ready_ms(now_ms)),
             None => Ok(self
                 .requests
                 .backoff_before_available_bootstrap_server(now_ms)),

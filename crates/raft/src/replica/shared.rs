@@ -112,7 +112,7 @@ impl Shared {
         Ok(self.log.end()?)
     }
 
-    /// A random value of at least t and less than 2t, where t is the election timeout.
+    /// A random timeout between the configured election timeout (inclusive) and twice that (exclusive).
     pub(crate) fn random_election_timeout_ms(&mut self) -> i64 {
         let timeout_ms = self.config.election_timeout_ms;
         if timeout_ms == 0 {
@@ -132,7 +132,7 @@ impl Shared {
             .map(|shutdown| shutdown.timer.remaining_ms(now_ms))
     }
 
-    /// The number in the name of the next `.part` file. Kafka uses a random number.
+    /// The number in the name of the next `.part` file (a snapshot that is being written). Kafka uses a random number.
     pub(super) fn next_part_number(&mut self) -> u64 {
         self.part_file_count += 1;
         self.part_file_count
@@ -155,7 +155,7 @@ pub(super) fn leader_id_or_sentinel(state: &dyn EpochState) -> i32 {
     state.leader().map_or(-1, |leader| leader.0)
 }
 
-/// The leader's endpoint for a response, if the version has this field.
+/// The leader's endpoint for a response; `None` if it is unknown, or if the request's API version is below `since_version`.
 pub(super) fn leader_endpoint(
     state: &dyn EpochState,
     context: &RequestContext,

@@ -1,4 +1,4 @@
-//! Creates snapshots of committed records on behalf of a listener (KIP-630).
+//! Creates snapshots of committed records on behalf of a listener (KIP-630). "Checkpoint" is Kafka's name for a snapshot file.
 
 use determinism::Time;
 use disk::{Disk, DiskError};
@@ -15,7 +15,7 @@ use crate::{VoterSet, control_batch};
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CreateSnapshotError {
-    /// The id does not belong to the committed log.
+    /// The snapshot id (end offset and epoch) does not match the committed log.
     #[error(transparent)]
     Id(SnapshotError),
     #[error(transparent)]

@@ -6,7 +6,7 @@ use crate::control_batch;
 use crate::role::{EpochState, KRaftVersionUpgrade, Leader};
 
 impl Leader {
-    /// Raises kraft.version. It appends one control batch with the version and, if it changed, the voter set.
+    /// Raises kraft.version: appends one control batch with the version and, if they differ from those in the log, the collected voters.
     ///
     /// Source: `maybeAppendUpgradedKRaftVersion` in `4.4:raft/…/LeaderState.java`.
     pub(super) fn maybe_append_upgrade(

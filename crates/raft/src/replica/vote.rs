@@ -68,7 +68,7 @@ impl Replica {
         let epoch = request.replica_epoch;
         tracing::debug!(%candidate, epoch, ?kind, ?log, granted, "is asked for a vote");
         if granted && kind == VoteKind::Vote && self.role.voted_key().is_none() {
-            self.add_vote(cx, candidate)?;
+            self.cast_vote(cx, candidate)?;
         }
         Ok(granted)
     }

@@ -44,8 +44,8 @@ impl Replica {
         self.leader_for_epoch(epoch).map_err(ErrorResponse::failed)
     }
 
-    /// Handles the leader's response to an auto-join request (4.2+). `benign_error` means that the change was already made.
-    pub(super) fn handle_join_response(
+    /// Handles the response to this replica's request to add or remove itself (4.2+). `benign_error` means that this was already done.
+    pub(super) fn handle_auto_join_response(
         &mut self,
         cx: &mut Cx<'_>,
         error: Errors,
@@ -74,7 +74,7 @@ impl Leader {
 
     /// Checks the requirements for a change: no other change is in progress, the last change is committed, and
     /// kraft.version is 1. Returns the current voters. `action` is the verb for the error message.
-    fn voters_for_change(
+    fn check_voter_change_allowed(
         &mut self,
         shared: &mut Shared,
         now_ms: i64,
@@ -110,7 +110,7 @@ impl Leader {
         }
     }
 
-    /// Handles `ADD_RAFT_VOTER`.
+    /// Handles `ADD_RAFT_VOTER` by sending `API_VERSIONS` to the new voter. Only a rejection is returned as an immediate response.
     pub(super) fn begin_adding_voter(
         &mut self,
         shared: &mut Shared,
@@ -132,7 +132,7 @@ impl Leader {
                 "the request has no endpoint for listener {listener}"
             )));
         };
-        let voters = self.voters_for_change(shared, cx.now_ms, "adding")?;
+        let voters = self.check_voter_change_allowed(shared, cx.now_ms, "adding")?;
         if voters.voter(voter_key.id).is_some() {
             let message = format!("{voter_key} has the id of one of the voters {voters}");
             return Err(ErrorResponse::with_message(
@@ -243,7 +243,7 @@ impl Leader {
                 message,
             ));
         }
-        let voters = self.voters_for_change(shared, cx.now_ms, "removing")?;
+        let voters = self.check_voter_change_allowed(shared, cx.now_ms, "removing")?;
         let Some(new_voters) = voters.remove_voter(key) else {
             let message = format!("{key} cannot be removed from the voters {voters}");
             return Err(ErrorResponse::with_message(
@@ -305,7 +305,7 @@ impl Leader {
             .unwrap_or(i64::MAX)
     }
 
-    /// Completes the voter changes below `high_watermark`. A leader that has removed itself then resigns.
+    /// Completes the voter changes whose record is below `high_watermark`. A leader that has removed itself then resigns.
     pub(super) fn complete_committed_voter_changes(
         &mut self,
         shared: &mut Shared,
@@ -337,9 +337,10 @@ impl Leader {
             && shared
                 .partition
                 .last_voter_set_entry()
-                .is_some_and(|entry| high_watermark > entry.0)
+                .is_some_and(|(offset, _)| high_watermark > offset)
             && !mutant!(shared.rules, RemovedLeaderStays)
         {
+            // The leader's own removal was committed after its request had timed out.
             self.request_resign();
         }
     }

@@ -5,7 +5,7 @@ use super::EpochState;
 use crate::election::EpochElection;
 use crate::timer::Timer;
 
-/// A candidate has voted for itself in a new epoch, and asks the other voters for their votes.
+/// A candidate has voted for itself in a new epoch, and requests the votes of the other voters.
 ///
 /// Source: `4.4:raft/…/CandidateState.java`; `3.9:raft/…/CandidateState.java` for the backoff.
 #[derive(Clone, Debug)]
@@ -16,7 +16,7 @@ pub(crate) struct Candidate {
     pub(crate) high_watermark: Option<i64>,
     pub(crate) election_timer: Timer,
     /// Number of consecutive elections, including this one.
-    pub(crate) retries: u32,
+    pub(crate) attempts: u32,
     /// Times the backoff after a lost election. Only meaningful while `is_backing_off` is set.
     pub(crate) backoff_timer: Timer,
     pub(crate) is_backing_off: bool,

@@ -15,7 +15,7 @@ pub(crate) struct AddVoter {
     pub(crate) timeout: Timer,
     /// Identifies the pending `ADD_RAFT_VOTER` request; `None` after the response was sent.
     pub(crate) token: Option<u64>,
-    /// Offset of the VOTERS record, after the append.
+    /// Offset of the VOTERS record; `None` until it is appended.
     pub(crate) last_offset: Option<i64>,
 }
 

@@ -9,7 +9,7 @@ pub(crate) enum KRaftVersionUpgrade {
     Unavailable,
     /// kraft.version is 0. The leader collects the voters' directory ids, endpoints and supported versions.
     CollectingVoters(VoterSet),
-    /// This version was requested, and its records are not appended yet.
+    /// An upgrade to this version was accepted. Its control records may not have reached the log yet.
     Requested(i16),
 }
 

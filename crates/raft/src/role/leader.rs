@@ -42,7 +42,7 @@ pub(crate) struct Leader {
     pub(crate) kraft_version_upgrade: KRaftVersionUpgrade,
 }
 
-/// The data that is fixed at the start of an epoch.
+/// The leader's data that is fixed at the start of its epoch.
 #[derive(Clone, Debug)]
 pub(crate) struct LeaderStart {
     pub(crate) local: VoterNode,
@@ -86,7 +86,7 @@ impl LeaderRules {
 /// The leader drops the state of an observer that has not fetched for this long.
 const OBSERVER_SESSION_TIMEOUT_MS: i64 = 300_000;
 
-/// A new voter counts as caught up only if it fetched within this time.
+/// An observer can be added as a voter only if it fetched within this time.
 const CAUGHT_UP_WITHIN_MS: i64 = 3_600_000;
 
 impl Leader {
@@ -176,9 +176,6 @@ impl Leader {
         table.sort(&mut self.observers, |state| state.key.hash_code());
     }
 
-    // Timers.
-
-    /// The time until the next `BEGIN_QUORUM_EPOCH`, in ms.
     pub(crate) fn time_until_begin_quorum_epoch_ms(&mut self, now_ms: i64) -> i64 {
         self.begin_quorum_epoch_timer.remaining_ms(now_ms)
     }
@@ -257,8 +254,7 @@ impl Leader {
         self.check_quorum_timer.restart(now_ms, timeout_ms);
     }
 
-    // Progress of the replicas.
-
+    /// The state of a voter or observer. An unknown replica is added as an observer.
     fn replica_state_mut(&mut self, key: ReplicaKey) -> &mut ReplicaState {
         if let Some(index) = self.voters.iter().position(|state| state.matches(key)) {
             return &mut self.voters[index];
@@ -312,7 +308,7 @@ impl Leader {
                 "replica {key} fetches with the leader's id"
             )));
         }
-        self.replica_state_mut(key);
+        self.replica_state_mut(key); // Registers an unknown replica as an observer.
         let local = self.local_key();
         let leader_end_offset = self.replica_state_mut(local).end_offset;
         let previous = self.replica_state_mut(key).end_offset;
@@ -346,18 +342,18 @@ impl Leader {
             let local_end = self.voter(self.local_id()).and_then(end);
             ends.extend([local_end, local_end]);
         }
-        let (candidate, position) = replicated_to_majority(&mut ends, |(end, _)| end)?;
+        let (offset, position) = replicated_to_majority(&mut ends, |(end, _)| end)?;
         let epoch_start_offset = match self.start.rules.commit_epoch {
             CommitEpoch::OwnEpochFirst => self.start.epoch_start_offset,
             CommitEpoch::AnyEpoch => -1,
         };
-        let next = next_high_watermark(Some(candidate), self.high_watermark, epoch_start_offset);
+        let next = next_high_watermark(Some(offset), self.high_watermark, epoch_start_offset);
         let has_changed = next.is_some()
-            || (self.high_watermark == Some(candidate) && self.high_watermark_position != position);
+            || (self.high_watermark == Some(offset) && self.high_watermark_position != position);
         has_changed.then(|| {
-            self.high_watermark = Some(candidate);
+            self.high_watermark = Some(offset);
             self.high_watermark_position = position;
-            candidate
+            offset
         })
     }
 
@@ -396,7 +392,7 @@ impl Leader {
             .is_some()
     }
 
-    /// Whether a replica that is not a voter yet has recently caught up.
+    /// Whether the observer `key` has caught up at some time, and has fetched recently.
     pub(crate) fn is_replica_caught_up(&self, key: ReplicaKey, now_ms: i64) -> bool {
         self.observer(key).is_some_and(|state| {
             state.last_caught_up_ms > 0

@@ -32,7 +32,7 @@ pub(crate) use unattached::Unattached;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Role {
-    /// The replica knows no leader. It may have voted.
+    /// The replica knows no leader, or not its endpoints. It may have voted.
     Unattached,
     /// The replica requests pre-votes (KIP-996).
     Prospective,
@@ -76,7 +76,7 @@ pub(crate) enum State {
     Resigned(Resigned),
 }
 
-/// The part of the election state that is stored on disk.
+/// The part of a role that is stored on disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ElectionState {
     pub(crate) epoch: i32,

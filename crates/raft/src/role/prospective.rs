@@ -5,7 +5,7 @@ use crate::Endpoints;
 use crate::election::EpochElection;
 use crate::timer::Timer;
 
-/// A prospective replica asks the other voters whether they would vote for it, without starting a new epoch (KIP-996).
+/// A prospective replica requests pre-votes, to learn whether it could win an election before it starts a new epoch (KIP-996).
 ///
 /// Source: `4.4:raft/…/ProspectiveState.java`.
 #[derive(Clone, Debug)]
@@ -17,8 +17,8 @@ pub(crate) struct Prospective {
     pub(crate) election: EpochElection,
     pub(crate) high_watermark: Option<i64>,
     pub(crate) election_timer: Timer,
-    /// Number of consecutive elections, including this one; it decides the backoff in 4.0.
-    pub(crate) retries: u32,
+    /// Number of consecutive elections, including this one; in Kafka 4.0 it determines the backoff after a lost election.
+    pub(crate) attempts: u32,
 }
 
 impl EpochState for Prospective {
