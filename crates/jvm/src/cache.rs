@@ -50,7 +50,7 @@ pub(crate) fn find(name: &str) -> Option<PathBuf> {
     Some(cache_directory()?.join(name)).filter(|folder| is_complete(folder))
 }
 
-/// Returns the cache folder `name`. If it is missing or damaged, `fill` writes a temporary folder that is then renamed.
+/// Returns the cache folder `name`. If it is missing or damaged, `fill` populates a temporary folder, which replaces it.
 pub(crate) fn get_or_create(
     name: &str,
     fill: impl FnOnce(&Path) -> Result<(), DriverError>,

@@ -1,11 +1,11 @@
 //! Parses a Java class file and hashes its content, excluding debug information (JVM specification, chapter 4).
 //!
-//! An edit shifts the line numbers of later classes in the source file, and `javac -g` renumbers the constants. Neither affects the hash.
+//! The hash therefore stays the same if an edit only shifts line numbers, or if `javac -g` renumbers the constants.
 
 use bytes::Buf as _;
 use determinism::Digest;
 
-/// The maximum nesting depth of constants and annotations. A deeper file counts as malformed.
+/// The maximum nesting depth of constants and annotations. A file that exceeds it is treated as malformed.
 const MAX_DEPTH: u8 = 8;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -46,7 +46,7 @@ impl ClassFile {
 }
 
 /// A parser that hashes the bytes it consumes. A constant pool reference is hashed as the constant's value, not as its index.
-/// Every method returns `None` if the file is malformed.
+/// Most methods are named after the structure that they consume. All return `None` if the file is malformed.
 struct Parser<'a> {
     rest: &'a [u8],
     /// The constant pool: the tag and the content of each entry.
@@ -75,7 +75,7 @@ impl<'a> Parser<'a> {
         (0..self.hash_bytes(2)?.get_u16()).try_for_each(|_| read(self))
     }
 
-    fn nested(&mut self, part: &'a [u8], read: impl FnOnce(&mut Self) -> Option<()>) -> Option<()> {
+    fn within(&mut self, part: &'a [u8], read: impl FnOnce(&mut Self) -> Option<()>) -> Option<()> {
         let after = std::mem::replace(&mut self.rest, part);
         read(self)?;
         self.rest = after;
@@ -106,9 +106,9 @@ impl<'a> Parser<'a> {
     fn constant(&mut self, index: usize, depth: u8) -> Option<()> {
         let (tag, content) = *self.constants.get(index)?;
         let (value, references) = content.split_at(match tag {
-            0..=6 => content.len(),
-            15 => 1,
-            17 | 18 => 2,
+            0..=6 => content.len(), // Utf8 and numbers
+            15 => 1,                // the kind of a MethodHandle
+            17 | 18 => 2,           // the index of a bootstrap method
             _ => 0,
         });
         self.digest.write_u64(tag.into());
@@ -134,7 +134,7 @@ impl<'a> Parser<'a> {
     fn attributes(&mut self) -> Option<()> {
         for _ in 0..self.read_u16()? {
             let (index, content) = (self.read_u16()?, self.length_prefixed()?);
-            self.nested(content, |parser| match parser.constants.get(index)?.1 {
+            self.within(content, |parser| match parser.constants.get(index)?.1 {
                 b"Code" => parser.code(),
                 b"ConstantValue" => parser.reference(),
                 b"BootstrapMethods" => {
@@ -168,7 +168,7 @@ impl<'a> Parser<'a> {
         self.has_code = true;
         self.rest.split_off(..4)?; // max_stack and max_locals
         let code = self.length_prefixed()?;
-        self.nested(code, |parser| {
+        self.within(code, |parser| {
             while !parser.rest.is_empty() {
                 parser.instruction(code.len() - parser.rest.len())?;
             }

@@ -11,7 +11,7 @@ use crate::class_file::ClassFile;
 use crate::entry::{Entry, has_extension, list_files_recursively, name_of, read_error};
 use crate::{maven, version};
 
-/// The modules that a controller needs, each as its jar name prefix and a class that identifies the module in an entry of another name.
+/// The modules that a controller needs: the prefix of the jar name, and a class that identifies the module in any other jar or directory.
 const REQUIRED_MODULES: [(&str, &str); 4] = [
     ("kafka-clients-", "org/apache/kafka/common/Uuid.class"),
     ("kafka-raft-", "org/apache/kafka/raft/RaftClient.class"),
@@ -26,15 +26,15 @@ const VERSION_FILE: &str = "kafka/kafka-version.properties";
 const ADVICE: &str = "name the directory `libs` of a build of Kafka, a version such as 4.4.0, or a class path such as classes:4.4.0";
 
 /// Splits a class path into its unexpanded parts. A separator at the end is ignored.
-fn split(class_path: &Path) -> Vec<PathBuf> {
+fn split_parts(class_path: &Path) -> Vec<PathBuf> {
     let mut parts: Vec<PathBuf> = std::env::split_paths(class_path).collect();
     parts.pop_if(|last| last.as_os_str().is_empty());
     parts
 }
 
-/// Returns the versions on the class path that are not cached yet, and that Maven must therefore download.
+/// Returns the Kafka versions (such as `4.4.0`) on the class path that are not cached yet, and that Maven must download.
 pub fn releases_to_fetch(class_path: &Path) -> Vec<String> {
-    let parts = split(class_path);
+    let parts = split_parts(class_path);
     let versions = parts.iter().filter_map(|part| maven::as_version(part));
     versions
         .filter(|version| maven::would_fetch(version))
@@ -75,7 +75,7 @@ fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
     jars.iter().map(|jar| Entry::jar(jar)).collect()
 }
 
-/// Reads a directory of classes or resources. Rejects a wrong layout, which Java would ignore, leaving the patch untested.
+/// Reads a directory of classes or resources. Rejects a wrong layout, in which Java would silently miss the user's classes.
 fn classes_in(directory: &Path) -> Result<Entry, DriverError> {
     let names = list_files_recursively(directory).map_err(|error| read_error(directory, &error))?;
     let contains = |extension: &str| names.iter().any(|name| has_extension(name, extension));
@@ -141,7 +141,7 @@ fn has_classes(directory: &Path) -> bool {
         .is_ok_and(|names| names.iter().any(|name| has_extension(name, "class")))
 }
 
-/// The version of kafka-clients, or else the version in the name of the raft or metadata jar; `None` if neither is found.
+/// The version of `kafka-clients`, or else the version in the name of the raft or metadata jar; `None` if neither is found.
 fn kafka_version(entries: &[Entry]) -> Option<String> {
     let clients_version = entries.iter().find_map(|entry| {
         version_of(&entry.path, REQUIRED_MODULES[0].0)
@@ -176,7 +176,7 @@ pub(crate) struct ClassPath {
 impl ClassPath {
     pub(crate) fn read(class_path: &Path) -> Result<Self, DriverError> {
         let mut entries = Vec::new();
-        for part in split(class_path) {
+        for part in split_parts(class_path) {
             entries.extend(match maven::as_version(&part) {
                 Some(version) => jars_in(&maven::fetch_release(version)?)?,
                 None => expand(&part).map_err(|error| DriverError(format!("{error}; {ADVICE}")))?,
@@ -273,7 +273,7 @@ impl ClassPath {
         let old_classes = baseline.classes();
         let old_files = old_classes.values().map(|(_, file)| *file);
         let packages: BTreeSet<&str> = old_files.map(package_of).collect();
-        // Skip modules that the baseline lacks: a tarball has many that the server never uses, unless a changed class refers to them.
+        // Skip modules that the baseline lacks: a Kafka distribution has many, which run only if a changed class refers to them.
         let is_new_module = |entry: &&Entry| {
             let has_version = name_of(&entry.path)
                 .split('-')

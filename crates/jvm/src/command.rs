@@ -10,14 +10,14 @@ use crate::mirror::Tree;
 const FORMAT: u8 = 0;
 const START: u8 = 1;
 const STEP: u8 = 2;
-const DROP: u8 = 3;
+const DROP: u8 = 3; // discards a process
 const LOGGING_FLAG: u8 = 0x80;
 
-/// The process that receives a command. With `confirms_writes`, it waits for the simulated result of each disk operation.
+/// The simulated process that receives a command. With `awaits_disk`, it waits for the simulated result of each disk operation.
 #[derive(Clone, Copy)]
 pub(crate) struct Target {
     pub(crate) id: u32,
-    pub(crate) confirms_writes: bool,
+    pub(crate) awaits_disk: bool,
 }
 
 struct Frame(Vec<u8>);
@@ -30,7 +30,7 @@ impl Frame {
         out.put_u64(context.now.as_micros());
         out.put_i64(context.wall_ms);
         out.put_u64(context.seed);
-        out.put_u8(target.confirms_writes.into());
+        out.put_u8(target.awaits_disk.into());
         Frame(out)
     }
 
@@ -67,7 +67,7 @@ pub(crate) fn encode_format(target: Target, format: &FormatCommand<'_>, tree: &T
     let mut out = Frame::new(FORMAT, target, format.context);
     out.files_and_properties(tree, format.properties);
     out.list(format.arguments.iter(), Frame::bytes);
-    out.bytes(format.first_directory.as_bytes());
+    out.bytes(format.first_directory.as_bytes()); // the first directory id to generate
     out.0
 }
 
@@ -77,7 +77,7 @@ pub(crate) fn encode_start(target: Target, start: &StartCommand<'_>, tree: &Tree
     for word in start.raft_rng {
         out.0.put_u64(word);
     }
-    out.0.put_u64(!start.context.seed);
+    out.0.put_u64(!start.context.seed); // a separate seed for replica placement
     out.list(start.versions.iter(), |out, (api, version)| {
         out.0.put_i16(*api);
         out.0.put_i16(*version);

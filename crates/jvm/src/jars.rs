@@ -12,9 +12,9 @@ use crate::command;
 use crate::launch::Launcher;
 use crate::levels::Levels;
 use crate::mirror::Tree;
-use crate::process::{Connect, Process, SharedState, Slot, lock};
+use crate::process::{Process, SharedState, Slot, StartJvm, lock};
 
-/// The class path of a build of Kafka. The value is leaked, because `Release` values refer to it; [`Self::shut_down`] kills its JVMs.
+/// The class path of a build of Kafka. It is leaked, because `Release` values refer to it; [`Self::shut_down`] kills its JVMs.
 pub struct Jars {
     path: PathBuf,
     base: Release,
@@ -32,7 +32,7 @@ impl Jars {
     /// that name, Maven fetches the release once.
     pub fn open(path: &Path) -> Result<&'static Jars, DriverError> {
         let launcher: &Launcher = Box::leak(Box::new(Launcher::new(path)?));
-        let jars = Jars::with_connector(
+        let jars = Jars::new(
             path.to_owned(),
             launcher.class_path.base,
             Box::new(move || Ok(Box::new(launcher.start()?))),
@@ -45,18 +45,14 @@ impl Jars {
         Ok(jars)
     }
 
-    pub(crate) fn with_connector(
-        path: PathBuf,
-        base: Release,
-        connect: Box<Connect>,
-    ) -> &'static Jars {
+    pub(crate) fn new(path: PathBuf, base: Release, start_jvm: Box<StartJvm>) -> &'static Jars {
         Box::leak(Box::new(Jars {
             path,
             base,
             launcher: OnceLock::new(),
             levels: OnceLock::new(),
             shared: SharedState {
-                connect,
+                start_jvm,
                 failure: OnceLock::new(),
                 notes: Mutex::default(),
             },
@@ -64,7 +60,7 @@ impl Jars {
         }))
     }
 
-    /// Returns the jars to which a release is bound; `None` if the release runs kraftsim's own model of Kafka.
+    /// Returns the jars that [`Self::bind`] attached to `release`; `None` if the release runs kraftsim's own model of Kafka.
     pub fn for_release(release: Release) -> Option<&'static Jars> {
         (Runner::for_release(release)? as &dyn std::any::Any).downcast_ref()
     }
@@ -82,15 +78,14 @@ impl Jars {
     /// Returns a copy of `release` that takes its storage tool, controllers and feature levels from these jars.
     pub fn bind(&'static self, release: Release) -> Release {
         let bound = release.bound_to(Box::leak(Box::new(Runner(self))));
-        let build = self
-            .levels
-            .get()
-            .map_or(Ok(None), |levels| levels.build(release.rule_set().line()));
+        let build = self.levels.get().map_or(Ok(None), |levels| {
+            levels.custom_build(release.rule_set().line())
+        });
         let build = build.map_err(|error| self.fail(error)).unwrap_or_default();
         build.map_or(bound, |build| bound.with_build(build))
     }
 
-    /// Fails if any run could not be simulated. An error invalidates all results obtained with these jars.
+    /// Fails if driving a JVM has failed, or if the class path has changed. Either invalidates all results from these jars.
     pub fn check(&self) -> Result<(), DriverError> {
         self.shared.check()?;
         let launcher = self.launcher.get();
@@ -153,7 +148,7 @@ impl Jars {
                 owner,
                 pipe: None,
                 generation: 0,
-                next_id: 0,
+                last_process_id: 0,
             }));
             slots.push(new_slot.clone());
             new_slot

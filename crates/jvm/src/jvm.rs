@@ -18,7 +18,7 @@ const MAX_REASON_LINES: usize = 8;
 /// How long to wait for a failed JVM to print its error and exit.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The two pipes to a JVM. Each frame that is sent has exactly one frame as its reply.
+/// A connection to a JVM. Each frame that is sent has exactly one frame as its reply.
 pub(crate) trait Pipe: Send {
     fn exchange(&mut self, frame: &[u8]) -> Result<Bytes, DriverError>;
 }
@@ -59,7 +59,7 @@ type Channel = (Box<dyn Write + Send>, Box<dyn Read + Send>);
 /// Creates the streams for commands and replies, and redirects everything else that the JVM prints to `output`.
 fn connect(java: &mut Command, options: &Options, output: PipeWriter) -> io::Result<Channel> {
     java.stderr(output.try_clone()?);
-    // Agents such as the debugger print to standard output. With user options, frames therefore use a socket, which is slower.
+    // Agents such as the debugger print to standard output. If the user sets JVM options, frames use a slower socket instead.
     #[cfg(unix)]
     if !options.variable_names().is_empty() {
         let (socket, child_socket) = std::os::unix::net::UnixStream::pair()?;
@@ -80,8 +80,7 @@ pub(crate) struct Jvm {
     replies: BufReader<Box<dyn Read + Send>>,
     /// Receives the tail of the JVM's output after the JVM has exited.
     output: mpsc::Receiver<Vec<u8>>,
-    /// The environment variables that supplied JVM options.
-    option_variables: Vec<&'static str>,
+    option_env_vars: Vec<&'static str>,
     failure: Option<DriverError>,
     /// The temporary directory with the files of the JVM's nodes.
     _directory: TempDir,
@@ -119,7 +118,7 @@ impl Jvm {
             commands,
             replies: BufReader::with_capacity(1 << 16, replies),
             output,
-            option_variables: options.variable_names(),
+            option_env_vars: options.variable_names(),
             failure: None,
             _directory: directory,
             _leases: leases,
@@ -130,7 +129,7 @@ impl Jvm {
         let size = u32::try_from(frame.len()).map_err(io::Error::other)?;
         self.commands
             .write_all(&[&size.to_be_bytes(), frame].concat())?;
-        // Detect stray text, such as a crash report. Parsed as a length prefix, text gives at least 512 MiB.
+        // Detect stray text, such as a crash report. A length prefix that starts with a printable byte would mean 512 MiB or more.
         if self
             .replies
             .fill_buf()
@@ -172,8 +171,8 @@ impl Jvm {
         } else if output.contains("OutOfMemoryError") || output.contains("object heap") {
             parts.push("-Xmx in KRAFTSIM_JAVA_OPTS sets the size of the heap".to_owned());
         }
-        if !self.option_variables.is_empty() {
-            let variables = self.option_variables.join(" and ");
+        if !self.option_env_vars.is_empty() {
+            let variables = self.option_env_vars.join(" and ");
             parts.push(format!("it has options from {variables}"));
         }
         let details = parts.join("; ");

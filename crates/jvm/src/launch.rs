@@ -80,24 +80,23 @@ fn compile_bridge(directory: &Path) -> Result<(), DriverError> {
     )))
 }
 
-/// A token that each running JVM with a debugger clones. Its reference count shows whether the debugger's port is in use.
+/// Each running JVM with a debugger holds a clone of this `Arc`, so its reference count shows whether the debug port is in use.
 static DEBUGGER_LEASE: Mutex<Option<Arc<()>>> = Mutex::new(None);
 
 /// Starts JVMs with the class path and options of one Kafka build.
 pub(crate) struct Launcher {
     pub(crate) class_path: ClassPath,
-    /// The directory with the compiled bridge classes.
-    bridge: PathBuf,
+    bridge_directory: PathBuf,
     options: Options,
     class_logs: Mutex<ClassLogs>,
 }
 
 impl Launcher {
-    /// Reads a class path. The bridge is compiled once for each user and version of the sources.
+    /// Reads a class path. Compiles the bridge too, unless the user's cache has the classes for these sources.
     pub(crate) fn new(class_path: &Path) -> Result<Self, DriverError> {
         Ok(Launcher {
             class_path: ClassPath::read(class_path)?,
-            bridge: cache::get_or_create(
+            bridge_directory: cache::get_or_create(
                 &format!("bridge-{:016x}", sources_digest().value()),
                 compile_bridge,
             )?,
@@ -130,7 +129,7 @@ impl Launcher {
             .class_path
             .paths()
             .filter(|entry| self.options.shows_output() || !is_logging_backend(entry));
-        std::env::join_paths(std::iter::once(self.bridge.as_path()).chain(entries))
+        std::env::join_paths(std::iter::once(self.bridge_directory.as_path()).chain(entries))
             .map_err(|error| DriverError(format!("Java cannot use this class path: {error}")))
     }
 

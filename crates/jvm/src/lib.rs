@@ -1,4 +1,4 @@
-//! Runs real Kafka classes in a JVM, as nodes of the simulated world. Its API is not stable.
+//! Runs real Kafka classes in a JVM, as nodes of the simulated cluster. The API of this crate is not stable.
 //!
 //! Reading order:
 //!

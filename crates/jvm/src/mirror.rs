@@ -43,7 +43,7 @@ impl Tree {
     }
 }
 
-/// A file operation that `Mirror.java` has reported.
+/// A file operation that `Mirror.java` has reported. `tag` selects its kind, and `size` is the new length for a truncation.
 #[derive(Debug)]
 pub(crate) struct Operation {
     pub(crate) tag: i64,

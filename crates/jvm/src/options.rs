@@ -1,16 +1,16 @@
 //! [`Options`]: combines kraftsim's default JVM options with the user's.
 
 const DEFAULT_OPTIONS: &[&str] = &[
-    // The optimizing compiler needs more time than it saves in runs of up to a minute.
+    // Disable the optimizing JIT compiler, which costs more time than it saves in runs of up to a minute.
     "-XX:TieredStopAtLevel=1",
-    // The code that starts a node runs only a few times per simulation, and would otherwise be interpreted for the first minute.
+    // Compile early: the code that starts a node runs only a few times per simulation, and would stay interpreted for a minute.
     "-XX:Tier0InvokeNotifyFreqLog=6",
     "-XX:Tier3InvocationThreshold=60",
     "-XX:Tier3MinInvocationThreshold=10",
     "-XX:Tier3BackEdgeThreshold=5000",
     // Reflection generates a class for a method after this many calls, which pays off only for methods that every step calls.
     "-Dsun.reflect.inflationThreshold=500",
-    // Nearly all objects die within a step, and a small young generation touches less memory.
+    // Nearly all objects die within a simulation step, and a small young generation touches less memory.
     "-Xmn32m",
     "-XX:+UseTransparentHugePages",
     "-Xmx2g",
@@ -27,7 +27,7 @@ const DEFAULT_OPTIONS: &[&str] = &[
     // `Determinism.java` replaces the hash salt of `ImmutableCollections`. Delay JIT compilation, which would inline the old salt.
     "-XX:CompileCommand=quiet",
     "-XX:CompileCommand=CompileThresholdScaling,java/util/ImmutableCollections*.*,70.0",
-    // The JVM's own messages go to standard output by default.
+    // Keep the JVM's own messages off standard output, which carries its replies to kraftsim.
     "-XX:+DisplayVMOutputToStderr",
     "-Xlog:disable",
     "-Djava.nio.file.spi.DefaultFileSystemProvider=kraftsim.TracedProvider",

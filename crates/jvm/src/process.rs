@@ -13,13 +13,13 @@ use crate::jvm::Pipe;
 use crate::reply::{Item, Reader};
 use crate::{logs, mirror};
 
-pub(crate) type Connect =
+pub(crate) type StartJvm =
     dyn Fn() -> Result<Box<dyn Pipe>, DriverError> + Send + Sync + RefUnwindSafe;
 
 /// The state that all processes of one Kafka build share.
 pub(crate) struct SharedState {
-    /// Starts a JVM.
-    pub(crate) connect: Box<Connect>,
+    pub(crate) start_jvm: Box<StartJvm>,
+    /// The first error of any process. Once it is set, every command fails.
     pub(crate) failure: OnceLock<DriverError>,
     pub(crate) notes: Mutex<BTreeSet<String>>,
 }
@@ -40,7 +40,7 @@ pub(crate) struct Slot {
     pub(crate) pipe: Option<Box<dyn Pipe>>,
     /// The number of JVMs that were started in this slot.
     pub(crate) generation: u32,
-    pub(crate) next_id: u32,
+    pub(crate) last_process_id: u32,
 }
 
 pub(crate) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -63,8 +63,8 @@ impl Process {
     pub(crate) fn new(shared: &'static SharedState, slot: Arc<Mutex<Slot>>) -> Self {
         let id = {
             let mut slot = lock(&slot);
-            slot.next_id += 1;
-            slot.next_id
+            slot.last_process_id += 1;
+            slot.last_process_id
         };
         Process {
             shared,
@@ -85,7 +85,7 @@ impl Process {
     pub(crate) fn target(&self, disk: &dyn Disk) -> Target {
         Target {
             id: self.id,
-            confirms_writes: disk.writes_may_fail(),
+            awaits_disk: disk.writes_may_fail(),
         }
     }
 
@@ -95,7 +95,7 @@ impl Process {
         mut frame: Vec<u8>,
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError> {
-        let (slot, confirms_writes) = (self.slot.clone(), disk.writes_may_fail());
+        let (slot, awaits_disk) = (self.slot.clone(), disk.writes_may_fail());
         let mut slot = lock(&slot);
         self.ensure_running(&mut slot)?;
         let (mut outputs, mut disk_result) = (Vec::new(), Ok(()));
@@ -127,7 +127,7 @@ impl Process {
                     Item::Disk(operation) => {
                         disk_result = operation.apply(disk);
                         match &disk_result {
-                            Err(error) if !confirms_writes => return Err(disk_error(error)),
+                            Err(error) if !awaits_disk => return Err(disk_error(error)),
                             Err(DiskError::Crash) => outputs.push(Output::Crashed),
                             _ => {}
                         }
@@ -155,7 +155,7 @@ impl Process {
             pipe
         } else {
             slot.generation += 1;
-            slot.pipe.insert((self.shared.connect)()?)
+            slot.pipe.insert((self.shared.start_jvm)()?)
         };
         if self.generation.replace(slot.generation) != Some(slot.generation) {
             for frame in &self.history {

@@ -28,7 +28,7 @@ const END: &[u8] = &[0];
 const FAILURE: &[u8] = &[4, 2, b'x', 0];
 const HANG: &[u8] = &[6, 2, b'x'];
 
-/// The index of the command that starts the third node. Three format commands, three drops and two starts precede it.
+/// The index of the command that starts the third node. Before it, three storage tools run and are dropped, and two nodes start.
 const THIRD_START: usize = 8;
 
 /// The digest of each command, paired with the reply to the command.
@@ -63,7 +63,7 @@ fn record(directory: &Path) {
     let launcher = Launcher::new(directory).unwrap();
     let recorded = Arc::new(Mutex::new(Vec::new()));
     let shared = recorded.clone();
-    let connect = move || -> Result<Box<dyn Pipe>, DriverError> {
+    let start_jvm = move || -> Result<Box<dyn Pipe>, DriverError> {
         let (mut jvm, out) = (launcher.start()?, shared.clone());
         Ok(Box::new(FnPipe(move |frame: &[u8]| {
             let (reply, mut out) = (jvm.exchange(frame)?, lock(&out));
@@ -73,7 +73,7 @@ fn record(directory: &Path) {
             Ok(reply)
         })))
     };
-    let jars = Jars::with_connector(PathBuf::new(), Release::V4_4_0, Box::new(connect));
+    let jars = Jars::new(PathBuf::new(), Release::V4_4_0, Box::new(start_jvm));
     assert!(run_default_scenario(jars).is_some());
     jars.shut_down();
     let file = std::fs::File::create(FIXTURE).unwrap();
@@ -88,8 +88,8 @@ fn recorded_exchanges() -> Exchanges {
         .unwrap();
     let mut rest = Bytes::from(recording);
     std::iter::from_fn(|| {
-        let (command, length) = (rest.try_get_u64().ok()?, rest.get_u64());
-        Some((command, rest.split_to(length as usize)))
+        let (digest, length) = (rest.try_get_u64().ok()?, rest.get_u64());
+        Some((digest, rest.split_to(length as usize)))
     })
     .collect()
 }
@@ -99,7 +99,7 @@ fn replay_jars(exchanges: Exchanges) -> (&'static Jars, Arc<Mutex<Vec<Vec<u64>>>
     let received = Arc::new(Mutex::new(Vec::new()));
     let shared = received.clone();
     let rest = Arc::new(Mutex::new(exchanges.into_iter()));
-    let connect = move || -> Result<Box<dyn Pipe>, DriverError> {
+    let start_jvm = move || -> Result<Box<dyn Pipe>, DriverError> {
         let (received, rest) = (shared.clone(), rest.clone());
         lock(&received).push(Vec::new());
         Ok(Box::new(FnPipe(move |frame: &[u8]| {
@@ -112,7 +112,7 @@ fn replay_jars(exchanges: Exchanges) -> (&'static Jars, Arc<Mutex<Vec<Vec<u64>>>
             Ok(reply)
         })))
     };
-    let jars = Jars::with_connector(PathBuf::new(), Release::V4_4_0, Box::new(connect));
+    let jars = Jars::new(PathBuf::new(), Release::V4_4_0, Box::new(start_jvm));
     (jars, received)
 }
 
@@ -162,7 +162,7 @@ fn an_endless_loop_is_a_violation() {
     let (startup_commands, _) = SCENARIO.split_once("run until").unwrap();
     let outcome = run_scenario(startup_commands, replay_jars(recording).0).unwrap();
     let mut violations = outcome.unexpected_violations();
-    assert!(violations.any(|violation| violation.id == "EXIT-1"));
+    assert!(violations.any(|violation| violation.id == "EXIT-1")); // an unexpected process exit
 }
 
 #[test]

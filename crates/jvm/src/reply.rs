@@ -14,7 +14,6 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 use crate::logs::LogEntry;
 use crate::mirror::Operation;
 
-/// One element of a reply frame.
 #[derive(Debug)]
 pub(crate) enum Item {
     End,
@@ -77,7 +76,7 @@ impl Reader {
         Some(Uuid::from_bytes(halves.as_flattened().try_into().ok()?))
     }
 
-    fn key(&mut self) -> Option<ReplicaKey> {
+    fn replica_key(&mut self) -> Option<ReplicaKey> {
         Some(ReplicaKey::new(NodeId(self.int()?), self.uuid()?))
     }
 
@@ -85,7 +84,7 @@ impl Reader {
         Some(Address::new(&self.string()?, self.int()?))
     }
 
-    fn leader(&mut self) -> Option<LeaderAndEpoch> {
+    fn leader_and_epoch(&mut self) -> Option<LeaderAndEpoch> {
         let leader = non_negative(self.int()?).map(NodeId);
         Some(LeaderAndEpoch {
             leader,
@@ -93,7 +92,7 @@ impl Reader {
         })
     }
 
-    fn snapshot(&mut self) -> Option<OffsetAndEpoch> {
+    fn snapshot_id(&mut self) -> Option<OffsetAndEpoch> {
         Some(OffsetAndEpoch::new(self.long()?, self.int()?))
     }
 
@@ -165,6 +164,7 @@ impl Reader {
             }),
             16 => Output::State(self.state()?),
             17 => Output::Stopped,
+            // The last stable offset, with the metadata at that offset if it has changed.
             19 => match (self.long()?, self.flag()?) {
                 (offset, true) => Output::Stable(offset, Some(self.metadata()?)),
                 (offset, false) => Output::Stable(offset, None),
@@ -183,17 +183,17 @@ impl Reader {
 
     fn callback(&mut self) -> Option<Callback> {
         Some(match self.long()? {
-            0 => Callback::LoadSnapshot(self.snapshot()?),
-            1 => Callback::LoadBootstrap(self.snapshot()?),
+            0 => Callback::LoadSnapshot(self.snapshot_id()?),
+            1 => Callback::LoadBootstrap(self.snapshot_id()?),
             2 => Callback::Commit(self.long()?, self.long()?),
-            3 => Callback::LeaderChange(self.leader()?),
-            _ => self.snapshot().map(|_| Callback::BeginShutdown)?,
+            3 => Callback::LeaderChange(self.leader_and_epoch()?),
+            _ => self.snapshot_id().map(|_| Callback::BeginShutdown)?,
         })
     }
 
     fn voter(&mut self) -> Option<VoterNode> {
         Some(VoterNode {
-            voter_key: self.key()?,
+            voter_key: self.replica_key()?,
             supported_kraft_version: SupportedVersionRange {
                 min: self.int()?,
                 max: self.int()?,
@@ -230,6 +230,7 @@ impl Reader {
 
     fn state(&mut self) -> Option<State> {
         Some(State {
+            // The time of each thread's next event.
             next_at: [
                 self.time()?,
                 self.time()?,
@@ -239,12 +240,12 @@ impl Reader {
             ],
             directory_id: self.uuid()?,
             role: self.role()?,
-            leader: self.leader()?,
-            voted: Some(self.key()?).filter(|key| key.id.0 >= 0),
+            leader: self.leader_and_epoch()?,
+            voted: Some(self.replica_key()?).filter(|key| key.id.0 >= 0),
             high_watermark: non_negative(self.long()?),
             log_start: self.long()?,
             log_end: self.long()?,
-            snapshot: Some(self.snapshot()?).filter(|id| id.offset >= 0),
+            snapshot: Some(self.snapshot_id()?).filter(|id| id.offset >= 0),
             voters_offset: Some((self.flag()?, self.long()?))
                 .and_then(|(is_present, offset)| is_present.then_some(offset)),
             kraft_version: self.int()?,
@@ -253,7 +254,7 @@ impl Reader {
             waiting_fetches: self.long()?,
             loaded_offset: self.long()?,
             is_catching_up: self.flag()?,
-            loader_leader: self.leader()?,
+            loader_leader: self.leader_and_epoch()?,
             is_registered: self.flag()?,
             claim_epoch: non_negative(self.int()?),
             next_write_offset: non_negative(self.long()?),

@@ -32,6 +32,7 @@ pub fn parse_command(text: &str) -> Result<Command, Problem> {
         end: text.len(),
     };
     match parse_line(&line)? {
+        // `demand` is the expected outcome. Any but `Effect` comes from a `try` or `refused` prefix, which is not part of a command.
         ParsedLine::Statement(statement) if statement.demand.value == ExpectedOutcome::Effect => {
             Ok(statement.command.value)
         }
@@ -75,7 +76,7 @@ struct Body {
     end: usize,
 }
 
-/// Parses lines up to the end of the text, or up to the `end` of the innermost `repeat`.
+/// Parses lines up to the end of the text, or up to the `end` of the innermost `repeat`, the last of `open_repeats`.
 fn parse_body(lines: &mut Lines<'_>, open_repeats: &[Span]) -> Result<Body, Problem> {
     let repeat = open_repeats.last();
     let mut body = Vec::new();
@@ -122,20 +123,20 @@ fn finish_statement(
         *inner = body.lines;
         end = body.end;
     }
-    let (expected, last) = parse_output(lines)?;
+    let (expected, last_line) = parse_output(lines)?;
     if !open_repeats.is_empty() && !expected.is_empty() {
         return Err(Problem::new(
-            last.clone().unwrap_or_default(),
+            last_line.clone().unwrap_or_default(),
             "write the output of a `repeat` below its `end`",
         ));
     }
     let start = end;
-    let end = last.map_or(start, |last| last.end);
+    let end = last_line.map_or(start, |span| span.end);
     statement.expected = Spanned::new(expected, start..end);
     Ok(statement)
 }
 
-/// Consumes the following `|` lines. Returns their text, and the span of the last line if there is one.
+/// Consumes the following lines of expected output (`| …`). Returns their text, and the span of the last line if there is one.
 fn parse_output(lines: &mut Lines<'_>) -> Result<(Vec<String>, Option<Span>), Problem> {
     let mut output = Vec::new();
     let mut last = None;

@@ -11,7 +11,7 @@ pub struct Problem {
     pub message: String,
     /// The word that was probably meant, or a hint.
     pub suggestion: Option<String>,
-    /// The line of `span`, once the text is known: see [`Self::with_line`].
+    /// The line number of `span`; `None` until [`Self::with_line`] sets it.
     pub line: Option<usize>,
 }
 
@@ -43,20 +43,18 @@ impl Problem {
         }
     }
 
-    /// Adds the line number in the parsed text, for callers that do not [render](Self::render) it.
+    /// Sets the line number from the parsed `text`, for callers that use `Display` instead of [`Self::render`].
     #[must_use]
     pub fn with_line(mut self, text: &str) -> Self {
         self.line = (self.span.end > 0).then(|| self.position(text).line);
         self
     }
 
-    /// Line and column in the parsed text.
     pub fn position(&self, text: &str) -> LineColumn {
         LineColumn::from_offset(text, self.span.start)
     }
 
-    /// Formats the error: `name:line:column: message`, then the line with carets below the position, and the
-    /// suggestion.
+    /// Formats the error: `name:line:column: message`, the source line with carets below the span, and the suggestion.
     pub fn render(&self, name: &str, text: &str) -> String {
         let LineColumn { line, column } = self.position(text);
         let source = text.lines().nth(line - 1).unwrap_or("");

@@ -25,7 +25,7 @@ pub fn is_rule_file(word: &str) -> bool {
 ///
 /// # Errors
 ///
-/// If a key, a rule or a behaviour is unknown, or if the model cannot run the combination.
+/// If a key, a rule or a behaviour is unknown, or if the simulator does not support this combination of rules.
 pub fn parse_rule_set(text: &str) -> Result<Release, Problem> {
     let table = DeTable::parse(text)
         .map_err(|error| format_error(error.span().unwrap_or(0..0), error.message()))?;
@@ -99,9 +99,9 @@ pub fn release_words(text: &str) -> Vec<Spanned<String>> {
             matches!(kind, TokenKind::Word(word)
             if keywords.contains(&word.as_str()))
         };
-        let is_prose =
+        let is_free_text =
             |kind: &TokenKind| *kind == TokenKind::Bar || is_word(kind, &["title", "shows", "set"]);
-        if tokens.first().is_none_or(|first| is_prose(&first.kind)) {
+        if tokens.first().is_none_or(|first| is_free_text(&first.kind)) {
             continue;
         }
         for pair in tokens

@@ -27,13 +27,13 @@ pub fn without_secrets(text: &str) -> String {
     lines.collect()
 }
 
-/// [`without_secrets`] for a line that a run has printed, or is expected to print.
+/// Like [`without_secrets`], for a line that a run has printed, or is expected to print.
 pub fn output_without_secrets(line: &str) -> String {
     mask_quoted_command(line).unwrap_or_else(|| mask_heuristically(line, TextKind::Prose))
 }
 
-/// Whether two output lines are equal after masking the commands that they quote. Transcripts from earlier releases or from
-/// `--show-secrets` are unmasked.
+/// Whether two output lines are equal after masking the commands that they quote. Expected output may be unmasked, if
+/// an older kraftsim or a run with `--show-secrets` wrote it.
 pub fn is_same_output(line: &str, other: &str) -> bool {
     line == other
         || mask_quoted_command(line)
@@ -125,7 +125,7 @@ fn continues_value(line: &str) -> bool {
             .is_err_and(|problem| problem.span.start == start && problem.suggestion.is_none())
 }
 
-/// Masks a command; `None` if the line does not parse. Lines that cannot contain a secret are not parsed.
+/// Masks a command. Returns `None` if the line does not parse, or cannot contain a secret.
 fn mask_command(line: &str) -> Option<String> {
     if !line.contains("set")
         && !line.contains("config")
@@ -208,7 +208,7 @@ fn mask_quoted_command(line: &str) -> Option<String> {
     ends.find_map(|(length, _)| masked(start..start + length))
 }
 
-/// The kind of a text that could not be parsed.
+/// The kind of text in which a secret is searched for without the parser.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum TextKind {
     /// A command with a syntax error.
@@ -245,7 +245,7 @@ fn value_start(text: &str, kind: TextKind) -> Option<usize> {
         let is_dotted = word.trim_matches('.').contains('.');
         let looks_secret = || {
             let word = word.to_lowercase();
-            SECRET_MARKERS.iter().any(|hint| word.contains(hint))
+            SECRET_MARKERS.iter().any(|part| word.contains(part))
         };
         let is_key = match kind {
             TextKind::Command => follows_setter || has_setter && is_dotted || looks_secret(),

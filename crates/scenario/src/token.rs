@@ -1,4 +1,4 @@
-//! Splits a line into words with winnow. Each token has its position in the whole text.
+//! Splits a line of a scenario into tokens. Each token has its position in the whole text.
 
 use winnow::combinator::{alt, cut_err, delimited, preceded, repeat};
 use winnow::error::{ContextError, ErrMode};
@@ -8,17 +8,14 @@ use winnow::token::{any, none_of, take_while};
 
 use crate::{Problem, Span};
 
-/// One word of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Token {
     pub kind: TokenKind,
-    /// Position in the scenario's text.
     pub span: Span,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum TokenKind {
-    /// A word without quotes.
     Word(String),
     /// Text in double quotes, without the quotes.
     Text(String),
@@ -26,7 +23,6 @@ pub(crate) enum TokenKind {
     Bar,
 }
 
-/// The words of a line, and its comment without the `#`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LineTokens {
     pub tokens: Vec<Token>,
@@ -34,7 +30,7 @@ pub(crate) struct LineTokens {
     pub comment: Option<String>,
 }
 
-/// Splits one line into words. `start` is the position of the line in the text.
+/// Splits one line into tokens. `start` is the byte offset of the line in the scenario's text.
 pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> {
     let mut input = LocatingSlice::new(line);
     let mut lexed = LineTokens::default();
@@ -87,10 +83,9 @@ fn text(input: &mut Input<'_>) -> LexResult<TokenKind> {
         .parse_next(input)
 }
 
-/// Parses a string with escapes, such as `$"a\nb"`. The `$` is needed for compatibility: in a plain string, `\n` means
-/// `n`.
+/// Parses a string with escapes, such as `$"a\nb"`. Without the `$`, a backslash only quotes the next character: `\n` means `n`.
 fn escaped_text(input: &mut Input<'_>) -> LexResult<TokenKind> {
-    let code = delimited(
+    let unicode = delimited(
         "u{",
         take_while(1..=6, |c: char| c.is_ascii_hexdigit()),
         '}',
@@ -102,7 +97,7 @@ fn escaped_text(input: &mut Input<'_>) -> LexResult<TokenKind> {
         't'.value('\t'),
         '"',
         '\\',
-        code,
+        unicode,
     ));
     let character = alt((preceded('\\', escape), none_of(['"', '\\'])));
     delimited("$\"", repeat(0.., character), cut_err('"'))
@@ -190,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unterminated_string_is_located() {
+    fn the_error_for_an_unterminated_string_has_its_span() {
         let problem = tokenize(r#"title "a"#, 100).unwrap_err();
         assert_eq!(problem.span, 106..108);
     }

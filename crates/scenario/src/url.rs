@@ -17,7 +17,7 @@ pub fn mask_urls(text: &str) -> String {
         let rest = text[start..].split(char::is_whitespace).next();
         let rest = rest.unwrap_or_default().trim_end_matches('"');
         url_end = start + rest.len();
-        // Passwords are often not percent-encoded, so the last `@` counts, even after a `/`.
+        // Passwords are often not percent-encoded, so the user information ends at the last `@`, even after a `/`.
         let user = rest.rfind('@').map(|end| start..start + end);
         let query = rest.find('?').map(|index| start + index + 1..url_end);
         for range in user.into_iter().chain(query) {

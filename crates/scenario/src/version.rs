@@ -10,7 +10,7 @@ use crate::action::Declaration;
 pub enum VersionDefault {
     /// A command that is refused or has no effect fails the run.
     Effects,
-    /// The additional invariants of the `strict` declaration are always checked.
+    /// The invariants that the `strict` declaration enables are checked without that declaration.
     Strict,
     /// A process exit that the scenario neither injects nor expects fails the run.
     ExitsFail,
@@ -54,13 +54,12 @@ impl Scenario {
             })
     }
 
-    /// Whether every command must take effect, which is the case from version 2.
+    /// Whether a command that is refused or has no effect fails the run, which is the case from version 2.
     pub fn requires_effects(&self) -> bool {
         self.has_default(VersionDefault::Effects)
     }
 
-    /// Adds a declaration to the scenario's `text`. It replaces a declaration of the same kind, or else goes above the
-    /// first command.
+    /// Adds a declaration to the scenario's `text`. It replaces one of the same kind, or else goes above the first command.
     pub fn with_declaration(&self, text: &str, new: &Declaration) -> String {
         let existing = self.statements().find(|statement| {
             matches!(&statement.command.value, Command::Declaration(old)
@@ -74,9 +73,9 @@ impl Scenario {
                 .statements()
                 .next()
                 .map_or(0, |statement| statement.command.span.start);
-            let line = text[..first].rfind('\n').map_or(0, |end| end + 1);
-            let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
-            text.insert_str(line, &format!("{new}{end}"));
+            let line_start = text[..first].rfind('\n').map_or(0, |end| end + 1);
+            let newline = if text.contains("\r\n") { "\r\n" } else { "\n" };
+            text.insert_str(line_start, &format!("{new}{newline}"));
         }
         text
     }

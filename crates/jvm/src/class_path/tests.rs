@@ -65,6 +65,7 @@ impl Build {
         );
     }
 
+    /// Reads the class path that consists of `entries`, which are relative paths separated by spaces.
     fn read(&self, entries: &str) -> Result<ClassPath, DriverError> {
         let entries = entries.split(' ').map(|entry| self.0.path().join(entry));
         ClassPath::read(Path::new(&std::env::join_paths(entries).unwrap()))
@@ -154,7 +155,7 @@ fn the_digest_depends_on_content_and_order_but_not_on_paths() {
 }
 
 #[test]
-fn a_class_that_is_deleted_during_a_command_is_detected() {
+fn a_class_that_is_deleted_after_reading_is_detected() {
     let build = Build::new();
     build.write_class("classes", "a/A", "", 0);
     let class_path = build.read("classes kafka").unwrap();

@@ -12,7 +12,7 @@ use records::metadata::{RecordKind, valid_versions};
 
 type Tokens = SplitWhitespace<'static>;
 
-/// All feature levels and records of a set of jars.
+/// All `metadata.version` levels, other feature levels and record versions of a set of jars.
 #[derive(Debug)]
 pub(crate) struct Listing {
     versions: Vec<MetadataVersionInfo>,
@@ -115,14 +115,17 @@ impl Listing {
     }
 
     /// Registers the feature table and new records of the jars as a [`Build`]. Returns `None` if the jars do not differ from `line`.
-    pub(crate) fn declare(&self, line: ReleaseLine) -> Result<Option<&'static Build>, DriverError> {
+    pub(crate) fn register_build(
+        &self,
+        line: ReleaseLine,
+    ) -> Result<Option<&'static Build>, DriverError> {
         let published = FeatureTable::for_line(line);
         let (features, records) = (self.feature_table(published), self.new_records(line)?);
         Ok((features != *published || !records.is_empty())
             .then(|| Build::declare(features, records)))
     }
 
-    /// Builds the feature table of the jars. Production levels keep their published definition, so that invariants catch a redefinition.
+    /// The jars' feature table. Production levels keep their `published` definition, so that redefining one violates an invariant.
     fn feature_table(&self, published: &FeatureTable) -> FeatureTable {
         let versions = self.versions.iter().map(|info| {
             let entry = published

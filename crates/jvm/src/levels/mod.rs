@@ -20,7 +20,7 @@ use crate::launch::Launcher;
 
 const FILE_NAME: &str = "listing";
 
-/// The levels and records that the jars declare, and their differences from each release line, computed on demand.
+/// The feature levels and record versions of the jars. `builds` caches the result of `custom_build` for each release line.
 pub(crate) struct Levels {
     listing: Listing,
     builds: [OnceLock<Result<Option<&'static Build>, DriverError>>; ReleaseLine::ALL.len()],
@@ -71,14 +71,18 @@ impl Levels {
     }
 
     /// Returns the feature table and new records of the jars; `None` if the jars do not differ from `line`.
-    pub(crate) fn build(&self, line: ReleaseLine) -> Result<Option<&'static Build>, DriverError> {
+    pub(crate) fn custom_build(
+        &self,
+        line: ReleaseLine,
+    ) -> Result<Option<&'static Build>, DriverError> {
         self.builds[line as usize]
-            .get_or_init(|| self.listing.declare(line))
+            .get_or_init(|| self.listing.register_build(line))
             .clone()
     }
 
     /// Describes each difference from `line` in a message for the user.
     pub(crate) fn notes(&self, line: ReleaseLine) -> Result<Vec<String>, DriverError> {
-        Ok(self.build(line)?.map(notes::describe).unwrap_or_default())
+        let build = self.custom_build(line)?;
+        Ok(build.map(notes::describe).unwrap_or_default())
     }
 }

@@ -25,7 +25,7 @@ pub(crate) fn describe(build: &Build) -> Vec<String> {
     {
         notes.push(format!("{name} has no production level, unlike in {line}"));
     }
-    // If the build has new records, report all unstable levels: a new record may require one that the published release also has.
+    // If the build has new records, report even the unstable levels that are published, because a new record may require one.
     let is_relevant = |feature| !published_all.contains(feature) || !build.records.is_empty();
     for (name, range) in all
         .iter()

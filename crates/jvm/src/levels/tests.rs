@@ -1,4 +1,4 @@
-//! Tests unreleased feature levels and records. A prototype build is made by editing the feature listing of Kafka 4.4.0.
+//! Tests unreleased feature levels and records. The "prototype" is a fake build, made by editing the feature listing of Kafka 4.4.0.
 
 use std::sync::LazyLock;
 
@@ -33,7 +33,7 @@ const NEW_VERSION: &[u8] =
     b"\x01\x1b\x01\x03\xff\x01\x02z\0\0\0\0\x07an incarnation..\0\x01\x02\x02f\x09\0\x01\0\x02\0\0";
 const NO_OP: &[u8] = b"\x01\x14\x00\x00";
 /// A `NoOpRecord` of version 1, which no schema declares.
-const NO_OP_1: &[u8] = b"\x01\x14\x01\x00";
+const NO_OP_V1: &[u8] = b"\x01\x14\x01\x00";
 
 fn edited_listing(from: &str, to: &str) -> Listing {
     assert!(PUBLISHED_LISTING.contains(from));
@@ -43,7 +43,7 @@ fn edited_listing(from: &str, to: &str) -> Listing {
 fn prototype() -> Release {
     static BUILD: LazyLock<&Build> = LazyLock::new(|| {
         let listing = edited_listing("production 33", ADDED_LINES);
-        listing.declare(ReleaseLine::V4_4).unwrap().unwrap()
+        listing.register_build(ReleaseLine::V4_4).unwrap().unwrap()
     });
     Release::V4_4_0.with_build(&BUILD)
 }
@@ -78,12 +78,14 @@ fn observe(invariants: &mut Invariants, node: i32, event: Observed<'_>) {
     invariants.observe(Time::ZERO, &Observation { node, what: event });
 }
 
+/// BOOT-3: the right bootstrap records are committed. FEAT-2: the finalized features allow each record version.
+/// SNAP-3: a snapshot and the records after it give the same metadata image as the whole log.
 fn violates(invariants: &Invariants, id: &str) -> bool {
     let mut violations = invariants.violations().iter();
     violations.any(|violation| violation.id == id)
 }
 
-/// Returns the invariant checker after node 1, formatted with the record `values[0]`, has committed all `values` on activation.
+/// Returns the invariant checker after node 1, formatted with `values[0]`, has committed all encoded records `values` on activation.
 fn activated_with(values: &[&[u8]]) -> Invariants {
     let written: Vec<_> = values.iter().map(|value| decode(value).unwrap()).collect();
     let (source, formatted, batch) = (SourceKind::LegacyFile, written[..1].to_vec(), batch(values));
@@ -113,7 +115,7 @@ fn activated_with(values: &[&[u8]]) -> Invariants {
 #[test]
 fn only_unpublished_levels_come_from_the_jars() {
     let differs = |from, to| {
-        let build = edited_listing(from, to).declare(ReleaseLine::V4_4);
+        let build = edited_listing(from, to).register_build(ReleaseLine::V4_4);
         build.unwrap().is_some()
     };
     assert!(!differs("4.4-IV2 true", "4.4-IV2 false"));
@@ -142,7 +144,7 @@ fn an_incomplete_listing_and_a_changed_field_are_refused() {
     for field in ["controller_id INT64", ""] {
         let added = ADDED_LINES.replace("controller_id INT32", field);
         let listing = edited_listing("production 33", &added);
-        assert!(listing.declare(ReleaseLine::V4_4).is_err());
+        assert!(listing.register_build(ReleaseLine::V4_4).is_err());
     }
 }
 
@@ -195,8 +197,8 @@ fn only_the_prototype_can_open_a_log_with_its_new_records() {
             static_voters: [(NodeId(1), Address::new("localhost", 9093))].into(),
             ..RaftConfig::defaults(NodeId(2), Uuid::from_bytes([7; 16]), directory)
         };
-        let draws = Draws::from_rng(Rng::from_seed(1));
-        Replica::open(config, &release.rules(), Time::ZERO, draws, &mut disk).is_ok()
+        let random = Draws::from_rng(Rng::from_seed(1));
+        Replica::open(config, &release.rules(), Time::ZERO, random, &mut disk).is_ok()
     };
     for (value, is_published) in [(NO_OP, true), (NEW_TYPE, false), (NEW_VERSION, false)] {
         assert!(starts(prototype(), value));
@@ -233,9 +235,9 @@ fn a_new_record_version_requires_a_new_feature_level() {
     for (value, version, feature_level, is_allowed) in [
         (NEW_VERSION, 35, 0, true),
         (NEW_VERSION, 34, 0, false),
-        (NO_OP_1, 34, 0, true),
-        (NO_OP_1, 33, 0, false),
-        (NO_OP_1, 33, 1, true),
+        (NO_OP_V1, 34, 0, true),
+        (NO_OP_V1, 33, 0, false),
+        (NO_OP_V1, 33, 1, true),
     ] {
         let invariants = activated_with(&[
             &feature_record(METADATA_VERSION, version),

@@ -81,10 +81,11 @@ pub(super) fn one_of(words: impl Iterator<Item = &'static str>) -> Gen<String> {
     select(words).boxed()
 }
 
-pub(super) fn version() -> Gen<String> {
+pub(super) fn metadata_version() -> Gen<String> {
     one_of(names::metadata_versions())
 }
 
+/// A feature name and a level.
 pub(super) fn feature() -> Gen<(String, i16)> {
     (one_of(names::features()), any::<i16>()).boxed()
 }

@@ -1,4 +1,4 @@
-//! The table of conditions agrees with the parser and with the manual.
+//! Tests that `CONDITIONS`, the syntax and meaning of each condition, agrees with the parser and with the manual.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use crate::condition_table::{CONDITIONS, OLDER_NAMES};
 use crate::furthest_failure::FurthestFailure;
 use crate::{check, parse, parse_command, without_secrets};
 
-fn example(placeholder: &str) -> &str {
+fn example_value(placeholder: &str) -> &str {
     match placeholder {
         "NODE" | "ID" | "N" | "OFFSET" | "COUNT" => "1",
         "NODES" | "IDS" => "1 2",
@@ -28,12 +28,13 @@ fn example(placeholder: &str) -> &str {
 
 /// Returns two example conditions for `syntax`: one without its optional parts, and one with all of them.
 fn examples(syntax: &str) -> [String; 2] {
+    // After the split, every second part was in brackets, so a step of 2 skips the optional parts.
     [2, 1].map(|step| {
         let parts: String = syntax.split(['[', ']']).step_by(step).collect();
         let words = parts
             .split_whitespace()
             .filter_map(|word| word.split('|').next());
-        words.map(example).collect::<Vec<_>>().join(" ")
+        words.map(example_value).collect::<Vec<_>>().join(" ")
     })
 }
 
@@ -52,6 +53,7 @@ fn every_condition_keyword_is_documented() {
         input: TokenSlice::new(&[]),
         state: FurthestFailure::default(),
     };
+    // On empty input, the parser fails and records every keyword that could start a condition.
     assert!(condition(&mut input).is_err());
     let first_words = CONDITIONS
         .iter()

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use raft_log::SourceKind;
 
-use super::arguments::{Gen, any_text, feature, file, id, node, nodes, one_of, version};
+use super::arguments::{Gen, any_text, feature, file, id, metadata_version, node, nodes, one_of};
 use crate::condition::{
     Clause, Condition, Count, Entity, Fact, OnNode, PartitionState, Polarity, Quantifier,
 };
@@ -21,19 +21,20 @@ fn count() -> Gen<Count> {
     .boxed()
 }
 
+/// The optional node on which a fact is evaluated, as in `on 1`.
 fn on() -> Gen<OnNode> {
     option::of(node()).boxed()
 }
 
 fn entity() -> Gen<Entity> {
-    let brokers = |ids: std::ops::Range<i32>| ids.prop_map(records::NodeId);
+    let broker_id = |ids: std::ops::Range<i32>| ids.prop_map(records::NodeId);
     let topic = (any_text(), option::of(count()))
         .prop_map(|(name, partitions)| Entity::Topic { name, partitions });
     let partition = (
         any_text(),
         0..9,
-        option::of(brokers(-1..3)),
-        option::of(vec(brokers(0..9), 0..3)),
+        option::of(broker_id(-1..3)),
+        option::of(vec(broker_id(0..9), 0..3)),
     )
         .prop_map(|(topic, index, leader, isr)| Entity::Partition {
             topic,
@@ -53,9 +54,9 @@ fn entity() -> Gen<Entity> {
 
 pub(super) fn condition() -> Gen<Condition> {
     let source = select(SourceKind::NAMES.map(|(_, source)| source).to_vec());
-    let fact = prop_oneof![
+    let facts = prop_oneof![
         on().prop_map(Fact::Active),
-        on().prop_map(Fact::Claimed),
+        on().prop_map(Fact::Claimed), // notified of its leadership, but not active yet
         on().prop_map(Fact::Leader),
         nodes().prop_map(Fact::Running),
         (nodes(), option::of(any_text())).prop_map(|(nodes, reason)| Fact::Exited(nodes, reason)),
@@ -67,9 +68,9 @@ pub(super) fn condition() -> Gen<Condition> {
         count().prop_map(Fact::Epoch),
         (count(), on()).prop_map(|(count, on)| Fact::LogEnd(count, on)),
         (count(), on()).prop_map(|(count, on)| Fact::Committed(count, on)),
-        (option::of(version()), on()).prop_map(|(v, on)| Fact::MetadataVersion(v, on)),
+        (option::of(metadata_version()), on()).prop_map(|(v, on)| Fact::MetadataVersion(v, on)),
         (feature(), on()).prop_map(|((name, level), on)| Fact::Feature(name, level, on)),
-        (source, on()).prop_map(|(source, on)| Fact::Source(source, on)),
+        (source, on()).prop_map(|(source, on)| Fact::Source(source, on)), // of the bootstrap records
         (count(), on()).prop_map(|(count, on)| Fact::BootstrapRecords(count, on)),
         (one_of(names::record_types()), count(), on())
             .prop_map(|(name, count, on)| Fact::Records(name, count, on)),
@@ -77,10 +78,10 @@ pub(super) fn condition() -> Gen<Condition> {
         nodes().prop_map(Fact::SameLog),
         nodes().prop_map(Fact::SameImage),
     ];
-    let other_fact = prop_oneof![
+    let more_facts = prop_oneof![
         (id(), any::<i32>()).prop_map(|(id, epoch)| Fact::Leads(id, epoch)),
         Just(Fact::READY),
-        (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
+        (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)), // high watermark > `offset`
         Just(Fact::CONVERGED),
         Just(Fact::Writable),
         Just(Fact::LeaderUnchanged),
@@ -100,7 +101,7 @@ pub(super) fn condition() -> Gen<Condition> {
     let polarity = select(vec![Polarity::Holds, Polarity::HoldsNot]);
     let quantifier = option::of(select(vec![Quantifier::Any, Quantifier::All]));
     let fact =
-        (quantifier, prop_oneof![fact, other_fact]).prop_map(
+        (quantifier, prop_oneof![facts, more_facts]).prop_map(
             |(quantifier, fact)| match quantifier {
                 Some(quantifier) => group::with_quantifier(quantifier, &fact),
                 None => fact,

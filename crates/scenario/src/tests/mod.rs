@@ -1,5 +1,3 @@
-//! Tests parsing, printing and errors.
-
 mod arguments;
 mod condition_table;
 mod conditions;

@@ -1,7 +1,7 @@
 use crate::{Problem, check, parse};
 
-/// The formatted error for a text that cannot be parsed or run.
-fn problem(text: &str) -> String {
+/// The rendered error of a scenario that `parse` or `check` rejects. The file name in it is `s`.
+fn error_for(text: &str) -> String {
     let problem: Problem = match parse(text) {
         Ok(scenario) => check(&scenario).expect_err("a problem"),
         Err(problem) => problem,
@@ -140,9 +140,9 @@ const CASES: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn each_error_has_a_position_a_message_and_a_hint() {
+fn each_invalid_line_gives_its_expected_error() {
     for (text, expected) in CASES {
-        let message = problem(&format!("controllers 1 2\n{text}\n"));
+        let message = error_for(&format!("controllers 1 2\n{text}\n"));
         assert_eq!(message, *expected, "{text}");
     }
 }
@@ -150,21 +150,21 @@ fn each_error_has_a_position_a_message_and_a_hint() {
 #[test]
 fn misplaced_output_and_missing_controllers_are_rejected() {
     assert_eq!(
-        problem("| x\n"),
+        error_for("| x\n"),
         "s:1:1: there is no command above this output\n  | x\n  ^^^"
     );
-    assert!(problem("start 1\n").contains("no controllers are named before this line"));
-    assert!(problem("title \"t\"\n").contains("this scenario has no controllers"));
+    assert!(error_for("start 1\n").contains("no controllers are named before this line"));
+    assert!(error_for("title \"t\"\n").contains("this scenario has no controllers"));
     let output_in_repeat = "controllers 1\nrepeat 2\nquorum\n| x\nend\n";
     assert!(
-        problem(output_in_repeat)
+        error_for(output_in_repeat)
             .starts_with("s:4:1: write the output of a `repeat` below its `end`")
     );
 }
 
 #[test]
 fn an_unknown_bug_is_rejected() {
-    let message = problem("controllers 1\nwithout KAFKA-20838\n");
+    let message = error_for("controllers 1\nwithout KAFKA-20838\n");
     assert!(message.starts_with("s:2:9: unknown bug `KAFKA-20838`: did you mean KAFKA-20839?"));
 }
 
@@ -194,6 +194,6 @@ fn an_unknown_keyword_gets_a_hint() {
         ("expect isr 1", "`in-isr`?"),
         ("expect no xyzzy", "explain conditions` lists them"),
     ] {
-        assert!(problem(line).ends_with(hint), "{}", problem(line));
+        assert!(error_for(line).ends_with(hint), "{}", error_for(line));
     }
 }

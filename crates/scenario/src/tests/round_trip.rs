@@ -1,3 +1,5 @@
+//! Tests that printing and parsing are inverses, and tests `bless`, which replaces expected output (`| …`) with actual output.
+
 use proptest::prelude::*;
 
 use super::strategies::scenario;

@@ -9,7 +9,7 @@ use protocol::controller::Execution;
 use protocol::delivery::Wire;
 
 use super::arguments::{
-    Gen, any_text, feature, file, id, node, nodes, release, time, version, word,
+    Gen, any_text, feature, file, id, metadata_version, node, nodes, release, time, word,
 };
 use super::conditions::condition;
 use crate::action::{
@@ -28,7 +28,7 @@ fn declaration() -> Gen<Declaration> {
     let unspanned = |text: Gen<String>| text.prop_map(Spanned::unspanned).boxed();
     prop_oneof![
         any_text().prop_map(Declaration::Title),
-        vec(any_text(), 1..4).prop_map(Declaration::Shows),
+        vec(any_text(), 1..4).prop_map(Declaration::Shows), // labels for summary tables
         any::<u64>().prop_map(Declaration::Seed),
         any::<u64>().prop_map(Declaration::FormatSeed),
         vec(id(), 1..4).prop_map(Declaration::Controllers),
@@ -41,13 +41,13 @@ fn declaration() -> Gen<Declaration> {
         (option::of(id()), unspanned(word()))
             .prop_map(|(node, key)| Declaration::Unset { node, key }),
         (0..4_102_444_800_000_i64).prop_map(Declaration::Clock),
-        unspanned(word()).prop_map(Declaration::With),
+        unspanned(word()).prop_map(Declaration::With), // enables a known bug
         unspanned(word()).prop_map(Declaration::Without),
         Just(Declaration::RandomDelays),
         Just(Declaration::Strict),
         Just(Declaration::Pedantic),
         any::<u32>().prop_map(Declaration::SmallAppends),
-        select(vec![Wire::On, Wire::Off]).prop_map(Declaration::Wire),
+        select(vec![Wire::On, Wire::Off]).prop_map(Declaration::Wire), // message serialization
     ]
     .boxed()
 }
@@ -64,7 +64,7 @@ fn format() -> Gen<Format> {
         option::of(release()),
         option::of(voters),
         option::of(any_text()),
-        option::of(version()),
+        option::of(metadata_version()),
         vec(feature(), 0..3),
         vec(any_text(), 0..3),
         option::of(reformat_policy),
@@ -151,10 +151,10 @@ fn network() -> Gen<NetworkAction> {
         Just(MessageRange::All),
         (any::<u32>(), 0..9u32).prop_map(|(count, after)| MessageRange::Next { count, after }),
     ];
-    let fate = prop_oneof![
+    let fault = prop_oneof![
         Just(MessageFault::Dropped),
         time().prop_map(MessageFault::Delayed),
-        time().prop_map(MessageFault::Stranded),
+        time().prop_map(MessageFault::Stranded), // delivered late, on a closed connection
     ];
     let kind = select(MESSAGE_KINDS.map(|(_, kind)| kind).to_vec());
     prop_oneof![
@@ -163,16 +163,16 @@ fn network() -> Gen<NetworkAction> {
         nodes().prop_map(NetworkAction::Isolate),
         vec(nodes(), 2..4).prop_map(NetworkAction::Split),
         (node(), node()).prop_map(|(a, b)| NetworkAction::Break(a, b)),
-        (node(), node()).prop_map(|(a, b)| NetworkAction::Mend(a, b)),
+        (node(), node()).prop_map(|(a, b)| NetworkAction::Mend(a, b)), // repairs a link
         link().prop_map(NetworkAction::MendOneWay),
         Just(NetworkAction::Heal),
         (link(), time()).prop_map(|(link, by)| NetworkAction::Delay(link, by)),
         (link(), any::<u64>()).prop_map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
         (node(), option::of(node()), option::of(nodes()))
             .prop_map(|(name, to, on)| NetworkAction::Resolve { name, to, on }),
-        (fate, kind, option::of(link()), range).prop_map(|(fate, kind, link, range)| {
+        (fault, kind, option::of(link()), range).prop_map(|(fault, kind, link, range)| {
             NetworkAction::Single {
-                fate,
+                fate: fault,
                 kind,
                 link,
                 which: range,
@@ -291,8 +291,8 @@ fn immediate_command() -> Gen<Command> {
     prop_oneof![
         declaration().prop_map(Command::Declaration),
         action().prop_map(Command::Action),
-        inspection().prop_map(Command::Looking),
-        assertion().prop_map(Command::Judging),
+        inspection().prop_map(Command::Looking), // the variant for inspections
+        assertion().prop_map(Command::Judging),  // the variant for assertions
     ]
     .boxed()
 }

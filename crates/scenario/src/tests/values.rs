@@ -1,5 +1,3 @@
-//! Tests the quoting and masking of property values.
-
 use determinism::Rng;
 
 use crate::action::Declaration;
@@ -47,7 +45,7 @@ fn only_dollar_strings_support_newline_escapes() {
 }
 
 #[test]
-fn values_of_secret_properties_are_hidden_and_others_are_not() {
+fn values_of_secret_properties_are_masked_and_others_are_not() {
     for (text, expected) in [
         ("set 1 ssl.kay.password x\n", "set 1 ssl.kay.password *\n"),
         (

@@ -56,6 +56,7 @@ fn update_feature(direction: UpgradeType) -> impl Fn(&mut Input<'_>) -> ParseRes
     }
 }
 
+/// Parses the commands for topics, brokers and other metadata, and `inject-error` with its alias `meet-bug`.
 fn topics_and_brokers(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let topic = || text("a topic");
     alt((

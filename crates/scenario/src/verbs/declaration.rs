@@ -27,6 +27,7 @@ pub(crate) fn declaration(input: &mut Input<'_>) -> ParseResult<Declaration> {
     alt((header, cluster, settings)).parse_next(input)
 }
 
+/// Parses the lines that describe the file itself. `shows` lists its labels for summary tables.
 fn header(input: &mut Input<'_>) -> ParseResult<Declaration> {
     alt((
         after("version", number("the version of the format")).map(Declaration::Version),
@@ -36,6 +37,7 @@ fn header(input: &mut Input<'_>) -> ParseResult<Declaration> {
     .parse_next(input)
 }
 
+/// `small appends N` splits transactions into batches of `N` records. `wire on` serializes every message, as Kafka does.
 fn cluster(input: &mut Input<'_>) -> ParseResult<Declaration> {
     alt((
         after("seed", number("a whole number")).map(Declaration::Seed),
@@ -71,13 +73,12 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
     .parse_next(input)
 }
 
-/// Parses `quorum static` or `quorum dynamic`. The word `quorum` alone is a different command, which prints the
-/// quorum.
+/// Parses `quorum static` or `quorum dynamic`. The word `quorum` alone is a different command, which prints the quorum.
 fn quorum(input: &mut Input<'_>) -> ParseResult<QuorumKind> {
     preceded(keyword("quorum"), one_of("a kind of quorum", &QUORUM_KINDS)).parse_next(input)
 }
 
-/// Parses `clock 2026-12-17`. `clock 2 forward 3s` is a different command, which changes a clock.
+/// Parses the initial time, `clock 2026-12-17`, into ms since 1970. `clock 2 forward 3s` is a different command.
 fn clock(input: &mut Input<'_>) -> ParseResult<i64> {
     keyword("clock").parse_next(input)?;
     Ok(word_of_kind(input, moment::FORMAT_HINT, moment::parse)?.value)

@@ -1,4 +1,4 @@
-//! The commands that change disks before a start and between runs: `format`, `load`, `copy`, `put`, `truncate`, …
+//! Parses and prints the commands that edit the disks of nodes, such as `format`, `load` and `truncate`.
 
 use std::fmt;
 
@@ -43,6 +43,7 @@ fn load(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     Ok(DiskAction::Load { node, path, into })
 }
 
+/// Parses the commands on single files. `copy` saves a file under a name, and `put` writes a saved file to a node.
 fn files(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     let position = preceded(keyword("at"), after("byte", number("a byte position")));
     alt((

@@ -1,4 +1,4 @@
-//! The commands that print the state: `files`, `log`, `quorum`, `image`, `diff`, `callbacks`, `timeline`, `versions`.
+//! The commands that print cluster state: `files`, `log`, `quorum`, `image`, `diff`, `callbacks`, `timeline`, `versions`.
 
 use std::fmt;
 
@@ -28,7 +28,7 @@ pub enum Inspection {
     Registrations(Nodes),
     /// `diff 1 2`: the differences between the logs and files of two nodes.
     Diff(Spanned<NodeSelector>, Spanned<NodeSelector>),
-    /// `callbacks NODES`: the events that the listeners received.
+    /// `callbacks NODES`: the callbacks that the Raft listeners received.
     Callbacks(Nodes),
     /// `timeline`: all events so far, with times.
     Timeline,

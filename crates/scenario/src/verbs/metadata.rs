@@ -1,4 +1,4 @@
-//! Parses a [`MetadataRequest`].
+//! Parses a [`MetadataRequest`]: an admin or broker request that changes cluster metadata (not Kafka's Metadata API).
 
 use protocol::controller::{
     Acl, ConfigChange, ConfigOperation, ElectionKind, Execution, QuotaEntity,
@@ -38,6 +38,7 @@ pub(super) fn request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     .parse_next(input)
 }
 
+/// Parses the optional `dry-run` flag.
 pub(super) fn execution(input: &mut Input<'_>) -> ParseResult<Execution> {
     let dry_run = opt(keyword("dry-run")).parse_next(input)?;
     Ok(dry_run.map_or(Execution::Apply, |_| Execution::ValidateOnly))
@@ -85,9 +86,9 @@ fn new_topic(input: &mut Input<'_>) -> ParseResult<ClientAction> {
 fn heartbeat(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let (broker, fence, shutdown) = (broker, flag("fence"), flag("shutdown")).parse_next(input)?;
     let (is_behind, is_stale) = (flag("behind"), flag("stale")).parse_next(input)?;
-    let offline = opt(after("offline", ordinal)).parse_next(input)?;
+    let offline = opt(after("offline", ordinal)).parse_next(input)?; // a log directory, from 1
     let cordoned = opt(after("cordon", repeat(0.., ordinal))).parse_next(input)?;
-    let state = match (fence, shutdown) {
+    let requested_state = match (fence, shutdown) {
         (true, true) => RequestedBrokerState::FenceAndShutDown,
         (true, false) => RequestedBrokerState::Fence,
         (false, true) => RequestedBrokerState::ShutDown,
@@ -98,7 +99,7 @@ fn heartbeat(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     };
     Ok(ClientAction::Metadata(MetadataRequest::Heartbeat {
         broker,
-        wish: state,
+        wish: requested_state,
         is_behind,
         is_stale,
         offline,
@@ -107,13 +108,13 @@ fn heartbeat(input: &mut Input<'_>) -> ParseResult<ClientAction> {
 }
 
 fn topic_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
-    let factor = opt(keyword("same-factor")).map(|same| {
+    let factor_change = opt(keyword("same-factor")).map(|same| {
         same.map_or(ReplicationFactorChange::Allowed, |_| {
             ReplicationFactorChange::Refused
         })
     });
     let target = alt((
-        after("to", (brokers, factor)).map(Some),
+        after("to", (brokers, factor_change)).map(Some),
         keyword("cancel").value(None),
     ));
     let kind = opt(keyword("unclean"))
@@ -216,7 +217,7 @@ fn user_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
         after("delete-credential", user()).map(|user| (user, None)),
     ));
     alt((
-        (quota, cut_err(entity), execution).map(|((key, value), entity, execution)| {
+        (quota, cut_err(quota_entity), execution).map(|((key, value), entity, execution)| {
             MetadataRequest::AlterQuota {
                 key,
                 value,
@@ -235,7 +236,7 @@ fn user_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     .parse_next(input)
 }
 
-fn entity(input: &mut Input<'_>) -> ParseResult<QuotaEntity> {
+fn quota_entity(input: &mut Input<'_>) -> ParseResult<QuotaEntity> {
     let component = |kind: &'static str, default| {
         alt((
             after(kind, word("a name")).map(Some),
@@ -260,7 +261,7 @@ fn entity(input: &mut Input<'_>) -> ParseResult<QuotaEntity> {
     Ok(entity)
 }
 
-fn directories(input: &mut Input<'_>) -> ParseResult<u32> {
+fn dir_count(input: &mut Input<'_>) -> ParseResult<u32> {
     let Spanned { value, span } =
         spanned(number("a number of log directories")).parse_next(input)?;
     if value <= MAX_DIRECTORIES {
@@ -301,11 +302,10 @@ fn broker_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
         keyword("clean").value(Incarnation::AfterShutdown),
         keyword("amend").value(Incarnation::Same),
     )));
-
     alt((
         after(
             "register-broker",
-            (broker, opt(after("directories", directories)), incarnation),
+            (broker, opt(after("directories", dir_count)), incarnation),
         )
         .map(
             |(broker, directories, incarnation)| MetadataRequest::RegisterBroker {

@@ -1,4 +1,4 @@
-//! Prints a [`MetadataRequest`] or an [`Entity`] in scenario syntax.
+//! Prints a [`MetadataRequest`] (a change of cluster metadata) or an [`Entity`] (such as a topic or an ACL) in scenario syntax.
 
 use std::fmt::{self, Display};
 
@@ -16,7 +16,7 @@ use crate::metadata_syntax::{
 };
 use crate::token::word_or_quoted;
 
-/// Collects the tokens of a printed command.
+/// Collects the tokens of a printed command. `word` appends its argument verbatim, and `text` quotes it if necessary.
 #[derive(Default)]
 struct LineBuilder(Vec<String>);
 
@@ -68,7 +68,7 @@ impl LineBuilder {
         }
     }
 
-    fn configs(&mut self, resource: &ConfigResource, changes: &[ConfigChange]) -> &mut Self {
+    fn changes(&mut self, resource: &ConfigResource, changes: &[ConfigChange]) -> &mut Self {
         self.resource(resource);
         for change in changes {
             let verb = match change.operation {
@@ -95,7 +95,7 @@ impl LineBuilder {
             .option("host", (acl.host != "*").then(|| word_or_quoted(&acl.host)))
     }
 
-    fn filter(&mut self, filter: &AclFilter) -> &mut Self {
+    fn acl_filter(&mut self, filter: &AclFilter) -> &mut Self {
         let code = |list, code| (code != ANY).then(|| keyword_for(list, &code));
         self.flag(
             keyword_for(PERMISSIONS, &filter.permission_type),
@@ -112,7 +112,7 @@ impl LineBuilder {
         .option("host", filter.host.as_deref().map(word_or_quoted))
     }
 
-    fn entity(&mut self, entity: &QuotaEntity) -> &mut Self {
+    fn quota_entity(&mut self, entity: &QuotaEntity) -> &mut Self {
         entity
             .iter()
             .fold(self.word("for"), |line, (kind, name)| match name {
@@ -158,7 +158,7 @@ impl LineBuilder {
                 execution,
             } => self
                 .word("alter-config")
-                .configs(resource, changes)
+                .changes(resource, changes)
                 .execution(*execution),
             MetadataRequest::Reassign {
                 topic,
@@ -189,7 +189,7 @@ impl LineBuilder {
     fn security_request(&mut self, request: &MetadataRequest) -> &mut Self {
         match request {
             MetadataRequest::CreateAcl(acl) => self.word("create-acl").acl(acl),
-            MetadataRequest::DeleteAcls(filter) => self.word("delete-acls").filter(filter),
+            MetadataRequest::DeleteAcls(filter) => self.word("delete-acls").acl_filter(filter),
             MetadataRequest::AlterQuota {
                 key,
                 value,
@@ -200,7 +200,7 @@ impl LineBuilder {
                     Some(value) => self.word("set-quota").text(key).word(value.get()),
                     None => self.word("delete-quota").text(key),
                 };
-                self.entity(entity).execution(*execution)
+                self.quota_entity(entity).execution(*execution)
             }
             MetadataRequest::AlterCredential {
                 user,

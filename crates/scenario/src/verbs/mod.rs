@@ -1,7 +1,7 @@
 //! Parsers and printers for scenario commands, with one module per group of commands.
 //!
-//! Reading order: [`declaration`], [`disk`], [`process`], [`time`], [`network`], [`machine`],
-//! [`client`], `metadata` with `metadata_text`, [`inspection`], [`assertion`].
+//! Reading order: [`declaration`], [`disk`], [`process`], [`time`], [`network`], [`machine`], [`client`],
+//! `metadata` with `metadata_text`, [`inspection`], [`assertion`].
 
 pub mod assertion;
 pub mod client;

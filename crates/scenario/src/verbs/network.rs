@@ -1,5 +1,5 @@
-//! Parses and prints network faults. `strand` closes a message's connection, but a request is still delivered late. `mend` is an
-//! alias of `repair`.
+//! Parses and prints network faults. `cut` drops all messages on a link, and `break` only closes its connections. `repair` (alias
+//! `mend`) restores one link, and `heal` all. `strand` closes a message's connection, but still delivers a request late.
 
 use std::fmt;
 
@@ -13,7 +13,6 @@ use crate::grammar::{
 };
 use crate::nodes::{node, nodes};
 
-/// The keyword of each message type.
 pub const MESSAGE_KINDS: [(&str, MessageKind); 22] = [
     ("vote-request", MessageKind::VoteRequest),
     ("vote-response", MessageKind::VoteResponse),
@@ -166,7 +165,7 @@ fn resolve(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
         .parse_next(input)
 }
 
-/// Parses `next N [after K]` or `number K`. Without either, the rule applies to all messages.
+/// Parses `next N [after K]` (skip `K` messages, then affect `N`) or `number K` (only the `K`th). The default is all messages.
 fn message_range(input: &mut Input<'_>) -> ParseResult<MessageRange> {
     let skipped = opt(after("after", number("a number"))).map(Option::unwrap_or_default);
     let next = after("next", (number("a number"), skipped));

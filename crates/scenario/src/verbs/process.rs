@@ -53,6 +53,8 @@ fn lifecycle(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
     .parse_next(input)
 }
 
+/// Parses disk faults: an I/O error (`fail`), an fsync that persists nothing (`ignore`), a flipped bit in a read (`flip`),
+/// and a power loss (`lose-unsynced`). `disarm` cancels the scheduled faults.
 fn faults(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
     alt((
         after("fail", (nodes, after("at", disk_point)))
@@ -89,6 +91,7 @@ fn flip(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
         .parse_next(input)
 }
 
+/// Parses the disk operation that triggers a fault: `sync 3 of FILE`, or `operation 3` for the third of any kind.
 fn disk_point(input: &mut Input<'_>) -> ParseResult<DiskPoint> {
     let on_file = (
         one_of("a disk operation", &OPERATIONS),

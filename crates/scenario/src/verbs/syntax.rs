@@ -8,7 +8,6 @@ use super::inspection::Inspection;
 use crate::action::{Declaration, Nodes};
 use crate::{Action, Condition, Spanned};
 
-/// One command of the language.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
     /// Configures the simulated cluster.
@@ -19,14 +18,14 @@ pub enum Command {
     Timing(Timing),
     /// An inspection command, which prints cluster state.
     Looking(Inspection),
-    /// An assertion.
+    /// An assertion, such as `expect` or `never`.
     Judging(Assertion),
 }
 
 /// A command that advances simulated time, or schedules another command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Timing {
-    /// `run 5s`
+    /// `run 5s`: advances simulated time by this much.
     RunFor(Time),
     /// `run until CONDITION within 10s [else ID]`
     RunUntil(Condition, Time, ElseInvariant),
@@ -38,7 +37,7 @@ pub enum Timing {
     After(u32, Box<Command>),
     /// `when CONDITION COMMAND`: executes the command once, the first time that the condition holds.
     When(Condition, Box<Command>),
-    /// `repeat 3`, commands, `end`
+    /// `repeat 3`: executes the lines up to the matching `end` this many times.
     Repeat(u32, Vec<ScenarioLine>),
     /// `restart NODES [on RELEASE]`: a clean stop and a start.
     Restart(Nodes, Option<Release>),
@@ -53,7 +52,7 @@ pub enum Timing {
     Roll(Nodes, Option<Release>),
     /// `roll [NODES] [to RELEASE] until CONDITION`: a rolling restart that waits for the condition after each node.
     RollUntil(Nodes, Option<Release>, Condition),
-    /// `mark-leader`: records the leader and the epoch that `leader-unchanged` compares with.
+    /// `mark-leader`: records the leader and the epoch that the condition `leader-unchanged` compares with.
     MarkLeader,
 }
 
@@ -75,7 +74,6 @@ pub enum ScenarioLine {
     Statement(Statement),
 }
 
-/// A command with its comment and its expected output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
     pub command: Spanned<Command>,
@@ -87,7 +85,6 @@ pub struct Statement {
     pub demand: Spanned<ExpectedOutcome>,
 }
 
-/// The expected outcome of a statement's command.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ExpectedOutcome {
@@ -96,7 +93,7 @@ pub enum ExpectedOutcome {
     Effect,
     /// `try COMMAND`: the command may be rejected or have no effect.
     Any,
-    /// `refused COMMAND`: the format, start or request must be refused.
+    /// `refused COMMAND`: the storage tool, the starting node or the controller must refuse it.
     Refusal,
 }
 

@@ -1,6 +1,5 @@
-//! Parses and prints timing commands: `run 5s`, `run until CONDITION within 10s`, `run while CONDITION for 10s`,
-//! `at 3.2s COMMAND`, `after step 40 COMMAND`, `when CONDITION COMMAND`, `repeat 3 … end`; and the other commands that
-//! take time: `restart`, `upgrade`, `roll`, `write`.
+//! Parses and prints the commands that advance simulated time (`run`, `restart`, `upgrade`, `write`, and `roll`, a rolling restart)
+//! or schedule other commands (`at`, `after`, `when`, `repeat`).
 
 use std::fmt;
 
