@@ -1,4 +1,4 @@
-//! Parses a profile file. Each error is reported with its line and key.
+//! Parses a profile file: the TOML that sets the cluster sizes and fault weights of an exploration. Each error names its line and key.
 
 use std::collections::BTreeMap;
 
@@ -55,7 +55,7 @@ struct FaultsOnly {
     faults: Entries,
 }
 
-/// Parses the TOML of a profile file into its parameters.
+/// Parses a profile file into a [`Recipe`], the parameters from which each seed generates its cluster and its faults.
 pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
     let entries: Entries = toml::from_str(text).map_err(|error| {
         let line = error.span().map_or(1, |span| line_of(text, span.start));
@@ -67,7 +67,7 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
         entries,
         faults: faults.unwrap_or_default(),
     };
-    // A newer version can have other keys.
+    // Check the version first, because a newer format may have keys that this build would report as unknown.
     if let Some(version) = file.optional("version", "a number, such as 1", number)? {
         files::format_version::check(version)
             .map_err(|newer| file.error_at(&file.entries["version"], &newer.to_string()))?;
@@ -107,11 +107,11 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
         changes: file.flag("changes")?,
         clients: file.flag("clients")?,
         contract: if file.flag("power-fails-everywhere")? {
-            FaultContract::OUTSIDE
+            FaultContract::OUTSIDE // The cluster need not recover, so only safety is checked.
         } else {
             FaultContract::WITHIN
         },
-        faults: file.weights()?,
+        faults: file.fault_weights()?,
     };
     recipe.check().map_err(|error| file.recipe_error(&error))?;
     Ok(recipe)
@@ -201,7 +201,7 @@ impl ProfileFile<'_> {
         Ok(parsed_value.unwrap_or_default())
     }
 
-    fn weights(&self) -> Result<BTreeMap<String, u32>, String> {
+    fn fault_weights(&self) -> Result<BTreeMap<String, u32>, String> {
         let expected = "a part of the file that begins with the line [faults]";
         self.optional("faults", expected, |value| value.as_table().map(|_| ()))?;
         let weights = self.faults.iter().map(|(fault, value)| {
@@ -238,7 +238,7 @@ impl ProfileFile<'_> {
         let value = match error {
             RecipeError::Number { key, .. } => self.entries.get(current_key(key)),
             RecipeError::Fault(fault) => self.faults.get(&fault.0),
-            RecipeError::Quirk(_) => None,
+            RecipeError::Quirk(_) => None, // An unknown bug name, which no key of the file sets.
         };
         value.map_or(error.to_string(), |value| {
             self.error_at(value, &error.to_string())
@@ -260,7 +260,7 @@ mod tests {
     use super::{ALIASES, FAULT_ALIASES, recipe};
 
     #[test]
-    fn earlier_and_current_names_give_the_same_recipe() {
+    fn legacy_and_current_key_names_give_the_same_recipe() {
         let text = include_str!("../profiles/chaos3.toml");
         let current = recipe(text).unwrap();
         for (old, new) in ALIASES[2..].iter().chain(&FAULT_ALIASES) {
@@ -285,7 +285,7 @@ mod tests {
             recipe(text)
         );
         assert!(recipe(&format!("longest-pause = \"1s\"\n{text}")).is_err());
-        let line = |key: &str| {
+        let line_number = |key: &str| {
             let index = text.lines().position(|line| line.starts_with(key));
             index.unwrap_or_else(|| panic!("{key}")) + 1
         };
@@ -339,12 +339,12 @@ mod tests {
             ),
         ] {
             let mut lines: Vec<_> = text.lines().collect();
-            lines[line(key) - 1] = bad_line;
+            lines[line_number(key) - 1] = bad_line;
             let error = recipe(&lines.join("\n")).unwrap_err();
             let prefix = if message.is_empty() {
                 "line ".to_owned()
             } else {
-                format!("line {}: ", line(key))
+                format!("line {}: ", line_number(key))
             };
             assert!(
                 error.starts_with(&(prefix + message)),

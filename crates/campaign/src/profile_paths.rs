@@ -59,27 +59,26 @@ impl ProfilePaths {
         mut event_budget: u64,
         should_stop: &dyn Fn() -> bool,
     ) -> Replay {
-        let signature = |checked_run: &JudgedOutcome| {
+        let signature = |judged: &JudgedOutcome| {
             (
-                checked_run.judgement.passed(),
-                checked_run.causes.clone(),
-                PathFailure::of(checked_run.deciding_outcome()),
+                judged.judgement.passed(),
+                judged.causes.clone(),
+                PathFailure::of(judged.deciding_outcome()),
             )
         };
-        let mut best = self.judge(&self.path(seed), seed, &AcceptedBugs::All);
+        let mut smallest = self.judge(&self.path(seed), seed, &AcceptedBugs::All);
         let path = self.path(seed).shrink(|path| {
             // Removing a step changes the audit's random requests, on which the failure may depend, so try several seeds.
             (0..SEEDS_PER_CANDIDATE).any(|attempt| {
                 event_budget = event_budget.saturating_sub(EVENTS_PER_PATH);
-                let checked_run = (event_budget > 0 && !should_stop())
+                let judged = (event_budget > 0 && !should_stop())
                     .then(|| self.judge(path, seed.wrapping_add(attempt), &AcceptedBugs::All));
-                let same_failure = checked_run.filter(|checked_run| {
-                    signature(checked_run) == signature(&best) && !should_stop()
-                });
-                same_failure.map(|checked_run| best = checked_run).is_some()
+                let same_failure = judged
+                    .filter(|judged| signature(judged) == signature(&smallest) && !should_stop());
+                same_failure.map(|judged| smallest = judged).is_some()
             })
         });
-        let outcome = best.deciding_outcome();
+        let outcome = smallest.deciding_outcome();
         Replay {
             seed,
             hash: outcome.rehearsal.hash,
@@ -90,23 +89,23 @@ impl ProfilePaths {
         }
     }
 
-    /// Runs a seed. The hash, outcome and transitions come from the unaudited run, even if only the audited run fails.
+    /// Runs a seed. The hash, the ending and the transitions come from the unaudited run, even if only the audited run fails.
     pub(crate) fn result(&self, seed: u64, accepted: &AcceptedBugs) -> SeedResult {
-        let checked_run = self.judge(&self.path(seed), seed, accepted);
+        let judged = self.judge(&self.path(seed), seed, accepted);
         let JudgedOutcome {
             outcome,
             causes,
             judgement,
             ..
-        } = &checked_run;
-        let is_expected = judgement.violations().next().is_none();
-        let end = match is_expected {
+        } = &judged;
+        let has_no_violation = judgement.violations().next().is_none();
+        let end = match has_no_violation {
             true if outcome.is_as_requested() => PathOutcome::Completed,
             true => PathOutcome::Documented,
             false if causes.is_empty() => PathOutcome::Unknown,
             false => PathOutcome::KnownCause,
         };
-        let is_excused = judgement.with_status(Status::Accepted).next().is_some();
+        let is_accepted = judgement.with_status(Status::Accepted).next().is_some();
         let transitions = outcome
             .transitions()
             .into_iter()
@@ -124,7 +123,7 @@ impl ProfilePaths {
             .rehearsal
             .phases
             .iter()
-            .filter(|phase| phase.troubled)
+            .filter(|phase| phase.troubled) // The planned fault of the phase fired.
             .map(|_| PathEvent::FaultFired);
         let unfired_faults = vec![PathEvent::FaultUnfired; outcome.unfired_faults().len()];
         let unsupported_step = outcome.beyond.map(|step| step.name().to_owned());
@@ -135,18 +134,18 @@ impl ProfilePaths {
             reached: points.collect::<BTreeSet<_>>().into_iter().collect(),
             path: Some(PathResult {
                 end,
-                is_rejected: end == PathOutcome::KnownCause && !is_excused,
+                is_rejected: end == PathOutcome::KnownCause && !is_accepted,
                 new_failure: (end == PathOutcome::Unknown)
-                    .then(|| PathFailure::of(checked_run.deciding_outcome())),
+                    .then(|| PathFailure::of(judged.deciding_outcome())),
                 causes: to_strings(causes.iter().copied()),
-                ending: (unsupported_step.is_none() || is_expected)
+                ending: (unsupported_step.is_none() || has_no_violation)
                     .then(|| (unsupported_step, outcome.ending.name().to_owned())),
                 transitions,
-                outcome: checked_run.deciding_outcome().to_string(),
+                outcome: judged.deciding_outcome().to_string(),
                 events: fired_faults.chain(unfired_faults).collect(),
             }),
-            excused: to_strings(causes.iter().copied().filter(|_| is_excused)),
-            skipped: to_strings(checked_run.audited.is_none().then_some(Skip::Audit.name())),
+            excused: to_strings(causes.iter().copied().filter(|_| is_accepted)),
+            skipped: to_strings(judged.audited.is_none().then_some(Skip::Audit.name())),
             checks: StoredChecks::of(&judgement.checks()),
             ..SeedResult::default()
         }

@@ -17,12 +17,12 @@ use serde::{Deserialize, Serialize};
 pub struct SeedResult {
     pub seed: u64,
     pub hash: u64,
-    /// A description of what the seed generated.
+    /// A description of the cluster or the upgrade path that the seed generated.
     #[serde(rename = "drawn")]
     pub description: String,
-    /// The violations. An upgrade path has them only if it runs real Kafka jars.
+    /// The invariant violations. For an upgrade path, they are listed only if it runs real Kafka jars; otherwise see `path`.
     pub violations: Vec<ViolationRecord>,
-    /// Whether violations were omitted from `violations` because they are accepted.
+    /// Whether violations were omitted from `violations` because their cause is an accepted known bug.
     pub has_hidden: bool,
     /// The accepted known causes of the seed's failures. They do not fail the campaign.
     #[serde(default)]
@@ -32,7 +32,7 @@ pub struct SeedResult {
     pub skipped: Vec<String>,
     #[serde(skip)]
     pub(crate) checks: crate::stored_checks::StoredChecks,
-    /// The failures that also occur on the baseline build.
+    /// The failures that also occur on the baseline: the build of Kafka against which a patched build is compared.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shared: Vec<String>,
     /// The failures that occur only on the baseline build.
@@ -41,8 +41,9 @@ pub struct SeedResult {
     /// The run of this seed on the baseline; `None` without a baseline, and after the comparison.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) baseline: Option<BuildRun>,
-    /// The result of the path, for the upgrade profile.
+    /// The result of the upgrade path; `None` if the seed does not run one.
     pub path: Option<PathResult>,
+    /// The coverage points that the run reached.
     pub reached: Vec<CoveragePoint>,
     pub events: u64,
     pub messages: u64,
@@ -141,17 +142,17 @@ pub struct ViolationRecord {
     /// The statement of the invariant.
     #[serde(rename = "says")]
     pub statement: String,
-    /// The known bugs or the finding that cause the violation; empty if the violation is new.
+    /// The known Kafka bugs, or the finding (a problem that this project has documented), that cause the violation; empty if it is new.
     pub known_bugs: Vec<String>,
-    /// The reason, if the symptom is the exit of a process.
+    /// The exit reason, if the symptom is that a process exited.
     pub exit: Option<String>,
-    /// The description with its numbers removed, so that it is the same across runs.
+    /// The message with its numbers removed, so that it is the same across runs.
     #[serde(rename = "place")]
     pub normalized_message: String,
-    /// With jars: the [name](invariants::signature) by which the violation is compared and accepted.
+    /// The [signature](invariants::signature) that identifies the failure across builds; empty unless the run uses real Kafka jars.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub signature: String,
-    /// With jars: the known bugs and findings that the violation resembles.
+    /// The known bugs and findings that the violation resembles; empty unless the run uses real Kafka jars.
     #[serde(rename = "probably", default, skip_serializing_if = "Vec::is_empty")]
     pub likely_causes: Vec<String>,
 }
@@ -225,7 +226,7 @@ pub struct CoveragePoint {
 }
 
 impl CoveragePoint {
-    /// The point for a step and its fault. It omits the releases, because thousands of combinations would never saturate.
+    /// The point for an upgrade step and its fault. It omits the releases, because no campaign could cover all their combinations.
     pub(crate) fn of_step(step: &str, fault: Option<&str>) -> Self {
         CoveragePoint {
             kind: "step".to_owned(),
@@ -256,8 +257,8 @@ pub struct PathResult {
     /// The key that groups [`PathOutcome::Unknown`] paths with the same failure.
     #[serde(default)]
     pub new_failure: Option<PathFailure>,
-    /// The name of the path's unsupported step, if any, and the name of its outcome. `None` if a path with an unsupported step had a
-    /// violation.
+    /// The names of the path's unsupported step, if any, and of its [`OutcomeKind`]. `None` outside the `upgrade` profile, and if a path
+    /// with an unsupported step had a violation.
     pub ending: Option<(Option<String>, String)>,
     pub transitions: Vec<Transition>,
     /// A description of the whole outcome.
@@ -275,7 +276,7 @@ pub enum PathEvent {
     FaultUnfired,
     /// The upgrade path hit this known Kafka problem, which exists in the release and was not injected.
     Hazard(String),
-    /// The stored form of [`Self::rollback`].
+    /// A rollback, as the names of its stage and its outcome: see [`Self::rollback`].
     Rollback(String, Option<String>),
     /// `upgrade --release-version` has made a static quorum dynamic.
     MadeDynamic,
@@ -291,7 +292,7 @@ impl PathEvent {
     }
 }
 
-/// The outcome of a path, and its first violation.
+/// Identifies how an upgrade path failed: by the kind of its outcome and by its first violation, if any.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PathFailure {

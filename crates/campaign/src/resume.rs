@@ -13,12 +13,12 @@ use super::seeds::Seeds;
 
 const FILE_NAME: &str = "seeds-that-ran.txt";
 
-/// The seeds that have run, for each kind of exploration, in a file next to the failures.
+/// A file in the `--failures` directory that lists the seeds that have run, for each combination of exploration options.
 pub(super) struct ResumeFile {
     path: PathBuf,
-    /// The options that select the runs, excluding the seeds.
+    /// The current exploration's key in `ranges`: its options, excluding the seeds.
     key: String,
-    /// Sorted ranges that neither overlap nor touch.
+    /// The seeds that have run under each key, as sorted, non-adjacent ranges. Failed seeds are also listed under [`failed_key`].
     ranges: BTreeMap<String, Vec<Seeds>>,
 }
 
@@ -74,9 +74,9 @@ impl ResumeFile {
                 .iter()
                 .map(move |Seeds { from, to }| format!("{from}..{to} {key}\n"))
         });
-        let folder = self.path.parent().map_or(Ok(()), fs::create_dir_all);
+        let dir_created = self.path.parent().map_or(Ok(()), fs::create_dir_all);
         let written =
-            folder.and_then(|()| save_file(&self.path, &format_version::with_header(lines)));
+            dir_created.and_then(|()| save_file(&self.path, &format_version::with_header(lines)));
         written.map_err(|error| {
             Diagnosis::new(format!("the seeds that ran cannot be recorded: {error}"))
                 .at(self.path.display().to_string())

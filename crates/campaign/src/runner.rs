@@ -14,7 +14,6 @@ use crate::result::SeedResult;
 use crate::seeds::Seeds;
 use crate::summary::Summary;
 
-/// The reason why a runner stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -27,11 +26,10 @@ pub enum StopReason {
     Saturated,
 }
 
-/// The maximum number of seeds between two updates of the uncovered rules. A fixed size makes results independent of the job count.
+/// The maximum number of seeds that run before covered [rules](Runner::rules) are dropped. It is fixed, so the job count changes no result.
 const MAX_BATCH_SEEDS: u64 = 128;
 
-/// The time after which a seed is reported as slow. Most seeds take milliseconds, and no invariant can stop simulated
-/// code that loops within one event.
+/// The time after which a seed is reported as slow. Most take milliseconds, but no invariant detects an endless loop within one event.
 const SLOW_SEED_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Runs seeds in parallel, until Ctrl-C or the time limit.
@@ -40,12 +38,12 @@ pub struct Runner {
     pub jobs: Jobs,
     /// The deadline that `--for` sets.
     pub deadline: Option<Instant>,
-    /// The time reserved for shrinking and comparing once a seed has failed.
+    /// How long before the deadline the runner stops once a seed has failed, to leave time for shrinking and the baseline comparison.
     pub shrink_reserve: Duration,
     has_failed: AtomicBool,
-    /// The baseline on which each seed runs too.
+    /// The regression gate, which also runs each seed on a baseline build of Kafka for comparison.
     pub gate: Option<Gate>,
-    /// Whether to stop when coverage is saturated.
+    /// Whether to stop once recent seeds reach no new coverage point.
     pub until_saturated: bool,
     /// The release-specific behaviour rules to cover. A seed covers a rule if changing the rule changes the run.
     pub rules: Vec<ActiveRule>,
@@ -83,7 +81,7 @@ impl Runner {
     ///
     /// # Panics
     ///
-    /// Panics if the ranges overlap.
+    /// Panics if the ranges in `seeds` overlap.
     pub fn run(
         &self,
         campaign: &Campaign,
@@ -135,7 +133,7 @@ impl Runner {
                 ControlFlow::Continue(())
             }
         };
-        let completed = self.jobs.stream_watched(
+        let completed_count = self.jobs.stream_watched(
             seeds.from..seeds.to,
             || {
                 let baseline = self.gate.as_ref().map(|gate| &gate.baseline);
@@ -157,7 +155,7 @@ impl Runner {
         );
         if is_saturated {
             StopReason::Saturated
-        } else if completed == seeds.count() {
+        } else if completed_count == seeds.count() {
             StopReason::AllRan
         } else if self.jobs.interrupted() {
             StopReason::Interrupted

@@ -5,24 +5,23 @@ use determinism::Digest;
 /// The hash of a single run, or a digest of the hashes of several runs in order.
 #[derive(Clone, Debug, Default)]
 pub struct RunsHash {
-    runs: u64,
-    first: u64,
+    run_count: u64,
+    first_hash: u64,
     digest: Digest,
 }
 
 impl RunsHash {
-    /// Adds the hash of the next run.
     pub fn add(&mut self, hash: u64) {
-        if self.runs == 0 {
-            self.first = hash;
+        if self.run_count == 0 {
+            self.first_hash = hash;
         }
-        self.runs += 1;
+        self.run_count += 1;
         self.digest.write_u64(hash);
     }
 
     pub fn value(&self) -> u64 {
-        if self.runs == 1 {
-            self.first
+        if self.run_count == 1 {
+            self.first_hash
         } else {
             self.digest.value()
         }

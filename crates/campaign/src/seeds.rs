@@ -4,7 +4,6 @@ use std::str::FromStr;
 /// A half-open range of seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Seeds {
-    /// The first seed that runs.
     pub from: u64,
     /// The exclusive end of the range.
     pub to: u64,
@@ -13,12 +12,10 @@ pub struct Seeds {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ParseSeedsError {
-    /// The text is neither a number nor a range.
     #[error("expected A..B (without B), A..=B or one number")]
     Malformed,
     #[error("the last seed is {}", u64::MAX - 1)]
     TooLarge,
-    /// The end is not greater than the start.
     #[error("the range is empty: its end, {to}, is not run")]
     Empty { to: u64 },
 }
@@ -92,7 +89,7 @@ mod tests {
     use super::{ParseSeedsError, Seeds};
 
     #[test]
-    fn ranges_and_single_seeds_are_read() {
+    fn ranges_and_single_seeds_are_parsed() {
         assert_eq!("3..7".parse(), Ok(Seeds { from: 3, to: 7 }));
         assert_eq!("3..=6".parse(), Ok(Seeds { from: 3, to: 7 }));
         assert_eq!("5".parse(), Ok(Seeds { from: 5, to: 6 }));

@@ -20,8 +20,8 @@ use crate::summary::Summary;
 const MAX_SHARDS: u64 = 100_000;
 /// The maximum number of seeds whose results fit into one shard file.
 pub const MAX_SEEDS_PER_SHARD: u64 = 10_000_000;
-/// The kraftsim versions that produce the same run and verdict for every seed, so that their shards can be merged. Release
-/// 0.1.1 marked its shards 0.1.0. A version is added only if the frozen shards in `tests/compat` agree with it.
+/// The kraftsim versions that produce the same run and verdict for every seed, so that their shards can be merged. The shards of
+/// 0.1.1 carry the version 0.1.0. Add a version only if it reproduces the stored shard files in `tests/compat`.
 const COMPATIBLE_VERSIONS: [&str; 3] = ["0.1.0", "0.1.2", "0.1.3"];
 
 /// One of `count` shards of a campaign. `index` starts at 1.
@@ -120,8 +120,8 @@ impl ShardFile {
         format_version::check_json(&document).map_err(|newer| newer.at(path))?;
         let file: ShardFile =
             serde_json::from_value(document).map_err(|error| unreadable(&error.to_string()))?;
-        let members = text.trim_end().split_once(',').unwrap_or_default().1;
-        if text.trim_end() != with_checksum(members) {
+        let checksummed = text.trim_end().split_once(',').unwrap_or_default().1;
+        if text.trim_end() != with_checksum(checksummed) {
             Err(unreadable("content that does not match its checksum"))
         } else if file.is_consistent() {
             Ok(file)
@@ -178,11 +178,11 @@ impl ShardFile {
     pub fn difference(&self, other: &ShardFile) -> Option<String> {
         let options = |file: &ShardFile| file.options.as_object().cloned().unwrap_or_default();
         let (ours, theirs) = (options(self), options(other));
-        let option = ours
+        let differing_key = ours
             .keys()
             .chain(theirs.keys())
             .find(|key| ours.get(*key) != theirs.get(*key));
-        if let Some(key) = option {
+        if let Some(key) = differing_key {
             let [ours, theirs] = [ours.get(key), theirs.get(key)]
                 .map(|value| value.unwrap_or(&Value::Null).to_string());
             // The text of a profile is long, and may differ only at its end.
@@ -212,7 +212,7 @@ impl ShardFile {
         }
     }
 
-    /// Reruns the first seed and compares its hash, because two builds with the same version can have different models.
+    /// Whether the first seed has the stored hash when it is rerun. Two kraftsim builds of one version can simulate Kafka differently.
     pub fn matches_current_build(&self, campaign: &Campaign) -> bool {
         self.summary
             .ranges()
@@ -220,8 +220,8 @@ impl ShardFile {
     }
 }
 
-/// Builds a JSON object from these members, preceded by their checksum. A corrupt failure count must not make a
-/// campaign pass.
+/// Builds a JSON object whose first member is a checksum, so that a corrupt failure count cannot make a campaign pass.
+/// `members` is the text of a JSON object without its opening brace.
 fn with_checksum(members: &str) -> String {
     let mut digest = determinism::Digest::new();
     digest.write_bytes(format!("{{{members}").as_bytes());

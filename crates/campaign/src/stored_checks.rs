@@ -8,12 +8,12 @@ use invariants::{Invariants, Remarks, Skip};
 use releases::KNOWN_BUGS;
 use serde::{Deserialize, Serialize};
 
-/// The checks of one or more seeds. The default, which is empty, stands in for shard files that predate this field.
+/// Which invariants were checked and violated in one or more seeds. Older shard files lack this data, and get the empty default.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StoredChecks {
     is_strict: bool,
     checked: BTreeSet<String>,
-    /// Each invariant with the causes of an accepted violation.
+    /// The violations that do not fail the campaign, each as its invariant id and its known causes. `failed` has those that do.
     accepted: BTreeSet<(String, Vec<String>)>,
     failed: BTreeSet<(String, Vec<String>)>,
 }
@@ -27,13 +27,14 @@ impl StoredChecks {
         for id in checks.checked() {
             stored.checked.insert(id.to_owned());
             if let CheckResult::Violated { status, causes } = checks.result(id) {
-                let list = if status == Status::Failed {
+                let violations = if status == Status::Failed {
                     &mut stored.failed
                 } else {
                     &mut stored.accepted
                 };
                 for causes in causes {
-                    list.insert((id.to_owned(), causes.into_iter().map(Into::into).collect()));
+                    violations
+                        .insert((id.to_owned(), causes.into_iter().map(Into::into).collect()));
                 }
             }
         }
@@ -54,7 +55,7 @@ impl StoredChecks {
         self.failed.extend(other.failed);
     }
 
-    /// Rebuilds the [`Checks`]. Failures and skips are also passed in, because older shard files store only those.
+    /// Rebuilds the [`Checks`]. `failed` (invariant ids with known causes) and `is_skipped` come from the summary, which all shards store.
     pub(crate) fn to_checks<'a>(
         &'a self,
         failed: impl Iterator<Item = (&'a String, &'a Vec<String>)>,
@@ -67,15 +68,15 @@ impl StoredChecks {
             .chain(findings().map(|(name, _)| name));
         let names: BTreeSet<&'static str> = invariants.chain(causes).collect();
         let intern = |name: &String| names.get(name.as_str()).copied();
-        let mut remarks = Remarks::default();
-        remarks.is_strict = self.is_strict;
-        remarks
+        let mut check_details = Remarks::default();
+        check_details.is_strict = self.is_strict;
+        check_details
             .checked
             .extend(self.checked.iter().filter_map(intern));
-        remarks
+        check_details
             .skipped
             .extend(Skip::ALL.iter().filter(|skip| is_skipped(**skip)));
-        let mut checks = Checks::of(&remarks);
+        let mut checks = Checks::of(&check_details);
         let stored = [
             (&self.failed, Status::Failed),
             (&self.accepted, Status::Accepted),

@@ -13,8 +13,8 @@ use crate::result::{
 use crate::runs_hash::RunsHash;
 use crate::stored_checks::StoredChecks;
 
-/// The maximum number of seeds that are listed for a distinct failure.
-const MAX_LISTED: usize = 10;
+/// The maximum length of [`DistinctFailure::seeds`].
+const MAX_LISTED_SEEDS: usize = 10;
 
 /// The results of a set of seeds of one campaign.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,7 +40,7 @@ pub struct Summary {
     pub simulated_us: u64,
     /// The longest recovery in µs, and its seed.
     pub slowest: Option<(u64, u64)>,
-    /// The number of upgrade paths with each outcome. The next five fields also count values of [`PathResult`](crate::PathResult).
+    /// The upgrade paths by outcome. `causes`, `endings` and `transitions` count those [`PathResult`](crate::PathResult) fields.
     pub ends: Counts<PathOutcome>,
     pub causes: Counts<String>,
     pub endings: Counts<(Option<String>, String)>,
@@ -60,7 +60,7 @@ pub struct Summary {
     pub skipped: Counts<String>,
     #[serde(default)]
     checks: StoredChecks,
-    /// The seeds that [wait](SeedResult::is_pending) for the comparison, in order.
+    /// The seeds whose verdict [awaits](SeedResult::is_pending) the comparison with the baseline (unpatched) build of Kafka, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) pending: Vec<SeedResult>,
     /// Number of seeds whose run has a different hash on the baseline.
@@ -72,6 +72,7 @@ pub struct Summary {
     /// The failures classified against the baseline. Like `shared` and `fixed`, they are computed after shards are merged.
     #[serde(skip)]
     pub compared: Vec<ComparedFailure>,
+    /// The failures that also occur on the baseline. `fixed` counts those that occur only there.
     #[serde(skip)]
     pub shared: Counts<String>,
     #[serde(skip)]
@@ -204,8 +205,7 @@ impl Summary {
         }
     }
 
-    /// Adds other seeds of the same campaign. The result is the same for any order and grouping. On an error, the
-    /// summary is unchanged.
+    /// Adds other seeds of the same campaign. Merging is associative and commutative. On an error, the summary is unchanged.
     pub fn merge(&mut self, other: Summary) -> Result<(), Overlap> {
         for (from, hashes) in &other.hashes {
             let before = self.hashes.range(..from + hashes.len() as u64).next_back();
@@ -230,7 +230,7 @@ impl Summary {
             self.failures.truncate(MAX_FAILURES_KEPT);
         }
         for failure in other.distinct {
-            match self.find(&failure.violation) {
+            match self.search_distinct(&failure.violation) {
                 Ok(index) => self.distinct[index].merge(failure),
                 Err(index) => self.distinct.insert(index, failure),
             }
@@ -271,7 +271,7 @@ impl Summary {
         Ok(())
     }
 
-    /// Merges adjacent ranges, so that equal sets of seeds compare equal.
+    /// Adds the hashes of the seeds that start at `from`. Adjacent ranges are joined, so that equal sets of seeds compare equal.
     fn add_hashes(&mut self, from: u64, mut hashes: Vec<u64>) {
         let end = from + hashes.len() as u64;
         hashes.extend(self.hashes.remove(&end).unwrap_or_default());
@@ -281,14 +281,14 @@ impl Summary {
         }
     }
 
-    fn find(&self, violation: &ViolationRecord) -> Result<usize, usize> {
+    fn search_distinct(&self, violation: &ViolationRecord) -> Result<usize, usize> {
         self.distinct
             .binary_search_by(|failure| failure.violation.identity().cmp(&violation.identity()))
     }
 
     /// Whether the summary contains a failure with the same identity as `violation`.
     pub fn contains_failure(&self, violation: &ViolationRecord) -> bool {
-        self.find(violation).is_ok()
+        self.search_distinct(violation).is_ok()
     }
 
     /// The result of each invariant in all seeds.
@@ -345,7 +345,7 @@ impl DistinctFailure {
         self.count += other.count;
         self.seeds.extend(other.seeds);
         self.seeds.sort_unstable();
-        self.seeds.truncate(MAX_LISTED);
+        self.seeds.truncate(MAX_LISTED_SEEDS);
         let always_follows = self.follows.is_some() && other.follows.is_some();
         if (other.violation.at_us, other.earliest) < (self.violation.at_us, self.earliest) {
             (self.earliest, self.violation, self.follows) =

@@ -32,14 +32,14 @@ fn merging_is_associative_and_commutative() {
             bug_overrides,
         ),
     ] {
-        let seeds: Vec<Summary> = (1..=6)
+        let per_seed: Vec<Summary> = (1..=6)
             .map(|seed| Summary::of(&campaign.run_seed(seed, &[])))
             .collect();
-        let expected = merge_all(seeds.clone());
+        let expected = merge_all(per_seed.clone());
         assert!(expected.failed > 1, "failures must be merged too");
         let shard = |indexes: &[usize]| {
             let stored = serde_json::to_string(&merge_all(
-                indexes.iter().map(|index| seeds[*index].clone()),
+                indexes.iter().map(|index| per_seed[*index].clone()),
             ));
             serde_json::from_str(&stored.unwrap()).unwrap()
         };
@@ -59,7 +59,7 @@ fn merging_is_associative_and_commutative() {
 }
 
 #[test]
-fn seeds_are_saturated_when_their_second_half_reached_nothing_new() {
+fn coverage_is_saturated_when_the_second_half_of_the_seeds_adds_no_point() {
     let mut summary = Summary::default();
     for seed in 1..=1_001 {
         let what = ["a", "b", "c"][usize::from(seed >= 400) + usize::from(seed > 1_000)].to_owned();

@@ -62,10 +62,10 @@ impl Upgrades {
 
     pub(crate) fn result(&self, seed: u64, accepted: &AcceptedBugs) -> SeedResult {
         let verdict = self.verdict(seed, accepted);
-        let (judgement, main_violation) = (&verdict.judgement, verdict.decisive_violation());
-        let causes = main_violation.and_then(|entry| entry.causes.clone());
+        let (judgement, decisive) = (&verdict.judgement, verdict.decisive_violation());
+        let causes = decisive.and_then(|entry| entry.causes.clone());
         let causes = to_strings(causes.unwrap_or_default());
-        let end = match main_violation {
+        let end = match decisive {
             None => PathOutcome::Completed,
             Some(_) if causes.is_empty() => PathOutcome::Unknown,
             Some(_) => PathOutcome::KnownCause,
@@ -88,7 +88,7 @@ impl Upgrades {
             path: Some(PathResult {
                 end,
                 is_rejected: end == PathOutcome::KnownCause && !judgement.passed(),
-                new_failure: main_violation
+                new_failure: decisive
                     .filter(|_| end == PathOutcome::Unknown)
                     .map(|entry| PathFailure::of_violation(&entry.violation)),
                 causes,
@@ -117,7 +117,7 @@ impl Upgrades {
             .hazards()
             .into_iter()
             .map(|hazard| hazard.name.to_owned());
-        let mut per_path_events: BTreeSet<_> = hazards
+        let mut once_per_path: BTreeSet<_> = hazards
             .filter(|name| !self.bug_overrides.with.contains(name))
             .map(PathEvent::Hazard)
             .collect();
@@ -137,13 +137,13 @@ impl Upgrades {
             }
             all_passed &= report.outcome == Outcome::Passed;
             if let Some(stage) = report.prevents_rollback {
-                per_path_events.insert(PathEvent::rollback(stage, None));
+                once_per_path.insert(PathEvent::rollback(stage, None));
             }
             if report.makes_quorum_dynamic && report.outcome == Outcome::Passed {
-                per_path_events.insert(PathEvent::MadeDynamic);
+                once_per_path.insert(PathEvent::MadeDynamic);
             }
         }
-        events.extend(per_path_events);
+        events.extend(once_per_path);
         events
     }
 }

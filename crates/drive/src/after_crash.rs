@@ -21,19 +21,19 @@ pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call
     while controller.next_event_at().is_some_and(|at| at <= now) {
         let replica = &mut CrashedReplica::default();
         let faults_before = controller.faults().len();
-        let fatal_faults_before = controller.survived_faults().len();
-        let kind = controller.poll_event(now, replica);
+        let fatal_faults_before = controller.survived_faults().len(); // Fatal faults that were only logged.
+        let handled_event = controller.poll_event(now, replica);
         if controller.survived_faults().len() > fatal_faults_before {
             faults.push(fault_call(&"crashed", true));
             faults.push(non_fatal_fault());
             continue;
         }
-        match kind {
-            // The preceding attempt to claim leadership failed, so the activation adds no fault.
+        match handled_event {
+            // The preceding attempt to claim leadership has already produced a fault, so the activation adds none.
             Ok(Some(EventKind::CompleteActivation)) if claim_failed => claim_failed = false,
-            Ok(kind) => {
-                claim_failed |=
-                    kind == Some(EventKind::HandleLeaderChange) && replica.was_called.get();
+            Ok(handled_event) => {
+                claim_failed |= handled_event == Some(EventKind::HandleLeaderChange)
+                    && replica.was_called.get();
                 let new_fault_count = controller.faults().len() - faults_before;
                 let count = new_fault_count.max(usize::from(replica.was_called.get()));
                 faults.extend((0..count).map(|_| non_fatal_fault()));

@@ -9,13 +9,13 @@ pub enum Call {
     /// `handleLoadSnapshot`
     LoadSnapshot {
         id: OffsetAndEpoch,
-        /// The batches that were read so far.
+        /// The batches that the listener has read so far.
         batches: Vec<ReadBatch>,
     },
     /// `handleLoadBootstrap`
     LoadBootstrap {
         id: OffsetAndEpoch,
-        /// The batches that were read so far.
+        /// The batches that the listener has read so far.
         batches: Vec<ReadBatch>,
     },
     /// `handleCommit`
@@ -24,7 +24,7 @@ pub enum Call {
         base: i64,
         /// Offset of the last record; `None` if the batches come from the log, where it is unknown until they are read.
         last: Option<i64>,
-        /// The batches that were read so far.
+        /// The batches that the listener has read so far.
         batches: Vec<ReadBatch>,
     },
     /// `handleLeaderChange`
@@ -54,7 +54,7 @@ pub enum Call {
     },
 }
 
-/// A batch that a listener read.
+/// A summary of a record batch that a listener has read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "schedule", derive(serde::Serialize))]
 pub struct ReadBatch {

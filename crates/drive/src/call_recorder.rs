@@ -10,6 +10,7 @@ use super::{Call, ReadBatch};
 /// Records the calls between a replica and its listener during one iteration of the Raft thread or the controller thread.
 #[derive(Debug)]
 pub(super) struct CallRecorder {
+    /// How the release uses the bootstrap checkpoint at offset 0.
     zero_checkpoint: ZeroCheckpointUse,
     snapshot_batches: SnapshotBatches,
     /// The callbacks from the replica to its listener, each with how the listener handled it.
@@ -44,6 +45,7 @@ impl CallRecorder {
 impl RaftObserver for CallRecorder {
     fn on_listener_event(&mut self, listener: Listener, event: &Event) {
         let (call, mut batches) = Call::from_event(event);
+        // Some releases pass a listener only the snapshot batches that contain metadata records.
         if matches!(event, Event::LoadSnapshot(_))
             && self.snapshot_batches == SnapshotBatches::WithRecords
         {

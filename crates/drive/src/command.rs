@@ -16,7 +16,7 @@ pub enum DriveCommand {
     },
     /// Runs one iteration of a replica.
     Poll(NodeId),
-    /// Delivers a message to the receiver.
+    /// Delivers the in-flight message `id` to its receiver.
     Deliver {
         id: u64,
         /// The version of the request; `None` for the latest version.
@@ -24,7 +24,7 @@ pub enum DriveCommand {
     },
     /// Drops a message without notifying its sender.
     Drop(u64),
-    /// Returns an error to the sender of a request.
+    /// Simulates a lost connection: drops the in-flight message `id`, and gives the requester an error response.
     Fail {
         id: u64,
         /// The error; `None` if the command specifies an unknown error name.
@@ -42,7 +42,6 @@ pub enum DriveCommand {
         node: NodeId,
         operation: ControllerOperation,
     },
-    /// Sends a client request to a replica.
     Request {
         node: NodeId,
         /// The version of the request; `None` for the latest version.
@@ -63,7 +62,6 @@ pub enum DriveCommand {
         epoch: i32,
         records: Vec<VersionedRecord>,
     },
-    /// Makes the replica resign as leader.
     Resign {
         node: NodeId,
         epoch: i32,
@@ -83,7 +81,6 @@ pub enum DriveCommand {
         /// Each value is reduced modulo the upper bound that the node requests.
         values: Vec<i32>,
     },
-    /// Kills the process.
     Crash {
         node: NodeId,
         /// If set, the log is truncated to this offset.
@@ -161,7 +158,7 @@ pub struct DropFilter {
     pub node: Option<NodeId>,
     pub api: Option<ApiKey>,
     pub kind: Option<MessageSide>,
-    /// Whether the message contains batches of data records.
+    /// Whether the message contains batches of metadata records, as opposed to control records or none.
     pub data: Option<bool>,
 }
 
@@ -179,5 +176,6 @@ pub struct StopCondition {
     pub min_epoch: Option<i32>,
     /// Minimum high watermark.
     pub high_watermark: Option<i64>,
+    /// Whether the node is the active controller.
     pub active: Option<bool>,
 }

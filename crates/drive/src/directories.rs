@@ -15,8 +15,8 @@ use super::{CommandRefusal, QuorumKind, Setup};
 /// The log directory of every node. Each node has its own disk.
 const LOG_DIR: &str = "/kafka";
 const METADATA_PARTITION_DIR: &str = "/kafka/__cluster_metadata-0";
-/// The time of formatting, in ms since 1970. The Java driver formats with the real clock, which is ahead of the simulated
-/// clock. The bootstrap checkpoint at offset 0 therefore never expires.
+/// The time of formatting (the year 2100), in ms since 1970. The Java driver formats with the real clock, which is ahead of the simulated
+/// clock, so retention never deletes the bootstrap checkpoint at offset 0. A time in the future has the same effect.
 const FORMATTED_AT_MS: i64 = 4_102_444_800_000;
 
 pub(super) fn directory_id(node: NodeId) -> Uuid {

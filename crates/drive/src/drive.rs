@@ -18,7 +18,7 @@ use super::{
 };
 
 /// The process of a node; `None` if there is none. Unlike [`Drive::process`], this borrows only the world.
-pub(super) fn model_node(world: &World, node: NodeId) -> Option<&Node> {
+pub(super) fn process_of(world: &World, node: NodeId) -> Option<&Node> {
     world.machine(node)?.process()?.model()
 }
 
@@ -38,6 +38,7 @@ pub struct Drive {
     pub(super) new_messages: Vec<SentMessage>,
     pub(super) next_message_id: u64,
     operation_count: u64,
+    /// The number of UUIDs that all controllers together have generated.
     pub(super) generated_id_count: u64,
     /// The last reported state of each node, for detecting changes.
     last_states: BTreeMap<NodeId, NodeState>,
@@ -61,14 +62,14 @@ impl Drive {
             setup,
         };
         drive.world.set_clock(drive.now());
-        let outcome = drive.set_up();
+        let outcome = drive.create_nodes();
         let response = drive.respond(outcome, Trace::Changes);
         (drive, response)
     }
 
-    fn set_up(&mut self) -> Result<CommandResult, CommandRefusal> {
+    fn create_nodes(&mut self) -> Result<CommandResult, CommandRefusal> {
         for node in self.setup.all_nodes() {
-            // An invalid configuration is reported only when the node starts, because the Java driver's formatter does not read it.
+            // An invalid configuration is reported only when the node starts, as in the Java driver, which formats without it.
             if let Ok(config) = directories::node_config(&self.setup, node) {
                 let disk = directories::format_disk(&self.setup, &config, 0)?;
                 self.world.add(config, self.setup.rules.clone());
@@ -77,8 +78,8 @@ impl Drive {
                     *node_disk = disk;
                 }
             }
-            let values = self.setup.draws.get(&node).cloned().unwrap_or_default();
-            self.nodes.insert(node, DriverNode::new(values));
+            let random_values = self.setup.draws.get(&node).cloned().unwrap_or_default();
+            self.nodes.insert(node, DriverNode::new(random_values));
         }
         if self.setup.start == StartKind::AtOnce {
             for node in self.node_ids() {
@@ -98,7 +99,6 @@ impl Drive {
         &self.observer
     }
 
-    /// Executes a command, and returns its response.
     pub fn execute(&mut self, command: DriveCommand) -> CommandResponse {
         let trace = match command {
             DriveCommand::State(_) => Trace::Off,
@@ -149,7 +149,7 @@ impl Drive {
         changed
     }
 
-    /// The simulated time since 1970, clamped to zero. A negative `advance` can move it before its initial value.
+    /// The simulated time since 1970. It is clamped to zero, because a negative `advance` can move the clock before 1970.
     pub(super) fn now(&self) -> Time {
         Time::from_millis(u64::try_from(self.now_ms).unwrap_or(0))
     }
@@ -174,7 +174,7 @@ impl Drive {
 
     /// The process of a node, even after a fatal fault; `None` if it has crashed or has not started.
     pub(super) fn process(&self, node: NodeId) -> Option<&Node> {
-        model_node(&self.world, node)
+        process_of(&self.world, node)
     }
 
     /// Returns the driver's bookkeeping for a node. Fails if the node is not running.

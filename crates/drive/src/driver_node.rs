@@ -23,20 +23,20 @@ pub(super) struct DriverNode {
     pub start_count: i64,
     /// Number of times the log directory was replaced by one with a new directory id.
     pub replaced_directories: u64,
-    /// The messages that the replica has not handled yet, with their ids.
+    /// The messages that the replica has not handled yet, with their ids. A client request has the id 0.
     pub inbox: VecDeque<(u64, InboxItem)>,
     pub preset_random_values: Vec<i32>,
     /// The client requests that await a response, by the request number that the world assigned.
     pub pending: BTreeMap<u32, PendingRequest>,
     /// The unreported results of client requests, each with its operation id.
     pub outcomes: Vec<(u64, OperationOutcome)>,
-    draws: Vec<(RandomPurpose, Draw)>,
+    random_values: Vec<(RandomPurpose, Draw)>,
     calls: Vec<(u64, Call)>,
     next_call_number: u64,
     /// The listener events that the controller has not handled yet, each as its call number and its batches.
     unhandled_events: VecDeque<(u64, Vec<ReadBatch>)>,
-    faults_seen: usize,
-    fatal_faults_seen: usize,
+    recorded_fault_count: usize,
+    recorded_fatal_count: usize,
 }
 
 /// The effect of faults on a process.
@@ -94,7 +94,7 @@ impl DriverNode {
             replaced_directories: self.replaced_directories,
             preset_random_values: std::mem::take(&mut self.preset_random_values),
             outcomes: std::mem::take(&mut self.outcomes),
-            draws: std::mem::take(&mut self.draws),
+            random_values: std::mem::take(&mut self.random_values),
             calls: std::mem::take(&mut self.calls),
             next_call_number: self.next_call_number,
             ..DriverNode::default()
@@ -104,7 +104,7 @@ impl DriverNode {
     /// Records a fatal fault before the replica had a role. The random numbers of the process are not reported.
     pub(crate) fn fail_at_startup(&mut self) {
         self.status = ProcessStatus::FailedAtStartup;
-        self.draws.clear();
+        self.random_values.clear();
     }
 
     pub(crate) fn on_clock_advanced(&mut self) {
@@ -138,9 +138,9 @@ impl DriverNode {
         number
     }
 
-    pub(crate) fn record_random_values(&mut self, purpose: RandomPurpose, draws: &mut Draws) {
-        let log = draws.take_log();
-        self.draws
+    pub(crate) fn record_random_values(&mut self, purpose: RandomPurpose, rng: &mut Draws) {
+        let log = rng.take_log();
+        self.random_values
             .extend(log.into_iter().map(|draw| (purpose, draw)));
     }
 
@@ -160,17 +160,17 @@ impl DriverNode {
         }
     }
 
-    /// Stores the calls and the faults of a controller during one event.
+    /// Stores the calls and the faults of a controller during one event. Its `survived_faults` are fatal faults that were only logged.
     pub(crate) fn record_controller_event(&mut self, recorder: CallRecorder, node: &Node) {
         let Some(controller) = node.controller() else {
             return;
         };
         let mut calls = recorder.calls;
-        let faults = &controller.faults()[self.faults_seen..];
-        self.faults_seen += faults.len();
-        let fatal_faults = &controller.survived_faults()[self.fatal_faults_seen..];
-        self.fatal_faults_seen += fatal_faults.len();
-        // A fault is counted before the resignation that it causes.
+        let faults = &controller.faults()[self.recorded_fault_count..];
+        self.recorded_fault_count += faults.len();
+        let fatal_faults = &controller.survived_faults()[self.recorded_fatal_count..];
+        self.recorded_fatal_count += fatal_faults.len();
+        // A fault is listed before the resignation that it causes.
         let resign_index = calls
             .iter()
             .position(|call| matches!(call, Call::Resign { .. }))
@@ -180,7 +180,7 @@ impl DriverNode {
             message: fault.event.clone(),
             cause: fault.text.clone(),
         });
-        // A fault in `renounce` is listed after the resignation, because the controller resigns before it can fail.
+        // The exception is a fault while the controller renounces leadership, which can occur only after it has resigned.
         let (first, rest) = match fatal_faults.split_first() {
             Some((first, rest)) if !matches!(first, FatalFault::Renounce(_)) => (Some(first), rest),
             _ => (None, fatal_faults),
@@ -246,7 +246,7 @@ impl DriverNode {
             standing: process.map(|process| self.replica_state(process)),
             calls: self.calls.drain(..).map(|(_, call)| call).collect(),
             operations: std::mem::take(&mut self.outcomes),
-            draws: std::mem::take(&mut self.draws),
+            draws: std::mem::take(&mut self.random_values),
         }
     }
 

@@ -47,7 +47,7 @@ impl MessagePayload {
     }
 }
 
-/// Kind, sender and receiver of a message.
+/// A message without its payload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageSummary {
     pub id: u64,

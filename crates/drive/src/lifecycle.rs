@@ -9,7 +9,7 @@ use raft::RaftFault;
 use records::NodeId;
 use world::{DownReason, Machine};
 
-use super::drive::model_node;
+use super::drive::process_of;
 use super::driver_node::ProcessStatus;
 use super::{
     CommandRefusal, CommandResult, Drive, ListenerKind, RestartDirectory, after_crash, directories,
@@ -26,11 +26,11 @@ impl Drive {
             return Ok(CommandResult::Done);
         }
         self.driver_node_mut(node)?;
-        let apply_result = self.world.with_node(node, |process, _, _| {
+        let applied = self.world.with_node(node, |process, _, _| {
             process
                 .as_listener(|replica| replica.draws_mut().override_next(values.iter().copied()));
         });
-        if apply_result.is_none() {
+        if applied.is_none() {
             self.driver_node_mut(node)?
                 .preset_random_values
                 .extend(values);
@@ -51,7 +51,7 @@ impl Drive {
         directories::node_config(&self.setup, node)?;
         let (components, rng) = (self.components(), self.node_rng(node)?);
         self.world.start_manually(node, components, rng);
-        self.observe(node);
+        self.check_invariants(node);
         let refusal = match self.world.machine(node).and_then(Machine::down_reason) {
             Some(DownReason::Refused(StartRefusal::Raft(
                 fault @ (RaftFault::Open(_) | RaftFault::Corrupt(_)),
@@ -59,7 +59,7 @@ impl Drive {
             Some(DownReason::Refused(StartRefusal::Raft(fault))) => {
                 CommandRefusal::from_start_fault(fault)
             }
-            // The log refers to a missing snapshot file. Only after a failed rename does the node count as down, not as failed at startup.
+            // A snapshot file is missing. If renaming it failed, the node stays down; otherwise its status becomes `FailedAtStartup`.
             Some(DownReason::Refused(StartRefusal::Disk(
                 error @ DiskError::NotFound { operation, .. },
             ))) => {
@@ -130,7 +130,7 @@ impl Drive {
             .nodes
             .get_mut(&node)
             .ok_or(CommandRefusal::NoSuchNode(node))?;
-        let process = model_node(&self.world, node);
+        let process = process_of(&self.world, node);
         let controller = process.and_then(Node::controller);
         if let Some(controller) = controller.filter(|_| driver_node.is_controller_paused()) {
             for fault in after_crash::collect_faults(&mut Controller::clone(controller), now) {
@@ -143,7 +143,7 @@ impl Drive {
                 process.as_listener(|replica| replica.draws_mut().take_unused_overrides());
         });
         self.world.crash(node);
-        self.observe(node);
+        self.check_invariants(node);
         if let Some(offset) = keep_below
             && let Some(disk) = self.world.disk_mut(node)
         {

@@ -197,7 +197,7 @@ impl Drive {
         }
         match payload {
             MessagePayload::Request(Request::ApiVersions) => {
-                // In Kafka, the server layer answers this request, not the Raft client.
+                // In Kafka, the server layer handles this request, not the Raft client.
                 let Some(process) = self.process(to) else {
                     return Ok(CommandResult::Lost);
                 };
@@ -254,6 +254,7 @@ impl Drive {
         Ok(CommandResult::Done)
     }
 
+    /// Queues a client request in the inbox of a replica. It has no message id, so the inbox lists it as 0.
     pub(super) fn request(
         &mut self,
         node: NodeId,

@@ -5,12 +5,12 @@ use quorum_controller::{Controller, ControllerRng, IdSource};
 use records::NodeId;
 
 use super::call_recorder::CallRecorder;
-use super::drive::model_node;
+use super::drive::process_of;
 use super::driver_node::{DriverNode, InboxItem};
 use super::{CommandRefusal, CommandResult, Drive, RandomPurpose};
 
 impl Drive {
-    /// Runs one iteration of the replica. After that, the controller handles all its events.
+    /// Runs one iteration of the replica with the next item of its inbox, if any. After that, the controller handles all its events.
     pub(super) fn poll(&mut self, node: NodeId) -> Result<CommandResult, CommandRefusal> {
         let next_item = self.running_node(node)?.inbox.pop_front();
         let next_item = next_item.map(|(id, item)| {
@@ -23,7 +23,7 @@ impl Drive {
         });
         let id = next_item.as_ref().map(|(id, _)| *id);
         let (outcome, recorder) = self.run_thread(node, Thread::Raft);
-        let process = model_node(&self.world, node);
+        let process = process_of(&self.world, node);
         let was_handled = process.is_some_and(|process| match next_item {
             Some((_, InboxItem::PrecomputedResponse { .. })) => {
                 outcome.is_ok() && process.replica().is_running()
@@ -59,11 +59,11 @@ impl Drive {
     ) -> (Result<(), Termination>, CallRecorder) {
         let mut recorder = CallRecorder::new(&self.setup.rules);
         let outcome = self.world.run_thread(node, thread, &mut recorder);
-        self.observe(node);
+        self.check_invariants(node);
         (outcome, recorder)
     }
 
-    pub(super) fn observe(&mut self, node: NodeId) {
+    pub(super) fn check_invariants(&mut self, node: NodeId) {
         if let Some(machine) = self.world.machine(node) {
             self.observer.observe(self.world.now(), machine);
         }
@@ -107,11 +107,11 @@ impl Drive {
                 driver_node.record_random_values(RandomPurpose::Placer, &mut rng.placer);
                 match rng.ids {
                     IdSource::Counted(last) => Some(last),
-                    IdSource::Drawn(_) => None,
+                    IdSource::Drawn(_) => None, // Random UUIDs, which the driver never uses.
                 }
             });
             self.generated_id_count = new_id_count.flatten().unwrap_or(self.generated_id_count);
-            let process = model_node(&self.world, node);
+            let process = process_of(&self.world, node);
             if let (Some(driver_node), Some(process)) = (self.nodes.get_mut(&node), process) {
                 driver_node.record_controller_event(recorder, process);
             }

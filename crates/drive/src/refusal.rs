@@ -32,8 +32,7 @@ pub enum CommandRefusal {
     /// The process had a fatal fault before its replica had a role.
     #[error("the replica of node {0} has no role")]
     NoRole(NodeId),
-    /// A required field is missing, or the command pauses a node without a controller. The Java driver throws a null pointer
-    /// exception.
+    /// A required field is missing, or the command pauses a node without a controller. Reported as a `NullPointerException`.
     #[error("something is missing in the command")]
     Incomplete,
 }
@@ -45,7 +44,6 @@ const BATCH_TOO_LARGE: &str = "org.apache.kafka.common.errors.RecordBatchTooLarg
 const KAFKA_EXCEPTION: &str = "org.apache.kafka.common.KafkaException";
 
 impl CommandRefusal {
-    /// Creates a refusal that is reported as an `IllegalArgumentException`.
     pub fn illegal_argument(text: impl Into<String>) -> Self {
         Self::with_exception(ILLEGAL_ARGUMENT, text.into())
     }
@@ -60,7 +58,6 @@ impl CommandRefusal {
         CommandRefusal::with_exception(ILLEGAL_ARGUMENT, error)
     }
 
-    /// Wraps an error as the Java exception class `exception`.
     pub(super) fn with_exception(exception: &'static str, error: impl std::fmt::Display) -> Self {
         let text = error.to_string();
         CommandRefusal::Refused { exception, text }

@@ -19,9 +19,9 @@ pub struct CommandResponse {
 
 #[derive(Clone, Debug)]
 pub enum CommandResult {
-    /// The command has no further result.
+    /// The command succeeded and returns no data.
     Done,
-    /// The nodes were created.
+    /// The setup has created the nodes, with these log directory ids.
     SetUp {
         directory_ids: BTreeMap<NodeId, Uuid>,
     },
@@ -49,7 +49,7 @@ pub enum CommandResult {
     },
     /// The id of a client operation. A later [`NodeState`] reports its result.
     Operation(u64),
-    /// The records were prepared for an append.
+    /// The leader has accepted the records and scheduled their append.
     Appended { last_offset: i64 },
     Snapshot {
         /// Whether a new snapshot was created.

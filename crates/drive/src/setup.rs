@@ -14,7 +14,6 @@ pub struct Setup {
     /// Controllers that are not voters.
     pub observers: Vec<NodeId>,
     pub quorum: QuorumKind,
-    /// The seed for all random numbers.
     pub seed: i64,
     /// The `server.properties` entries of every node.
     pub properties: BTreeMap<String, String>,

@@ -23,12 +23,11 @@ pub struct NodeState {
 }
 
 impl NodeState {
-    /// Whether there are calls, results or random numbers to report.
+    /// Whether there are events to report: calls, results of client requests, or random numbers.
     pub(super) fn has_events(&self) -> bool {
         !(self.calls.is_empty() && self.operations.is_empty() && self.draws.is_empty())
     }
 
-    /// The state without the calls, results and random numbers.
     pub(super) fn without_events(&self) -> NodeState {
         NodeState {
             node: self.node,
@@ -43,9 +42,9 @@ impl NodeState {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RandomPurpose {
-    /// Timeouts of the replica.
+    /// Randomized timeouts of the Raft replica.
     Raft,
-    /// Placement of replicas by the controller.
+    /// Placement of partition replicas on brokers by the controller.
     Placer,
 }
 

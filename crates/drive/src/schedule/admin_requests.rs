@@ -21,6 +21,7 @@ use crate::{CommandRefusal, ControllerOperation};
 const ANY: i8 = 1;
 const MATCH: i8 = 2;
 
+/// The operations whose JSON request must have every field: see [`read_complete`].
 const OPERATIONS: [(&str, ControllerApi); 7] = [
     ("createTopics", ControllerApi::CreateTopics),
     ("createPartitions", ControllerApi::CreatePartitions),
@@ -55,7 +56,7 @@ fn decode(
     let malformed =
         |text: String| Exception::malformed(format!("`request` is not a {kind}: {text}"));
     let bytes = message(wire::schema(kind), request, version).map_err(|error| match error {
-        // The value may be a password.
+        // Omit the value from the message, because it may be a password.
         EncodeError::Value {
             field, expected, ..
         } => malformed(format!(
@@ -74,9 +75,9 @@ fn decode(
 pub(super) fn read_partial(
     operation: &str,
     json: &Value,
-    line: ReleaseLine,
+    release_line: ReleaseLine,
 ) -> Result<Option<ControllerRequest>, Exception> {
-    let client_rules = ClientFormats::of(line);
+    let client_rules = ClientFormats::of(release_line);
     let (api, version) = match operation {
         "allocateProducerIds" => (ControllerApi::AllocateProducerIds, 0),
         "alterPartition" => (ControllerApi::AlterPartition, 2),
@@ -133,10 +134,10 @@ fn with_defaults(schema: &StructSchema, json: &Value) -> Value {
 pub(super) fn read_complete(
     api: ControllerApi,
     request: &Value,
-    line: ReleaseLine,
+    release_line: ReleaseLine,
 ) -> Result<ControllerOperation, Exception> {
     let kind = Api::from(api).request();
-    let version = controller_api_versions(line, api as i16).map_or(0, |range| *range.end());
+    let version = controller_api_versions(release_line, api as i16).map_or(0, |range| *range.end());
     let request = match decode(api, request, version)?.into_request() {
         Ok(request) => request,
         Err(unmodelled) => {

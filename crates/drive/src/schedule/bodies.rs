@@ -28,7 +28,7 @@ pub(super) fn request_json(request: &Request, version: i16, rules: &Rules) -> Va
         (Request::Vote(_), PreVote::Absent) => {
             if let Some(Value::Object(fields)) = body.pointer_mut(PARTITION_POINTER) {
                 let entries = std::mem::take(fields).into_iter();
-                *fields = entries.map(restore_field_name).collect();
+                *fields = entries.map(pre_4_0_field_name).collect();
             }
         }
         (Request::ApiVersions, _) => {
@@ -40,7 +40,7 @@ pub(super) fn request_json(request: &Request, version: i16, rules: &Rules) -> Va
 }
 
 /// Restores the old name of a vote request's field. Kafka 4.0 renamed the `candidate*` fields to `replica*`.
-fn restore_field_name((name, value): (String, Value)) -> (String, Value) {
+fn pre_4_0_field_name((name, value): (String, Value)) -> (String, Value) {
     match name.strip_prefix("replica") {
         Some(rest) => (format!("candidate{rest}"), value),
         None => (name, value),
@@ -62,7 +62,7 @@ pub(super) fn response_json(response: &Response, version: i16, context: &Schedul
         && let Some(partition) = &mut fetch.partition
         && partition.error_code != Errors::NONE
     {
-        // Kafka leaves the snapshot id at its default.
+        // In an error response, Kafka leaves the snapshot id at its default.
         partition.snapshot_id = OffsetAndEpoch::new(0, 0);
     }
     let mut body = to_json(&Message::Response(message), version);

@@ -146,7 +146,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Returns the partition entry, or `None` unless the request addresses exactly the metadata partition.
+    /// Returns the entry of the metadata partition; `None` if the request addresses any other set of partitions.
     fn partition(&self, topic_key: &str, index_key: &str) -> Result<Option<Fields<'a>>, Exception> {
         let [topic] = self.array("topics")? else {
             return Ok(None);
@@ -178,9 +178,10 @@ impl<'a> Fields<'a> {
     }
 }
 
+/// Like the other parsers that return an `Option`, this returns `None` if the request is not for the metadata partition.
 fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> {
     let prefix = match rules.raft.pre_vote {
-        PreVote::Absent => "candidate",
+        PreVote::Absent => "candidate", // Kafka renamed these fields when it added pre-vote.
         PreVote::Asked => "replica",
     };
     let cluster_id = body.cluster_id()?;

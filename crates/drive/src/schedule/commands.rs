@@ -102,7 +102,7 @@ fn parse_node_command(
             node,
             version: fields.number("version")?,
             request: {
-                let (_, _) = (fields.text("api")?, fields.get("body"));
+                let (_, _) = (fields.text("api")?, fields.get("body")); // Only checks that `api` is a string.
                 client_requests::parse(command, rules)?
             },
         },
@@ -147,7 +147,7 @@ fn parse_node_command(
     })
 }
 
-/// The node that must be running for the command; `None` if there is none. The Java driver checks it before reading other fields.
+/// The node that must be running for the command; `None` if it needs none. The Java driver checks the node before any other field.
 pub(super) fn required_running_node(command: &Value) -> Option<NodeId> {
     let commands = [
         "poll",

@@ -63,7 +63,7 @@ const COMMAND_FIELDS: [&str; 52] = [
 ];
 
 /// Reads the fields of a JSON object in a command. A getter returns `Ok(None)` for a missing field, and an error for a wrong type.
-/// A field that was never read is unknown, and [`Fields::check_no_unknown`] reports it.
+/// The getters record the names that they read, so that [`Fields::check_no_unknown`] can report misspelled fields.
 pub(super) struct Fields<'a> {
     /// Describes the object in error messages, such as "the command".
     location: String,
@@ -206,7 +206,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Checks that every field was read, so that there are no unknown fields.
+    /// Fails if the object has a field that no getter has read and, for a command, that is not in [`COMMAND_FIELDS`].
     pub(super) fn check_no_unknown(&self) -> Result<(), Exception> {
         let known_names = self.known_names.borrow();
         let mut names = self.object.keys();

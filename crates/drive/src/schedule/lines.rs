@@ -1,6 +1,6 @@
 use std::io::{self, BufRead, Read as _};
 
-/// An iterator over the lines of a command file. An oversized line is skipped and yields [`ScheduleLine::TooLong`].
+/// An iterator over the lines of a command file. A line longer than `max_bytes` is skipped and yields [`ScheduleLine::TooLong`].
 #[derive(Debug)]
 pub struct ScheduleLines<R> {
     reader: R,
@@ -8,7 +8,6 @@ pub struct ScheduleLines<R> {
 }
 
 impl<R: BufRead> ScheduleLines<R> {
-    /// Creates an iterator that accepts lines of at most `max_bytes` bytes.
     pub fn new(reader: R, max_bytes: usize) -> Self {
         ScheduleLines { reader, max_bytes }
     }
@@ -36,7 +35,6 @@ impl<R: BufRead> ScheduleLines<R> {
 pub enum ScheduleLine {
     /// A complete line, without its newline. Invalid UTF-8 is replaced by U+FFFD.
     Whole(String),
-    /// The line exceeds the maximum length.
     TooLong,
 }
 

@@ -70,7 +70,7 @@ fn broker_registration(
     context: &ScheduleContext,
 ) -> Result<Option<ControllerRequest>, Exception> {
     let incarnation = fields.number::<i32>("incarnation")?;
-    // Only validate the field: the Java driver sends requests of version 0, which do not have it.
+    // `previous_epoch` is validated but unused, because the Java driver sends requests of version 0, which lack it.
     fields.integer("previous_epoch")?;
     Ok(fields.number("id")?.map(|id| {
         ControllerRequest::RegisterBroker(BrokerRegistration {
@@ -94,7 +94,7 @@ fn endpoint(name: &str, base_port: i32, id: i32) -> Endpoint {
 }
 
 fn feature_update(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exception> {
-    // The Java driver converts both numbers to smaller types without a check.
+    // Like the Java driver, truncate the upgrade type and each level without a range check.
     let upgrade_type = UpgradeType::from_code(fields.integer("type")?.unwrap_or(1) as i8);
     let execution = match fields.flag("validate_only")? {
         Some(true) => Execution::ValidateOnly,

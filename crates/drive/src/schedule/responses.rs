@@ -51,9 +51,10 @@ enum Outcome<'a> {
     },
     #[serde(untagged)]
     Ran {
-        did: &'a [String],
-        #[serde(skip_serializing_if = "Option::is_none")]
-        reached: Option<bool>,
+        #[serde(rename = "did")]
+        steps: &'a [String],
+        #[serde(rename = "reached", skip_serializing_if = "Option::is_none")]
+        condition_met: Option<bool>,
     },
     #[serde(untagged)]
     State {
@@ -62,7 +63,7 @@ enum Outcome<'a> {
     },
     #[serde(untagged)]
     Refused {
-        /// A failed `state` command still has an empty list of nodes.
+        /// An empty list for a failed `state` command; absent for any other command.
         #[serde(skip_serializing_if = "Option::is_none")]
         nodes: Option<[Value; 0]>,
         error: String,
@@ -114,7 +115,10 @@ fn outcome<'a>(result: &'a CommandResult, context: &ScheduleContext) -> Outcome<
             next_poll_within,
         },
         CommandResult::Lost => Outcome::Lost(true),
-        CommandResult::Ran { ref did, reached } => Outcome::Ran { did, reached },
+        CommandResult::Ran { ref did, reached } => Outcome::Ran {
+            steps: did,
+            condition_met: reached,
+        },
         CommandResult::State {
             ref nodes,
             ref in_flight,

@@ -45,7 +45,7 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
             .map_or(defaults.cluster_id, str::to_owned),
         clock_ms: fields.integer("clock")?.unwrap_or(defaults.clock_ms),
         start: match fields.flag("start")? {
-            Some(false) => StartKind::WhenTold,
+            Some(false) => StartKind::WhenTold, // Each node stays down until its first `restart` command.
             _ => StartKind::AtOnce,
         },
         listener: match fields.flag("controller")? {
@@ -58,7 +58,7 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
         },
         properties: {
             if fields.flag("unstable")? == Some(true) {
-                // 3.8 renamed the key, and a release ignores the name that it does not define.
+                // Set both names of the property, which Kafka 3.8 renamed. A release ignores the name that it does not define.
                 for kind in ["feature", "metadata"] {
                     let key = format!("unstable.{kind}.versions.enable");
                     properties.insert(key, "true".to_owned());

@@ -47,6 +47,7 @@ struct Controller<'a> {
     claim_epoch: i32,
     last_stable_offset: i64,
     features: Option<&'a BTreeMap<String, i16>>,
+    /// Whether a `hold` command has paused the controller's thread.
     held: bool,
 }
 
@@ -65,7 +66,7 @@ pub(super) fn node_states_json(nodes: &[NodeState], context: &ScheduleContext) -
 fn node_json(state: &NodeState, context: &ScheduleContext) -> Value {
     let operations = state.operations.iter();
     let operations = operations.map(|(id, outcome)| operation_json(*id, outcome, context));
-    let draws = state.draws.iter().map(|(purpose, draw)| match purpose {
+    let random_values = state.draws.iter().map(|(purpose, draw)| match purpose {
         RandomPurpose::Raft => format!("raft {} {}", draw.bound, draw.value),
         RandomPurpose::Placer => format!("placer {} {}", draw.bound, draw.value),
     });
@@ -75,7 +76,7 @@ fn node_json(state: &NodeState, context: &ScheduleContext) -> Value {
         replica: state.standing.as_ref().map(replica_json),
         calls: state.calls.iter().map(calls::call_json).collect(),
         ops: operations.collect(),
-        draws: draws.collect(),
+        draws: random_values.collect(),
     })
 }
 

@@ -66,7 +66,7 @@ pub struct Inventory {
     /// The first offset at which runs check metadata images. Earlier images may show a known bug whose damage a later record repairs.
     pub(crate) first_checked_image: i64,
     folders: Vec<Folder>,
-    /// The folders of topics that disappear at offsets that no input log covers.
+    /// The partition folders that cannot be verified, because their topic was removed at an offset that no input log covers.
     pub(crate) unverified_folders: BTreeSet<Entity>,
     strays: BTreeSet<NodeId>,
     damage: Vec<FileDamage>,
