@@ -30,7 +30,7 @@ impl Digest {
         self.write_u64(word as u64);
     }
 
-    /// Adds bytes and their length.
+    /// Mixes the bytes and their length into the hash.
     pub fn write_bytes(&mut self, bytes: &[u8]) {
         let (words, rest) = bytes.as_chunks::<8>();
         for word in words {

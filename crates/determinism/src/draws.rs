@@ -3,7 +3,7 @@ use std::collections::VecDeque;
 use crate::Rng;
 use crate::java::JavaRandom;
 
-/// A stream of random numbers with the interface of `java.util.Random`.
+/// A source of random numbers (*draws*) with the interface of `java.util.Random`.
 ///
 /// A test harness can override the next numbers with [`Draws::override_next`], and can read all generated numbers with
 /// [`Draws::take_log`].
@@ -29,7 +29,7 @@ enum Source {
 }
 
 impl Draws {
-    /// Creates a stream that is backed by `rng`.
+    /// Takes its numbers from `rng`.
     pub fn from_rng(rng: Rng) -> Self {
         Draws {
             source: Source::Stream(rng),

@@ -2,7 +2,7 @@ use std::fmt::{self, Write as _};
 
 use crate::Digest;
 
-/// A 128-bit hash of a state. Unlike a [`Digest`] of a run, it is never stored, and may differ between builds.
+/// A 128-bit hash that identifies a simulation state. Unlike a [`Digest`] of a run, it is never stored, and may differ between builds.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Fingerprint([Digest; 2]);
@@ -21,7 +21,7 @@ impl Fingerprint {
         write!(self, "{value:?};").expect("writing to a fingerprint cannot fail");
     }
 
-    /// Adds content without formatting it.
+    /// Hashes raw bytes.
     pub fn add_bytes(&mut self, bytes: &[u8]) {
         for half in &mut self.0 {
             half.write_bytes(bytes);

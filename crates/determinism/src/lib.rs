@@ -5,7 +5,7 @@
 //!
 //! Reading order: [`Time`] (simulated microseconds), [`Rng`] (xoshiro256++ with named streams), [`Draws`] (random numbers that a test can
 //! override and log), [`Digest`] (the hash with which runs are compared), [`java`] (the iteration orders of Java's collections).
-//! [`visible`] escapes unprintable characters; its output is part of stored transcripts and must not change. [`unless_stopped`] makes a run
+//! [`visible`] escapes unprintable characters; its output is stored in scenario files and must not change. [`unless_stopped`] makes a run
 //! cancellable.
 //!
 //! ```

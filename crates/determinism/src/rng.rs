@@ -43,7 +43,6 @@ impl Rng {
         Rng::from_seed(s)
     }
 
-    /// The next 64 random bits.
     pub fn next_u64(&mut self) -> u64 {
         let s = &mut self.state;
         let result = s[0].wrapping_add(s[3]).rotate_left(23).wrapping_add(s[0]);
@@ -93,7 +92,6 @@ impl Rng {
         }
     }
 
-    /// Sixteen random bytes.
     pub fn bytes16(&mut self) -> [u8; 16] {
         let mut out = [0; 16];
         out[..8].copy_from_slice(&self.next_u64().to_be_bytes());

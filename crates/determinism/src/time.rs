@@ -1,7 +1,7 @@
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
 
-/// A point in time or a duration, in microseconds. Points count from the beginning of the run.
+/// A point in time or a duration, in microseconds. Points are measured from the beginning of the run.
 ///
 /// One type is enough for both, because a run begins at zero. Arithmetic saturates, so `Time::MAX` means "never".
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -59,7 +59,6 @@ impl Time {
         Time(secs.saturating_mul(1_000_000))
     }
 
-    /// The value in microseconds.
     pub const fn as_micros(self) -> u64 {
         self.0
     }

@@ -106,7 +106,7 @@ fn strings_hash_by_utf_16_units() {
 }
 
 #[test]
-fn a_table_never_shrinks() {
+fn colliding_keys_keep_insertion_order_until_the_table_grows() {
     let mut names = ["a", "q"];
     HashTable::new().sort(&mut names, hash);
     assert_eq!(

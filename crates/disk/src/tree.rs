@@ -17,14 +17,14 @@ use crate::{Disk, DiskError, EntryKind, Result, Via, path};
 #[doc(hidden)]
 pub use crate::compat::{NotRead, Reading, Want};
 
-/// Maximum number of files and directories that one command reads.
+/// Maximum number of files and directories that one kraftsim command reads.
 pub const MAX_ENTRIES: usize = 1_000_000;
-/// Maximum size of all files together in memory: 12 GiB. Five nodes with a full segment and several large checkpoints fit.
+/// Maximum size of all files together in memory: 12 GiB. Enough for five nodes, each with a full log segment and large snapshots.
 pub const MAX_BYTES: u64 = 12 << 30;
 /// The maximum number of components in a path, relative to the directory that is being read.
 pub const MAX_DEPTH: usize = 32;
 
-/// The remaining limits of one command. All directory walks of the command share the budget.
+/// The number of entries and bytes that one kraftsim command may still read, over all of its directory walks.
 #[derive(Clone, Debug)]
 pub struct Budget {
     entries: usize,
@@ -127,11 +127,11 @@ pub struct Candidate<'a> {
     /// Path below the directory that is being read.
     pub path: &'a str,
     pub kind: EntryKind,
+    /// Whether the entry is a symbolic link.
     pub via: Via,
 }
 
 impl Candidate<'_> {
-    /// The last part of the path.
     pub fn name(&self) -> &str {
         path::file_name(self.path)
     }
@@ -207,7 +207,7 @@ impl TreeContents {
         (self.files, self.skipped)
     }
 
-    /// The directories that were visited, without the top one. Other directories can also contain files.
+    /// The directories recorded with [`Self::add_directory`], excluding the root. The parent of a file need not be among them.
     pub fn directories(&self) -> &[String] {
         &self.directories
     }

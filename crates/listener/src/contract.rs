@@ -8,14 +8,14 @@ use crate::{Event, LeaderAndEpoch};
 /// Checks the events of one listener against the contract between raft and its listeners. The check is always active.
 /// It remembers the first violation and never panics.
 ///
-/// | id | invariant |
+/// | id (CB: callback) | invariant |
 /// |---|---|
 /// | CB-1 | a snapshot load advances the listener; commits have no gaps; leadership is announced only past the epoch's start offset |
-/// | CB-2 | no snapshot or bootstrap load while active |
+/// | CB-2 | no snapshot or bootstrap load while the local replica is the leader |
 /// | CB-3 | within a bounded time, a raft leader's controller becomes active in the same epoch, or raft resigns |
 ///
-/// The dispatcher reports the events for CB-1 and CB-2 itself. CB-3 concerns both raft and the controller, so their
-/// owner must call [`Contract::observe_leadership`].
+/// The dispatcher reports the events for CB-1 and CB-2 itself. CB-3 concerns both raft and the controller, so the node
+/// that runs them must call [`Contract::observe_leadership`].
 #[derive(Clone, Debug)]
 pub struct Contract {
     local: NodeId,
@@ -174,7 +174,6 @@ pub enum ContractViolation {
 }
 
 impl ContractViolation {
-    /// The invariant's id.
     pub fn id(self) -> &'static str {
         match self {
             ContractViolation::Gap { .. }

@@ -22,7 +22,7 @@ pub struct Dispatcher {
     next_offset: i64,
     /// Commits that were queued but not acknowledged, oldest first.
     outstanding: VecDeque<PendingCommit>,
-    /// Whether the next expected offset depends on the newest commit in `outstanding`.
+    /// Whether the newest commit in `outstanding` is unacknowledged and no snapshot was queued after it.
     awaits_last_commit: bool,
     last_announced: LeaderAndEpoch,
     queue: VecDeque<Event>,
@@ -61,7 +61,7 @@ impl Dispatcher {
         }
     }
 
-    /// Sets the read mode. The default is asynchronous.
+    /// The default is [`ReadMode::Later`].
     #[must_use]
     pub fn with_read_mode(mut self, read_mode: ReadMode) -> Self {
         self.read_mode = read_mode;
@@ -72,7 +72,7 @@ impl Dispatcher {
         self.read_mode
     }
 
-    /// The offset of the next records for the listener; `None` while this depends on how far the listener reads.
+    /// The offset of the next records for the listener; `None` while a commit from the log awaits its acknowledgement.
     pub fn next_expected_offset(&self) -> Option<i64> {
         if !self.awaits_last_commit {
             return Some(self.next_offset);
@@ -91,7 +91,7 @@ impl Dispatcher {
         self.next_expected_offset() == Some(Self::STARTING_NEXT_OFFSET)
     }
 
-    /// Queues a snapshot. The listener then continues at its end offset.
+    /// Queues a snapshot; the listener then continues at its end offset. `rule` selects the event for the bootstrap snapshot (offset 0).
     pub fn load(&mut self, rule: ZeroCheckpointCallback, reader: SnapshotReader) {
         self.next_offset = reader.snapshot_id.offset;
         self.awaits_last_commit = false;
@@ -110,7 +110,7 @@ impl Dispatcher {
 
     /// Queues committed batches from the log, beginning at `base_offset`.
     pub fn commit_from_log(&mut self, base_offset: i64, batches: Vec<Batch>) {
-        self.commit(CommittedBatches {
+        self.queue_commit(CommittedBatches {
             base_offset,
             batches,
             source: CommitSource::Log,
@@ -124,10 +124,10 @@ impl Dispatcher {
             batches: vec![batch],
             source: CommitSource::Memory,
         };
-        self.commit(committed);
+        self.queue_commit(committed);
     }
 
-    fn commit(&mut self, committed: CommittedBatches) {
+    fn queue_commit(&mut self, committed: CommittedBatches) {
         self.outstanding.push_back(PendingCommit {
             last_offset: committed.last_offset(),
             source: committed.source,
@@ -160,7 +160,7 @@ impl Dispatcher {
         }
     }
 
-    /// Reports the local replica as the leader although it has resigned, in releases whose contract allows this.
+    /// Reports the local replica as the leader although it has resigned, as some Kafka releases do.
     pub fn resigned_leader_changed(&mut self, leader: LeaderAndEpoch) {
         if self.is_new_leader_or_epoch(leader) {
             self.last_announced = leader;
@@ -181,7 +181,6 @@ impl Dispatcher {
         self.queue.push_back(Event::LeaderChange(leader));
     }
 
-    /// Returns the next event for the listener.
     pub fn poll(&mut self) -> Option<Event> {
         let event = self.queue.pop_front()?;
         self.contract.observe(&event);
@@ -206,7 +205,6 @@ impl Dispatcher {
         is_caught_up
     }
 
-    /// Removes and returns the first recorded violation of the contract.
     pub fn take_violation(&mut self) -> Option<ContractViolation> {
         self.contract.take_violation()
     }

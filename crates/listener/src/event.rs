@@ -46,7 +46,7 @@ impl SnapshotReader {
 /// Committed batches without gaps, control batches included.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommittedBatches {
-    /// The position of the listener. The first batch may begin earlier, but never later.
+    /// The listener's next expected offset. The first batch may begin earlier, but never later.
     pub base_offset: i64,
     /// At least one batch, in the order of their offsets.
     pub batches: Vec<Batch>,

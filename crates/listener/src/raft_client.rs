@@ -34,7 +34,7 @@ pub trait RaftClient {
         self.prepare_append(now, epoch, records)
     }
 
-    /// Allows the prepared records to be written. This happens when the linger time has passed or the batch is full.
+    /// Allows the prepared records to be written. The write happens when the linger time has passed or the batch is full.
     fn schedule_prepared_append(&mut self, now: Time) -> Result<(), AppendError>;
 
     /// Resigns as the leader of `epoch`. If this epoch has already ended, nothing happens.
@@ -45,7 +45,6 @@ pub trait RaftClient {
     /// The high watermark; `None` until the local replica has learned it.
     fn high_watermark(&self) -> Option<i64>;
 
-    /// Id of the latest local snapshot, if any.
     fn latest_snapshot_id(&self) -> Option<OffsetAndEpoch>;
 
     /// The current kraft.version. It includes an upgrade that was accepted but is not committed yet.
@@ -64,7 +63,7 @@ pub trait RaftClient {
     fn voter_ids(&self) -> Vec<NodeId>;
 
     /// Acknowledges an [`crate::Event::Commit`]. `next_offset` is the offset after the last one that the listener
-    /// read. Only then does the listener receive more commits.
+    /// read. After a commit from the log, the listener receives no more commits until this call.
     fn close_reader(&mut self, listener: ListenerId, next_offset: i64);
 }
 
@@ -81,7 +80,6 @@ pub enum AppendError {
     /// `NotLeaderException`: the replica does not lead this epoch, or not any more.
     #[error("append failed: this replica does not lead epoch {epoch}")]
     NotLeader { epoch: i32 },
-    /// The epoch has not begun yet.
     #[error("append to epoch {epoch}, which is after the current epoch {current}")]
     FutureEpoch {
         epoch: i32,
@@ -93,7 +91,6 @@ pub enum AppendError {
     UnexpectedBaseOffset { wanted: i64, next: i64 },
     #[error("append without records")]
     NoRecords,
-    /// Too many full batches are queued for writing.
     #[error("{waiting} batches wait to be written already, which is the limit")]
     TooManyBatches { waiting: usize },
     /// `RecordBatchTooLargeException`.
@@ -138,7 +135,6 @@ pub enum UpgradeError {
     Unsupported,
     #[error("kraft.version stays: this replica does not lead epoch {epoch}")]
     NotLeader { epoch: i32 },
-    /// The epoch has not begun yet.
     #[error("kraft.version stays: epoch {epoch} is after the current epoch {current}")]
     FutureEpoch { epoch: i32, current: i32 },
     /// `IllegalStateException`: the leader's information about the voters contradicts its log.

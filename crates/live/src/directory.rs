@@ -1,5 +1,5 @@
-//! The metadata log directory of a live node: Kafka's lock file, and a marker file that records how far `kraftsim live` has written the
-//! log. A *foreign* log has records past the marker, which Kafka must have written.
+//! The metadata log directory on the real disk: Kafka's lock file, and a marker file that records how far `kraftsim live` has written
+//! the log. A *foreign* log has records past the marker, which Kafka must have written.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Seek as _, Write as _};
@@ -52,7 +52,7 @@ fn log_position(segment: &str, size: u64) -> String {
     format!("{segment} {size:020}\n")
 }
 
-fn is_snapshot(entry: &Entry) -> bool {
+fn is_non_bootstrap_snapshot(entry: &Entry) -> bool {
     raft_log::checkpoint::parse_name(&entry.name)
         .is_ok_and(|name| name.is_some_and(|name| name.id.offset > 0))
 }
@@ -69,7 +69,7 @@ impl Directory {
             });
         }
         let path = path::join(dir, LOCK);
-        let lock = open(&path).and_then(|file| try_lock(&file).map(|()| file));
+        let lock = open_for_writing(&path).and_then(|file| try_lock(&file).map(|()| file));
         let lock = lock.map_err(|error| LiveError::Lock { path, error })?;
         let log_dir = path::join(dir, METADATA_LOG_DIR_NAME);
         let mut directory = Directory {
@@ -83,7 +83,7 @@ impl Directory {
             entries => entries?,
         };
         let end = log_end(&entries);
-        let has_records = end.is_some() || entries.iter().any(is_snapshot);
+        let has_records = end.is_some() || entries.iter().any(is_non_bootstrap_snapshot);
         let end = end.unwrap_or_else(|| log_position(&format!("{:020}.log", 0), 0));
         let marker = read_if_exists(&mut disk, &directory.marker_path)?;
         let is_covered_by_marker =
@@ -105,7 +105,7 @@ impl Directory {
             let file = if let Some(file) = &mut self.marker {
                 file
             } else {
-                let file = open(&self.marker_path)?;
+                let file = open_for_writing(&self.marker_path)?;
                 file.set_len(position.len() as u64)?;
                 self.marker.insert(file)
             };
@@ -120,7 +120,7 @@ impl Directory {
     }
 }
 
-fn open(path: &str) -> io::Result<File> {
+fn open_for_writing(path: &str) -> io::Result<File> {
     OpenOptions::new()
         .create(true)
         .truncate(false)

@@ -85,7 +85,7 @@ impl LiveNode {
     }
 
     /// Runs until the node has a fatal fault, or has stopped after SIGTERM or SIGINT. Records all inputs to `record_file`, if set.
-    /// The wall clock and the properties in `start` are overwritten with the current ones.
+    /// `start` supplies the seed and the header of the recording; its wall clock and properties are overwritten with the current ones.
     pub fn run(
         mut self,
         rules: Rules,
@@ -125,7 +125,7 @@ impl LiveNode {
                 started_at,
                 network: self.network,
                 events,
-                request_count: 0,
+                last_request_id: 0,
                 responders: BTreeMap::new(),
                 connections: BTreeMap::new(),
             };
@@ -155,7 +155,7 @@ struct Driver {
     started_at: Instant,
     network: NetworkPolicy,
     events: mpsc::Sender<Event>,
-    request_count: u64,
+    last_request_id: u64,
     responders: BTreeMap<u64, Responder>,
     connections: BTreeMap<u64, (mpsc::UnboundedSender<Bytes>, AbortHandle)>,
 }
@@ -205,9 +205,9 @@ impl Driver {
         match event {
             Event::Input(input) => self.step(&input),
             Event::Request(frame, responder) => {
-                self.request_count += 1;
-                self.responders.insert(self.request_count, responder);
-                self.step(&Input::Request(self.request_count, frame))
+                self.last_request_id += 1;
+                self.responders.insert(self.last_request_id, responder);
+                self.step(&Input::Request(self.last_request_id, frame))
             }
         }
     }
@@ -218,7 +218,7 @@ impl Driver {
             .server
             .handle(&mut self.node, now, input, &mut self.directory);
         if let Some(recording) = &mut self.recording {
-            recording.step(now, input, step.hash)?;
+            recording.write_step(now, input, step.hash)?;
         }
         for message in &step.traffic {
             let verb = if message.is_received {

@@ -1,4 +1,4 @@
-//! Validates listener settings, and restricts a live node to loopback addresses unless remote access is allowed.
+//! Validates listener settings, and restricts `kraftsim live` to loopback addresses unless remote access is allowed.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -51,7 +51,7 @@ impl NetworkPolicy {
         }
     }
 
-    /// Rejects the settings that a live node would silently ignore. Returns the address of its listener.
+    /// Rejects unsupported roles, plugins and listeners, and hosts that this policy forbids. Returns the address to listen on.
     pub(crate) fn validate_listener(self, config: &ServerConfig) -> Result<Address, LiveError> {
         let unsupported = |key, supported| Err(LiveError::Unsupported { key, supported });
         if config.has_role(ProcessRole::Broker) {

@@ -52,7 +52,7 @@ const SUPPORTED_KEYS: &[&str] = &[
     "unstable.metadata.versions.enable",
 ];
 
-/// The limits for incoming connections. A property can only lower them.
+/// The limits for incoming connections. Server properties can lower the built-in limits, but not raise them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SocketLimits {
     pub(crate) request_bytes: usize,
@@ -68,6 +68,7 @@ impl SocketLimits {
     }
 }
 
+/// The configured request size limit; `None` if it is unset, invalid or above the built-in limit.
 fn request_bytes(config: &ServerConfig) -> Option<usize> {
     parse_java_integer(config.lines.get(REQUEST_BYTES)?.trim())
         .filter(|bytes| *bytes <= MAX_REQUEST_BYTES)
@@ -104,7 +105,7 @@ fn is_supported(config: &ServerConfig, key: &str) -> bool {
     }
 }
 
-/// The properties of a configuration that have no effect on a live node.
+/// The properties of a configuration that have no effect on `kraftsim live`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct IgnoredProperties {
@@ -116,7 +117,7 @@ pub struct IgnoredProperties {
 }
 
 impl IgnoredProperties {
-    /// Collects the properties of `config` that a live node does not support.
+    /// Collects the properties of `config` that `kraftsim live` does not support.
     pub fn from_config(config: &ServerConfig) -> Self {
         let is_secret = |key: &String| is_known_key(key) && may_be_secret(key);
         let has_secret = config.lines.keys().any(is_secret);

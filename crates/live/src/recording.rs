@@ -35,18 +35,18 @@ pub struct Start {
     /// Whether the server parsed requests as leniently as Kafka. False in recordings made by kraftsim 0.1.1.
     #[serde(default)]
     lenient: bool,
-    /// The name of the release.
+    /// The name of the Kafka release.
     pub kafka: String,
-    /// The known bugs that were enabled.
+    /// The known Kafka bugs that were enabled with `--with`.
     pub with: Vec<String>,
-    /// The known bugs that were disabled.
+    /// The known Kafka bugs that were disabled with `--without`.
     pub without: Vec<String>,
     /// The content of `server.properties`.
     pub properties: BTreeMap<String, String>,
     pub seed: u64,
     /// The wall clock at time zero, in ms since 1970.
     pub wall_clock_ms: i64,
-    /// Paths with their contents in base64.
+    /// The files of the log directories at startup: the content in base64, by path.
     files: BTreeMap<String, String>,
 }
 
@@ -136,7 +136,12 @@ impl Writer {
         Ok(writer)
     }
 
-    pub(crate) fn step(&mut self, at: Time, input: &Input, hash: u64) -> Result<(), LiveError> {
+    pub(crate) fn write_step(
+        &mut self,
+        at: Time,
+        input: &Input,
+        hash: u64,
+    ) -> Result<(), LiveError> {
         let (name, id, frame) = input.parts();
         self.write_line(&(
             at.as_micros(),
@@ -180,7 +185,7 @@ fn decode_base64(text: &str, line: u64) -> Result<Bytes, RecordingError> {
 pub struct Reader<R> {
     input: R,
     line: u64,
-    at: Time,
+    last_step_at: Time,
 }
 
 impl<R: BufRead> Reader<R> {
@@ -189,7 +194,7 @@ impl<R: BufRead> Reader<R> {
         let mut reader = Reader {
             input,
             line: 0,
-            at: Time::ZERO,
+            last_step_at: Time::ZERO,
         };
         let first = reader.read_line()?.unwrap_or_default();
         let invalid_start = |_| reader.malformed("not the start of a node");
@@ -221,7 +226,7 @@ impl<R: BufRead> Reader<R> {
         let input = Input::from_parts(&name, id, decode_base64(&frame, self.line)?)
             .ok_or_else(|| self.malformed("an unknown input"))?;
         let at = Time::from_micros(micros);
-        if at < std::mem::replace(&mut self.at, at) {
+        if at < std::mem::replace(&mut self.last_step_at, at) {
             return Err(self.malformed("a time before that of the last step"));
         }
         Ok(Some(RecordedStep { at, input, hash }))

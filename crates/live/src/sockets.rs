@@ -208,17 +208,17 @@ mod tests {
             }
             bytes.truncate(bytes.len().saturating_sub(rng.below(3) as usize));
             let (mut writer, mut reader) = tokio::io::duplex(rng.range(1, 9) as usize);
-            let sent = bytes.clone();
-            tokio::spawn(async move { writer.write_all(&sent).await });
+            let stream_bytes = bytes.clone();
+            tokio::spawn(async move { writer.write_all(&stream_bytes).await });
             let (mut frames, mut buffer) = (Vec::new(), BytesMut::new());
-            let is_refused = loop {
+            let is_oversized = loop {
                 match read_frame(&mut reader, &mut buffer, LIMIT).await {
                     Ok(Some(frame)) => frames.push(frame),
                     end => break end.is_err(),
                 }
             };
-            outcome_counts[usize::from(is_refused)] += 1;
-            assert_eq!((frames, is_refused), expected_frames(&bytes), "{bytes:?}");
+            outcome_counts[usize::from(is_oversized)] += 1;
+            assert_eq!((frames, is_oversized), expected_frames(&bytes), "{bytes:?}");
         }
         assert!(
             outcome_counts.iter().all(|count| *count > 100),

@@ -1,4 +1,4 @@
-//! Replays the requests of `kafka-oracle unusual-requests`, and compares the responses with those of the real controller.
+//! Replays edge-case requests that `oracle/kafka-oracle unusual-requests` sent to a real Kafka controller, and compares the responses.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -157,29 +157,29 @@ impl Visitor for Fields {
 
 /// Returns the `COMPACT_BYTES` value at `position`, and the rest of the frame.
 fn split_compact_bytes(frame: &Bytes, position: usize) -> (Bytes, Bytes) {
-    let (mut reader, at) = (Reader::shared(frame, position), Path::Root("envelope"));
-    let length = reader.uvarint(&at).unwrap().saturating_sub(1);
+    let (mut reader, error_path) = (Reader::shared(frame, position), Path::Root("envelope"));
+    let length = reader.uvarint(&error_path).unwrap().saturating_sub(1);
     (
-        reader.take_bytes(&at, length.into()).unwrap(),
+        reader.take_bytes(&error_path, length.into()).unwrap(),
         frame.slice(reader.position()..),
     )
 }
 
 fn forwarded_request(envelope: &Bytes) -> Bytes {
-    let client_id = i16::from_be_bytes([envelope[8], envelope[9]]);
-    let (mut reader, at) = (
-        Reader::shared(envelope, 10 + usize::try_from(client_id).unwrap_or(0)),
+    let client_id_len = i16::from_be_bytes([envelope[8], envelope[9]]);
+    let (mut reader, error_path) = (
+        Reader::shared(envelope, 10 + usize::try_from(client_id_len).unwrap_or(0)),
         Path::Root("header"),
     );
-    for _ in 0..reader.uvarint(&at).unwrap() {
-        reader.uvarint(&at).unwrap();
-        let size = reader.uvarint(&at).unwrap();
-        reader.take(&at, size.into()).unwrap();
+    for _ in 0..reader.uvarint(&error_path).unwrap() {
+        reader.uvarint(&error_path).unwrap();
+        let size = reader.uvarint(&error_path).unwrap();
+        reader.take(&error_path, size.into()).unwrap();
     }
     split_compact_bytes(envelope, reader.position()).0
 }
 
-fn fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
+fn comparable_fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
     let Some(response) = response else {
         return vec!["closed".to_owned()];
     };
@@ -190,7 +190,7 @@ fn fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
         ENVELOPE => match split_compact_bytes(response, 5) {
             (inner, error) if inner.is_empty() => vec![format!("{error:?}")],
             (inner, error) => [
-                fields(&forwarded_request(request), Some(&inner)),
+                comparable_fields(&forwarded_request(request), Some(&inner)),
                 vec![format!("{error:?}")],
             ]
             .concat(),
@@ -273,7 +273,7 @@ impl Harness {
         harness
     }
 
-    /// Runs until request 0 gets a response (`None` if rejected) or `timeout` elapses. Outgoing requests are looped back.
+    /// Runs until the request under test (id 0) gets a response (`None` if rejected), or for `timeout`. Outgoing requests are looped back.
     fn run(&mut self, mut inputs: Vec<Input>, timeout: Time) -> Vec<Option<Bytes>> {
         let (end, mut responses) = (self.now + timeout, Vec::new());
         while responses.is_empty() {
@@ -319,7 +319,7 @@ fn decode_hex(hex: &Value) -> Option<Bytes> {
 }
 
 /// Maps the name of each request whose response or effect on leadership differs from Kafka's to a description of both results.
-fn find_differences(server: Server, count: usize) -> BTreeMap<String, String> {
+fn find_differences(server: Server, request_count: usize) -> BTreeMap<String, String> {
     let path = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../../tests/fixtures/unusual-requests.jsonl.gz"
@@ -341,7 +341,7 @@ fn find_differences(server: Server, count: usize) -> BTreeMap<String, String> {
     );
     let mut harness = Harness::start(server, &lines[0], port);
     let mut differences = BTreeMap::new();
-    for line in &lines[1..=count] {
+    for line in &lines[1..=request_count] {
         let name = line["name"].as_str().unwrap();
         let request = decode_hex(&line["request"]).unwrap();
         let epoch = harness.node.replica().epoch();
@@ -352,9 +352,9 @@ fn find_differences(server: Server, count: usize) -> BTreeMap<String, String> {
         assert_eq!(responses.len(), 1, "{name}");
         harness.run(Vec::new(), Time::from_millis(1));
         let resigns = !harness.node.is_active() || harness.node.replica().epoch() != epoch;
-        let actual = (fields(&request, responses[0].as_ref()), resigns);
+        let actual = (comparable_fields(&request, responses[0].as_ref()), resigns);
         let kafka = (
-            fields(&request, decode_hex(&line["response"]).as_ref()),
+            comparable_fields(&request, decode_hex(&line["response"]).as_ref()),
             line["resigns"] == true,
         );
         if actual != kafka {

@@ -66,7 +66,7 @@ pub(crate) fn versions(rules: &Rules, api_key: i16) -> Option<RangeInclusive<i16
     raft_versions.or_else(|| controller_api_versions(rules.release.rule_set().line(), api_key))
 }
 
-pub(crate) fn check(rules: &Rules, prefix: RequestPrefix) -> Result<(), Rejection> {
+pub(crate) fn check_served(rules: &Rules, prefix: RequestPrefix) -> Result<(), Rejection> {
     let RequestPrefix {
         api_key, version, ..
     } = prefix;
@@ -81,7 +81,8 @@ pub(crate) fn api_versions_layout(version: i16) -> Layout {
     Layout::for_version(version, api.first_flexible_version())
 }
 
-pub(crate) fn api_versions(
+/// Builds the response frame for an `ApiVersions` request. `Mode::Kafka` validates it as Kafka does; `Mode::Strict` as kraftsim 0.1.1 did.
+pub(crate) fn api_versions_response(
     node: &Node,
     mode: Mode,
     prefix: RequestPrefix,
@@ -89,7 +90,8 @@ pub(crate) fn api_versions(
 ) -> Result<Bytes, Rejection> {
     let rules = node.rules();
     let layout = api_versions_layout(prefix.version);
-    if check(rules, prefix).is_err() && (mode == Mode::Strict || lenient::has_header(frame, layout))
+    if check_served(rules, prefix).is_err()
+        && (mode == Mode::Strict || lenient::has_header(frame, layout))
     {
         // Respond in version 0 with the supported range, so that a newer client can retry (KIP-511).
         let supported_range = served_apis(rules).filter(|(key, _)| *key == prefix.api_key);

@@ -13,7 +13,7 @@ use records::wire::{Layout, message};
 use crate::io::Rejection;
 use crate::lenient::NormalizedRequest;
 
-/// The last version of `Fetch` without topic ids. Raft compares the id, so it refuses such a request.
+/// The last version of `Fetch` without topic ids. Raft identifies the metadata topic by id, so it refuses this version and older ones.
 const LAST_FETCH_BY_NAME: i16 = 12;
 /// The valid security protocol ids, from `PLAINTEXT` to `SASL_SSL`.
 const SECURITY_PROTOCOLS: std::ops::RangeInclusive<i16> = 0..=3;
@@ -73,12 +73,13 @@ pub(crate) fn wrong_partition_response(
     let Some(Api::Raft(api)) = Api::from_code(prefix.api_key) else {
         return Ok(None);
     };
-    let field = match decoded.as_ref().map(|frame| &frame.message) {
+    let invalid_field = match decoded.as_ref().map(|frame| &frame.message) {
         Err(DecodeError::Content { field, .. }) if field.contains(".topics") => field.as_str(),
         Ok(Message::Request(Request::Fetch(_))) if prefix.version <= LAST_FETCH_BY_NAME => "",
         _ => return Ok(None),
     };
-    let has_wrong_count = field.ends_with(".topics") || field.ends_with(".partitions");
+    let has_wrong_count =
+        invalid_field.ends_with(".topics") || invalid_field.ends_with(".partitions");
     let error = match api {
         ApiKey::DescribeQuorum => return unknown_partitions_response(prefix, frame).map(Some),
         _ if cluster_id
@@ -157,7 +158,7 @@ pub(crate) fn validation_error(
     }
 }
 
-/// Refuses an ACL request, because a live node has no authorizer. An `UNKNOWN` enum code makes the request malformed, as in
+/// Refuses an ACL request, because this server has no authorizer. An `UNKNOWN` enum code makes the request malformed, as in
 /// `4.4:clients/…/CreateAclsRequest.java` and `DeleteAclsRequest.java`.
 fn acl_error(
     mut codes: impl Iterator<Item = i8>,

@@ -26,7 +26,7 @@ pub(crate) struct Client {
     last_conn_id: u64,
 }
 
-/// The key of a connection. Registrations have their own connection, so that they never delay a fetch.
+/// Identifies a connection. Controller registrations (`is_raft` is false) have their own connection, so that they never delay a fetch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Target {
     address: Address,
@@ -133,7 +133,7 @@ impl Client {
             return;
         };
         if connection.versions.is_none() {
-            connection.versions = handshake_response(frame);
+            connection.versions = decode_handshake(frame);
             if connection.versions.is_some() {
                 return connection.flush(node, now, conn_id, step);
             }
@@ -188,11 +188,13 @@ fn resolve_target(node: &Node, to: &Destination) -> Option<Target> {
                 is_raft: false,
             })
         }
+        // A response uses the connection of its request.
         Destination::Answer { .. } => None,
     }
 }
 
-fn handshake_response(frame: &Bytes) -> Option<Vec<ApiVersionData>> {
+/// The API versions that the peer supports; `None` if the frame is not a successful `ApiVersions` response.
+fn decode_handshake(frame: &Bytes) -> Option<Vec<ApiVersionData>> {
     let root = Path::Root("response");
     let layout = apis::api_versions_layout(HANDSHAKE_VERSION);
     let mut input = Reader::shared(frame, 0);

@@ -10,8 +10,8 @@ use records::wire::{Layout, message};
 use crate::io::{Mode, Rejection};
 
 pub(crate) const API_KEY: i16 = 60;
-const BROKERS: i8 = 1;
-const CONTROLLERS: i8 = 2;
+const BROKER_ENDPOINT: i8 = 1;
+const CONTROLLER_ENDPOINT: i8 = 2;
 /// The bit mask of the cluster operations allowed without an authorizer: `CREATE`, and `ALTER` to `IDEMPOTENT_WRITE`.
 const ALL_OPERATIONS: i32 = 0b1_1111_1010_0000;
 
@@ -19,7 +19,7 @@ message! {
     /// The request of `DESCRIBE_CLUSTER`.
     pub struct DescribeClusterRequest {
         include_authorized_operations: bool = "includeClusterAuthorizedOperations", since 0;
-        endpoint_type: i8 = "endpointType", since 1, default BROKERS;
+        endpoint_type: i8 = "endpointType", since 1, default BROKER_ENDPOINT;
         include_fenced_brokers: bool = "includeFencedBrokers", since 2;
     }
 
@@ -28,7 +28,7 @@ message! {
         throttle_time_ms: i32 = "throttleTimeMs", since 0;
         error_code: Errors = "errorCode", since 0;
         error_message: Option<String> = "errorMessage", since 0;
-        endpoint_type: i8 = "endpointType", since 1, default BROKERS;
+        endpoint_type: i8 = "endpointType", since 1, default BROKER_ENDPOINT;
         cluster_id: String = "clusterId", since 0;
         controller_id: i32 = "controllerId", since 0, default -1;
         nodes: Vec<DescribedNode> = "brokers", since 0;
@@ -70,18 +70,18 @@ pub(crate) fn describe(
                 "this controller knows no metadata.version in which controllers register",
             )
         }
-        CONTROLLERS if request.include_authorized_operations && mode == Mode::Kafka => {
+        CONTROLLER_ENDPOINT if request.include_authorized_operations && mode == Mode::Kafka => {
             DescribeClusterResponse {
                 authorized_operations: ALL_OPERATIONS,
-                ..controllers(node)
+                ..describe_controllers(node)
             }
         }
-        CONTROLLERS => controllers(node),
-        BROKERS if prefix.version == 0 => error_response(
+        CONTROLLER_ENDPOINT => describe_controllers(node),
+        BROKER_ENDPOINT if prefix.version == 0 => error_response(
             Errors::INVALID_REQUEST,
             "this is a controller, not a broker",
         ),
-        BROKERS => error_response(
+        BROKER_ENDPOINT => error_response(
             Errors::MISMATCHED_ENDPOINT_TYPE,
             "this is a controller, not a broker",
         ),
@@ -93,7 +93,7 @@ pub(crate) fn describe(
     Ok(prefix.response(&response, layout)?)
 }
 
-fn controllers(node: &Node) -> DescribeClusterResponse {
+fn describe_controllers(node: &Node) -> DescribeClusterResponse {
     let listener = node.config().controller_listener();
     let registered = node.image().cluster().controllers();
     let nodes = registered.filter_map(|controller| {
@@ -114,7 +114,7 @@ fn controllers(node: &Node) -> DescribeClusterResponse {
         .leader()
         .filter(|leader| nodes.iter().any(|node| node.id == leader.0));
     DescribeClusterResponse {
-        endpoint_type: CONTROLLERS,
+        endpoint_type: CONTROLLER_ENDPOINT,
         cluster_id: node.replica().config().cluster_id.to_string(),
         controller_id: leader.map_or(-1, |leader| leader.0),
         nodes,

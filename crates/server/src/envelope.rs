@@ -17,7 +17,7 @@ use crate::lenient;
 pub(crate) const API_KEY: i16 = 58;
 /// The API keys of Kafka 4.4. Keys 4 to 7 were for `ZooKeeper` clusters.
 const KAFKA_APIS: [RangeInclusive<i16>; 2] = [0..=3, 8..=94];
-/// `AlterConfigs`, three APIs of delegation tokens, and `ListPartitionReassignments`.
+/// `AlterConfigs`, the three APIs that create, renew and expire delegation tokens, and `ListPartitionReassignments`.
 const FORWARDABLE_BUT_NOT_SERVED: [i16; 5] = [33, 38, 39, 40, 46];
 
 message! {
@@ -49,6 +49,7 @@ pub(crate) fn decode(frame: &Bytes) -> Result<EnvelopeRequest, Rejection> {
 impl EnvelopeRequest {
     /// Validates the envelope in the same order as Kafka, without parsing the body of the forwarded request.
     pub(crate) fn check(&self) -> Result<(), Errors> {
+        // A serialized principal begins with its 16-bit version, which must be 0.
         let principal_v0 = self
             .principal
             .as_ref()

@@ -11,14 +11,14 @@ use records::NodeId;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Input {
-    /// A thread of the node handles one event.
+    /// One of the node's simulated Kafka threads handles one event.
     Run(Thread),
     /// Fails the outgoing requests whose deadline has passed.
     Timeout,
     /// A request, with a unique id from the driver. Like Kafka, the driver reads no further request of that connection until it has
     /// the [`Output::Respond`].
     Request(u64, Bytes),
-    /// A frame on the connection of an [`Output::Connect`].
+    /// A response, with the id of the outgoing connection ([`Output::Connect`]) on which it arrived.
     Response(u64, Bytes),
     /// An outgoing connection was refused or lost.
     Disconnected(u64),
@@ -61,7 +61,7 @@ pub enum Output {
     Respond(u64, Result<Bytes, Rejection>),
     /// Open a connection, which has this id from now on.
     Connect(u64, Address),
-    /// Send a request as soon as the connection is open.
+    /// Send a request on the connection with this id, as soon as it is open.
     Send(u64, Bytes),
     Disconnect(u64),
 }

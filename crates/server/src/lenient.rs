@@ -22,8 +22,8 @@ pub(crate) struct NormalizedRequest {
 pub(crate) fn normalize(frame: &Bytes, schema: &StructSchema, layout: Layout) -> NormalizedRequest {
     let mut copier = Copier::new(frame, layout);
     let is_valid = copier
-        .header()
-        .and_then(|()| copier.fields(schema))
+        .copy_header()
+        .and_then(|()| copier.copy_fields(schema))
         .is_some();
     NormalizedRequest {
         frame: if is_valid {
@@ -37,20 +37,20 @@ pub(crate) fn normalize(frame: &Bytes, schema: &StructSchema, layout: Layout) ->
 
 /// Whether the frame begins with a complete header.
 pub(crate) fn has_header(frame: &Bytes, layout: Layout) -> bool {
-    Copier::new(frame, layout).header().is_some()
+    Copier::new(frame, layout).copy_header().is_some()
 }
 
 /// Whether the bytes begin with a complete struct.
 pub(crate) fn has_fields(bytes: &[u8], schema: &StructSchema, layout: Layout) -> bool {
-    Copier::new(bytes, layout).fields(schema).is_some()
+    Copier::new(bytes, layout).copy_fields(schema).is_some()
 }
 
-/// Copies a frame in canonical encoding. Each method copies one value, and returns `None` if it is malformed.
+/// Copies a frame in canonical encoding. Each `copy_` method returns `None` if its input is malformed.
 struct Copier<'a> {
     input: Reader<'a>,
     layout: Layout,
     out: Vec<u8>,
-    last_text: Option<String>,
+    last_string: Option<String>,
     cluster_id: Option<String>,
 }
 
@@ -60,52 +60,52 @@ impl<'a> Copier<'a> {
             input: Reader::new(frame),
             layout,
             out: Vec::new(),
-            last_text: None,
+            last_string: None,
             cluster_id: None,
         }
     }
 
-    fn header(&mut self) -> Option<()> {
+    fn copy_header(&mut self) -> Option<()> {
         self.copy_bytes(PREFIX_BYTES)?;
         // The client id has a plain length even in a flexible header.
-        self.text(Encoding::Plain)?;
-        self.tagged_fields(&[])
+        self.copy_string(Encoding::Plain)?;
+        self.copy_tagged_fields(&[])
     }
 
     fn is_in_version(&self, field: &FieldSchema) -> bool {
         (field.since..=field.until).contains(&self.layout.version)
     }
 
-    fn fields(&mut self, schema: &StructSchema) -> Option<()> {
+    fn copy_fields(&mut self, schema: &StructSchema) -> Option<()> {
         for field in schema.fields {
             if field.tag.is_none() && self.is_in_version(field) {
-                self.field(field)?;
+                self.copy_field(field)?;
             }
         }
-        self.tagged_fields(schema.fields)
+        self.copy_tagged_fields(schema.fields)
     }
 
-    fn field(&mut self, field: &FieldSchema) -> Option<()> {
-        self.value(field.kind)?;
+    fn copy_field(&mut self, field: &FieldSchema) -> Option<()> {
+        self.copy_value(field.kind)?;
         if field.name == "clusterId" {
-            self.cluster_id = self.last_text.take();
+            self.cluster_id = self.last_string.take();
         }
         Some(())
     }
 
-    fn tagged_fields(&mut self, fields: &[FieldSchema]) -> Option<()> {
+    fn copy_tagged_fields(&mut self, fields: &[FieldSchema]) -> Option<()> {
         if self.layout.encoding == Encoding::Plain {
             return Some(());
         }
-        for _ in 0..self.varint()? {
-            let tag = self.varint()?;
+        for _ in 0..self.copy_varint()? {
+            let tag = self.copy_varint()?;
             let size = self.input.uvarint(&ERROR_PATH).ok()?;
             let outer_bytes = std::mem::take(&mut self.out);
             match fields
                 .iter()
                 .find(|field| field.tag == Some(tag) && self.is_in_version(field))
             {
-                Some(field) => self.field(field)?,
+                Some(field) => self.copy_field(field)?,
                 None => self.copy_bytes(size.into())?,
             }
             let content = std::mem::replace(&mut self.out, outer_bytes);
@@ -115,31 +115,35 @@ impl<'a> Copier<'a> {
         Some(())
     }
 
-    fn value(&mut self, kind: FieldKind) -> Option<()> {
+    fn copy_value(&mut self, kind: FieldKind) -> Option<()> {
         match kind {
             FieldKind::Bool | FieldKind::Int8 => self.copy_bytes(1),
             FieldKind::Int16 | FieldKind::Uint16 => self.copy_bytes(2),
             FieldKind::Int32 => self.copy_bytes(4),
             FieldKind::Int64 | FieldKind::Float64 => self.copy_bytes(8),
             FieldKind::Uuid => self.copy_bytes(16),
-            FieldKind::String => self.text(self.layout.encoding),
-            FieldKind::Bytes => self.count().and_then(|count| self.copy_bytes(count.into())),
-            FieldKind::Array(element) => (0..self.count()?).try_for_each(|_| self.value(*element)),
+            FieldKind::String => self.copy_string(self.layout.encoding),
+            FieldKind::Bytes => self
+                .copy_length()
+                .and_then(|count| self.copy_bytes(count.into())),
+            FieldKind::Array(element) => {
+                (0..self.copy_length()?).try_for_each(|_| self.copy_value(*element))
+            }
             FieldKind::Nullable(FieldKind::Struct(schema)) => {
                 self.copy_bytes(1)?;
                 let is_null = self.out.last()?.cast_signed() < 0;
                 if is_null {
                     Some(())
                 } else {
-                    self.fields(schema)
+                    self.copy_fields(schema)
                 }
             }
-            FieldKind::Nullable(kind) => self.value(*kind),
-            FieldKind::Struct(schema) => self.fields(schema),
+            FieldKind::Nullable(kind) => self.copy_value(*kind),
+            FieldKind::Struct(schema) => self.copy_fields(schema),
         }
     }
 
-    fn text(&mut self, encoding: Encoding) -> Option<()> {
+    fn copy_string(&mut self, encoding: Encoding) -> Option<()> {
         let length = match encoding {
             Encoding::Flexible => i64::from(self.input.uvarint(&ERROR_PATH).ok()?) - 1,
             Encoding::Plain => i16::from_be_bytes(self.input.array(&ERROR_PATH).ok()?).into(),
@@ -159,14 +163,14 @@ impl<'a> Copier<'a> {
             Encoding::Plain => self.out.extend(length.to_be_bytes()),
         }
         self.out.extend(text.as_deref().unwrap_or_default().bytes());
-        self.last_text = text.map(Into::into);
+        self.last_string = text.map(Into::into);
         Some(())
     }
 
     /// Copies a length prefix, and returns the number of elements or bytes that follow; 0 for null.
-    fn count(&mut self) -> Option<u32> {
+    fn copy_length(&mut self) -> Option<u32> {
         match self.layout.encoding {
-            Encoding::Flexible => Some(self.varint()?.saturating_sub(1)),
+            Encoding::Flexible => Some(self.copy_varint()?.saturating_sub(1)),
             Encoding::Plain => {
                 let count = i32::from_be_bytes(self.input.array(&ERROR_PATH).ok()?).max(-1);
                 self.out.extend(count.to_be_bytes());
@@ -180,7 +184,7 @@ impl<'a> Copier<'a> {
         Some(())
     }
 
-    fn varint(&mut self) -> Option<u32> {
+    fn copy_varint(&mut self) -> Option<u32> {
         let value = self.input.uvarint(&ERROR_PATH).ok()?;
         self.write_varint(value);
         Some(value)

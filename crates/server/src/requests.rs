@@ -40,6 +40,7 @@ impl Mode {
 #[derive(Debug)]
 struct PendingRequest {
     prefix: RequestPrefix,
+    /// The header prefix of the enclosing `Envelope` request, if a broker forwarded this request.
     envelope: Option<RequestPrefix>,
     /// The controller request, whose topics and resources the response must echo.
     controller_request: Option<ControllerMessage>,
@@ -96,10 +97,15 @@ impl Requests {
 fn route(node: &Node, mode: Mode, frame: &Bytes) -> Result<Route, Rejection> {
     let prefix = RequestPrefix::decode(frame)?;
     if prefix.api_key == ApiKey::ApiVersions.code() {
-        return apis::api_versions(node, mode, prefix, &mode.normalize(prefix, frame).frame)
-            .map(Route::Respond);
+        return apis::api_versions_response(
+            node,
+            mode,
+            prefix,
+            &mode.normalize(prefix, frame).frame,
+        )
+        .map(Route::Respond);
     }
-    apis::check(node.rules(), prefix)?;
+    apis::check_served(node.rules(), prefix)?;
     let request = mode.normalize(prefix, frame);
     match prefix.api_key {
         cluster::API_KEY => {
@@ -123,7 +129,7 @@ fn route_envelope(
         Mode::Strict => Errors::INVALID_REQUEST,
     };
     let prefix = RequestPrefix::decode(&envelope.request).map_err(|_| parse_error)?;
-    apis::check(node.rules(), prefix).map_err(|_| Errors::UNSUPPORTED_VERSION)?;
+    apis::check_served(node.rules(), prefix).map_err(|_| Errors::UNSUPPORTED_VERSION)?;
     if !envelope::is_forwardable(prefix.api_key) {
         return Err(Errors::INVALID_REQUEST);
     }
@@ -159,13 +165,13 @@ fn route_request(
         && body.cluster_id != *node.replica().config().cluster_id
     {
         return pending
-            .error(Errors::INCONSISTENT_CLUSTER_ID, "")
+            .error_response(Errors::INCONSISTENT_CLUSTER_ID, "")
             .map(Route::Respond);
     }
     if mode == Mode::Kafka
         && let Some((error, text)) = checks::validation_error(node, &message)?
     {
-        return pending.error(error, text).map(Route::Respond);
+        return pending.error_response(error, text).map(Route::Respond);
     }
     match transit::from_wire_message(prefix.correlation_id, message) {
         Ok(payload) => Ok(Route::ToNode(Box::new((pending, payload)))),
@@ -173,7 +179,7 @@ fn route_request(
             tracing::warn!(api_key = prefix.api_key, "refuses a request: {unmodelled}");
             let text = format!("kraftsim live: {unmodelled}");
             pending
-                .error(Errors::INVALID_REQUEST, &text)
+                .error_response(Errors::INVALID_REQUEST, &text)
                 .map(Route::Respond)
         }
     }
@@ -207,7 +213,7 @@ impl PendingRequest {
             Payload::ControllerReply {
                 outcome: Ok(result),
                 ..
-            } => self.frame(
+            } => self.encode_response(
                 self.controller_request
                     .as_ref()
                     .and_then(|controller_request| controller_request.response(result))
@@ -216,21 +222,23 @@ impl PendingRequest {
             Payload::ControllerReply {
                 outcome: Err(error),
                 ..
-            } => self.error(error_code(error), &error.to_string()),
-            _ => self.frame(transit::to_wire_message(payload).map(|(_, message)| message)),
+            } => self.error_response(error_code(error), &error.to_string()),
+            _ => {
+                self.encode_response(transit::to_wire_message(payload).map(|(_, message)| message))
+            }
         }
     }
 
-    fn error(&self, code: Errors, message: &str) -> Result<Bytes, Rejection> {
+    fn error_response(&self, code: Errors, message: &str) -> Result<Bytes, Rejection> {
         if self.prefix.api_key == Api::ControllerRegistration.code() {
             let response = ControllerRegistrationResponse {
                 error_code: code,
                 error_message: Some(message.to_owned()),
                 ..ControllerRegistrationResponse::default()
             };
-            return self.frame(Some(Message::ControllerRegistrationResponse(response)));
+            return self.encode_response(Some(Message::ControllerRegistrationResponse(response)));
         }
-        self.frame(
+        self.encode_response(
             self.controller_request
                 .as_ref()
                 .and_then(|controller_request| {
@@ -244,7 +252,7 @@ impl PendingRequest {
         )
     }
 
-    fn frame(&self, message: Option<Message>) -> Result<Bytes, Rejection> {
+    fn encode_response(&self, message: Option<Message>) -> Result<Bytes, Rejection> {
         let message = message.expect("the node replies in the API of the request");
         let frame =
             transit::response_frame(self.prefix.version, self.prefix.correlation_id, message)?;

@@ -18,7 +18,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// A server that responds as in kraftsim 0.1.1, so that the recordings of that version replay. It refuses some requests that Kafka
+    /// A server that responds as in kraftsim 0.1.1, to replay sessions recorded by that version. It refuses some requests that Kafka
     /// tolerates, and accepts some that Kafka refuses.
     pub fn strict() -> Self {
         Server {
@@ -27,7 +27,7 @@ impl Server {
         }
     }
 
-    /// The next timer-driven input, and when it is due. Threads that are due take turns, so that none starves.
+    /// The next timer-driven input, and when it is due. The node's simulated threads run round-robin, so that none starves.
     pub fn next_due(&self, node: &Node, now: Time) -> (Time, Input) {
         let threads = Thread::ALL
             .into_iter()
@@ -41,7 +41,7 @@ impl Server {
             .expect("a node has threads")
     }
 
-    /// Handles an input. The same inputs at the same times give the same steps.
+    /// Handles an input. The same inputs at the same times give the same results.
     pub fn handle(
         &mut self,
         node: &mut Node,

@@ -5,8 +5,8 @@ use records::metadata::{FeatureLevelRecord, VersionedRecord};
 
 use crate::levels::Levels;
 
-/// Returns the records: `metadata.version` first, then every other feature with a level above 0, sorted by name. kraft.version is not
-/// included, because control records contain it.
+/// Returns the records: `metadata.version` first, then every other feature with a level above 0, sorted by name. `kraft.version` is
+/// omitted, because it is stored in a Raft control record instead.
 pub(crate) fn from_levels(levels: &Levels) -> Vec<VersionedRecord> {
     let others = levels
         .iter()

@@ -1,4 +1,4 @@
-//! Error messages in the wording of earlier kraftsim releases, which stored scenario transcripts depend on.
+//! Error messages in the wording of earlier kraftsim releases, which the expected outputs (transcripts) in scenario files contain.
 
 pub use crate::ValueSource as Draws;
 use crate::dynamic_voters::DynamicVotersError::{DuplicateId, InvalidNumber};

@@ -39,7 +39,7 @@ impl DirectoryScan {
             .map(|(directory, _)| directory.as_str())
     }
 
-    /// Checks that every readable file belongs to this cluster and node, and has its own directory id.
+    /// Checks that every readable file belongs to this cluster and node, and has a unique, non-reserved directory id.
     pub(crate) fn check(&self, cluster_id: &str, node_id: NodeId) -> Result<(), ValidationError> {
         let mut directories_by_id: BTreeMap<Uuid, &str> = BTreeMap::new();
         for (directory, meta) in &self.formatted {
@@ -92,9 +92,9 @@ impl DirectoryScan {
     /// Fails if every directory has an unreadable `meta.properties`.
     pub(crate) fn check_usable(&self) -> Result<(), ValidationError> {
         match self.unreadable.first() {
-            Some((_, first)) if self.unformatted.is_empty() && self.formatted.is_empty() => {
+            Some((_, reason)) if self.unformatted.is_empty() && self.formatted.is_empty() => {
                 Err(ValidationError::NoUsableDirectory {
-                    first: first.clone(),
+                    first: reason.clone(),
                 })
             }
             _ => Ok(()),

@@ -32,7 +32,7 @@ impl DynamicVoter {
     }
 }
 
-/// The first voters of a dynamic quorum, sorted by node id. There is at least one.
+/// The initial voters of a dynamic quorum, sorted by node id. There is at least one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DynamicVoters(BTreeMap<NodeId, DynamicVoter>);
 
@@ -43,7 +43,7 @@ pub enum DynamicVotersError {
     Empty,
     #[error("node {id} appears twice among the voters: give each id once")]
     DuplicateId { id: NodeId },
-    /// The `field` of an item, its node id or its port, has an invalid value.
+    /// The node id or the port of the voter `input` is not a valid number. `field` names which of the two.
     #[error("voter `{input}`: `{value}` is not a {field}; expected ID@HOST:PORT:DIRECTORY-ID")]
     InvalidNumber {
         input: String,

@@ -5,7 +5,7 @@ use disk::DiskError;
 use crate::dynamic_voters::DynamicVotersError;
 use crate::scram::ScramError;
 
-/// Why formatting is refused. The release's kafka-storage refuses for the same reason. Nothing has been written.
+/// Why formatting is refused, as by `kafka-storage` of the simulated Kafka release. Nothing has been written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ValidationError {
     #[error(
@@ -19,7 +19,7 @@ pub enum ValidationError {
          leave the line out"
     )]
     NoMetadataDirectory,
-    /// The voters are static, but there is an option for a dynamic quorum.
+    /// The configuration has static voters, but the command-line option `flag` requests a dynamic quorum.
     #[error(
         "controller.quorum.voters is set, so the quorum is static, but {flag} makes a dynamic one: leave {flag} out, \
          or set controller.quorum.bootstrap.servers instead of controller.quorum.voters"
@@ -28,7 +28,6 @@ pub enum ValidationError {
     /// The node is a controller of a dynamic quorum, but no option specifies the initial voters.
     #[error("{}", no_quorum_flag_message("know"))]
     NoQuorumFlag,
-    /// A broker cannot be the only voter.
     #[error(
         "--standalone makes this node the only voter, but process.roles has no controller: leave it out"
     )]
@@ -45,7 +44,6 @@ pub enum ValidationError {
     UnknownVersion {
         /// The requested version, with its option or key.
         found: String,
-        /// The known versions.
         expected: String,
     },
     #[error(
@@ -54,7 +52,6 @@ pub enum ValidationError {
     )]
     UnstableVersion {
         found: &'static str,
-        /// The newest production version.
         newest: &'static str,
     },
     #[error(
@@ -62,7 +59,6 @@ pub enum ValidationError {
     )]
     VersionTooOld {
         found: &'static str,
-        /// The oldest allowed version.
         minimum: &'static str,
     },
     #[error(
@@ -81,7 +77,6 @@ pub enum ValidationError {
     FeatureLevel {
         name: String,
         found: i16,
-        /// The allowed levels.
         expected: String,
     },
     /// The level requires a higher level of another feature.
@@ -93,10 +88,8 @@ pub enum ValidationError {
         min_level: i16,
         found: i16,
     },
-    /// A dynamic quorum cannot have kraft.version 0.
     #[error("kraft.version 0 was requested, but {DYNAMIC_QUORUM_HINT}")]
     DynamicQuorumVersionMismatch,
-    /// A quorum with static voters cannot have kraft.version 1.
     #[error("kraft.version {level} was requested, but {STATIC_QUORUM_HINT}")]
     StaticQuorumVersionMismatch { level: i16 },
     #[error(
@@ -111,10 +104,8 @@ pub enum ValidationError {
     BatchTooLarge {
         /// Size of the batch of bootstrap records, in bytes.
         found: usize,
-        /// Maximum size in bytes.
         limit: usize,
     },
-    /// A directory already has a `meta.properties`.
     #[error(
         "{directory} is formatted already: add --ignore-formatted to leave it as it is and format the others"
     )]
@@ -127,9 +118,7 @@ pub enum ValidationError {
         file: String,
         /// `cluster.id` or `node.id`.
         key: &'static str,
-        /// The requested value.
         expected: String,
-        /// The value in the file.
         found: String,
         /// The kind of id, for the message: `cluster` or `node`.
         owner: &'static str,
@@ -160,7 +149,7 @@ pub enum ValidationError {
         "none of the directories can be formatted: the meta.properties of every one is unreadable ({first})"
     )]
     NoUsableDirectory {
-        /// The problem of the first directory.
+        /// Why the first directory's `meta.properties` is unreadable.
         first: String,
     },
 }
@@ -172,7 +161,7 @@ pub enum FormatError {
     #[error(transparent)]
     Refused(#[from] ValidationError),
     /// The disk failed, or the process crashed during a disk operation. Some directories may be incomplete. A directory
-    /// without `meta.properties` counts as unformatted.
+    /// without `meta.properties` is treated as unformatted.
     #[error(transparent)]
     Disk(#[from] DiskError),
 }

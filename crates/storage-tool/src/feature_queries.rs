@@ -1,4 +1,4 @@
-//! `version-mapping` and `feature-dependencies`: queries of the release's feature tables.
+//! The `kafka-storage` commands `version-mapping` and `feature-dependencies`, which query the feature table of a Kafka release.
 
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::Rules;
@@ -15,12 +15,7 @@ pub enum FeatureQueryError {
         command: &'static str,
     },
     #[error("unknown release version {found}: expected one of {expected}")]
-    UnknownVersion {
-        found: String,
-        /// The known versions.
-        expected: String,
-    },
-    /// The argument is not of the form `NAME=LEVEL`.
+    UnknownVersion { found: String, expected: String },
     #[error("{found}: expected NAME=LEVEL with a number of 16 bits, such as group.version=1")]
     Syntax { found: String },
     /// The release does not know this level of metadata.version.
@@ -31,11 +26,7 @@ pub enum FeatureQueryError {
         highest: MetadataVersion,
     },
     #[error("unknown feature {found}: this release has {expected}")]
-    UnknownFeature {
-        found: String,
-        /// The known features.
-        expected: String,
-    },
+    UnknownFeature { found: String, expected: String },
     #[error("{name}={found}: the levels of this feature are {lowest} to {highest}")]
     UnknownFeatureLevel {
         name: &'static str,
@@ -51,7 +42,7 @@ pub struct VersionMapping {
     /// The requested release version.
     pub release_version: String,
     pub metadata_version: MetadataVersion,
-    /// The other features with their default levels, in the order of the release.
+    /// The other features with their default levels, in the order of the release's feature table.
     pub features: Vec<(&'static str, i16)>,
 }
 

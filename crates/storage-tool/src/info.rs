@@ -1,4 +1,4 @@
-//! `info`: shows the content of the configured directories, and their problems.
+//! `kafka-storage info`: shows the content of the configured directories, and their problems.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::directory_scan::{MetaFile, read_meta};
 pub struct DirectoryInfo {
     /// The existing directories, sorted.
     pub directories: Vec<String>,
-    /// The content of the first readable `meta.properties`, by key.
+    /// The content of the first readable `meta.properties`, by key; `None` if no directory has one.
     pub metadata: Option<BTreeMap<&'static str, String>>,
     /// The problems in the order in which they were found. If there are any, the tool exits with status 1.
     pub problems: Vec<String>,
@@ -36,7 +36,7 @@ pub fn info(config: &ServerConfig, disk: &mut impl Disk) -> Result<DirectoryInfo
             }
             Err(DiskError::Crash) => return Err(DiskError::Crash),
             Err(DiskError::Failed { reason, .. }) => {
-                // `size` returns `None` for a directory. A directory that cannot be listed still counts as found.
+                // `size` returns `None` for a directory. A directory that cannot be listed is still reported as existing.
                 let problem = match disk.size(&directory) {
                     Ok(None) => {
                         info.directories.push(directory.clone());

@@ -13,7 +13,7 @@ use releases::storage::{FormatKRaftVersion, FormatOptions};
 use crate::{QuorumFlag, ValidationError};
 
 /// The level of metadata.version 3.9-IV0, on which kraft.version 1 depends in some releases.
-const KRAFT_VERSION_1_SINCE: i16 = 21;
+const METADATA_VERSION_3_9_IV0: i16 = 21;
 
 /// Levels by feature name, including `metadata.version` and `kraft.version`.
 pub(crate) type Levels = BTreeMap<String, i16>;
@@ -102,7 +102,7 @@ fn kraft_version(
     }
 }
 
-/// Checks that a level exists, can be used, and has its dependencies.
+/// Checks that the level of `feature` in `levels` exists, is stable (unless unstable ones are enabled), and has its dependencies met.
 fn check_level(
     rules: &Rules,
     feature: &'static Feature,
@@ -156,9 +156,11 @@ pub(crate) fn dependencies(
     level: &FeatureLevel,
 ) -> Vec<(&'static str, i16)> {
     let mut requirements = level.dependencies.to_vec();
-    let needs_version = rules.storage.kraft_version != FormatKRaftVersion::WithoutStaticVoters;
-    if needs_version && feature.name == KRAFT_VERSION && level.level == 1 {
-        requirements.push((METADATA_VERSION, KRAFT_VERSION_1_SINCE));
+    // The releases that derive kraft.version from a command-line flag have a dependency on metadata.version.
+    let needs_metadata_version =
+        rules.storage.kraft_version != FormatKRaftVersion::WithoutStaticVoters;
+    if needs_metadata_version && feature.name == KRAFT_VERSION && level.level == 1 {
+        requirements.push((METADATA_VERSION, METADATA_VERSION_3_9_IV0));
     }
     requirements
 }

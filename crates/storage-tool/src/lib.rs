@@ -1,8 +1,8 @@
 //! Implements the kafka-storage commands of each Kafka release: format, info, random-uuid, version-mapping and
 //! feature-dependencies.
 //!
-//! [`plan`] checks a request with the rules of a release. It also makes all random choices and reads everything that
-//! it needs. [`FormatPlan::write`] then does the same disk operations as Kafka, in the same order and with the same
+//! [`plan`] validates the options as the chosen release would, generates the directory ids and salts, and reads the
+//! directories. [`FormatPlan::write`] then does the same disk operations as Kafka, in the same order and with the same
 //! bytes. Real and simulated directories use the same code, because the disk is a trait. [`ValueSource`] likewise abstracts
 //! random values and times.
 //!

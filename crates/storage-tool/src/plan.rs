@@ -29,7 +29,7 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DirectoryKind {
     Data,
-    /// The metadata log directory of a node that knows its voters only from the configuration.
+    /// The metadata log directory of a node that is formatted without initial voters.
     Metadata,
     /// The metadata log directory of a voter in a dynamic quorum.
     DynamicVoter,
@@ -52,7 +52,6 @@ impl DirectoryKind {
 /// One directory that will be formatted.
 #[derive(Clone, Debug)]
 pub struct PlannedDirectory {
-    /// The configured path.
     pub path: String,
     pub kind: DirectoryKind,
     /// The future content of its `meta.properties`.
@@ -115,6 +114,7 @@ impl FormatPlan {
 }
 
 fn build_voters_record(rules: &Rules, voters: &DynamicVoters, listener_name: &str) -> VotersRecord {
+    // `mutant!` guards a deliberate bug for mutation testing; it is `false` in normal builds.
     let mut record = voters_record(voters, listener_name);
     if mutant!(rules, FormatLosesAVoter) && record.voters.len() > 1 {
         record.voters.pop();
@@ -139,14 +139,15 @@ pub fn plan(
     }
     // The checks are in Kafka's order, so that the same error is found first.
     let named_version = version::by_name(rules, config, request.release_version.as_deref())?;
+    // A safeguard is a fix that some Kafka releases lack. Without this one, `--feature` is silently ignored.
     let features = match rules.safeguards.features_are_written {
         Safeguard::Present => request.features.as_slice(),
         Safeguard::Missing => &[],
     };
     let requested = levels::parse_requested(features)?;
     let voters = initial_voters(rules, config, &request.quorum, values)?;
-    let level = requested.get(METADATA_VERSION).copied();
-    let version = version::choose(rules, config, named_version, level)?;
+    let requested_version_level = requested.get(METADATA_VERSION).copied();
+    let version = version::choose(rules, config, named_version, requested_version_level)?;
     let levels = levels::effective_levels(rules, config, &request.quorum, version, &requested)?;
     check_log_dirs(rules, config, version)?;
     version::check_bootstrap(rules, version)?;
@@ -158,7 +159,7 @@ pub fn plan(
         bootstrap_records.reverse();
     }
     if rules.safeguards.scram_is_written.is_present() {
-        bootstrap_records.extend(credentials(rules, version, &request.scram, values)?);
+        bootstrap_records.extend(scram_records(rules, version, &request.scram, values)?);
     }
     let is_controller = config.has_role(ProcessRole::Controller);
     check_size(rules, is_controller, &bootstrap_records)?;
@@ -318,7 +319,7 @@ fn standalone_voter(
         })
 }
 
-fn credentials(
+fn scram_records(
     rules: &Rules,
     version: &MetadataVersionInfo,
     arguments: &[String],

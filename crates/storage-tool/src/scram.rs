@@ -73,10 +73,9 @@ impl std::fmt::Debug for ScramArgument {
     }
 }
 
-/// Why an `--add-scram` argument is refused. None of these errors contains a secret.
+/// Why an `--add-scram` argument is refused. A *part* is one `key=value` pair in its brackets. No error contains a secret.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ScramError {
-    /// The argument does not have the form `MECHANISM=[…]`.
     #[error("--add-scram: expected MECHANISM=[name=…,…], but {problem}")]
     Syntax { problem: &'static str },
     #[error("--add-scram: unknown mechanism `{found}`: expected SCRAM-SHA-256 or SCRAM-SHA-512")]
@@ -96,7 +95,6 @@ pub enum ScramError {
         "--add-scram: an unknown part: expected name, salt, iterations, password or saltedpassword"
     )]
     UnknownPart,
-    /// The number of iterations is too low or too high.
     #[error("--add-scram: {found} iterations for {name}: expected {} to {}", ITERATIONS.start(), ITERATIONS.end())]
     Iterations {
         /// Name of the user.
@@ -124,13 +122,13 @@ impl ScramArgument {
         let parts = parts
             .strip_suffix(']')
             .ok_or(syntax_error("it does not end with `]`"))?;
-        let mut parts = split(parts)?;
+        let mut parts = split_parts(parts)?;
         let name = parts
             .remove("name")
             .ok_or(missing_part("name", "a credential is someone's"))?;
         let salt = parts
             .remove("salt")
-            .map(|salt| decode("salt", &salt))
+            .map(|salt| decode_base64("salt", &salt))
             .transpose()?;
         let iterations = match parts.remove("iterations") {
             Some(text) => text.parse().map_err(|_| ScramError::Unreadable {
@@ -139,7 +137,7 @@ impl ScramArgument {
             })?,
             None => DEFAULT_ITERATIONS,
         };
-        let secret = secret(&mut parts, salt.is_some())?;
+        let secret = take_secret(&mut parts, salt.is_some())?;
         if !parts.is_empty() {
             return Err(ScramError::UnknownPart);
         }
@@ -199,7 +197,7 @@ impl ScramArgument {
 
 /// Splits comma-separated `name=value` parts into a map. If a name appears several times, the last one applies. Quotation marks around a
 /// value are removed.
-fn split(parts: &str) -> Result<BTreeMap<String, String>, ScramError> {
+fn split_parts(parts: &str) -> Result<BTreeMap<String, String>, ScramError> {
     let mut values = BTreeMap::new();
     // Java's `split` removes empty parts at the end, but keeps all others.
     for part in parts.trim_end_matches(',').split(',') {
@@ -214,7 +212,7 @@ fn split(parts: &str) -> Result<BTreeMap<String, String>, ScramError> {
     Ok(values)
 }
 
-fn secret(parts: &mut BTreeMap<String, String>, has_salt: bool) -> Result<Secret, ScramError> {
+fn take_secret(parts: &mut BTreeMap<String, String>, has_salt: bool) -> Result<Secret, ScramError> {
     let salted = parts.remove("saltedpassword");
     if let Some(password) = parts.remove("password") {
         if password.is_empty() {
@@ -227,7 +225,7 @@ fn secret(parts: &mut BTreeMap<String, String>, has_salt: bool) -> Result<Secret
     if !has_salt {
         return Err(missing_part("salt", "saltedpassword was made with one"));
     }
-    let bytes = decode("saltedpassword", &salted)?;
+    let bytes = decode_base64("saltedpassword", &salted)?;
     if bytes.is_empty() {
         return Err(missing_part("saltedpassword", "it is empty"));
     }
@@ -238,7 +236,7 @@ fn missing_part(part: &'static str, reason: &'static str) -> ScramError {
     ScramError::Missing { part, reason }
 }
 
-fn decode(part: &'static str, text: &str) -> Result<Vec<u8>, ScramError> {
+fn decode_base64(part: &'static str, text: &str) -> Result<Vec<u8>, ScramError> {
     BASE64.decode(text).map_err(|_| ScramError::Unreadable {
         part,
         expected: "base64",

@@ -75,7 +75,7 @@ pub fn salt_text(random: [u8; 17]) -> Vec<u8> {
     digits
 }
 
-/// Returns preset directory ids and timestamps first, and then falls back to `D`.
+/// Returns preset directory ids and timestamps first, and then falls back to the source `D`.
 #[derive(Clone, Debug)]
 pub struct PresetValues<D> {
     ids_by_path: BTreeMap<String, Uuid>,
@@ -97,12 +97,12 @@ impl<D: ValueSource> PresetValues<D> {
         }
     }
 
-    /// Sets the id of one directory.
+    /// Sets the id of the directory at `path`.
     pub fn set_directory_id(&mut self, path: &str, id: Uuid) {
         self.ids_by_path.insert(path.to_owned(), id);
     }
 
-    /// Sets the id of the next directory without a preset id. With `--standalone`, the metadata directory comes first,
+    /// Queues an id for the next directory that has none set by path. With `--standalone`, the metadata directory comes first,
     /// and the others follow in ascending order.
     pub fn push_directory_id(&mut self, id: Uuid) {
         self.ids.push_back(id);

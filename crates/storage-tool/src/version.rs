@@ -9,7 +9,7 @@ use releases::storage::{DefaultReleaseVersion, UnknownReleaseVersion};
 
 use crate::ValidationError;
 
-/// The name of a version in this release.
+/// The name of a metadata.version, such as `4.0-IV3`; `unknown` if `table` does not have it.
 pub(crate) fn name_of(table: &'static FeatureTable, version: MetadataVersion) -> &'static str {
     table
         .metadata_version(version)
@@ -51,6 +51,7 @@ pub(crate) fn choose(
 ) -> Result<&'static MetadataVersionInfo, ValidationError> {
     let table = rules.features;
     let unstable = config.unstable_feature_versions;
+    // In these older releases, `--feature` overrides a named version, and the default is never an unstable version.
     let uses_legacy_defaults = rules.storage.default_release_version
         == DefaultReleaseVersion::InterBrokerProtocolOrProduction;
     let named_version = named_version.filter(|_| !uses_legacy_defaults || feature_level.is_none());
@@ -106,6 +107,7 @@ fn parse(
         expected,
     };
     match rules.storage.unknown_release_version {
+        // These releases fail with an exception for an unknown name, and do not check stability at this point.
         UnknownReleaseVersion::Unexpected => {
             version.ok_or_else(|| unknown_version(describe_supported(table)))
         }

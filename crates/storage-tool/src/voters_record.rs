@@ -8,6 +8,7 @@ use crate::dynamic_voters::DynamicVoters;
 /// Builds the record, with the voters in the order of Kafka's hash maps. Each has one endpoint, for the first controller listener.
 pub(crate) fn voters_record(voters: &DynamicVoters, listener_name: &str) -> VotersRecord {
     let mut ordered: Vec<_> = voters.iter().collect();
+    // Kafka collects the voters into a `HashMap` and then copies it. Each sort reproduces the iteration order of one map.
     HashTable::new().sort(&mut ordered, |voter| voter.id.0);
     HashTable::copy_of_map(ordered.len()).sort(&mut ordered, |voter| voter.id.0);
     let voters = ordered.into_iter().map(|voter| Voter {

@@ -21,7 +21,7 @@ impl FormatPlan {
     /// Formats the directories one after the other. In each directory, `meta.properties` is written last.
     ///
     /// If the process crashes partway, earlier directories are formatted, and later ones are unchanged. The
-    /// current directory may contain a bootstrap file but no `meta.properties`. It counts as unformatted, and
+    /// current directory may contain a bootstrap file but no `meta.properties`. It is treated as unformatted, and
     /// formatting it again replaces the file. A `.tmp` or `.part` file may remain, but no reader uses it.
     pub fn write(
         &self,

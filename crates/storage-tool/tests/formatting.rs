@@ -1,4 +1,4 @@
-//! Tests formatting in memory: a crash at each disk operation, the KIP-1170 draft, and `info` for the result.
+//! Tests formatting in memory: a crash at each disk operation, refusals, the deletion of `bootstrap.checkpoint`, and `info`.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -65,7 +65,7 @@ struct CrashingDisk<'a> {
 }
 
 impl CrashingDisk<'_> {
-    fn step(&mut self) -> Result<&mut MemDisk, DiskError> {
+    fn charge_op(&mut self) -> Result<&mut MemDisk, DiskError> {
         self.ops_left = self.ops_left.checked_sub(1).ok_or(DiskError::Crash)?;
         Ok(self.inner)
     }
@@ -76,31 +76,31 @@ impl Disk for CrashingDisk<'_> {
         self.inner.list(dir)
     }
     fn create_dir_all(&mut self, dir: &str) -> disk::Result<()> {
-        self.step()?.create_dir_all(dir)
+        self.charge_op()?.create_dir_all(dir)
     }
     fn create(&mut self, path: &str) -> disk::Result<()> {
-        self.step()?.create(path)
+        self.charge_op()?.create(path)
     }
     fn append(&mut self, path: &str, bytes: &Bytes) -> disk::Result<()> {
-        self.step()?.append(path, bytes)
+        self.charge_op()?.append(path, bytes)
     }
     fn sync(&mut self, path: &str) -> disk::Result<()> {
-        self.step()?.sync(path)
+        self.charge_op()?.sync(path)
     }
     fn rename(&mut self, from: &str, to: &str) -> disk::Result<()> {
-        self.step()?.rename(from, to)
+        self.charge_op()?.rename(from, to)
     }
     fn sync_dir(&mut self, dir: &str) -> disk::Result<()> {
-        self.step()?.sync_dir(dir)
+        self.charge_op()?.sync_dir(dir)
     }
     fn truncate(&mut self, path: &str, size: u64) -> disk::Result<()> {
-        self.step()?.truncate(path, size)
+        self.charge_op()?.truncate(path, size)
     }
     fn remove(&mut self, path: &str) -> disk::Result<()> {
-        self.step()?.remove(path)
+        self.charge_op()?.remove(path)
     }
     fn remove_dir(&mut self, dir: &str) -> disk::Result<()> {
-        self.step()?.remove_dir(dir)
+        self.charge_op()?.remove_dir(dir)
     }
     fn read(&mut self, path: &str) -> disk::Result<Bytes> {
         self.inner.read(path)
@@ -112,7 +112,7 @@ impl Disk for CrashingDisk<'_> {
         self.inner.size(path)
     }
     fn set_read_only(&mut self, path: &str) -> disk::Result<()> {
-        self.step()?.set_read_only(path)
+        self.charge_op()?.set_read_only(path)
     }
 }
 
@@ -145,7 +145,7 @@ fn formatting_a_directory_is_crash_atomic() {
                     .size(&format!("{dir}/meta.properties"))
                     .unwrap()
                     .is_some();
-                let files = |all: &[(String, u64)]| -> Vec<(String, u64)> {
+                let files_in_dir = |all: &[(String, u64)]| -> Vec<(String, u64)> {
                     all.iter()
                         .filter(|(path, _)| path.starts_with(dir))
                         .cloned()
@@ -153,8 +153,8 @@ fn formatting_a_directory_is_crash_atomic() {
                 };
                 if formatted {
                     assert_eq!(
-                        files(&finished_files(&mut disk)),
-                        files(&expected),
+                        files_in_dir(&finished_files(&mut disk)),
+                        files_in_dir(&expected),
                         "{release} after {ops_left}"
                     );
                 }
@@ -229,7 +229,7 @@ fn each_directory_has_its_own_kind_and_id() {
 }
 
 #[test]
-fn a_second_call_is_refused_and_writes_nothing() {
+fn formatting_twice_is_refused_and_writes_nothing() {
     let rules = Release::V4_1_2.rules();
     let mut disk = MemDisk::new();
     format(&rules, &mut disk, &standalone()).unwrap();

@@ -1,7 +1,7 @@
 use super::hash::bucket;
 
 const DEFAULT_BUCKETS: usize = 16;
-/// A small table grows if a bucket would contain more entries than this.
+/// A table with fewer than `MIN_BUCKETS_WITH_TREES` buckets grows if a bucket would contain more entries than this.
 const MAX_BUCKET_LEN: usize = 8;
 const MIN_BUCKETS_WITH_TREES: usize = 64;
 
@@ -71,21 +71,21 @@ impl<T> ConcurrentTable<T> {
     /// Splits every bucket into two. The last entries of a bucket that go to the same new bucket keep their order.
     /// The entries before them are inserted at the front one by one, which reverses their order.
     fn double(&mut self) {
-        let half = self.buckets.len();
-        let mut doubled = empty_buckets(half * 2);
+        let new_count = self.buckets.len() * 2;
+        let mut doubled = empty_buckets(new_count);
         for entries in std::mem::take(&mut self.buckets) {
             let Some((last_hash, _)) = entries.last() else {
                 continue;
             };
-            let last_bucket = bucket(*last_hash, half * 2);
+            let last_bucket = bucket(*last_hash, new_count);
             let last_other_index = entries
                 .iter()
-                .rposition(|(hash, _)| bucket(*hash, half * 2) != last_bucket);
+                .rposition(|(hash, _)| bucket(*hash, new_count) != last_bucket);
             let last_run_start = last_other_index.map_or(0, |index| index + 1);
             let mut entries = entries.into_iter();
             let front: Vec<(i32, T)> = entries.by_ref().take(last_run_start).collect();
             for (hash, item) in front.into_iter().rev() {
-                doubled[bucket(hash, half * 2)].push((hash, item));
+                doubled[bucket(hash, new_count)].push((hash, item));
             }
             doubled[last_bucket].extend(entries);
         }

@@ -2,7 +2,7 @@ use super::hash::bucket;
 
 /// Number of buckets of a table that was created without a capacity.
 const DEFAULT_BUCKETS: usize = 16;
-/// A small table doubles its size if a bucket would contain more entries than this.
+/// A table with fewer than `MIN_BUCKETS_WITH_TREES` buckets doubles its size if a bucket would contain more entries than this.
 const MAX_BUCKET_LEN: usize = 8;
 /// In a table with at least this many buckets, a long bucket becomes a tree instead.
 const MIN_BUCKETS_WITH_TREES: usize = 64;

@@ -8,6 +8,7 @@ fn write_file(disk: &mut dyn Disk, path: &str, content: &'static [u8]) {
     disk.append(path, &Bytes::from_static(content)).unwrap();
 }
 
+/// Returns the paths of the files that were read, and a message for each skipped entry.
 fn read_all(disk: &mut dyn Disk, root: &str) -> (Vec<String>, Vec<String>) {
     let contents = read_tree(disk, root, &mut Budget::default(), &mut |_| {
         ReadPolicy::Whole
