@@ -8,7 +8,7 @@ use records::OffsetAndEpoch;
 pub enum Listener {
     Loader,
     Controller,
-    /// A listener that records its events and never writes.
+    /// A passive listener that only records its callbacks and never appends.
     Recorder,
 }
 
@@ -29,7 +29,7 @@ pub enum Callback {
     LoadSnapshot(OffsetAndEpoch),
     /// `handleLoadBootstrap`
     LoadBootstrap(OffsetAndEpoch),
-    /// `handleCommit` of these offsets, both inclusive.
+    /// `handleCommit`, with the first and the last committed offset.
     Commit(i64, i64),
     /// `handleLeaderChange`
     LeaderChange(LeaderAndEpoch),

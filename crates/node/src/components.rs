@@ -10,16 +10,15 @@ use crate::metadata::Metadata;
 pub enum Components {
     /// All components of a controller: the network channel, the metadata loader with its subscribers, and the quorum controller.
     Server,
-    /// A server in a cluster whose brokers are simulated. Every role in `process.roles` runs, and broker sessions expire.
+    /// Like `Server`, but the broker role in `process.roles` also runs, and the controller expires broker sessions.
     AllRoles,
-    /// Only the quorum controller, as in the drivers of Kafka's own tests. The caller acts as the network channel.
+    /// Only the quorum controller, as in Kafka's own unit tests. The caller acts as the network channel.
     /// Raft receives every response, even if its request has already been sent again.
     Controller {
         background_work: BackgroundWork,
         fatal_faults: FaultPolicy,
     },
-    /// A listener that reads its events inside the callback, and never writes. The caller acts as the network
-    /// channel.
+    /// Only a listener that consumes raft events synchronously and never appends. The caller acts as the network channel.
     Recorder,
 }
 

@@ -19,7 +19,7 @@ pub struct NodeConfig {
 pub enum AdvertisedRouting {
     /// An advertised address is reachable only if the node listens on its port.
     WhereItListens,
-    /// Every advertised address is reachable, because a port may be mapped to another one.
+    /// Every advertised address is reachable, as if port forwarding (NAT, Docker) were set up for it.
     AlsoMapped,
 }
 
@@ -37,10 +37,8 @@ pub enum AddressMatch {
 }
 
 impl NodeConfig {
-    /// Derives the node's endpoints from its server configuration.
     pub fn new(server: ServerConfig) -> Self {
-        // This is the address for connections in the simulation. The address in the registration can differ, and
-        // depends on the release.
+        // The simulated network routes by these addresses. Those in the controller registration depend on the release and can differ.
         let listeners = server
             .effective_advertised_controller_listeners(UnadvertisedController::AtItsVoterAddress);
         let endpoints = Endpoints::in_order(listeners.iter().map(|listener| {
@@ -74,7 +72,7 @@ impl NodeConfig {
         }
     }
 
-    /// The batch size set by [`Self::with_small_appends`]; `None` for Kafka's behaviour.
+    /// The records per batch set by [`Self::with_small_appends`]; `None` for Kafka's behaviour.
     pub fn small_appends(&self) -> Option<u32> {
         self.small_appends
     }
@@ -105,8 +103,7 @@ impl NodeConfig {
         self.controller_listener.clone()
     }
 
-    /// Matches `address` against the controller listeners. The node must listen on the port of the
-    /// address. For advertised addresses, see [`AdvertisedRouting`].
+    /// Matches `address` against the controller listeners and, depending on [`AdvertisedRouting`], their advertised addresses.
     pub fn match_address(&self, address: &Address) -> AddressMatch {
         // Raft requests to a broker's listener fail.
         let is_controller = |listener: &&Listener| {

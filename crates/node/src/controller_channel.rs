@@ -42,6 +42,7 @@ pub(crate) struct RequestChannel<T> {
 }
 
 impl<T: Clone> RequestChannel<T> {
+    /// `timeout` limits both the wait for one response and the age up to which a request is retried.
     pub(crate) fn new(timeout: Time) -> Self {
         RequestChannel {
             pending: None,

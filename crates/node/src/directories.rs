@@ -27,12 +27,14 @@ pub enum DirectoryRefusal {
     },
     #[error("the metadata log directory {dir} has an unreadable {FILE_NAME}: {reason}")]
     MetadataDirectoryUnreadable { dir: String, reason: String },
+    /// A cluster id mismatch between directories.
     #[error("{dir}/{FILE_NAME} has cluster.id {found}, the directories before it have {expected}")]
     OtherCluster {
         dir: String,
         expected: String,
         found: String,
     },
+    /// A node id mismatch between a directory and the configuration.
     #[error(
         "{dir}/{FILE_NAME} has node id {found}, but this is node {expected}: configure that node's directory, or remove all data of it"
     )]
@@ -74,7 +76,7 @@ pub(crate) enum DirectoriesError {
     Disk(#[from] DiskError),
 }
 
-/// The `meta.properties` files by directory.
+/// The `meta.properties` files by directory (Kafka's `MetaPropertiesEnsemble`).
 #[derive(Debug, Default)]
 struct Ensemble {
     properties: BTreeMap<String, MetaProperties>,
@@ -84,7 +86,7 @@ struct Ensemble {
     unreadable: BTreeMap<String, String>,
 }
 
-/// Reads and checks the `meta.properties` of every directory. A directory without an id gets one.
+/// Reads and checks the `meta.properties` of every directory. Files without a directory id are rewritten with a new id and `date`.
 ///
 /// Source: `initializeLogDirs` in `4.4:core/…/server/KafkaRaftServer.scala`, `4.4:server-common/…/MetaPropertiesEnsemble.java`.
 pub(crate) fn open(

@@ -1,7 +1,6 @@
 //! The Java exceptions that Kafka logs for fatal faults.
 //!
-//! Each function returns the simple class name of the root cause. It returns `None` if Kafka throws nothing, or if the
-//! exception could be one of several.
+//! Each function returns the unqualified class name of the root cause; `None` if Kafka throws nothing or the class varies.
 
 use disk::{DiskError, Operation, path};
 use image::{ApplyError, LoadingFault, RecordFault};
@@ -161,17 +160,17 @@ pub(crate) fn for_controller(fault: &FatalFault, rules: &Rules) -> Exception {
 
 /// The controller has its own checks, so the same record can raise a different exception than in the loader.
 fn for_replay(error: &ReplayError, rules: &Rules) -> Exception {
-    let is_unknown = |level| {
+    let is_unknown_version = |level| {
         rules
             .features
             .metadata_version(MetadataVersion(level))
             .is_none()
     };
     match error {
-        // The loader fails at the same record. Real Kafka always logs the loader's exception, but may halt before
+        // The loader fails at the same record. Return its exception: Kafka always logs that one, but may halt before
         // it logs the controller's.
         ReplayError::UnsupportedFeatureLevel { name, level, .. }
-            if name == METADATA_VERSION && is_unknown(*level) =>
+            if name == METADATA_VERSION && is_unknown_version(*level) =>
         {
             ILLEGAL_ARGUMENT
         }

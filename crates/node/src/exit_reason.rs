@@ -18,12 +18,12 @@ pub enum ExitReason {
     Directories,
     DiskError,
     DamagedFile,
-    /// A feature level is below the range of the release.
+    /// A feature level is below the range that the Kafka release supports.
     LevelTooOld,
-    /// A feature level is above the range of the release.
+    /// A feature level is above the range that the Kafka release supports.
     LevelTooNew,
     NoMetadataVersion,
-    /// A record does not match the open metadata transaction.
+    /// A record breaks the rules of metadata transactions, such as an end marker without a begin marker.
     Transaction,
     /// A record cannot be applied for another reason.
     Replay,
@@ -41,7 +41,7 @@ pub enum ExitReason {
     PartitionFolders,
     /// A broker's release rejects a config of a topic.
     TopicConfig,
-    /// Real Kafka classes have thrown an exception in this Java method.
+    /// Real Kafka classes have thrown an exception in this Java method. Without a stack trace, this is the exception class.
     Thrown(&'static str),
 }
 
@@ -105,7 +105,7 @@ impl Exit {
     }
 }
 
-/// Omits the exception: state fingerprints hash this output, and the exception has no effect on a run.
+/// Omits the exception: this output is hashed to compare simulation states, and the exception has no effect on a run.
 impl fmt::Debug for Exit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.reason.fmt(f)

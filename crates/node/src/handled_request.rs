@@ -19,14 +19,13 @@ pub struct HandledRequest {
     pub candidate_log: Option<OffsetAndEpoch>,
     /// The candidate, in a request for a vote that is not a pre-vote.
     pub candidate: Option<NodeId>,
-    /// The first error code of the response; `None` while the response is pending.
+    /// The partition error of the response, or else its top-level error; `None` while the response is pending.
     pub error: Option<Errors>,
     /// Whether the response grants a vote.
     pub is_granted: bool,
 }
 
 impl HandledRequest {
-    /// A summary that contains only the API.
     pub fn new(api: ApiKey) -> Self {
         HandledRequest {
             api,
@@ -103,7 +102,7 @@ impl HandledRequest {
 #[derive(Clone, Copy, Default)]
 pub(crate) struct LastHandledRequest(pub(crate) Option<(u64, HandledRequest)>);
 
-/// Omits the request: state fingerprints hash this output, and the request has no effect on the rest of a run.
+/// Omits the request: this output is hashed to compare simulation states, and the request has no effect on the rest of a run.
 impl fmt::Debug for LastHandledRequest {
     fn fmt(&self, _: &mut fmt::Formatter<'_>) -> fmt::Result {
         Ok(())

@@ -43,6 +43,7 @@ impl Node {
             Payload::Controller { number, request } => {
                 self.submit_to_controller(now, requester(RequestId::Controller(number)), *request);
             }
+            // An admin client's `describeFeatures` call.
             Payload::AskForFeatures { number } => {
                 let features = self.finalized_features();
                 let response = Payload::Features { number, features };
@@ -125,7 +126,7 @@ impl Node {
         self.inbound.push_back((now, Inbound::Request(inbound)));
     }
 
-    /// Handles the loss of the connection of `request`. For a raft request, the network channel responds with `error`.
+    /// Handles a request that will get no response. For a raft request, raft receives a synthetic response with `error`.
     pub fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
         match request {
             RequestId::Raft(correlation_id) => {

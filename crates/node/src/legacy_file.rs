@@ -1,4 +1,4 @@
-//! Implements the user-selected behaviours that delete, reject or require the legacy `bootstrap.checkpoint`.
+//! Supports the optional [`Rules`] under which a node deletes, rejects or requires the legacy `bootstrap.checkpoint`.
 //! Its successor is the zero checkpoint, the snapshot at offset 0.
 
 use config::ServerConfig;
@@ -61,9 +61,9 @@ impl DeletionState {
     }
 }
 
-/// Whether the metadata log has records: a segment that begins with a valid batch, or a snapshot other than the zero checkpoint.
+/// Whether the metadata log has a segment that begins with a valid batch, or a complete (frozen) snapshot other than the zero checkpoint.
 /// Must be called before raft opens the log, because a sole voter appends immediately.
-pub(crate) fn has_log(metadata_dir: &str, disk: &mut dyn Disk) -> Result<bool, DiskError> {
+pub(crate) fn log_has_records(metadata_dir: &str, disk: &mut dyn Disk) -> Result<bool, DiskError> {
     let mut entries = disk.list(metadata_dir)?.into_iter();
     if entries.all(|entry| entry.name != METADATA_LOG_DIR_NAME) {
         return Ok(false);

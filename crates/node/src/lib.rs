@@ -1,7 +1,7 @@
 //! One server process: a controller, a broker or both. It consists of the disk, raft, the metadata loader, the quorum controller,
-//! the registration and the [`Broker`], and starts them in Kafka's order.
+//! the controller registration and the [`Broker`], and starts them in Kafka's order.
 //!
-//! This crate does not know other nodes, the network or the simulation. It receives time, disk and random numbers as
+//! This crate does not depend on the network or the simulation. It receives time, disk and random numbers as
 //! arguments, and returns messages as values.
 //!
 //! Start with [`Process`], the interface through which a caller drives a process. [`Node::start`] creates a simulated process from a

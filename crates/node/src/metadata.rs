@@ -11,7 +11,7 @@ use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
 use crate::{Broker, FinalizedFeatures};
 
-/// The metadata loader and the subscribers of its publications.
+/// The metadata loader and the components to which it publishes new images.
 #[derive(Clone, Debug)]
 pub(crate) struct Metadata {
     pub(crate) loader: Loader,
@@ -20,6 +20,7 @@ pub(crate) struct Metadata {
     pub(crate) broker: Option<Box<Broker>>,
     pub(crate) snapshots: Snapshots,
     pub(crate) features: PublishedFeatures,
+    /// The progress of deleting the legacy `bootstrap.checkpoint`.
     pub(crate) deletion: crate::legacy_file::DeletionState,
 }
 
@@ -59,8 +60,8 @@ impl PublishedFeatures {
         if mutant!(rules, UnknownFeaturesAreGuessed) {
             return with_only_metadata_version(rules.features.latest_production);
         }
+        // Before the first image, a release reports either no features (`SaidUnknown`) or its oldest metadata.version (`CalledOldest`).
         match rules.loader.unknown_features {
-            // Before the first image, a release reports either no features or its oldest metadata.version.
             UnknownFeatures::SaidUnknown => FinalizedFeatures::default(),
             UnknownFeatures::CalledOldest => {
                 with_only_metadata_version(rules.features.minimum_supported)

@@ -52,7 +52,7 @@ pub struct Node {
     pub(crate) lifecycle: Lifecycle,
     pub(crate) inbound: VecDeque<(Time, Inbound)>,
     pub(crate) outbox: VecDeque<(Destination, Payload)>,
-    /// In-flight outbound raft requests, each with its destination and API.
+    /// In-flight outbound raft requests by correlation id, each with its destination and API.
     pub(crate) in_flight: BTreeMap<i32, (raft::message::Node, ApiKey)>,
     /// Received requests that wait for a response from raft, by token.
     pub(crate) raft_requesters: BTreeMap<u64, Requester>,
@@ -63,7 +63,7 @@ pub struct Node {
     pub(crate) callbacks: Vec<(Listener, Callback)>,
     pub(crate) handled: LastHandledRequest,
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
-    /// The first violation of a listener's contract.
+    /// The first violation of the `RaftClient.Listener` contract.
     pub(crate) violation: Option<listener::ContractViolation>,
     exit: Option<Exit>,
 }
@@ -116,7 +116,7 @@ impl Node {
         self.replica.set_clock(now, clock);
     }
 
-    /// Resumes after a pause. The pause does not count against the time within which a new leader's controller must become active.
+    /// Resumes after a pause. Restarts the listener contract's deadline for a new leader's controller to become active.
     pub fn resume(&mut self, now: Time) {
         for (_, id) in self.listeners.registered() {
             if let Some(contract) = self.replica.contract_mut(id) {
@@ -148,7 +148,7 @@ impl Node {
         metadata.and_then(next_at).unwrap_or(Time::MAX)
     }
 
-    /// Runs one event of a thread; `event` selects the raft thread's unit of work. `observer` sees the calls between raft
+    /// Runs one event of a thread; `event` selects the raft thread's unit of work. `observer` receives the calls between raft
     /// and its listeners; use `&mut ()` if it is not needed. After an error, the process has terminated.
     pub fn run(
         &mut self,
@@ -217,7 +217,7 @@ impl Node {
         Some((next.token, request))
     }
 
-    /// Records the exit reason, unless another thread has already failed, and returns `to_termination`.
+    /// Records the exit reason, unless another thread has already failed, and returns `termination`.
     fn record_exit(&mut self, exit: Exit, termination: Termination) -> Termination {
         self.exit.get_or_insert(exit);
         termination
@@ -233,8 +233,7 @@ impl Node {
         self.exit?.exception
     }
 
-    /// Lets the caller use the replica directly, as a raft listener or the server would: for an append, a
-    /// resignation, a snapshot, or a shutdown of raft.
+    /// Gives `call` direct access to raft, as a listener has: to append, resign, create a snapshot or shut down.
     pub fn as_listener<T>(&mut self, call: impl FnOnce(&mut Replica) -> T) -> T {
         let result = call(&mut self.replica);
         self.collect_messages();
@@ -400,8 +399,7 @@ impl Node {
                         address: to.address.clone(),
                         expected,
                     };
-                    // The channel has only one request at a time for each node. An earlier request is abandoned, and
-                    // its response will come too late.
+                    // The network channel allows one in-flight request per node, so a late response to an earlier one is dropped.
                     if self.components.is_server() {
                         self.in_flight.retain(|_, (node, _)| *node != to);
                     }
@@ -427,7 +425,6 @@ impl Node {
         }
     }
 
-    /// The next message to send.
     pub fn poll_send(&mut self) -> Option<(Destination, Payload)> {
         self.outbox.pop_front()
     }

@@ -40,7 +40,7 @@ pub struct LoaderView<'a> {
 /// This many consecutive idle polls indicate a busy loop. A correct thread polls once or twice without waiting when a timer expires.
 const SPIN_THRESHOLD_POLLS: i64 = 3;
 
-/// Defines getters from an expression for a modelled and for an external node.
+/// Defines getters. Each entry is `name -> Type { node => value for a modelled node, value for an external node }`.
 macro_rules! getters {
     ($($(#[$doc:meta])* $name:ident -> $result:ty { $node:ident => $model:expr, $external:expr })*) => {
         impl<'a> NodeView<'a> {
@@ -61,7 +61,7 @@ macro_rules! getters {
 getters! {
     /// The configuration with which the process started.
     config -> &'a NodeConfig { node => node.config(), &node.config }
-    /// The rules of the process's release. For real jars, they describe the expected behaviour.
+    /// The behaviour of the process's Kafka release. An external process is only expected to follow these rules.
     rules -> &'a Rules { node => node.rules(), &node.rules }
     lifecycle -> Lifecycle { node => node.lifecycle(), node.lifecycle }
     role -> Role { node => node.replica().role(), node.reported.state.role }
@@ -70,9 +70,9 @@ getters! {
     /// The replica that this node voted for in the current epoch, if its raft state stores a vote.
     voted_key -> Option<ReplicaKey> { node => node.replica().voted_key(), node.reported.state.voted }
     directory_id -> Uuid { node => node.replica().config().directory_id, node.reported.state.directory_id }
-    /// The cluster id in `meta.properties` at the start.
+    /// The cluster id in `meta.properties` at startup.
     cluster_id -> &'a str { node => &node.replica().config().cluster_id, &node.bridge.cluster_id }
-    /// The newest snapshot that the log knows.
+    /// The id of the newest snapshot of the log.
     latest_snapshot -> Option<OffsetAndEpoch> { node => node.replica().log().latest_snapshot_id(), node.reported.state.snapshot }
     high_watermark -> Option<i64> { node => node.replica().high_watermark(), node.reported.state.high_watermark }
     log_start_offset -> i64 { node => node.replica().log().start_offset(), node.reported.state.log_start }
@@ -254,7 +254,6 @@ impl<'a> NodeView<'a> {
         }
     }
 
-    /// Whether the registration of the controller is still pending.
     pub fn registration_state(self) -> RegistrationState {
         match self {
             NodeView::Model(node) => node.registration_state(),

@@ -40,9 +40,9 @@ pub trait Process {
         disk: &mut impl Disk,
         observer: &mut impl RaftObserver,
     ) -> Result<(), Termination>;
-    /// The next message to send.
+    /// Takes the next message to send.
     fn poll_send(&mut self) -> Option<(Destination, Payload)>;
-    /// Whether the process runs, is shutting down, or can exit.
+    /// Whether the process is running, is shutting down, or can exit.
     fn lifecycle(&self) -> Lifecycle;
 }
 

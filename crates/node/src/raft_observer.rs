@@ -19,7 +19,7 @@ pub trait RaftObserver {
         self.told(listener, event);
     }
 
-    /// Called when the controller has asked raft to append, resign or upgrade.
+    /// Called when the controller calls raft to append, resign or upgrade kraft.version.
     fn on_raft_call(&mut self, call: RaftCall<'_>) {
         self.asked(call);
     }

@@ -9,14 +9,13 @@ use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RegistrationState {
-    /// There is nothing to do. The log contains the registration of this process, or its metadata.version does not
-    /// support registrations, or the node knows no voters with which it could register.
+    /// No request is needed: the controller is registered, the metadata.version predates registrations, or no voter is known.
     Settled,
     /// The registration is being sent, or will be sent.
     Pending,
 }
 
-/// The registration manager with its channel to the active controller. Both run on one thread of a process.
+/// Registers a controller (KIP-919): the registration manager with its channel to the active controller.
 #[derive(Clone, Debug)]
 pub(crate) struct Registrar {
     manager: RegistrationManager,
@@ -42,7 +41,6 @@ impl Registrar {
         }
     }
 
-    /// Handles a new image from the metadata loader.
     pub(crate) fn image_published(&mut self, now: Time, publication: &Publication) {
         self.manager.on_publication(publication);
         self.enqueue_request(now);

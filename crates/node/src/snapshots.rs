@@ -16,14 +16,14 @@ const RECORDS_PER_APPEND: usize = 1024;
 pub(crate) struct Snapshots {
     generator: SnapshotGenerator,
     dialect: Dialect,
-    /// Whether a snapshot id holds the exclusive end offset (KAFKA-14618).
+    /// Whether the release has the KAFKA-14618 fix: a snapshot id holds the exclusive end offset.
     id_is_exclusive: Safeguard,
-    /// Whether the count of bytes since the last snapshot is kept when the controller renounces (KAFKA-14300).
+    /// Whether the count of bytes since the last snapshot is kept when the controller gives up leadership (KAFKA-14300).
     bytes_survive_renounce: Safeguard,
     mutants: Mutants,
-    /// The first published metadata.version. Only an injected bug sets this field.
+    /// Set only by an injected bug, which writes every snapshot at the first published metadata.version.
     cached_version: Option<MetadataVersion>,
-    /// The publication that must be written, and the time at which it was scheduled.
+    /// The time at which a snapshot was scheduled, and the published image to write.
     pending: Option<(Time, Box<Publication>)>,
     pub(crate) written_count: u64,
     /// The errors of failed snapshot attempts. The process continues after such an error.
@@ -62,7 +62,6 @@ impl Snapshots {
         }
     }
 
-    /// Handles a new image from the metadata loader.
     pub(crate) fn image_published(&mut self, now: Time, publication: &Publication) {
         if mutant!(self.mutants, SnapshotAtFirstVersion) && self.cached_version.is_none() {
             self.cached_version = publication.image.features().metadata_version();
@@ -132,7 +131,7 @@ impl Snapshots {
         let version = version.unwrap_or(self.dialect.features.minimum_supported);
         let mut records = publication.image.snapshot_records(version, &self.dialect)?;
         if mutant!(self.mutants, LastFeatureNotInCheckpoint)
-            && let Some(last) = records.iter().rposition(sets_other_feature)
+            && let Some(last) = records.iter().rposition(is_non_metadata_version_feature)
         {
             records.remove(last);
         }
@@ -146,7 +145,6 @@ impl Snapshots {
     }
 }
 
-/// Whether a record sets a feature other than metadata.version.
-fn sets_other_feature(record: &VersionedRecord) -> bool {
+fn is_non_metadata_version_feature(record: &VersionedRecord) -> bool {
     matches!(&record.record, MetadataRecord::FeatureLevel(feature) if feature.name != METADATA_VERSION)
 }

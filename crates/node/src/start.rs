@@ -21,7 +21,7 @@ use releases::bootstrap::{BothFiles, LegacyControlRecords, MissingFile};
 use crate::components::{Components, Listeners};
 use crate::config::endpoint_of;
 use crate::directories::{self, DirectoriesError, DirectoryRefusal};
-use crate::legacy_file::{DeletionState, has_log, zero_checkpoint_has_records};
+use crate::legacy_file::{DeletionState, log_has_records, zero_checkpoint_has_records};
 use crate::metadata::{Metadata, PublishedFeatures};
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
@@ -43,7 +43,7 @@ pub struct NodeStart {
 /// Why a process did not start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StartError {
-    /// The process died during a disk operation.
+    /// An injected crash killed the process during a disk operation.
     Crashed,
     Refused(StartRefusal),
     /// The process reached an endless loop; the text describes it.
@@ -138,7 +138,7 @@ impl Node {
                 let listener = replica.register(ReadMode::Later);
                 let mut metadata = start_loader(&config, &rules, &rng, listener, now, disk);
                 if is_broker {
-                    // The log may come from a run with the same seed. Mixing in its end offset avoids reusing an incarnation id.
+                    // The log may come from an earlier run with this seed. Mixing in its end offset avoids reusing an incarnation id.
                     let rng = rng.fork(&format!("broker at {}", replica.log_end_offset()));
                     let ids = (new_incarnation_id(rng), dirs.log_dirs);
                     let broker = Broker::start(config.clone(), rules.clone(), ids, now, disk)?;
@@ -201,16 +201,16 @@ fn start_loader(
     disk: &dyn Disk,
 ) -> Metadata {
     let is_controller = config.server().has_role(ProcessRole::Controller);
-    let loader = LoaderConfig {
+    let loader_config = LoaderConfig {
         listener,
-        // A broker only logs a loader fault (`4.4:core/…/server/SharedServer.scala`), as the controllers with KAFKA-14275 did.
+        // A broker only logs a loader fault (`4.4:core/…/server/SharedServer.scala`), as did controllers before the KAFKA-14275 fix.
         fault_policy: if is_controller && rules.safeguards.standby_ends_at_bad_record.is_present() {
             FaultPolicy::FATAL
         } else {
             FaultPolicy::Logged
         },
     };
-    let mut loader = Loader::with_shared_files(loader, rules, disk.shared_files());
+    let mut loader = Loader::with_shared_files(loader_config, rules, disk.shared_files());
     loader.install_publishers(now);
     let incarnation = new_incarnation_id(rng.fork("incarnation"));
     let registration = registration_config(config, rules, incarnation);
@@ -278,7 +278,7 @@ pub fn bootstrap_metadata(
         && rules.bootstrap.missing_file == MissingFile::RefusedAtStart
         && server.has_role(ProcessRole::Controller)
         && !zero_checkpoint_has_records(&server.metadata_log_dir, disk)?
-        && !has_log(&server.metadata_log_dir, disk)?
+        && !log_has_records(&server.metadata_log_dir, disk)?
     {
         return Err(StartRefusal::Bootstrap(BootstrapError::MissingFile).into());
     }
@@ -343,7 +343,6 @@ fn log_config(settings: &MetadataLogSettings) -> LogConfig {
     }
 }
 
-/// The configuration of the quorum controller for this node.
 pub fn controller_config(config: &NodeConfig, listener: ListenerId) -> ControllerConfig {
     let server = config.server();
     let voters = server.quorum_voters.iter().map(|(id, _)| *id).collect();
@@ -435,8 +434,7 @@ mod tests {
     use super::*;
     use crate::config::DEFAULT_HOST;
 
-    /// KAFKA-20380: a voter that listens on all addresses registers with its address from the static voters, or with
-    /// the host name of its machine.
+    /// KAFKA-20380: a voter with a wildcard listener registers its machine's host name before the fix, and its voter address after it.
     #[test]
     fn kafka_20380_registered_host_depends_on_the_release() {
         let server = ServerConfig::parse(

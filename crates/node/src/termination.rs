@@ -10,7 +10,7 @@ pub enum Termination {
     /// A thread entered an infinite loop, in which real Kafka would hang. The simulated process
     /// terminates, and other nodes lose their connections to it.
     Hangs { thread: Thread, reason: String },
-    /// The process died during a disk operation.
+    /// An injected crash killed the process during a disk operation.
     CrashedAtDisk,
     /// The process stopped cleanly, on request.
     Stopped,

@@ -56,7 +56,7 @@ impl Node {
         metadata.map(|metadata| &metadata.loader)
     }
 
-    /// The metadata of the loader; the empty image if the process has no loader.
+    /// The metadata loader's image; the empty image if the process has no loader.
     pub fn image(&self) -> &MetadataImage {
         self.loader().map_or(&EMPTY_IMAGE, Loader::image)
     }
@@ -102,12 +102,11 @@ impl Node {
         self.handled.0.as_ref().map(|(_, request)| request)
     }
 
-    /// The first violation of a listener's contract in this process.
+    /// The first violation of the `RaftClient.Listener` contract in this process.
     pub fn contract_violation(&self) -> Option<listener::ContractViolation> {
         self.violation
     }
 
-    /// Whether the controller of this process is active.
     pub fn is_active(&self) -> bool {
         self.controller().is_some_and(Controller::is_active)
     }
@@ -153,13 +152,12 @@ impl Node {
         self.listeners.metadata.as_ref()?.broker.as_deref()
     }
 
-    /// Whether the node is an observer that will add itself to the voters.
+    /// Whether the node is an observer that will add itself to the voters (auto-join).
     pub fn waits_to_join(&self) -> bool {
         crate::NodeView::Model(self).waits_to_join()
     }
 
-    /// Adds the state of the process to a digest. The digest detects diverging runs, and is cheap
-    /// enough for every event.
+    /// Hashes the state of the process, to detect diverging runs. It is cheap enough to call after every event.
     pub fn digest(&self, digest: &mut Digest) {
         self.digest_stable_state(digest);
         digest.write_i64(self.replica.log_end_offset());

@@ -35,7 +35,7 @@ impl World {
             .fork(&format!("network client {}", self.messages_sent));
         let at = self
             .clients
-            .fails_at(direction, self.now, timeouts, &mut rng);
+            .record_loss(direction, self.now, timeouts, &mut rng);
         let connection = self.in_flight.open(direction, request);
         let content = Delivery::Failed(request, Errors::BROKER_NOT_AVAILABLE);
         self.schedule_arrival(at, direction.reversed(), connection, sender_rules, content);

@@ -1,7 +1,7 @@
 //! Models when Kafka's network client fails a request to a peer that does not respond.
 //!
 //! The request in flight times out and closes the connection. During the reconnect backoff, requests fail at once. Later requests
-//! wait until the request or the connection setup times out. Raft sees each failure as `BROKER_NOT_AVAILABLE`.
+//! wait until the request or the connection setup times out. Each failure reaches raft as `BROKER_NOT_AVAILABLE`.
 //!
 //! Sources: `4.4:server-common/…/util/InterBrokerSendThread.java`, `clients/…/ClusterConnectionStates.java`,
 //! `core/…/raft/KafkaRaftManager.scala`, `raft/…/KafkaNetworkChannel.java`.
@@ -16,6 +16,7 @@ use records::NodeId;
 
 use crate::Direction;
 
+/// The initial and the maximum backoff.
 const RECONNECT_BACKOFF_MS: (u64, u64) = (50, 500);
 /// How much later than raft the network client detects a request timeout.
 const CLIENT_LAG: Time = Time::from_millis(1);
@@ -81,7 +82,7 @@ impl NetworkClients {
     }
 
     /// Records a lost request that was sent at `now`, and returns the time at which the client fails it.
-    pub(super) fn fails_at(
+    pub(super) fn record_loss(
         &mut self,
         direction: Direction,
         now: Time,
@@ -135,7 +136,7 @@ mod tests {
         let (mut clients, mut rng) = (NetworkClients::default(), Rng::from_seed(1));
         let mut failure_ms = |clients: &mut NetworkClients, ms| {
             clients
-                .fails_at(direction, Time::from_millis(ms), timeouts, &mut rng)
+                .record_loss(direction, Time::from_millis(ms), timeouts, &mut rng)
                 .as_millis()
         };
         assert_eq!(failure_ms(&mut clients, 0), 2_001, "the request timeout");

@@ -7,7 +7,7 @@ use releases::Rules;
 
 use crate::Direction;
 
-/// A message on its way to a machine.
+/// A message, or the notice of a failed request, on its way to a machine.
 #[derive(Clone, Debug)]
 pub(super) struct Envelope {
     pub(super) direction: Direction,
@@ -34,7 +34,7 @@ pub struct PendingMessage {
     pub to: Option<NodeId>,
     /// The destination as the sender addressed it.
     pub destination: Destination,
-    /// The version in which a request arrives; `None` for the newest version that both sides support.
+    /// The API version of a request; `None` for the newest version that both sides support.
     pub version: Option<i16>,
     pub payload: Payload,
     pub(super) sender_rules: Arc<Rules>,

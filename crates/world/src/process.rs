@@ -36,21 +36,21 @@ impl World {
             return;
         };
         let span = self.enter_span(index);
-        let (now, root_rng, options) = (self.now, self.root_rng.clone(), self.trace.options);
+        let (now, root_rng, trace_options) = (self.now, self.root_rng.clone(), self.trace.options);
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         if machine.process().is_some() {
             return;
         }
         machine.disk.recover();
-        if options.disk {
+        if trace_options.disk {
             machine.disk.record_operations();
         }
         machine.starts += 1;
-        let is_unsynced = machine
+        let has_unsynced_log = machine
             .disk
             .files_in(machine.partition_dir())
             .any(|file| file.name.strip_suffix(".log").is_some() && !file.is_durable());
-        machine.started_with_unsynced_log = is_unsynced;
+        machine.started_with_unsynced_log = has_unsynced_log;
         let (components, rng) =
             configure(root_rng.fork(&format!("node {id} start {}", machine.starts)));
         let start = NodeStart {
@@ -99,12 +99,12 @@ impl World {
         self.flush_machine(index);
     }
 
-    /// Kills the process (`kill -9`). All written data stays.
+    /// Kills the process (`kill -9`). All written data survives, even if it was not synced.
     pub fn crash(&mut self, id: NodeId) {
         self.terminate(id, DownReason::Killed);
     }
 
-    /// Simulates a power loss. Only synced data survives, unless `torn_write_seed` selects part of the unsynced data.
+    /// Simulates a power loss. Synced data survives and, with a `torn_write_seed`, so does a random part of the unsynced data.
     pub fn power_loss(&mut self, id: NodeId, torn_write_seed: Option<u64>) {
         self.terminate(id, DownReason::Killed);
         if let Some(machine) = self.machine_mut(id) {
@@ -156,6 +156,7 @@ impl World {
         self.hash_event("pause", id);
     }
 
+    /// Schedules [`Self::resume`]. A call of `pause` or `resume` in the meantime cancels it.
     pub fn resume_after(&mut self, id: NodeId, delay: Time) {
         let Some(index) = self.by_id.get(&id).copied() else {
             return;

@@ -19,16 +19,16 @@ impl World {
     pub fn can_fetch(&self, follower: NodeView<'_>, leader: NodeView<'_>) -> bool {
         let (from, to) = (follower.id(), leader.id());
         let (to_leader, to_follower) = (Direction { from, to }, Direction { from: to, to: from });
-        let latency = |direction, kinds: &[&str]| {
+        let latency = |direction, message_kinds: &[&str]| {
             self.network
-                .latency(self.now, direction, kinds, FETCH_BYTES)
+                .latency(self.now, direction, message_kinds, FETCH_BYTES)
         };
-        let request = latency(to_leader, &["fetch-request"]);
-        let response = latency(to_follower, &["fetch-response", "data-fetch-response"]);
+        let request_latency = latency(to_leader, &["fetch-request"]);
+        let response_latency = latency(to_follower, &["fetch-response", "data-fetch-response"]);
         let quorum = &follower.config().server().quorum;
         let timeout = millis(quorum.request_timeout_ms.min(quorum.fetch_timeout_ms));
-        request
-            .zip(response)
+        request_latency
+            .zip(response_latency)
             .is_some_and(|(request, response)| request + response < timeout)
             && self.network.dns_result(to_leader) == DnsResult::Machine(to)
             && self.rejection(to_leader, &Destination::Node(to)).is_none()
@@ -38,7 +38,7 @@ impl World {
     /// its timeout, even if the link works again.
     pub fn is_fetching(&self, follower: NodeView<'_>, leader: NodeView<'_>) -> bool {
         let (from, to) = (follower.id(), leader.id());
-        let is_failing = |connection| {
+        let has_pending_failure = |connection| {
             self.messages.iter().any(|message| {
                 message.connection == connection && !matches!(message.content, Delivery::Message(_))
             })
@@ -49,12 +49,12 @@ impl World {
         let last_fetch = self
             .machine(to)
             .and_then(|leader| leader.last_fetch_of(from));
-        let is_busy = self
+        let waits_for_disk = self
             .machine(from)
             .is_some_and(|machine| machine.is_busy(self.now));
         last_fetch.is_some_and(|at| self.now.since(at) < timeout)
-            && (connections.any(|connection| !is_failing(connection))
-                || is_busy
+            && (connections.any(|connection| !has_pending_failure(connection))
+                || waits_for_disk
                 || follower.next_at(Thread::Raft) <= self.now)
     }
 }

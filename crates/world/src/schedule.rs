@@ -26,7 +26,7 @@ const EVENT_COST: Time = Time::from_micros(20);
 /// time (25 ms). Real Kafka takes up to 400 ms on a busy machine.
 const MAX_HALT_MICROS: u64 = 64_000;
 /// The halt delay is `MAX_HALT_MICROS >> n` for a random `n` below this bound, so a third of all delays are zero.
-const HALT_SHIFT_LIMIT: u64 = 24;
+const HALT_HALVINGS_LIMIT: u64 = 24;
 
 /// The label of a tracing span: the simulated time and the node. It is formatted only if tracing is enabled.
 struct SpanLabel(Time, NodeId);
@@ -39,8 +39,8 @@ impl fmt::Display for SpanLabel {
     }
 }
 
-/// Whether a leader counts this request as a fetch for check-quorum.
-fn is_fetch(payload: &Payload) -> bool {
+/// Whether a leader accepts this request as proof that the follower is alive.
+fn counts_for_check_quorum(payload: &Payload) -> bool {
     let Payload::RaftRequest { request, .. } = payload else {
         return false;
     };
@@ -50,7 +50,7 @@ fn is_fetch(payload: &Payload) -> bool {
     )
 }
 
-fn is_epoch_response(payload: &Payload) -> bool {
+fn is_begin_epoch_response(payload: &Payload) -> bool {
     matches!(payload, Payload::RaftResponse { response, .. } if matches!(response, Response::BeginQuorumEpoch(_)))
 }
 
@@ -153,7 +153,7 @@ impl World {
         })
     }
 
-    /// Advances the clock. There must be no event before this time.
+    /// Advances the clock to `at`. Panics if an event is due before that time.
     pub fn advance_to(&mut self, at: Time) {
         assert!(
             self.next_at().is_none_or(|next| next >= at),
@@ -167,12 +167,12 @@ impl World {
         if matches!(machine.process, ProcessState::Up(_)) {
             self.alarms.set_busy(index, thread, self.now + EVENT_COST);
             self.touched_thread = Some(thread);
-            // An error means that the process exited, which `run` has already handled.
+            // `run` has already handled any termination that it returns.
             let _ = self.run(index, thread, &mut ());
         }
     }
 
-    /// Runs one event of a thread of a running process.
+    /// Runs one event of a thread. An error means that the process has exited or is halting.
     pub(super) fn run(
         &mut self,
         index: u16,
@@ -206,7 +206,7 @@ impl World {
                 }
                 Ok(())
             }
-            // In a manually scheduled world, the caller can also inspect a process that hangs.
+            // In a manually scheduled world, a hang is also handled as a halt, so that the caller can still inspect the process.
             Err(termination)
                 if matches!(termination, Termination::Fault { .. })
                     || matches!(termination, Termination::Hangs { .. })
@@ -226,8 +226,8 @@ impl World {
 
     /// Handles a fatal fault of a thread. The other threads continue until the process has halted. Kafka's fault
     /// handler first logs the error and then calls `Runtime.halt`
-    /// (`4.4:server-common/…/fault/ProcessTerminatingFaultHandler.java`). The duration is random, so a controller may
-    /// or may not activate before the end.
+    /// (`4.4:server-common/…/fault/ProcessTerminatingFaultHandler.java`). The delay is random, so a controller may
+    /// or may not become active before the process exits.
     fn halt(&mut self, index: u16, thread: Thread, reason: Termination) {
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         machine.stopped_threads[thread as usize] = true;
@@ -235,7 +235,7 @@ impl World {
             machine.halt_reason = Some(reason);
             let generation = machine.starts;
             let rng_label = format!("node {} halt {generation}", machine.id);
-            let halvings = self.root_rng.fork(&rng_label).below(HALT_SHIFT_LIMIT);
+            let halvings = self.root_rng.fork(&rng_label).below(HALT_HALVINGS_LIMIT);
             let delay = Time::from_micros(MAX_HALT_MICROS >> halvings);
             let halt = Event::Halt(index, generation);
             let order = if delay == Time::ZERO {
@@ -316,9 +316,9 @@ impl World {
                         return;
                     }
                 };
-                if is_fetch(&payload) {
+                if counts_for_check_quorum(&payload) {
                     machine.record_fetch(direction.from, now);
-                } else if is_epoch_response(&payload) {
+                } else if is_begin_epoch_response(&payload) {
                     machine.record_epoch_response(direction.from, now);
                 }
                 let Some(process) = machine.process.running() else {
@@ -342,7 +342,7 @@ impl World {
         }
     }
 
-    /// Sends a machine's outgoing messages and reschedules its threads. Call this after every change to the machine.
+    /// Sends a machine's outgoing messages and updates its threads' alarms (wake-up times). Call this after every change to the machine.
     pub(super) fn flush_machine(&mut self, index: u16) {
         self.trace_disk(index);
         self.send_all(index);

@@ -1,4 +1,4 @@
-//! The two schedulers: seeded, and manual.
+//! Decides what happens next in a simulation: either by time and seed, or by explicit calls (manual scheduling).
 
 use std::collections::BinaryHeap;
 
@@ -62,7 +62,7 @@ impl SeededScheduler {
         self.queue.iter()
     }
 
-    /// Returns the earlier of `alarm` and the first queued event; `None` if there is neither.
+    /// Peeks at the earlier of `alarm` (the next thread wake-up) and the first queued event; `None` if there is neither.
     pub(crate) fn choose(&self, alarm: Option<Wakeup>) -> Option<NextStep> {
         match (alarm, self.queue.peek()) {
             (Some(alarm), Some(event)) if (alarm.at, alarm.rank) < (event.at, event.rank) => {
@@ -73,6 +73,7 @@ impl SeededScheduler {
         }
     }
 
+    /// Removes the event with this sequence number; `None` if it is not queued.
     pub(crate) fn take(&mut self, number: u64) -> Option<ScheduledEvent> {
         if self.queue.peek()?.number == number {
             return self.queue.pop();

@@ -47,7 +47,6 @@ impl World {
         }
     }
 
-    /// Sends a message over the simulated network.
     fn transmit(
         &mut self,
         from: NodeId,
@@ -81,6 +80,7 @@ impl World {
             SendOutcome::Lost => TraceEvent::Lost { to, kind },
         };
         self.trace.record_message(self.now, from, trace_event);
+        // `Answer` addresses a response. `Stranded` means that the connection breaks while the message is in flight.
         let connection = match (destination, payload.request_id(), outcome) {
             (Destination::Answer { connection, .. }, _, SendOutcome::Arrives(_)) => *connection,
             (Destination::Answer { connection, .. }, _, SendOutcome::Lost) => {
@@ -103,7 +103,7 @@ impl World {
                     self.notify_failed(direction.reversed(), request, connection, error);
                     return;
                 }
-                // A stranded request is still delivered, but its connection breaks.
+                // The request is still delivered, although its connection breaks.
                 if matches!(outcome, SendOutcome::Stranded(_)) {
                     self.notify_disconnected(to, from, request, connection);
                 }
@@ -175,8 +175,8 @@ impl World {
         }
     }
 
-    /// Resolves an address. Prefers a node configured with that exact address, then `expected` if it listens on the port, and
-    /// then the only node with a wildcard listener on the port.
+    /// Resolves an address. Prefers a node configured with that exact address, then the node that the sender `expected` if it listens
+    /// on the port, and then the only node with a wildcard listener on the port.
     fn node_at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
         let matching_nodes = |match_kind: AddressMatch| {
             self.machines

@@ -11,7 +11,7 @@ use records::NodeId;
 pub enum TraceEvent {
     Sent {
         to: NodeId,
-        /// The kind of message, by its name in scenarios.
+        /// The message type as scenario files name it, such as `fetch-request`.
         kind: &'static str,
         /// The scheduled arrival time.
         arrives: Time,
@@ -22,10 +22,10 @@ pub enum TraceEvent {
     },
     Arrived {
         from: NodeId,
-        /// The kind of message, by its name in scenarios.
+        /// The message type as scenario files name it, such as `fetch-request`.
         kind: &'static str,
     },
-    /// The process made a disk operation, or tried to.
+    /// The process attempted a disk operation, which may have failed.
     Disk {
         operation: Operation,
         path: Arc<str>,
@@ -44,7 +44,6 @@ pub struct TraceOptions {
 }
 
 impl TraceOptions {
-    /// The union of both selections.
     #[must_use]
     pub fn union(self, other: TraceOptions) -> TraceOptions {
         TraceOptions {
@@ -55,7 +54,7 @@ impl TraceOptions {
     }
 }
 
-/// The recorded events that were not taken yet.
+/// The events recorded since the last `World::take_trace`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TraceBuffer {
     pub(super) options: TraceOptions,

@@ -24,13 +24,14 @@ const DEFAULT_LINK_DELAY: Time = Time::from_millis(5);
 ///
 /// A run depends only on the seed and the method calls, so a clone behaves exactly like the original.
 ///
-/// There are four groups of methods: *setup* ([`Self::add`], [`Self::disk_mut`], …), *changes* ([`Self::start`],
-/// [`Self::crash`], [`Self::pause`], …), *running* ([`Self::step`], [`Self::advance_to`]; or [`Self::enabled`] and [`Self::apply`])
-/// and *inspection* ([`Self::machine`], [`Self::hash`], …).
+/// There are four groups of methods: *setup* ([`Self::add`], [`Self::disk_mut`], …), *process control* ([`Self::start`],
+/// [`Self::crash`], [`Self::pause`], …), *running* ([`Self::step`], [`Self::advance_to`]; under manual scheduling,
+/// [`Self::enabled`] and [`Self::apply`]) and *inspection* ([`Self::machine`], [`Self::hash`], …).
 #[derive(Clone, Debug)]
 pub struct World {
     pub(super) now: Time,
     pub(super) machines: Vec<Arc<Machine>>,
+    /// The index of each node in `machines`.
     pub(super) by_id: BTreeMap<NodeId, u16>,
     pub(super) network: Network,
     pub(super) scheduler: Scheduler,
@@ -50,7 +51,7 @@ pub struct World {
     pub(super) trace: TraceBuffer,
     /// The disk latency of the current event, which delays the messages that the event sends.
     pub(super) disk_latency: Time,
-    /// Whether any machine ever had a configuration with which requests can be rejected.
+    /// Whether any machine ever had listener or security settings that can reject a request.
     pub(super) may_reject: bool,
     /// The components that [`Self::start`] runs in a process.
     pub(super) components: Components,
@@ -120,7 +121,7 @@ impl World {
             .push(Arc::new(Machine::new(id, config, rules)));
     }
 
-    /// Sets the release for the machine's next process.
+    /// Sets the Kafka release (as its behaviour `rules`) for the machine's next process.
     pub fn set_rules(&mut self, id: NodeId, rules: Rules) {
         if let Some(machine) = self.machine_mut(id) {
             machine.rules = Arc::new(rules);
@@ -159,7 +160,7 @@ impl World {
         self.components = Components::AllRoles;
     }
 
-    /// Sets whether messages are encoded and decoded from now on.
+    /// Sets whether messages are encoded to Kafka's wire format and decoded again in transit.
     pub fn set_wire(&mut self, wire: Wire) {
         self.wire = wire;
     }
@@ -179,7 +180,7 @@ impl World {
         std::mem::take(&mut self.trace.events)
     }
 
-    /// Collects the recorded operations of a machine's disk.
+    /// Moves the recorded operations of a machine's disk into the trace.
     pub(super) fn trace_disk(&mut self, index: u16) {
         if !self.trace.options.disk {
             return;
@@ -202,12 +203,10 @@ impl World {
         self.root_rng.fork(purpose)
     }
 
-    /// The current simulated time.
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// The machine with this id; `None` if there is none.
     pub fn machine(&self, id: NodeId) -> Option<&Machine> {
         self.by_id
             .get(&id)
@@ -228,7 +227,7 @@ impl World {
         self.digest.value()
     }
 
-    /// Number of handled events.
+    /// The number of events handled so far.
     pub fn events(&self) -> u64 {
         self.event_count
     }

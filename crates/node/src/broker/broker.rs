@@ -22,7 +22,7 @@ use crate::config::endpoint_of;
 use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
 
 /// The time that a broker takes, after a metadata change, to create its replicas and let its followers catch up.
-const REPLICA_DELAY: Time = Time::from_millis(500);
+const RECONCILE_DELAY: Time = Time::from_millis(500);
 
 /// One broker, without I/O. A [`Node`](crate::Node) supplies its disk and its metadata images. A broker that is
 /// [known only by its registration](Self::from_registration) has no disk, and receives another node's images.
@@ -106,8 +106,8 @@ impl Broker {
 
     /// Creates a broker from its registration record. The broker uses the timeouts of `host`, the node that provides its images.
     ///
-    /// Without `rules`, the broker keeps its registered features and, if it is unfenced and not shutting down, its incarnation.
-    /// In all other cases it restarts as after a clean shutdown. `new_ids` are the new incarnation id and a fallback log directory id.
+    /// Without `rules`, the broker keeps its registered features; if it is also unfenced and not shutting down, it keeps running.
+    /// Otherwise it restarts as after a clean shutdown. `new_ids` are the new incarnation id and a fallback log directory id.
     pub fn from_registration(
         record: &RegisterBrokerRecord,
         rules: Option<Arc<Rules>>,
@@ -192,17 +192,17 @@ impl Broker {
         if !is_first && (image.hash() == self.image.hash() || drops_update) {
             return;
         }
-        let had_directories = self.supports(Capability::DirectoryAssignment);
+        let supported_jbod = self.supports(Capability::DirectoryAssignment);
         self.image = image.clone();
-        self.replicas_due.get_or_insert(now + REPLICA_DELAY);
+        self.replicas_due.get_or_insert(now + RECONCILE_DELAY);
         if is_first {
             self.wakeup_at = Some(now);
         }
-        // `4.4:metadata/…/publisher/BrokerRegistrationTracker.java`
+        // Register again once metadata.version supports directory ids (`4.4:metadata/…/publisher/BrokerRegistrationTracker.java`).
         let lacks_directories = self
             .registration()
             .is_some_and(|record| record.log_dirs.is_empty());
-        if lacks_directories && !had_directories && self.supports(Capability::DirectoryAssignment) {
+        if lacks_directories && !supported_jbod && self.supports(Capability::DirectoryAssignment) {
             self.lifecycle.register_again(now);
         }
     }
@@ -215,7 +215,8 @@ impl Broker {
         }
     }
 
-    /// Handles a response; `None` means a lost connection. `number` is the correlation id: even for lifecycle requests, else odd.
+    /// Handles a response; `None` means a lost connection. `number` is the correlation id: even for registrations and
+    /// heartbeats, odd for requests on the replica channel (`AlterPartition`, `AssignReplicasToDirs`).
     pub fn on_response(
         &mut self,
         now: Time,
@@ -224,7 +225,7 @@ impl Broker {
     ) {
         if number % 2 == 1 {
             if self.replica_channel.on_response(now, number / 2, outcome) {
-                self.replicas_due.get_or_insert(now + REPLICA_DELAY);
+                self.replicas_due.get_or_insert(now + RECONCILE_DELAY);
             }
         } else if self.lifecycle.channel.on_response(now, number / 2, outcome)
             && let Some(outcome) = outcome
@@ -279,12 +280,12 @@ impl Broker {
                 .epoch
                 .filter(|_| self.has_loaded_logs && !self.is_stopped);
             if let (Some(dirs), Some(disk), Some(epoch)) = (&mut self.log_dirs, disk, epoch) {
-                dirs.close(disk, epoch)?;
+                dirs.mark_clean_shutdown(disk, epoch)?;
             }
             self.is_stopped = true;
             return Ok(Vec::new());
         }
-        // Kafka sends the registration before it installs its publishers.
+        // Logs load only after a response to the registration, because Kafka registers before it installs its metadata publishers.
         let has_response = self.lifecycle.epoch.is_some() || self.lifecycle.last_error.is_some();
         if !self.has_loaded_logs && self.image_offset.is_some() && has_response {
             self.load_logs(disk.as_mut().map(|disk| &mut **disk as &mut dyn Disk))?;
@@ -335,10 +336,10 @@ impl Broker {
                 rules,
             ));
         }
-        let has_directories = self.supports(Capability::DirectoryAssignment);
+        let supports_jbod = self.supports(Capability::DirectoryAssignment);
         if let (Some(dirs), Some(disk)) = (&mut self.log_dirs, disk) {
             // `4.4:metadata/…/MetadataVersionConfigValidator.java` has a fault handler that is not fatal.
-            if server.log_dirs.len() > 1 && !has_directories {
+            if server.log_dirs.len() > 1 && !supports_jbod {
                 let warning = "several log.dirs (JBOD) need metadata.version 3.7-IV2: \
                             until then, the controller does not learn of a failed directory";
                 self.warnings.push(warning.to_owned());
@@ -419,7 +420,6 @@ impl Broker {
         self.lifecycle.state
     }
 
-    /// Whether the shutdown is complete.
     pub fn is_stopped(&self) -> bool {
         self.is_stopped
     }

@@ -23,6 +23,7 @@ pub enum BrokerFault {
         value: String,
         why: String,
     },
+    /// The `partition.metadata` file, which holds the topic id, is truncated.
     #[error("{path} is damaged, so the broker cannot load this log directory")]
     TopicId { path: String },
     /// All log directories are offline, or the process was killed at a disk operation.

@@ -13,15 +13,16 @@ use releases::{Mutants, Rules, Safeguard, mutant}; // `mutant!` is true if a tes
 use super::fault::BrokerFault;
 use crate::controller_channel::RequestChannel;
 
+/// The heartbeat interval while the broker catches up with the metadata log.
 const CATCH_UP_INTERVAL: Time = Time::from_millis(10);
-const FIRST_SHUTDOWN_INTERVAL: Time = Time::from_millis(50);
+const SHUTDOWN_FIRST_RETRY_DELAY: Time = Time::from_millis(50);
 const REGISTRATION_TIMEOUT_MS: u64 = 60_000;
 
 /// Kafka's `BrokerState`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum BrokerState {
-    /// The broker registers, and reads the metadata up to its registration.
+    /// The broker registers, and replays the metadata log up to its own registration record.
     Starting,
     /// The broker has caught up, and is still fenced.
     Recovery,
@@ -248,7 +249,7 @@ impl Lifecycle {
             }
             BrokerState::PendingControlledShutdown if !self.has_shutdown_response => {
                 self.has_shutdown_response = true;
-                return FIRST_SHUTDOWN_INTERVAL;
+                return SHUTDOWN_FIRST_RETRY_DELAY;
             }
             _ => {}
         }

@@ -85,11 +85,15 @@ impl LogDirs {
         }
     }
 
-    pub(super) fn close(&mut self, disk: &mut dyn Disk, epoch: i64) -> Result<(), BrokerFault> {
+    pub(super) fn mark_clean_shutdown(
+        &mut self,
+        disk: &mut dyn Disk,
+        epoch: i64,
+    ) -> Result<(), BrokerFault> {
         self.for_each_online(|dirs, index| {
             let content = format!("{{\"version\":0,\"brokerEpoch\":{epoch}}}");
             let file = path::join(&dirs.dirs[index].path, CLEAN_SHUTDOWN_FILE);
-            write(disk, &file, &content.into()).map_err(BrokerFault::Disk)
+            write_synced(disk, &file, &content.into()).map_err(BrokerFault::Disk)
         })
     }
 
@@ -112,8 +116,8 @@ impl LogDirs {
                 match parse_partition_dir(&entry.name) {
                     None => return Err(BrokerFault::UnknownFolder { path }),
                     Some((METADATA_TOPIC, ..) | (.., Some(_))) => {}
-                    Some((_, number, None)) => {
-                        dirs.load_folder(disk, image, (index, path), number, stray_id)?;
+                    Some((_, partition_index, None)) => {
+                        dirs.load_folder(disk, image, (index, path), partition_index, stray_id)?;
                     }
                 }
             }
@@ -126,20 +130,20 @@ impl LogDirs {
         disk: &mut dyn Disk,
         image: &MetadataImage,
         (index, folder): (usize, String),
-        number: i32,
+        partition_index: i32,
         stray_id: Uuid,
     ) -> Result<(), BrokerFault> {
         let file = path::join(&folder, partition_metadata::FILE_NAME);
         let bytes = read_if_exists(disk, &file).map_err(BrokerFault::Disk)?;
-        let id = match bytes.map(|bytes| PartitionMetadata::parse(&file, &bytes)) {
-            // Kafka writes the file atomically. The model does not, so damage is ignored if the folder has no other file.
+        let metadata = match bytes.map(|bytes| PartitionMetadata::parse(&file, &bytes)) {
+            // Kafka writes the file atomically. The simulator does not, so damage is ignored if the folder has no other file.
             Some(Err(damage)) if disk.list(&folder).map_err(BrokerFault::Disk)?.len() > 1 => {
                 return Err(unreadable_topic_id(file, &damage));
             }
             parsed => parsed.and_then(Result::ok),
         };
-        let Some(partition) = id
-            .map(|id| (id.topic_id, number))
+        let Some(partition) = metadata
+            .map(|metadata| (metadata.topic_id, partition_index))
             .filter(|partition| self.has_replica(image, *partition))
         else {
             let stray = format!(
@@ -158,11 +162,11 @@ impl LogDirs {
         }
     }
 
-    fn has_replica(&self, image: &MetadataImage, (topic, number): Partition) -> bool {
+    fn has_replica(&self, image: &MetadataImage, (topic, partition_index): Partition) -> bool {
         let partition = image
             .topics()
             .by_id(topic)
-            .and_then(|topic| topic.partition(number));
+            .and_then(|topic| topic.partition(partition_index));
         partition.is_some_and(|partition| partition.replicas.contains(&self.broker.0))
     }
 
@@ -203,7 +207,7 @@ impl LogDirs {
                     partition.directories[replica],
                 );
                 if !self.folders.contains_key(&key) {
-                    self.create(disk, topic.name(), key, assigned)?;
+                    self.create_folder(disk, topic.name(), key, assigned)?;
                 }
                 let actual = self
                     .folders
@@ -222,7 +226,7 @@ impl LogDirs {
     }
 
     /// Creates the folder of a replica, unless the replica may already exist in a failed log directory.
-    fn create(
+    fn create_folder(
         &mut self,
         disk: &mut dyn Disk,
         topic: &str,
@@ -230,11 +234,11 @@ impl LogDirs {
         assigned: Uuid,
     ) -> Result<(), BrokerFault> {
         let online = || (0..self.dirs.len()).filter(|index| self.dirs[*index].is_online);
-        let may_use_other_dir = assigned.is_reserved()
+        let may_use_any_dir = assigned.is_reserved()
             || !self.has_unreadable_dir && online().count() == self.dirs.len();
         let least_loaded = online()
             .min_by_key(|index| self.dirs[*index].partition_count)
-            .filter(|_| may_use_other_dir);
+            .filter(|_| may_use_any_dir);
         let Some(index) = online()
             .find(|index| self.dirs[*index].id == assigned)
             .or(least_loaded)
@@ -250,7 +254,7 @@ impl LogDirs {
         let file = path::join(&folder, partition_metadata::FILE_NAME);
         let created = disk
             .create_dir_all(&folder)
-            .and_then(|()| write(disk, &file, &content));
+            .and_then(|()| write_synced(disk, &file, &content));
         self.dirs[index].partition_count += 1;
         self.folders.insert(partition, (index, folder));
         self.handle_io_error(index, created.map_err(BrokerFault::Disk))
@@ -285,9 +289,8 @@ impl LogDirs {
     }
 }
 
-/// Converts a damaged `partition.metadata` to a fault.
-/// In Kafka, a malformed line is an I/O error, and a missing line an unchecked exception
-/// (`3.9:storage/…/checkpoint/PartitionMetadataReadBuffer.java`; `loadLogs` in `3.9:core/…/log/LogManager.scala`).
+/// Converts a damaged `partition.metadata` to a fault. In Kafka, a malformed line is an I/O error, and a missing line an unchecked
+/// exception (`3.9:storage/…/checkpoint/PartitionMetadataReadBuffer.java`; `loadLogs` in `3.9:core/…/log/LogManager.scala`).
 fn unreadable_topic_id(path: String, damage: &Corrupt) -> BrokerFault {
     if damage.damage == Damage::Torn {
         return BrokerFault::TopicId { path };
@@ -299,7 +302,7 @@ fn unreadable_topic_id(path: String, damage: &Corrupt) -> BrokerFault {
     })
 }
 
-fn write(disk: &mut dyn Disk, file: &str, content: &Bytes) -> Result<(), DiskError> {
+fn write_synced(disk: &mut dyn Disk, file: &str, content: &Bytes) -> Result<(), DiskError> {
     disk.create(file)?;
     disk.append(file, content)?;
     disk.sync(file)
@@ -324,10 +327,10 @@ fn parse_partition_dir(folder: &str) -> Option<(&str, i32, Option<&str>)> {
     } else {
         folder
     };
-    let (topic, number) = name
+    let (topic, partition_index) = name
         .rsplit_once('-')
         .filter(|(topic, _)| !topic.is_empty())?;
-    Some((topic, number.parse().ok()?, suffix))
+    Some((topic, partition_index.parse().ok()?, suffix))
 }
 
 #[cfg(test)]

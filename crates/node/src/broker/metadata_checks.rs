@@ -13,8 +13,8 @@ use super::fault::BrokerFault;
 /// Fails on an invalid topic config. At startup, the log manager parses the configs of all topics, even without a local replica
 /// (`fetchTopicConfigOverrides` in `4.4:storage/…/log/LogManager.java`). It ignores unknown keys.
 pub(super) fn check_topic_configs(image: &MetadataImage, rules: &Rules) -> Result<(), BrokerFault> {
-    for (resource, topic, key, value) in image.configs().iter() {
-        let config = TopicConfig::named_in(rules.release, key).filter(|_| resource == TOPIC);
+    for (resource_type, topic, key, value) in image.configs().iter() {
+        let config = TopicConfig::named_in(rules.release, key).filter(|_| resource_type == TOPIC);
         let Some(kind) = config.map(|config| config.kind) else {
             continue;
         };
@@ -52,9 +52,9 @@ pub(super) fn ignored_broker_configs(
         .for_resource(BROKER, "")
         .chain(image.configs().for_resource(BROKER, &broker_id));
     let warnings = dynamic_configs.filter_map(|(name, value)| {
-        let mut lines = config.lines.clone();
-        lines.insert(name.to_owned(), value.to_owned());
-        let error = ServerConfig::parse(rules, lines).err()?;
+        let mut properties = config.lines.clone();
+        properties.insert(name.to_owned(), value.to_owned());
+        let error = ServerConfig::parse(rules, properties).err()?;
         matches!(&error, ConfigError::Value { key, .. } if key == name)
             .then(|| format!("{} ignores a dynamic broker config: {error}", rules.release))
     });

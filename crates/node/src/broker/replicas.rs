@@ -9,7 +9,7 @@ use protocol::controller::{AlteredTopic, IsrChange};
 use records::NodeId;
 use records::metadata::{PartitionRecord, RegisterBrokerRecord};
 
-const RECOVERED: i8 = 0;
+const LEADER_RECOVERED: i8 = 0;
 
 /// Caches the `AlterPartition` changes that each leader should request for one metadata image. Brokers can share the cache.
 #[derive(Clone, Debug, Default)]
@@ -61,7 +61,7 @@ fn isr_change(
     partition: &PartitionRecord,
     active_brokers: &BTreeMap<i32, &RegisterBrokerRecord>,
 ) -> Option<IsrChange> {
-    let is_recovered = partition.leader_recovery_state == RECOVERED;
+    let is_recovered = partition.leader_recovery_state == LEADER_RECOVERED;
     if is_recovered && partition.isr.len() == partition.replicas.len() {
         return None;
     }
@@ -82,6 +82,6 @@ fn isr_change(
         leader_epoch: partition.leader_epoch,
         partition_epoch: partition.partition_epoch,
         isr,
-        recovery_state: RECOVERED,
+        recovery_state: LEADER_RECOVERED,
     })
 }

@@ -37,15 +37,15 @@ pub trait Driver: std::any::Any + Send + Sync + RefUnwindSafe {
 
 /// A started process. Dropping it frees the process.
 pub trait Handle: Send {
-    /// Delivers the input of the step, if any, and runs the thread's next event if one is due.
+    /// Delivers `step.input`, if any, and runs the thread's next event if one is due.
     fn step(&mut self, step: &Step, disk: &mut dyn Disk) -> Result<Vec<Output>, DriverError>;
 }
 
-/// Wraps a driver so that a [`Release`] can store it as `dyn Any`.
+/// Wraps the driver that runs a release's jars, so that a [`Release`] can store it as `dyn Any`.
 pub struct Runner(pub &'static dyn Driver);
 
 impl Runner {
-    /// The driver that runs this release's jars; `None` if none is bound.
+    /// The driver that runs this release's jars; `None` if the release has no driver.
     pub fn for_release(release: Release) -> Option<&'static dyn Driver> {
         Some(release.runner()?.downcast_ref::<Runner>()?.0)
     }
@@ -103,6 +103,7 @@ pub struct Step {
 /// An input of a process. Frames exclude the size prefix.
 #[derive(Clone, Debug)]
 pub enum Input {
+    /// An inbound request. Its [`Output::Response`] carries the same `token`.
     Request {
         token: u64,
         frame: Bytes,
@@ -120,7 +121,7 @@ pub enum Input {
 /// An output of a process. Frames exclude the size prefix.
 #[derive(Clone, Debug)]
 pub enum Output {
-    /// A raft request. The id is negative for a bootstrap server.
+    /// An outbound raft request. `id` is the node id of the destination, negative for a bootstrap server.
     Request {
         id: i32,
         address: Address,
@@ -131,6 +132,7 @@ pub enum Output {
         token: u64,
         frame: Bytes,
     },
+    /// The frame of a `ControllerRegistration` request.
     Registration(Bytes),
     Callback(Listener, Callback),
     /// Raft has dequeued the request with this token.
@@ -138,7 +140,7 @@ pub enum Output {
     Voters(Vec<VoterNode>),
     /// The leader epoch cache: each epoch with its start offset.
     Epochs(Vec<(i32, i64)>),
-    /// The loader's image.
+    /// The metadata loader's current image.
     Image(Metadata),
     /// The controller's last stable offset, and the metadata at that offset; `None` if the metadata is unchanged.
     Stable(i64, Option<Metadata>),
@@ -168,6 +170,7 @@ pub struct ActivationReport {
     /// Whether the bootstrap records came from the snapshot at offset 0 (the zero checkpoint).
     pub uses_zero_checkpoint: bool,
     pub bootstrap_records: usize,
+    /// The start offset of the metadata transaction that was still open, if any.
     pub open_transaction: Option<i64>,
     pub records: Vec<Bytes>,
 }
@@ -217,6 +220,7 @@ pub struct State {
     pub is_catching_up: bool,
     pub loader_leader: LeaderAndEpoch,
     pub is_registered: bool,
+    /// The epoch in which the controller is active; `None` on a standby.
     pub claim_epoch: Option<i32>,
     pub next_write_offset: Option<i64>,
     /// The last offset at which the active controller's metadata may have changed.

@@ -42,7 +42,7 @@ pub(crate) struct MessageBridge {
     pub(super) outbox: VecDeque<(Destination, Payload)>,
     /// The request that raft has dequeued in the last step.
     pub(crate) handled: Option<HandledRequest>,
-    /// The requests that raft completed in the last step, by token. The process reports a response before its `RequestDequeued`.
+    /// The requests that raft completed in the last step, by token. Kept because `Output::Response` precedes `RequestDequeued`.
     completed_requests: Vec<(u64, HandledRequest)>,
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     pub(crate) cluster_id: String,
@@ -133,8 +133,8 @@ impl MessageBridge {
                 Ok(Some(raft_response(correlation_id, Ok(strip_size(frame)?))))
             }
             Payload::RegistrationReply { number, outcome } => {
-                let is_final = self.registration.on_response(now, *number, Some(outcome));
-                let Some((_, message)) = transit::to_wire_message(&payload).filter(|_| is_final)
+                let is_complete = self.registration.on_response(now, *number, Some(outcome));
+                let Some((_, message)) = transit::to_wire_message(&payload).filter(|_| is_complete)
                 else {
                     return Ok(None);
                 };
@@ -192,11 +192,11 @@ impl MessageBridge {
         versions: Versions<'_>,
         rules: &Rules,
     ) -> Result<Option<(Api, i16, Message)>, DriverError> {
-        let newest = |api| version_between(api, rules, rules);
+        let newest_version = |api| version_between(api, rules, rules);
         let controller_request = match request {
             Payload::RaftRequest { request, .. } => {
                 let api = request.api();
-                let version = newest(api.into()).map(|_| match versions {
+                let version = newest_version(api.into()).map(|_| match versions {
                     Versions::Newest(sender_rules) => api.common_version(&rules.raft, sender_rules),
                     Versions::Exactly(version) => version,
                 });
@@ -221,19 +221,19 @@ impl MessageBridge {
                         message
                     });
                 let api = message.kind().api;
-                return Ok(newest(api).map(|version| (api, version, message)));
+                return Ok(newest_version(api).map(|version| (api, version, message)));
             }
         };
-        let no_rpc = || {
+        let no_rpc_error = || {
             DriverError(format!(
                 "a real node has no RPC for {}",
                 controller_request.name()
             ))
         };
         let api = ControllerApi::for_request(&controller_request)
-            .ok_or_else(no_rpc)?
+            .ok_or_else(no_rpc_error)?
             .into();
-        Ok(newest(api).and_then(|version| {
+        Ok(newest_version(api).and_then(|version| {
             let mut message = ControllerMessage::from_request(&controller_request, version)
                 .or_else(|| {
                     let ControllerRequest::BrokerHeartbeat(mut heartbeat) = controller_request
@@ -323,7 +323,7 @@ impl MessageBridge {
             .get(&token)
             .and_then(|pending| self.summarize(&pending.request));
         let completed = self.completed_requests.iter().find(|(id, _)| *id == token);
-        // `ControllerApis` cannot encode the top-level errors of `FETCH_SNAPSHOT`, so raft's own error is unknown then.
+        // `ControllerApis` cannot encode the top-level errors of `FETCH_SNAPSHOT`, so `UNKNOWN_SERVER_ERROR` hides raft's real error.
         let is_error_masked = |handled: &HandledRequest| {
             handled.api == ApiKey::FetchSnapshot
                 && handled.error == Some(Errors::UNKNOWN_SERVER_ERROR)

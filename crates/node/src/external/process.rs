@@ -35,10 +35,9 @@ pub struct ExternalNode {
     pub(crate) lifecycle: Lifecycle,
     pub(crate) stable: StableState,
     driver: &'static dyn Driver,
-    /// The number of steps that the process has executed, and its handle. Clones share both.
+    /// The steps executed by all clones, and the process handle. A count that differs from `step_count` means that another clone has run.
     handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,
     step_count: u64,
-    /// The queued inputs of each thread.
     inputs: [VecDeque<Input>; Thread::ALL.len()],
     clock: WallClock,
     seed_rng: Rng,
@@ -69,7 +68,6 @@ impl ExternalNode {
         rules.release.runs_on_jars() && config.server().has_role(ProcessRole::Controller)
     }
 
-    /// Starts a process that runs real Kafka jars.
     pub fn start(
         start: NodeStart,
         now: Time,
@@ -149,8 +147,8 @@ impl ExternalNode {
         if thread == Thread::Registration {
             let leader = self.reported.state.leader.leader;
             let leader = leader.filter(|id| self.reported.voters.voter(*id).is_some());
-            let timeout = self.bridge.poll_registration(now, leader);
-            self.inputs[thread as usize].extend(timeout);
+            let timeout_input = self.bridge.poll_registration(now, leader);
+            self.inputs[thread as usize].extend(timeout_input);
         }
         let input = self.inputs[thread as usize].pop_front();
         if input.is_none() && self.reported.state.next_at[thread as usize] > now {

@@ -27,6 +27,7 @@ const FEATURE_LEVEL_CHECKS: [&str; 3] = [
 pub(crate) struct ReportedState {
     pub(crate) state: State,
     pub(crate) voters: VoterSet,
+    /// The leader epoch cache: each epoch with its start offset.
     pub(crate) epochs: Vec<(i32, i64)>,
     pub(crate) image: MetadataImage,
     pub(crate) is_image_complete: bool,
@@ -37,7 +38,7 @@ pub(crate) struct ReportedState {
     pub(crate) warnings: Vec<String>,
     /// The controller's last non-fatal fault.
     pub(crate) controller_fault: Option<String>,
-    /// The first fatal fault, with its exception.
+    /// The exit reason and Java exception class of the first fatal fault.
     pub(crate) exit: Option<(ExitReason, Option<&'static str>)>,
     /// The path of `bootstrap.checkpoint`, if the file existed at startup.
     legacy_file: Option<String>,
@@ -83,13 +84,13 @@ impl ReportedState {
             .rev()
             .find_map(|entry| entry.record.metadata_version());
         let version = version.or(self.image.features().metadata_version());
-        let name = version.and_then(|version| rules.features.metadata_version(version));
-        let name = name.map_or_else(String::new, |info| info.name.to_owned());
+        let version_info = version.and_then(|version| rules.features.metadata_version(version));
+        let version_name = version_info.map_or_else(String::new, |info| info.name.to_owned());
         let source = match (&self.legacy_file, rules.bootstrap.default_source) {
             _ if report.uses_zero_checkpoint => BootstrapSource::ZeroCheckpoint,
             (Some(path), _) => BootstrapSource::LegacyFile(path.clone()),
             (None, DefaultSource::NewestProduction) => BootstrapSource::Default,
-            (None, DefaultSource::Configured) => BootstrapSource::Configured(name.clone()),
+            (None, DefaultSource::Configured) => BootstrapSource::Configured(version_name.clone()),
         };
         let has_transaction =
             contains(|record| matches!(record, MetadataRecord::BeginTransaction(_)));
@@ -115,7 +116,7 @@ impl ReportedState {
                 Atomicity::Atomic
             },
             aborted_transaction: report.open_transaction.filter(|_| has_abort),
-            metadata_version: name,
+            metadata_version: version_name,
             message: String::new(),
         });
         Ok(())
