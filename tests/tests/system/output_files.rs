@@ -1,5 +1,5 @@
-//! Tests that `run --keep` writes only inside its target folder and overwrites nothing, and that `run --bless` safely updates
-//! a scenario's expected output.
+//! Tests that `run --keep`, which saves the nodes' files, writes only inside its target folder and overwrites nothing, and that
+//! `run --bless` safely updates a scenario's expected output.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -10,7 +10,6 @@ use tar::{Builder, EntryType, Header};
 
 use crate::support::Workdir;
 
-/// All paths below a folder. Links are not followed.
 fn all_paths(folder: &Path) -> Vec<String> {
     let mut paths = Vec::new();
     for entry in fs::read_dir(folder).unwrap().flatten() {
@@ -25,7 +24,7 @@ fn all_paths(folder: &Path) -> Vec<String> {
 }
 
 /// Writes a tar archive. The member names are set directly, because the `tar` crate rejects unsafe names.
-fn archive(path: &Path, members: &[(&str, EntryType, &[u8])]) {
+fn write_archive(path: &Path, members: &[(&str, EntryType, &[u8])]) {
     let mut builder = Builder::new(Vec::new());
     for (name, kind, content) in members {
         let mut header = Header::new_gnu();
@@ -44,7 +43,7 @@ fn run_and_keep(folder: &Workdir, scenario: &str, target: &str) -> CliOutput {
 }
 
 #[test]
-fn archive_members_cannot_escape() {
+fn archive_members_cannot_escape_the_keep_folder() {
     let meta: (&str, EntryType, &[u8]) = ("meta.properties", EntryType::Regular, b"version=1\n");
     let file = EntryType::Regular;
     let long_name = format!("x\n{}\n", "a/".repeat(40));
@@ -59,7 +58,7 @@ fn archive_members_cannot_escape() {
         (long_name.as_str(), file),
     ] {
         let folder = Workdir::new();
-        archive(&folder.join("evil.tar"), &[meta, (name, kind, b"")]);
+        write_archive(&folder.join("evil.tar"), &[meta, (name, kind, b"")]);
         folder.write("outside", "kept");
         folder.write(
             "a.scenario",
@@ -86,7 +85,7 @@ fn archive_members_cannot_escape() {
 }
 
 #[test]
-fn a_scenario_name_cannot_escape() {
+fn a_scenario_name_cannot_escape_the_keep_folder() {
     for name in ["...scenario", "..scenario"] {
         let folder = Workdir::new();
         folder.write(name, "controllers 1\n");
@@ -99,7 +98,7 @@ fn a_scenario_name_cannot_escape() {
 }
 
 #[test]
-fn log_dirs_cannot_escape() {
+fn log_dirs_cannot_escape_the_keep_folder() {
     for value in [
         "..",
         "/",

@@ -1,6 +1,5 @@
-//! Tests failures that are caused by the configuration. The simulation must match real controllers
-//! (`tests/fixtures/preflight.json`, recorded by `oracle/kafka-oracle preflight`), proposed fixes must work, and valid
-//! secure setups must not be reported.
+//! Tests failures that the configuration causes. The simulation must match real controllers (`tests/fixtures/preflight.json`,
+//! recorded by `oracle/kafka-oracle preflight`), proposed fixes must work, and valid secure setups must not be reported.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -22,17 +21,18 @@ type Properties = BTreeMap<String, String>;
 struct Case {
     id: String,
     release: String,
-    nodes: i32,
+    #[serde(rename = "nodes")]
+    node_count: i32,
     config: Properties,
     #[serde(default)]
     node_config: BTreeMap<i32, Properties>,
     scram: Option<String>,
     problems: Vec<String>,
-    kafka: Outcome,
+    kafka: KafkaOutcome,
 }
 
 #[derive(Deserialize)]
-struct Outcome {
+struct KafkaOutcome {
     states: Vec<String>,
 }
 
@@ -44,8 +44,7 @@ fn cases() -> Vec<Case> {
     serde_json::from_str(&text).unwrap()
 }
 
-/// A recorded case with some properties overridden.
-fn variant(id: &str, overrides: &str) -> Case {
+fn case_with_overrides(id: &str, overrides: &str) -> Case {
     let mut case = cases().into_iter().find(|case| case.id == id).unwrap();
     case.config.extend(parse_properties(overrides));
     case
@@ -61,8 +60,8 @@ fn parse_properties(text: &str) -> Properties {
 }
 
 impl Case {
-    fn server(&self, id: i32) -> ServerConfig {
-        let voters: Vec<_> = (1..=self.nodes)
+    fn server_config(&self, id: i32) -> ServerConfig {
+        let voters: Vec<_> = (1..=self.node_count)
             .map(|id| format!("{id}@127.0.0.1:910{id}"))
             .collect();
         let mut properties = parse_properties(&format!(
@@ -81,8 +80,8 @@ impl Case {
 
     fn run(&self) -> World {
         let mut world = World::new(1);
-        for id in 1..=self.nodes {
-            let server = self.server(id);
+        for id in 1..=self.node_count {
+            let server = self.server_config(id);
             let rules = server.release.rules();
             world.add(NodeConfig::new(server.clone()), rules.clone());
             let request = FormatRequest {
@@ -96,28 +95,28 @@ impl Case {
             plan.write(disk, &mut random_source).unwrap();
             world.start(NodeId(id));
         }
-        settle(&mut world);
+        run_for_30_seconds(&mut world);
         world
     }
 
     fn restart(&self, world: &mut World, ids: &[i32]) {
         for id in ids {
-            let server = self.server(*id);
+            let server = self.server_config(*id);
             let rules = server.release.rules();
             world.crash(NodeId(*id));
             world.add(NodeConfig::new(server), rules);
             world.start(NodeId(*id));
         }
-        settle(world);
+        run_for_30_seconds(world);
     }
 }
 
-fn settle(world: &mut World) {
+fn run_for_30_seconds(world: &mut World) {
     let end = world.now() + Time::from_secs(30);
     while world.step().is_some_and(|now| now < end) {}
 }
 
-fn states(world: &World) -> Vec<&'static str> {
+fn node_states(world: &World) -> Vec<&'static str> {
     let states = world.machines().map(|machine| match machine.node() {
         None => "exited",
         Some(node) if node.loader().unwrap().is_catching_up() => "waiting",
@@ -139,7 +138,7 @@ fn problem_names(world: &World) -> Vec<&'static str> {
 fn assert_healthy(world: &World, context: &str) {
     assert_eq!(world.configuration_problems(), [], "{context}");
     assert!(
-        states(world).iter().all(|state| *state == "caught-up"),
+        node_states(world).iter().all(|state| *state == "caught-up"),
         "{context}"
     );
 }
@@ -148,7 +147,7 @@ fn assert_healthy(world: &World, context: &str) {
 fn final_node_states_match_real_kafka() {
     for case in cases() {
         let world = case.run();
-        assert_eq!(states(&world), case.kafka.states, "{}", case.id);
+        assert_eq!(node_states(&world), case.kafka.states, "{}", case.id);
         assert_eq!(problem_names(&world), case.problems, "{}", case.id);
         for problem in world.configuration_problems() {
             let message = format!("{problem} {} {problem:?}", problem.fix);
@@ -160,7 +159,7 @@ fn final_node_states_match_real_kafka() {
 #[test]
 fn proposed_fixes_make_the_cluster_healthy() {
     let mut fixed_count = 0;
-    let default_mechanism = variant(
+    let default_mechanism = case_with_overrides(
         "plain-super-user",
         "sasl.mechanism.controller.protocol=GSSAPI",
     );
@@ -252,9 +251,9 @@ fn settings_that_depend_on_external_state_are_reported_as_not_checked() {
         ),
         ("anonymous-super-user", "", ""),
     ] {
-        let case = variant(id, overrides);
+        let case = case_with_overrides(id, overrides);
         assert_healthy(&case.run(), overrides);
-        let skipped_checks: Vec<_> = not_checked(&case.server(1))
+        let skipped_checks: Vec<_> = not_checked(&case.server_config(1))
             .iter()
             .map(NotChecked::name)
             .collect();
@@ -291,22 +290,22 @@ fn variants_of_the_recorded_mistakes_are_found() {
             "missing-class",
         ),
     ] {
-        let world = variant(id, overrides).run();
+        let world = case_with_overrides(id, overrides).run();
         assert_eq!(problem_names(&world), [expected], "{overrides}");
-        assert!(!states(&world).contains(&"caught-up"), "{overrides}");
+        assert!(!node_states(&world).contains(&"caught-up"), "{overrides}");
     }
 }
 
 #[test]
 fn a_single_voter_needs_its_acl_or_credential_after_the_election() {
-    let without_acl = variant(
+    let without_acl = case_with_overrides(
         "allow-everyone-single-voter",
         "allow.everyone.if.no.acl.found=false",
     );
     assert_eq!(problem_names(&without_acl.run()), ["cluster-action-denied"]);
     let without_user = Case {
         scram: None,
-        ..variant("scram-single-voter", "")
+        ..case_with_overrides("scram-single-voter", "")
     };
     assert_eq!(problem_names(&without_user.run()), ["unknown-scram-user"]);
 }
@@ -314,8 +313,8 @@ fn a_single_voter_needs_its_acl_or_credential_after_the_election() {
 #[test]
 fn an_authorizer_can_survive_a_roll_and_block_the_next_full_restart() {
     let three_nodes = |overrides| Case {
-        nodes: 3,
-        ..variant("allow-everyone", overrides)
+        node_count: 3,
+        ..case_with_overrides("allow-everyone", overrides)
     };
     let roll_to = |case: &Case| {
         let mut world = three_nodes("authorizer.class.name=").run();
@@ -325,20 +324,21 @@ fn an_authorizer_can_survive_a_roll_and_block_the_next_full_restart() {
         world
     };
     let mut world = roll_to(&three_nodes(""));
-    assert_eq!(states(&world), ["caught-up"; 3]);
+    assert_eq!(node_states(&world), ["caught-up"; 3]);
     three_nodes("").restart(&mut world, &[1, 2, 3]);
-    assert_eq!(states(&world), ["waiting"; 3]);
+    assert_eq!(node_states(&world), ["waiting"; 3]);
     let without_acl = roll_to(&three_nodes("allow.everyone.if.no.acl.found=false"));
     assert!(
-        states(&without_acl).contains(&"exited"),
+        node_states(&without_acl).contains(&"exited"),
         "{:?}",
-        states(&without_acl)
+        node_states(&without_acl)
     );
 }
 
 #[test]
 fn removed_properties_are_reported_from_the_release_that_ignores_them() {
-    let server = variant("removed-properties", "acme.setting=1\ncordoned.log.dirs=").server(1);
+    let server = case_with_overrides("removed-properties", "acme.setting=1\ncordoned.log.dirs=")
+        .server_config(1);
     let warnings: Vec<_> = removed_properties(&server)
         .iter()
         .map(ToString::to_string)
@@ -358,7 +358,7 @@ fn removed_properties_are_reported_from_the_release_that_ignores_them() {
 
 #[test]
 fn different_voter_sets_are_a_problem_with_a_fix() {
-    let mut case = variant("anonymous-super-user", "");
+    let mut case = case_with_overrides("anonymous-super-user", "");
     case.node_config.insert(
         1,
         parse_properties("controller.quorum.voters=1@127.0.0.1:9101"),
@@ -373,7 +373,7 @@ fn different_voter_sets_are_a_problem_with_a_fix() {
 
 #[test]
 fn a_fix_separates_super_users_and_keeps_distinguished_names() {
-    let case = variant(
+    let case = case_with_overrides(
         "super-users-with-commas",
         "super.users=User:CN=a,O=b,User:ANONYMOUS",
     );
@@ -383,12 +383,12 @@ fn a_fix_separates_super_users_and_keeps_distinguished_names() {
 
 #[test]
 fn a_forwarded_port_is_not_checked() {
-    let case = variant(
+    let case = case_with_overrides(
         "removed-properties",
         "controller.quorum.voters=1@127.0.0.1:9199",
     );
     assert_eq!(
-        not_checked(&case.server(1)),
+        not_checked(&case.server_config(1)),
         [NotChecked::PortMapping {
             node: NodeId(1),
             port: 9199

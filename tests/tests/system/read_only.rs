@@ -1,4 +1,4 @@
-//! `rehearse` must not change the real directories that it reads, and must report if they are in use.
+//! `rehearse` must not change the real directories that it reads, and must warn if a `.lock` file shows that they may be in use.
 
 use std::fs;
 use std::path::Path;
@@ -9,7 +9,7 @@ use kraftsim_tests::cli::{Session, run_cli, unpack_golden};
 use crate::support::assert_contains;
 
 /// All paths below a folder with their modification times and contents.
-fn snapshot_tree(folder: &Path) -> Vec<(String, SystemTime, Vec<u8>)> {
+fn read_tree(folder: &Path) -> Vec<(String, SystemTime, Vec<u8>)> {
     let mut entries = Vec::new();
     for entry in fs::read_dir(folder).unwrap().flatten() {
         let path = entry.path();
@@ -21,7 +21,7 @@ fn snapshot_tree(folder: &Path) -> Vec<(String, SystemTime, Vec<u8>)> {
         };
         entries.push((path.display().to_string(), modified_at, content));
         if path.is_dir() {
-            entries.extend(snapshot_tree(&path));
+            entries.extend(read_tree(&path));
         }
     }
     entries.sort();
@@ -33,13 +33,13 @@ fn rehearse_does_not_modify_its_input() {
     for case in ["b4-static-s4.4.0", "c-downgrade-static-4.4.0-4.3.1"] {
         let tmp = unpack_golden(case);
         let config = tmp.config("phase-1/node-1");
-        let before = snapshot_tree(tmp.path());
+        let before = read_tree(tmp.path());
         let mut session = Session::in_folder(&tmp);
         session.run(&[
             "rehearse", "-c", &config, "--on", "4.4.0", "--then", "4.4.0",
         ]);
         assert!(session.finish().ends_with("exit 0\n\n"));
-        assert_eq!(before, snapshot_tree(tmp.path()), "{case}");
+        assert_eq!(before, read_tree(tmp.path()), "{case}");
     }
 }
 
@@ -63,8 +63,7 @@ fn a_missing_directory_requires_the_unformatted_flag() {
     let data = tmp.path().join("phase-1/node-1/data");
     let rehearse = ["rehearse", "-c", &config, "--on", "4.4.0", "--json"];
     let unformatted = [&rehearse[..], &["--unformatted", "1"]].concat();
-    // `--unformatted` is an error for a node that is formatted.
-    run_cli(&unformatted).assert_err(2, "is named by --unformatted");
+    run_cli(&unformatted).assert_err(2, "is named by --unformatted"); // The node is formatted.
 
     fs::remove_dir_all(&data).unwrap();
     let output = run_cli(&rehearse);

@@ -10,16 +10,16 @@ use regex::Regex;
 #[test]
 fn every_command_exists() {
     let readme = fs::read_to_string(root().join("README.md")).unwrap();
-    let readme_names: BTreeSet<&str> = readme
+    let commands: BTreeSet<&str> = readme
         .split("`kraftsim ")
         .skip(1)
         .filter_map(|rest| rest.split([' ', '`']).next())
         .collect();
     assert!(
-        readme_names.contains("rehearse") && readme_names.contains("matrix"),
-        "{readme_names:?}"
+        commands.contains("rehearse") && commands.contains("matrix"),
+        "{commands:?}"
     );
-    for command in readme_names {
+    for command in commands {
         let mut session = Session::default();
         session.run(&[command, "--help"]);
         assert!(
@@ -29,14 +29,14 @@ fn every_command_exists() {
     }
 }
 
-fn read_normalized(path: &str) -> String {
+fn read_as_one_line(path: &str) -> String {
     let text = fs::read_to_string(root().join(path)).unwrap();
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the first capture group of `pattern` in the file at `path`, without thousands separators.
 fn extract_value(path: &str, pattern: &str) -> String {
-    let text = read_normalized(path);
+    let text = read_as_one_line(path);
     let captures = Regex::new(pattern).unwrap().captures(&text);
     captures.unwrap_or_else(|| panic!("{path} lacks {pattern}"))[1].replace(',', "")
 }
@@ -70,10 +70,11 @@ fn the_counts_equal_their_sources() {
 #[test]
 fn speeds_and_build_times_match_the_measurements() {
     let number = |path: &str, pattern: &str| extract_value(path, pattern).parse::<f64>().unwrap();
-    let real_time = |workload: &str| format!(r"\| `{workload}` (?:\|[^|]*){{5}}\| ([\d,]+) \|");
+    let speedup_pattern =
+        |workload: &str| format!(r"\| `{workload}` (?:\|[^|]*){{5}}\| ([\d,]+) \|");
     for (pattern, source) in [
-        (r"about ([\d,]+) times faster", real_time("idle3")),
-        (r"about ([\d,]+) times under", real_time("chaos3")),
+        (r"about ([\d,]+) times faster", speedup_pattern("idle3")),
+        (r"about ([\d,]+) times under", speedup_pattern("chaos3")),
         (
             r"build takes about (\d+) minutes",
             r"kip-1170` \| ([\d.]+) min".to_owned(),
@@ -90,7 +91,7 @@ fn speeds_and_build_times_match_the_measurements() {
 
 #[test]
 fn sampled_releases_match_the_validation_page() {
-    let validation = read_normalized("docs/validation.md");
+    let validation = read_as_one_line("docs/validation.md");
     let section = validation.split("## Sampled releases").nth(1).unwrap();
     let section = section.split("## ").next().unwrap();
     let rows = Regex::new(r"\| (\d\.\d\.\d) \|").unwrap();
@@ -98,6 +99,6 @@ fn sampled_releases_match_the_validation_page() {
         .captures_iter(section)
         .map(|row| row[1].to_owned())
         .collect();
-    let readme_names = extract_value("README.md", r"\* ([\d., and]+) are \[only sampled");
-    assert_eq!(readme_names.replace(" and", ""), sampled.join(" "));
+    let readme_releases = extract_value("README.md", r"\* ([\d., and]+) are \[only sampled");
+    assert_eq!(readme_releases.replace(" and", ""), sampled.join(" "));
 }

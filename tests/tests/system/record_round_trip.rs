@@ -10,8 +10,8 @@ use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 use tar::Archive;
 
-/// Checks the records of one file up to the first damaged batch. Some cases contain damage on purpose. Returns the record count.
-fn check_file(name: &str, bytes: &Bytes) -> u64 {
+/// Round-trips the records before the first damaged batch, if any (some recordings are damaged on purpose). Returns their count.
+fn round_trip_file(name: &str, bytes: &Bytes) -> u64 {
     let mut count = 0;
     for batch in read_batches(name, bytes, 0).map_while(Result::ok) {
         for record in batch.records() {
@@ -44,22 +44,22 @@ fn check_file(name: &str, bytes: &Bytes) -> u64 {
     count
 }
 
-fn has_batches(path: &Path) -> bool {
+fn is_log_or_checkpoint(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     path.extension().is_some_and(|extension| extension == "log") || name.contains(".checkpoint")
 }
 
-fn check_archive(archive: &Path) -> u64 {
+fn round_trip_archive(archive: &Path) -> u64 {
     let file = std::fs::File::open(archive).expect("the archive exists");
     let mut count = 0;
     for entry in Archive::new(GzDecoder::new(file)).entries().expect("a tar") {
         let mut entry = entry.expect("a complete archive");
         let path = entry.path().expect("a readable name").into_owned();
-        if entry.header().entry_type().is_file() && has_batches(&path) {
+        if entry.header().entry_type().is_file() && is_log_or_checkpoint(&path) {
             let mut bytes = Vec::new();
             entry.read_to_end(&mut bytes).expect("a complete archive");
             let name = format!("{}: {}", archive.display(), path.display());
-            count += check_file(&name, &Bytes::from(bytes));
+            count += round_trip_file(&name, &Bytes::from(bytes));
         }
     }
     count
@@ -74,7 +74,7 @@ fn every_record_round_trips() {
         let archive = case.path().join("input.tar.gz");
         if archive.is_file() {
             case_count += 1;
-            record_count += check_archive(&archive);
+            record_count += round_trip_archive(&archive);
         }
     }
     assert!(

@@ -1,4 +1,4 @@
-//! Tests that simulations predict the recorded outcomes of random upgrades on real servers, and that their generated table is current.
+//! Tests that simulations predict the recorded outcomes of random upgrades on real servers, and that the page with the results is current.
 
 use std::fs;
 use std::sync::OnceLock;
@@ -10,7 +10,7 @@ use kraftsim_tests::upgrade_paths::{PathVerdict, compare_path, known_differences
 use rayon::prelude::*;
 use records::NodeId;
 
-/// The number of seeds that `cargo xtask paths` tries for each upgrade path.
+/// The number of seeds to simulate for each recorded upgrade, the same as in `cargo xtask paths`.
 const SEED_COUNT: u64 = 32;
 
 fn verdicts() -> &'static [(String, PathVerdict)] {
@@ -29,9 +29,9 @@ fn verdicts() -> &'static [(String, PathVerdict)] {
 fn paths_match_their_prediction_or_a_known_difference() {
     let allowlist = known_differences();
     for (id, verdict) in verdicts() {
-        let is_known = allowlist.reason(id).is_some();
+        let is_known_difference = allowlist.reason(id).is_some();
         assert!(
-            verdict.agrees() != is_known,
+            verdict.agrees() != is_known_difference,
             "{id}: {:#?}",
             verdict.differences
         );

@@ -12,16 +12,16 @@ use serde_json::Value;
 
 use crate::support::split_args;
 
-/// Unpacks a broken cluster, and returns a `--config` option for each node.
-fn unpack(archive: &Path, folder: &Path) -> Vec<String> {
+/// Unpacks the files of a broken cluster, makes the paths in its configs absolute, and returns a `--config` option for each node.
+fn unpack_cluster(archive: &Path, folder: &Path) -> Vec<String> {
     tar::Archive::new(GzDecoder::new(fs::File::open(archive).unwrap()))
         .unpack(folder)
         .unwrap();
-    let directory = Regex::new(r"\b(data|metadata|extra)-\d").unwrap();
+    let data_dir_pattern = Regex::new(r"\b(data|metadata|extra)-\d").unwrap();
     let configs = (1..=3).map(|node| folder.join(format!("{node}.properties")));
     let options = configs.filter(|config| config.exists()).map(|config| {
         let text = fs::read_to_string(&config).unwrap();
-        let absolute_text = directory.replace_all(&text, |name: &Captures| {
+        let absolute_text = data_dir_pattern.replace_all(&text, |name: &Captures| {
             folder.join(&name[0]).display().to_string()
         });
         fs::write(&config, &*absolute_text).unwrap();
@@ -47,7 +47,7 @@ fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
         let name = path.display();
         let recorded: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
         let folder = tempfile::tempdir().unwrap();
-        let configs = unpack(&path.with_file_name("input.tar.gz"), folder.path());
+        let configs = unpack_cluster(&path.with_file_name("input.tar.gz"), folder.path());
         let [release, now] = ["release", "now"].map(|key| recorded[key].as_str().unwrap());
         let mut args = split_args(
             "diagnose --json --verbose --seeds=12",

@@ -1,4 +1,4 @@
-//! Tests that `rehearse` reports invariant violations and exits with status 1, and that healthy clusters violate nothing.
+//! Tests that `rehearse`, which simulates a start from existing data directories, reports invariant violations only where they exist.
 
 use std::collections::BTreeSet;
 
@@ -35,7 +35,7 @@ fn a_violation_caused_by_an_injected_bug_is_reported() {
     let scenario = folder.write("died-twice.scenario", CRASHED_TWICE);
     let output_dir = folder.join("kept");
     let setup = ["run", &scenario, "--keep", output_dir.to_str().unwrap()];
-    // The text above does not contain the expected output, so the status is 1. Only the directories are needed here.
+    // The scenario lists no expected output, so the run fails. It still saves the node's directory, which is all this test needs.
     assert_eq!(run_captured(&setup).0, Exit::Failed);
     let config = output_dir.join("died-twice/node-1/server.properties");
     let config = config.to_str().unwrap();
@@ -65,7 +65,7 @@ const WITHOUT_METADATA_VERSION: [&str; 3] = [
     "l6-stuck-3.9.2-repair",
 ];
 
-/// Restarts each saved state of the recorded clusters on its original release. Only `WITHOUT_METADATA_VERSION` may fail.
+/// `tests/lived` has labelled copies of real clusters' directories. Rehearses a start from each copy, on the release of its recording.
 #[test]
 fn directories_of_healthy_clusters_violate_nothing() {
     let cases = cases_in(&root().join("tests/lived")).unwrap();

@@ -1,4 +1,4 @@
-//! Tests HTML reports on existing directories. A report must match the terminal verdict, omit secrets, and be bounded in size.
+//! Tests the HTML reports on existing data directories. A report must match the printed verdict, omit secrets, and be bounded in size.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -28,11 +28,11 @@ const SECRETS_IN_DATA_FILES: [&str; 8] = [
 ];
 
 /// The files of one controller. Each secret in them is `DUMMY` followed by a name, such as `DUMMYSALT`.
-struct Node(TempDir);
+struct NodeFiles(TempDir);
 
-impl Node {
-    fn with_no_ops(count: usize) -> Self {
-        let node = Node(tempfile::tempdir().unwrap());
+impl NodeFiles {
+    fn with_no_op_records(count: usize) -> Self {
+        let node = NodeFiles(tempfile::tempdir().unwrap());
         let config = format!(
             "process.roles=controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:9093\nlisteners=CONTROLLER://localhost:9093\n\
              controller.listener.names=CONTROLLER\nssl.keystore.password=DUMMYKEYSTORE\n\
@@ -49,16 +49,15 @@ impl Node {
         node.append("data/jaas.conf", "password=DUMMYSTRAY\n");
         node.append("data/keys.index", "DUMMYSTRAY");
         let no_ops = std::iter::repeat_n(NoOpRecord::default().into(), count);
-        let batches =
-            (0..)
-                .zip(records().into_iter().chain(no_ops))
-                .flat_map(|(offset, record)| {
-                    let mut builder = BatchBuilder::data(offset, 1, 0);
-                    builder
-                        .append_data(&VersionedRecord::new(0, record))
-                        .unwrap();
-                    builder.finish().bytes().to_vec()
-                });
+        let batches = (0..)
+            .zip(records_with_secrets().into_iter().chain(no_ops))
+            .flat_map(|(offset, record)| {
+                let mut builder = BatchBuilder::data(offset, 1, 0);
+                builder
+                    .append_data(&VersionedRecord::new(0, record))
+                    .unwrap();
+                builder.finish().bytes().to_vec()
+            });
         node.append(SEGMENT, batches.collect::<Vec<u8>>());
         node.append(
             "a.scenario",
@@ -86,7 +85,7 @@ impl Node {
         run_cli(&args.collect::<Vec<_>>())
     }
 
-    fn report(&self, line: &str) -> (CliOutput, String) {
+    fn run_with_report(&self, line: &str) -> (CliOutput, String) {
         let _ = fs::remove_file(self.path("a.html"));
         let output = self.run(&format!("{line} --report @/a.html"));
         assert!(output.code < 2, "{output:?}");
@@ -94,7 +93,7 @@ impl Node {
     }
 }
 
-fn records() -> [MetadataRecord; 5] {
+fn records_with_secrets() -> [MetadataRecord; 5] {
     [
         FeatureLevelRecord {
             name: "metadata.version".into(),
@@ -130,8 +129,7 @@ fn records() -> [MetadataRecord; 5] {
             resource_type: 4,
             resource_name: "1".into(),
             name: "listener.name.a.ssl.key.password".into(),
-            // The value is long enough to need a two-byte length prefix.
-            value: Some("DUMMYCONFIG ".repeat(20)),
+            value: Some("DUMMYCONFIG ".repeat(20)), // Needs a two-byte length prefix.
             ..Default::default()
         }
         .into(),
@@ -172,9 +170,9 @@ fn mode(path: PathBuf) -> u32 {
 
 #[test]
 fn a_report_begins_with_the_verdict_printed_on_stdout() {
-    let node = Node::with_no_ops(0);
+    let node = NodeFiles::with_no_op_records(0);
     for (release, code) in [("4.4.0", 0), ("3.9.2", 1)] {
-        let (output, html) = node.report(&format!(
+        let (output, html) = node.run_with_report(&format!(
             "{REHEARSE} --then {release} --require active --write @/{release}"
         ));
         assert_eq!(output.code, code, "{output:?}");
@@ -188,7 +186,7 @@ fn a_report_begins_with_the_verdict_printed_on_stdout() {
                 "{top}: {output:?}"
             );
             assert_eq!(top.contains("✗ Failed"), code == 1, "{top}");
-            assert_eq!(runs(&html)[0]["held"], code == 0);
+            assert_eq!(runs(&html)[0]["held"], code == 0); // Whether the run passed.
             assert_eq!(secrets_in(&html), [""; 0]);
         }
     }
@@ -196,14 +194,14 @@ fn a_report_begins_with_the_verdict_printed_on_stdout() {
 
 #[test]
 fn a_report_contains_secrets_only_with_show_secrets() {
-    let node = Node::with_no_ops(0);
+    let node = NodeFiles::with_no_op_records(0);
     for command in [REHEARSE, "run @/a.scenario"] {
-        let (output, html) = node.report(command);
+        let (output, html) = node.run_with_report(command);
         assert_eq!(secrets_in(&html), [""; 0]);
         assert!(!output.err.contains("secrets"), "{output:?}");
-        let (output, html) = node.report(&format!("{command} --show-secrets"));
+        let (output, html) = node.run_with_report(&format!("{command} --show-secrets"));
         let mut secret_names = secrets_in(&html);
-        secret_names.retain(|name| name != "SET");
+        secret_names.retain(|name| name != "SET"); // `DUMMYSET` is in the settings, not in a data file.
         assert_eq!(secret_names, SECRETS_IN_DATA_FILES);
         assert!(output.err.contains("can hold secrets"), "{output:?}");
         assert_eq!(mode(node.path("a.html")), 0o600);
@@ -212,14 +210,14 @@ fn a_report_contains_secrets_only_with_show_secrets() {
 
 #[test]
 fn the_redacted_files_give_the_same_events() {
-    let node = Node::with_no_ops(0);
-    let first = runs(&node.report("run @/a.scenario").1).remove(0);
+    let node = NodeFiles::with_no_op_records(0);
+    let first = runs(&node.run_with_report("run @/a.scenario").1).remove(0);
     fs::remove_dir_all(node.path("data")).unwrap();
     for file in first["files"]["data"].as_array().unwrap() {
         let content = BASE64_STANDARD.decode(file[1].as_str().unwrap()).unwrap();
         node.append(&format!("data/{}", file[0].as_str().unwrap()), content);
     }
-    let second = runs(&node.report("run @/a.scenario").1).remove(0);
+    let second = runs(&node.run_with_report("run @/a.scenario").1).remove(0);
     assert!(elements(&first["names"]).any(|name| name == "active"));
     assert_eq!(
         (&first["events"], &first["batches"]),
@@ -229,17 +227,17 @@ fn the_redacted_files_give_the_same_events() {
 
 #[test]
 fn a_corrupt_log_leaks_no_secret() {
-    let node = Node::with_no_ops(0);
+    let node = NodeFiles::with_no_op_records(0);
     let log = fs::read(node.path(SEGMENT)).unwrap();
     // Corrupt the length of the user name, so that the name extends over the salt.
     let mut longer_name = log.clone();
     longer_name[log.windows(5).position(|bytes| bytes == b"alice").unwrap() - 1] += 11;
-    let mut unknown = BatchBuilder::data(5, 1, 0);
-    unknown.append_value(b"\x01\x7f\x00DUMMYUNKNOWN");
-    let unknown = [&log[..], unknown.finish().bytes()].concat();
-    for damaged in [&longer_name, &unknown, &log[..log.len() - 9], &log[7..]] {
+    let mut builder = BatchBuilder::data(5, 1, 0);
+    builder.append_value(b"\x01\x7f\x00DUMMYUNKNOWN");
+    let bad_type = [&log[..], builder.finish().bytes()].concat();
+    for damaged in [&longer_name, &bad_type, &log[..log.len() - 9], &log[7..]] {
         fs::write(node.path(SEGMENT), damaged).unwrap();
-        let (_, html) = node.report(REHEARSE);
+        let (_, html) = node.run_with_report(REHEARSE);
         assert_eq!(secrets_in(&html), [""; 0]);
         assert!(
             runs(&html)[0]["omissions"]
@@ -251,7 +249,7 @@ fn a_corrupt_log_leaks_no_secret() {
 
 #[test]
 fn copied_files_with_secrets_have_mode_0600() {
-    let node = Node::with_no_ops(0);
+    let node = NodeFiles::with_no_op_records(0);
     for command in [
         &format!("{REHEARSE} --keep"),
         &format!("{REHEARSE} --write"),
@@ -270,7 +268,7 @@ fn copied_files_with_secrets_have_mode_0600() {
 
 #[test]
 fn a_report_does_not_grow_with_the_log() {
-    let (_, html) = Node::with_no_ops(40_000).report(REHEARSE);
+    let (_, html) = NodeFiles::with_no_op_records(40_000).run_with_report(REHEARSE);
     let run = runs(&html).remove(0);
     assert!(run.to_string().len() < 300_000, "{}", run.to_string().len());
     for omission in ["too large to embed", "listed by size only"] {
@@ -281,8 +279,8 @@ fn a_report_does_not_grow_with_the_log() {
 /// Exported scenarios contain no passwords, so they cannot reproduce a failed authentication.
 #[test]
 fn a_run_that_cannot_be_exported_is_omitted() {
-    for (password, is_shown) in [("DUMMYRIGHT", true), ("DUMMYWRONG", false)] {
-        let node = Node(tempfile::tempdir().unwrap());
+    for (password, is_exportable) in [("DUMMYRIGHT", true), ("DUMMYWRONG", false)] {
+        let node = NodeFiles(tempfile::tempdir().unwrap());
         for id in 1..=2 {
             let config = format!(
                 "process.roles=controller\nnode.id={id}\ncontroller.quorum.voters=1@c1:9093,2@c2:9093\nlisteners=C://c{id}:9093\n\
@@ -297,11 +295,11 @@ fn a_run_that_cannot_be_exported_is_omitted() {
                 "format -c @/{id}.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1"
             ));
         }
-        let (output, html) =
-            node.report("rehearse -c @/1.properties -c @/2.properties --seeds 1 --on 4.3.1");
-        assert_eq!(runs(&html).len(), usize::from(is_shown), "{output:?}");
+        let (output, html) = node
+            .run_with_report("rehearse -c @/1.properties -c @/2.properties --seeds 1 --on 4.3.1");
+        assert_eq!(runs(&html).len(), usize::from(is_exportable), "{output:?}");
         for text in ["✗ Failed", "cannot be shown as a scenario"] {
-            assert_eq!(html.contains(text), !is_shown, "{text}: {output:?}");
+            assert_eq!(html.contains(text), !is_exportable, "{text}: {output:?}");
         }
         assert!(!html.contains("DUMMY"));
     }
@@ -309,7 +307,7 @@ fn a_run_that_cannot_be_exported_is_omitted() {
 
 #[test]
 fn a_rehearsal_of_an_unformatted_node_exports_as_a_scenario() {
-    let node = Node::with_no_ops(0);
+    let node = NodeFiles::with_no_op_records(0);
     fs::remove_dir_all(node.path("data")).unwrap();
     let output = node.run(&format!("{REHEARSE} --unformatted 1 --write @/out"));
     assert!(output.code < 2, "{output:?}");

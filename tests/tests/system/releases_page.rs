@@ -1,5 +1,5 @@
-//! `docs/generated/releases.md` must be current. `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- releases_page`
-//! writes it again.
+//! Tests that `docs/generated/releases.md` and `docs/invariants.md` match the output of `kraftsim explain`. To regenerate the
+//! former, run `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- releases_page`.
 
 use kraftsim::Exit;
 use kraftsim_tests::repository;

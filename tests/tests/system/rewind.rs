@@ -5,22 +5,22 @@ use simulator::scenario::parse;
 use simulator::scenario::run::{History, Session};
 
 const HEADER: &str = "controllers 1 2 3 4 5\nrandom delays\n";
-const START: &str = "format all\nstart all\nrun 20s\ncrash leader\n";
+const START_AND_CRASH: &str = "format all\nstart all\nrun 20s\ncrash leader\n";
 
 #[test]
 fn a_rewound_state_equals_the_state_of_a_forward_run() {
-    let mut load = |_: &str| Err(String::new());
-    let scenario = parse(&format!("{HEADER}{START}run 5min\n")).unwrap();
-    let history = History::of(&scenario, &mut load).unwrap();
-    let stops = history.stops();
+    let mut no_file_loader = |_: &str| Err(String::new());
+    let scenario = parse(&format!("{HEADER}{START_AND_CRASH}run 5min\n")).unwrap();
+    let history = History::of(&scenario, &mut no_file_loader).unwrap();
+    let stops = history.stops(); // The commands and events that the run can be rewound to.
     assert!(stops.len() > 10_000, "{} stops", stops.len());
     let after_crash = stops.partition_point(|stop| stop.at <= Time::from_secs(21));
     let reverse_indexes = (after_crash..stops.len()).rev().step_by(stops.len() / 20);
-    let states: Vec<_> = reverse_indexes.map(|stop| history.state(stop)).collect();
+    let states: Vec<_> = reverse_indexes.map(|index| history.state(index)).collect();
     assert!(states.len() > 10);
 
-    let mut forward = Session::begin(HEADER, &mut load).unwrap();
-    forward.execute(START).unwrap();
+    let mut forward = Session::begin(HEADER, &mut no_file_loader).unwrap();
+    forward.execute(START_AND_CRASH).unwrap();
     let forward = forward.run_mut();
     for rewound_state in states.iter().rev() {
         assert_ne!(forward.hash(), rewound_state.hash());

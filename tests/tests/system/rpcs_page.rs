@@ -1,4 +1,4 @@
-//! Tests that the table in `docs/rpcs.md` lists exactly the implemented APIs, and that its `drive` example works.
+//! Tests that the table in `docs/rpcs.md` lists exactly the implemented APIs, and that its example command for `kraftsim drive` works.
 
 use kraftsim_tests::schedules::simulate_schedule;
 use protocol::wire::Api;
@@ -7,11 +7,11 @@ use serde_json::{Value, json};
 
 use crate::support::{assert_contains, read_repo_file};
 
-fn page() -> String {
+fn read_rpcs_page() -> String {
     read_repo_file("docs/rpcs.md")
 }
 
-/// Returns [name, API key, server] for each RPC that the table marks as modelled.
+/// Returns the name, the API key and the handler ("raft" or "controller") of each RPC that the table marks as implemented.
 fn documented_apis(page: &str) -> Vec<[String; 3]> {
     let rows = page
         .lines()
@@ -36,7 +36,7 @@ fn implemented_apis() -> Vec<[String; 3]> {
 
 #[test]
 fn the_table_has_exactly_the_apis_of_the_code() {
-    assert_eq!(documented_apis(&page()), implemented_apis());
+    assert_eq!(documented_apis(&read_rpcs_page()), implemented_apis());
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn a_wrong_row_is_detected() {
         ("| 52 | raft", "| 25 | raft"),
     ] {
         assert_ne!(
-            documented_apis(&page().replace(correct_row, wrong_row)),
+            documented_apis(&read_rpcs_page().replace(correct_row, wrong_row)),
             implemented_apis(),
             "{wrong_row}"
         );
@@ -68,7 +68,7 @@ fn responses_to(command: Value) -> String {
 
 #[test]
 fn the_example_creates_an_acl() {
-    let page = page();
+    let page = read_rpcs_page();
     let example = page.lines().find(|line| line.trim().starts_with('{'));
     let responses = responses_to(serde_json::from_str(example.unwrap()).unwrap());
     assert_contains(&responses, "ACCESS_CONTROL_ENTRY_RECORD");

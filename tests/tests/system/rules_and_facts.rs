@@ -16,13 +16,12 @@ use serde_json::Value;
 
 use crate::support::fact_table;
 
-/// The rules of the release in the column `release` of a row.
-fn rules(row: &BTreeMap<String, String>) -> Rules {
+fn rules_of(row: &BTreeMap<String, String>) -> Rules {
     row["release"].parse::<Release>().unwrap().rules()
 }
 
-/// The rules of the newest release of each minor version.
-fn release_lines() -> impl Iterator<Item = (RuleSet, Rules)> {
+/// The rules of the newest release of each minor version. The rule set `Kip1170` is skipped, because no jars were released for it.
+fn rules_per_minor_version() -> impl Iterator<Item = (RuleSet, Rules)> {
     let newest = |rule_set| {
         Release::ALL
             .into_iter()
@@ -54,15 +53,15 @@ fn activation_rules_match_the_recorded_records() {
     let is_yes = |text: &str| text.starts_with("yes");
     let mut count = 0;
     for row in fact_table("metadata_versions.tsv") {
-        let rules = rules(&row);
+        let rules = rules_of(&row);
         let version = MetadataVersion(row["level"].parse().unwrap());
         let context = format!("{} at {version}", row["release"]);
-        let transaction = rules
+        let has_transactions = rules
             .features
             .supports(version, Capability::MetadataTransactions);
         assert_eq!(
             row["activation_empty_log"],
-            if transaction {
+            if has_transactions {
                 "transaction"
             } else {
                 "atomic batch"
@@ -70,7 +69,7 @@ fn activation_rules_match_the_recorded_records() {
             "{context}"
         );
         let has_zk_state = match rules.controller.zk_state_record {
-            ZkStateRecord::InTransaction => transaction,
+            ZkStateRecord::InTransaction => has_transactions,
             ZkStateRecord::Never => false,
         };
         assert_eq!(
@@ -80,13 +79,13 @@ fn activation_rules_match_the_recorded_records() {
         );
         let elr = rules.features.feature(ELIGIBLE_LEADER_REPLICAS_VERSION);
         let is_elr_default = elr.is_some_and(|elr| elr.default_level(version) > 0);
-        let min_isr = match rules.controller.elr_config_record {
+        let writes_min_isr = match rules.controller.elr_config_record {
             ElrConfigRecord::Never => false,
             ElrConfigRecord::WhenElrEnabled => is_elr_default,
         };
         assert_eq!(
             is_yes(&row["min_isr_config_written_at_activation"]),
-            min_isr,
+            writes_min_isr,
             "{context}"
         );
         count += 1;
@@ -97,27 +96,27 @@ fn activation_rules_match_the_recorded_records() {
 #[test]
 fn release_specific_settings_match_the_rules() {
     let settings = fact_table("config_defaults.tsv");
-    let has_config = |key: &str, line: RuleSet| {
+    let has_config = |key: &str, minor: RuleSet| {
         let row = settings.iter().find(|row| row["config"] == key).unwrap();
-        row[line.name()] != "-"
+        row[minor.name()] != "-"
     };
-    for (line, rules) in release_lines() {
+    for (minor, rules) in rules_per_minor_version() {
         let auto_join = rules.raft.auto_join == AutoJoin::Configurable;
         assert_eq!(
-            has_config("controller.quorum.auto.join.enable", line),
+            has_config("controller.quorum.auto.join.enable", minor),
             auto_join,
-            "{line}"
+            "{minor}"
         );
         let is_configurable = rules.raft.fetch_limit == FetchLimit::Configured;
         for key in ["fetch.max.bytes", "fetch.snapshot.max.bytes"] {
             let key = format!("controller.quorum.{key}");
-            assert_eq!(has_config(&key, line), is_configurable, "{line}");
+            assert_eq!(has_config(&key, minor), is_configurable, "{minor}");
         }
-        let has_zk_state = has_config("zookeeper.metadata.migration.enable", line);
+        let has_zk_state = has_config("zookeeper.metadata.migration.enable", minor);
         assert_eq!(
             rules.controller.zk_state_record == ZkStateRecord::InTransaction,
             has_zk_state,
-            "{line}"
+            "{minor}"
         );
     }
 }
@@ -126,11 +125,11 @@ fn release_specific_settings_match_the_rules() {
 fn config_defaults_match_the_jars() {
     let settings = fact_table("config_defaults.tsv");
     let mut compared_count = 0;
-    for (line, rules) in release_lines() {
-        for (key, value) in defaults(&rules) {
+    for (minor, rules) in rules_per_minor_version() {
+        for (key, value) in numeric_config_defaults(&rules) {
             let row = settings.iter().find(|row| row["config"] == key).unwrap();
-            if row[line.name()] != "-" {
-                assert_eq!(row[line.name()], value.to_string(), "{key} of {line}");
+            if row[minor.name()] != "-" {
+                assert_eq!(row[minor.name()], value.to_string(), "{key} of {minor}");
                 compared_count += 1;
             }
         }
@@ -138,16 +137,15 @@ fn config_defaults_match_the_jars() {
     assert!(compared_count >= 100, "{compared_count} defaults");
 }
 
-/// The default values of numeric configs in a release, as pairs of key and value.
-fn defaults(rules: &Rules) -> Vec<(String, i64)> {
-    let lines = [
+fn numeric_config_defaults(rules: &Rules) -> Vec<(String, i64)> {
+    let properties = [
         ("process.roles", "controller"),
         ("node.id", "1"),
         ("controller.quorum.voters", "1@localhost:9093"),
         ("controller.listener.names", "CONTROLLER"),
         ("listeners", "CONTROLLER://localhost:9093"),
     ];
-    let config = ServerConfig::parse(rules, lines).unwrap();
+    let config = ServerConfig::parse(rules, properties).unwrap();
     let (quorum, log) = (&config.quorum, &config.metadata_log);
     let quorum_defaults = [
         ("election.timeout.ms", quorum.election_timeout_ms),
@@ -196,7 +194,7 @@ fn storage_tool_rules_match_the_facts() {
     for row in fact_table("features.tsv") {
         let lacks_command = row["feature_dependencies_tool_says"].contains("no such command");
         assert_eq!(
-            rules(&row).storage.commands == ToolCommands::Basic,
+            rules_of(&row).storage.commands == ToolCommands::Basic,
             lacks_command,
             "{}",
             row["release"]
@@ -208,7 +206,7 @@ fn storage_tool_rules_match_the_facts() {
     {
         let writes_legacy_file = row["files_and_sizes"].contains("bootstrap.checkpoint");
         assert_eq!(
-            rules(row).storage.bootstrap_file == BootstrapFile::LegacyFile,
+            rules_of(row).storage.bootstrap_file == BootstrapFile::LegacyFile,
             writes_legacy_file,
             "{}",
             row["release"]
@@ -216,7 +214,7 @@ fn storage_tool_rules_match_the_facts() {
     }
 }
 
-/// The rules must predict the bootstrap source that real servers logged in the recorded cases `b0-*` and `b3-*`.
+/// The rules must predict the bootstrap source that real servers logged in the cases `b0-*` and `b3-*` of `tests/golden`.
 #[test]
 fn rules_match_the_golden_cases() {
     let mut source_count = 0;
@@ -263,6 +261,7 @@ fn each_known_bug_changes_one_rule_and_its_scenario_exists() {
                 bug.id
             );
         }
+        // A rule's full name is `<component>.<name>`. The component is in the field `room`.
         let all_rules = Release::V4_4_0.rules().rows();
         let is_rule = all_rules
             .iter()

@@ -18,9 +18,9 @@ use regex::Regex;
 
 use crate::support::run_captured;
 
-const LANGUAGE_PAGES: [&str; 2] = ["docs/scenarios.md", "docs/brokers.md"];
+const SCENARIO_LANGUAGE_PAGES: [&str; 2] = ["docs/scenarios.md", "docs/brokers.md"];
 
-/// The first words of every scenario command. Each must have an example in `LANGUAGE_PAGES`.
+/// The first words of every scenario command. Each must have an example in `SCENARIO_LANGUAGE_PAGES`.
 const COMMANDS: [&str; 84] = [
     "try ",
     "refused ",
@@ -110,8 +110,7 @@ const COMMANDS: [&str; 84] = [
 
 struct Block {
     kind: &'static str,
-    /// Position of the block on the page, in bytes.
-    span: std::ops::Range<usize>,
+    byte_range: std::ops::Range<usize>,
     text: String,
 }
 
@@ -125,13 +124,13 @@ fn blocks(page: &str) -> Vec<Block> {
             let end = start + page[start..].find("\n```\n").expect("a block has an end") + 1;
             blocks.push(Block {
                 kind,
-                span: start..end,
+                byte_range: start..end,
                 text: page[start..end].to_owned(),
             });
             from = end;
         }
     }
-    blocks.sort_by_key(|block| block.span.start);
+    blocks.sort_by_key(|block| block.byte_range.start);
     blocks
 }
 
@@ -154,7 +153,6 @@ fn check_scenario(block: &Block, number: usize) -> (Result<(), String>, String) 
     (result, fs::read_to_string(&path).expect("just written"))
 }
 
-/// A file that is removed on drop.
 struct TempFile(PathBuf);
 
 impl TempFile {
@@ -187,15 +185,15 @@ fn check_console(block: &Block) -> (Result<(), String>, String) {
             .trim_end()
             .to_owned()
             + "\n";
-        if !matches(documented.trim_end(), out.trim_end()) {
+        if !output_matches(documented.trim_end(), out.trim_end()) {
             result = Err(format!("`kraftsim {line}` prints\n{out}"));
         }
     }
     (result, updated)
 }
 
-/// Whether `documented` matches `printed`. A line `…` matches any lines, and columns can have another width.
-fn matches(documented: &str, printed: &str) -> bool {
+/// Whether `documented` matches `printed`. A line `…` matches any lines, and differences in spacing are ignored.
+fn output_matches(documented: &str, printed: &str) -> bool {
     let lines = |text: &str| -> Vec<String> {
         let normalize = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
         text.lines().map(normalize).collect()
@@ -246,16 +244,16 @@ fn every_example_prints_what_its_page_shows() {
         enter_folder(&folders.path().join(index.to_string()), &page).unwrap();
         let mut updated = page.clone();
         for (number, block) in blocks(&page).into_iter().enumerate() {
-            let line = page[..block.span.start].lines().count();
+            let line = page[..block.byte_range.start].lines().count();
             let (result, updated_block) = if block.kind == "console" {
                 check_console(&block)
             } else {
                 check_scenario(&block, number)
             };
             if update {
-                // Earlier replacements have moved the block, but not relative to the end of the page.
+                // Earlier replacements may have moved the block, but its distance from the end of the page is unchanged.
                 let shift = |offset| updated.len() - (page.len() - offset);
-                let span = shift(block.span.start)..shift(block.span.end);
+                let span = shift(block.byte_range.start)..shift(block.byte_range.end);
                 updated.replace_range(span, &updated_block);
             } else if let Err(error) = result {
                 errors.push(format!("{name}:{line}: {error}"));
@@ -291,7 +289,7 @@ fn the_rust_examples_are_code_that_runs() {
 
 #[test]
 fn every_command_has_an_example() {
-    let page = LANGUAGE_PAGES
+    let page = SCENARIO_LANGUAGE_PAGES
         .map(|page| fs::read_to_string(repository::root().join(page)).unwrap())
         .concat();
     let examples: Vec<String> = blocks(&page).into_iter().map(|block| block.text).collect();
@@ -307,7 +305,7 @@ fn every_command_has_an_example() {
         let documented = variants.any(|line| format!("{line} ").starts_with(command));
         assert!(
             documented,
-            "`{command}` has no example on {LANGUAGE_PAGES:?}"
+            "`{command}` has no example on {SCENARIO_LANGUAGE_PAGES:?}"
         );
     }
 }

@@ -20,7 +20,7 @@ fn scenarios() -> Vec<PathBuf> {
     paths
 }
 
-/// Runs `kraftsim run --json` on a scenario. Returns the exit status and the document.
+/// Runs `kraftsim run --json` on a scenario. Returns the exit status and the scenario's entry in the JSON output.
 fn run(path: &Path, options: &[&str]) -> (Exit, Value) {
     let path = path.display().to_string();
     let (exit, out, stderr) = run_captured(&[&["run", "--json", &path], options].concat());
@@ -28,7 +28,7 @@ fn run(path: &Path, options: &[&str]) -> (Exit, Value) {
     (exit, document["scenarios"][0].clone())
 }
 
-/// Encoding the messages must not change a run.
+/// `--wire on` serializes each message in Kafka's wire format. That must not change a run.
 #[test]
 fn every_scenario_passes_with_and_without_encoded_messages() {
     let check_scenario = |(index, path): (usize, &PathBuf)| {
@@ -37,8 +37,8 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
         if exit != Exit::SUCCESS {
             return Some(format!("{name} does not hold: {encoded_run:#}"));
         }
-        let is_repeated = index.is_multiple_of(sample_or_full(4, 1));
-        (is_repeated && encoded_run != run(path, &["--wire", "off"]).1)
+        let compare_without_encoding = index.is_multiple_of(sample_or_full(4, 1));
+        (compare_without_encoding && encoded_run != run(path, &["--wire", "off"]).1)
             .then(|| format!("{name} changes when messages are encoded"))
     };
     let errors: Vec<String> = scenarios()
@@ -95,7 +95,7 @@ fn a_known_bug_reproduces_only_on_affected_releases() {
     }
 }
 
-/// KIP-1170 lists five states of a formatted directory. Each state must use the expected source of bootstrap records.
+/// KIP-1170 lists five states (0 to 4) of a formatted directory. In each, the bootstrap records must come from the expected source.
 #[test]
 fn bootstrap_sources_match_the_table_in_kip_1170() {
     let (default, legacy, zero) = ("default", "legacy-file", "zero-checkpoint");

@@ -9,7 +9,7 @@ use crate::support::{Workdir, assert_contains, write_file};
 
 const SECRET: &str = "hunter2";
 
-/// Keys whose values may be secret: known keys, misspelled keys, and plugin keys.
+/// Config keys whose values may be secret: Kafka's own keys, misspelled keys, and plugin keys.
 const KEYS: [&str; 5] = [
     "ssl.keystore.password",
     "ssl.keystore.passwrod",
@@ -56,13 +56,13 @@ fn unknown_properties_are_redacted_in_every_output() {
 fn config_records_are_redacted_in_scenario_output() {
     let recorded = root().join("tests/lived/l3-autojoin-4.4.0/result.json");
     let recorded = fs::read_to_string(recorded).unwrap();
-    let metric =
+    let metrics_config_record =
         r#""resourceType": 16, "resourceName": "m1-0", "name": "interval.ms", "value": "1000""#;
     for key in KEYS {
-        let password = format!(
+        let password_record = format!(
             r#""resourceType": 4, "resourceName": "1", "name": "{key}", "value": "{SECRET}""#
         );
-        let changed = recorded.replace(metric, &password);
+        let changed = recorded.replace(metrics_config_record, &password_record);
         assert_ne!(changed, recorded);
         let folder = Workdir::new();
         folder.write("r.json", changed);
@@ -100,14 +100,14 @@ fn an_error_message_does_not_echo_a_password() {
         }
     }
     let cluster = "a3JhZnRzaW0tb3JhY2xlMQ";
-    let format = ["format", "-c", "x", "-t", cluster, "--kafka", "4.4.0"];
+    let format_args = ["format", "-c", "x", "-t", cluster, "--kafka", "4.4.0"];
     for credential in [
         &["-S", "SCRAM-SHA-256=[name=a,", "password=hunter2]"][..],
         &["-S", "SCRAM-SHA-256=[name=a,password=x", "hunter2]"],
         &["--scram=SCRAM-SHA-256=[name=a,password=hunter2]"],
         &["--standalone=hunter2"],
     ] {
-        let output = run_cli(&[&format, credential].concat());
+        let output = run_cli(&[&format_args, credential].concat());
         assert_eq!(output.code, 1, "{credential:?}: {output:?}");
         assert!(!output.err.contains(SECRET), "{credential:?}: {output:?}");
     }

@@ -1,4 +1,4 @@
-//! Tests the RPC handling of a live node without sockets. The kafka-protocol crate serves as an independent client.
+//! Tests the RPC handling of the network server, without sockets. The kafka-protocol crate serves as an independent client.
 
 use bytes::{Bytes, BytesMut};
 use config::ServerConfig;
@@ -30,7 +30,7 @@ struct Harness {
 }
 
 impl Harness {
-    /// Starts node 1 and runs it for a second. The node becomes active only if it is the sole voter.
+    /// Starts node 1 and runs it for a second. It becomes the active controller only if it is the sole voter.
     fn new(voters: &str) -> Self {
         let mut disk = MemDisk::new();
         disk.create_dir_all("/data").unwrap();
@@ -64,8 +64,8 @@ impl Harness {
         Harness::new("1@localhost:9093")
     }
 
-    /// Runs the node for `duration`, and returns the responses on connection 0. Requests that an active node sends are
-    /// looped back to the node.
+    /// Runs the node for `duration`, and returns the responses to the test's client, which is connection 0. While the node is the
+    /// active controller, the requests that it sends are looped back to it.
     fn run(
         &mut self,
         server: &mut Server,
@@ -134,19 +134,19 @@ fn decode_response<R: Request>(mut frame: Bytes, version: i16) -> R::Response {
     response
 }
 
-fn text(text: &'static str) -> StrBytes {
+fn str_bytes(text: &'static str) -> StrBytes {
     StrBytes::from_static_str(text)
 }
 
-fn api_versions() -> kafka::ApiVersionsRequest {
+fn api_versions_request() -> kafka::ApiVersionsRequest {
     kafka::ApiVersionsRequest::default()
-        .with_client_software_name(text("test"))
-        .with_client_software_version(text("1"))
+        .with_client_software_name(str_bytes("test"))
+        .with_client_software_version(str_bytes("1"))
 }
 
 fn create_topic() -> kafka::CreateTopicsRequest {
-    let topic =
-        kafka::create_topics_request::CreatableTopic::default().with_name(text("orders").into());
+    let topic = kafka::create_topics_request::CreatableTopic::default()
+        .with_name(str_bytes("orders").into());
     kafka::CreateTopicsRequest::default().with_topics(vec![
         topic.with_num_partitions(2).with_replication_factor(1),
     ])
@@ -162,7 +162,7 @@ fn envelope(inner: Bytes) -> kafka::EnvelopeRequest {
 #[test]
 fn api_versions_lists_exactly_what_is_served() {
     let harness = Harness::leader();
-    let api_response = harness.clone().send(&api_versions(), 4);
+    let api_response = harness.clone().send(&api_versions_request(), 4);
     for (key, version) in
         (0..100_i16).flat_map(|key| (0..20_i16).map(move |version| (key, version)))
     {
@@ -198,7 +198,7 @@ fn api_versions_lists_exactly_what_is_served() {
     };
     assert!(
         has_kraft_version(api_response)
-            && !has_kraft_version(harness.clone().send(&api_versions(), 3))
+            && !has_kraft_version(harness.clone().send(&api_versions_request(), 3))
     );
     let too_new = harness
         .clone()
@@ -239,12 +239,12 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
     let inner = leader.send(&forwarded, 0).response_data.unwrap();
     assert_eq!(
         decode_response::<kafka::CreateTopicsRequest>(inner, 7).topics[0].error_code,
-        38,
+        38, // `INVALID_REPLICATION_FACTOR`
         "there is no broker"
     );
     assert_eq!(
         standby.send(&forwarded, 0).error_code,
-        41,
+        41, // `NOT_CONTROLLER`
         "the broker must try another controller"
     );
     assert_eq!(standby.send(&create_topic(), 7).topics[0].error_code, 41);
@@ -263,7 +263,7 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
 #[test]
 fn a_broker_can_register_heartbeat_and_manage_topics() {
     let mut leader = Harness::leader();
-    let supported_features = leader.send(&api_versions(), 4).supported_features;
+    let supported_features = leader.send(&api_versions_request(), 4).supported_features;
     let features = supported_features.into_iter().map(|feature| {
         kafka::broker_registration_request::Feature::default()
             .with_name(feature.name)
@@ -280,15 +280,15 @@ fn a_broker_can_register_heartbeat_and_manage_topics() {
         ]);
     assert_eq!(
         leader.send(&registration, 4).error_code,
-        104,
+        104, // `INCONSISTENT_CLUSTER_ID`
         "another cluster id"
     );
-    let registration = registration.with_cluster_id(text(CLUSTER_ID));
+    let registration = registration.with_cluster_id(str_bytes(CLUSTER_ID));
     assert_eq!(
         leader
-            .send(&registration.clone().with_rack(Some(text("a"))), 4)
+            .send(&registration.clone().with_rack(Some(str_bytes("a"))), 4)
             .error_code,
-        42,
+        INVALID_REQUEST,
         "racks are not modelled"
     );
     let epoch = leader.send(&registration, 4).broker_epoch;
@@ -322,7 +322,7 @@ fn a_broker_can_register_heartbeat_and_manage_topics() {
         .with_broker_epoch(epoch);
     assert_eq!(leader.send(&ids, 0).producer_id_len, 1_000);
     let delete = kafka::DeleteTopicsRequest::default()
-        .with_topic_names(vec![text("orders").into(), text("absent").into()]);
+        .with_topic_names(vec![str_bytes("orders").into(), str_bytes("absent").into()]);
     let mut errors: Vec<i16> = leader
         .send(&delete, 5)
         .responses
@@ -330,10 +330,10 @@ fn a_broker_can_register_heartbeat_and_manage_topics() {
         .map(|result| result.error_code)
         .collect();
     errors.sort_unstable();
-    assert_eq!(errors, [0, 3]);
+    assert_eq!(errors, [0, 3]); // `NONE` and `UNKNOWN_TOPIC_OR_PARTITION`.
 }
 
-/// A request of each API that kafka-protocol can encode with default values, in the newest version that both sides have.
+/// A request of each API that kafka-protocol can encode with default values, in the newest version of that crate.
 fn valid_frames() -> Vec<Bytes> {
     macro_rules! defaults {
         ($($request:ident)*) => { vec![$(frame(&kafka::$request::default(), <kafka::$request as kafka_protocol::protocol::Message>::VERSIONS.max)),*] };

@@ -1,4 +1,4 @@
-//! Compares `kraftsim drive` with recorded responses of real Kafka classes, step by step.
+//! Compares each response of `kraftsim drive` with the response that real Kafka classes (the oracle) gave to the same JSON command.
 
 use std::path::PathBuf;
 
@@ -13,7 +13,7 @@ use releases::Release;
 use serde_json::{Value, json};
 
 /// Replays a schedule (a list of `drive` commands), and asserts that the responses match the recording. Returns the response count.
-fn check(name: &str, recording: &Recording) -> usize {
+fn assert_replays(name: &str, recording: &Recording) -> usize {
     let actual = simulate_schedule(recording.release, &recording.schedule);
     let first_unsupported = actual.iter().position(is_unsupported_command);
     assert_eq!(
@@ -41,7 +41,7 @@ fn oracle_schedules_match_their_recorded_responses() {
         let (schedule, _) = name.split_once('@').unwrap();
         let schedule = folder.join(format!("{schedule}.jsonl"));
         let recording = Recording::from_files(&schedule, &responses).unwrap();
-        compared_count += check(&name, &recording);
+        compared_count += assert_replays(&name, &recording);
     }
     assert!(compared_count > 100, "{compared_count} answers compared");
 }
@@ -51,7 +51,7 @@ fn random_schedules_match_their_recorded_responses() {
     let folder: PathBuf = repository::root().join("tests/fixtures/schedules");
     let files = repository::files(&folder, &[".jsonl.gz"]);
     assert!(files.len() >= 10, "recordings are missing");
-    // A few very long recordings take half of the time.
+    // A few very long recordings take half of the time, so only the full test suite replays them.
     let max_bytes = sample_or_full(64 << 10, u64::MAX);
     let files: Vec<&PathBuf> = files
         .iter()
@@ -63,7 +63,7 @@ fn random_schedules_match_their_recorded_responses() {
         assert!(!recordings.is_empty(), "{name} is empty");
         for (number, recording) in (1..).zip(&recordings) {
             let name = format!("{name}, recording {number}");
-            assert_eq!(check(&name, recording), recording.schedule.len());
+            assert_eq!(assert_replays(&name, recording), recording.schedule.len());
         }
     });
 }

@@ -1,5 +1,5 @@
-//! Tests the invariants of `strict` mode and the liveness checks. Each must fail with an injected bug, and pass on the same
-//! seed without the bug.
+//! Tests the liveness checks and the invariants that the scenario command `strict` enables. Each must fail with an injected
+//! bug, and pass on the same seed without the bug.
 
 use kraftsim_tests::bug_search::{Bug, Hit};
 use kraftsim_tests::cli::{run_cli, run_line};
@@ -24,7 +24,7 @@ fn each_invariant_detects_an_injected_bug() {
         ("TOOL-2", "KAFKA-17636", "setup", 42),
         ("TOOL-2", "KAFKA-17868", "setup", 9),
     ] {
-        let hit = Hit {
+        let failing_run = Hit {
             profile: profile.to_owned(),
             seed,
             invariants: Vec::new(),
@@ -35,7 +35,8 @@ fn each_invariant_detects_an_injected_bug() {
             release: Release::V4_4_0,
         };
         assert!(
-            bug.violated_by(&hit).contains(&invariant.to_owned()),
+            bug.violated_by(&failing_run)
+                .contains(&invariant.to_owned()),
             "{invariant}, {id}"
         );
         assert_eq!(
@@ -71,8 +72,8 @@ fn a_log_that_is_not_cleaned_is_reported() {
     );
 }
 
-/// A stall needs a distinct symptom. Otherwise `shrink` would reduce it to a scenario that lacks a start or a write, and so
-/// times out trivially.
+/// `shrink` minimizes a failing scenario while keeping its symptom. If all timeouts had the same symptom, it would reduce a real
+/// stall to a scenario that times out only because a node is never started or nothing is written.
 #[test]
 fn a_stall_is_distinguished_from_an_unsatisfiable_wait_condition() {
     for (fault, offset, symptom) in [
@@ -158,19 +159,19 @@ fn a_busy_loop_is_paused_and_reported() {
             .map(|violation| (violation.id, violation.node.map(|node| node.0)))
             .collect::<Vec<_>>()
     };
-    let election = |ms| {
+    let with_election_timeout = |ms| {
         violations_with(
             &format!("2 controller.quorum.election.timeout.ms {ms}"),
             "isolate 2\nstart all",
         )
     };
-    assert_eq!(election(1000), []);
-    assert_eq!(election(0), [("LIVE-5", Some(2))]);
+    assert_eq!(with_election_timeout(1000), []);
+    assert_eq!(with_election_timeout(0), [("LIVE-5", Some(2))]);
     let flood = violations_with("controller.quorum.request.timeout.ms 0", "start all");
     assert!(matches!(flood[..], [("LIVE-5", _)]), "{flood:?}");
 }
 
-/// Each seed hits a difference between its releases, such as a feature level that only some of them support.
+/// Each seed exercises a difference between its releases, such as a feature level that only some of them support.
 #[test]
 fn mixed_releases_give_no_new_failures() {
     for (releases, seed) in [

@@ -78,7 +78,7 @@ pub(crate) fn assert_starts_with(text: &str, prefix: &str) {
     assert!(text.starts_with(prefix), "no leading `{prefix}`:\n{text}");
 }
 
-/// Reads a TSV file in `tests/facts`. Each row maps column names to values.
+/// Reads a TSV file in `tests/facts`, which holds data extracted from Kafka releases. Each row maps column names to values.
 pub(crate) fn fact_table(name: &str) -> Vec<BTreeMap<String, String>> {
     let text = fs::read_to_string(root().join("tests/facts").join(name)).unwrap();
     let mut rows = text.lines().map(|line| line.split('\t').map(str::to_owned));
@@ -93,12 +93,12 @@ pub(crate) fn assert_bad_input(output: &CliOutput, context: impl std::fmt::Debug
     assert!(is_rejected, "{context:?}: {output:?}");
 }
 
-/// Iterates over a JSON array. Panics if `value` is not an array.
 #[track_caller]
 pub(crate) fn elements(value: &Value) -> std::slice::Iter<'_, Value> {
     list(value).iter()
 }
 
+/// The elements of a JSON array. Panics if `value` is not an array.
 #[track_caller]
 pub(crate) fn list(value: &Value) -> &[Value] {
     value.as_array().expect("the value is an array")
@@ -109,12 +109,10 @@ pub(crate) fn text(value: &Value) -> &str {
     value.as_str().expect("the value is a string")
 }
 
-/// Reads a text file. `path` is relative to the repository root.
 pub(crate) fn read_repo_file(path: &str) -> String {
     fs::read_to_string(root().join(path)).expect(path)
 }
 
-/// Writes a file. Panics on an I/O error.
 #[track_caller]
 pub(crate) fn write_file(path: impl AsRef<Path>, content: impl AsRef<[u8]>) {
     fs::write(path, content).expect("the file is writable");

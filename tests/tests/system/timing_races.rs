@@ -14,8 +14,8 @@ use simulator::observer::EventData;
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
 
-/// Repeated starts of a real controller on the phase-2 directory of the case `g-zero-scram-4.0.2`. The metadata loader finds
-/// a log without metadata.version, and the process exits.
+/// Repeated starts of a real controller on the directory `phase-2/node-1` of the recording `g-zero-scram-4.0.2`. The metadata
+/// loader finds a log without metadata.version, and the process exits.
 #[derive(Debug, Deserialize)]
 struct RecordedStarts {
     release: String,
@@ -27,14 +27,13 @@ struct RecordedStarts {
 struct Outcome {
     /// Whether the controller began its activation before the process exited.
     activated: bool,
-    /// Final size of the log, with or without the batch of the activation.
+    /// Final size of the log, which shows whether the activation records were written.
     log_bytes: u64,
 }
 
-fn start(config: &str, release: &str, seed: u64) -> (Outcome, Vec<u8>) {
+fn simulate_start(config: &str, release: &str, seed: u64) -> (Outcome, Vec<u8>) {
     let kraftsim = Kraftsim::in_process();
-    // `--now` is close to the time of the recording. At a later time, the log would roll a segment and the controller would
-    // survive.
+    // `--now` is close to the time of the recording. Later, the log would roll a segment and the controller would survive.
     let args = format!("rehearse --now 2026-11-30 --on {release} --seed {seed} --json -c");
     let mut args: Vec<String> = args.split(' ').map(str::to_owned).collect();
     args.push(config.to_owned());
@@ -69,8 +68,8 @@ fn activation_races_with_the_exit_after_a_loader_fault() {
         );
         let mut simulated_outcomes = BTreeSet::new();
         for seed in 1..=64 {
-            let (outcome, document) = start(&config, &release, seed);
-            let second_run = start(&config, &release, seed);
+            let (outcome, document) = simulate_start(&config, &release, seed);
+            let second_run = simulate_start(&config, &release, seed);
             assert_eq!(
                 (outcome.clone(), document),
                 second_run,
@@ -85,7 +84,7 @@ fn activation_races_with_the_exit_after_a_loader_fault() {
     }
 }
 
-/// Starts of three controllers on a committed metadata.version that their release does not support.
+/// Repeated starts of three real controllers whose log has a committed metadata.version that their release does not support.
 #[derive(Deserialize)]
 struct RecordedExits {
     release: String,

@@ -1,5 +1,5 @@
-//! Compares `version-mapping` and `feature-dependencies` with the real tool's output in `tests/facts`, and the complete output of the
-//! storage commands with the snapshots in `tests/cli`.
+//! Compares `version-mapping` and `feature-dependencies` with the output of `kafka-storage.sh` in `tests/facts`, and the complete
+//! output of these commands, `format`, `info` and `explain` with the snapshot files in `tests/cli`.
 
 use std::fs;
 
@@ -8,7 +8,6 @@ use kraftsim_tests::cli::{Session, unpack_golden};
 
 use crate::support::{assert_snapshot, fact_table, run_captured};
 
-/// Checks the feature levels for each metadata.version of each release.
 #[test]
 fn version_mapping_prints_the_recorded_defaults() {
     let mut count = 0;
@@ -41,7 +40,6 @@ fn version_mapping_prints_the_recorded_defaults() {
     assert!(count > 100, "{count} mappings");
 }
 
-/// Checks the dependencies of each feature level against the release's own tool.
 #[test]
 fn feature_dependencies_matches_kafka_storage() {
     let mut count = 0;
@@ -71,7 +69,7 @@ fn feature_dependencies_matches_kafka_storage() {
 }
 
 #[test]
-fn table_output_matches_its_snapshot() {
+fn version_and_dependency_output_matches_its_snapshot() {
     let mut session = Session::default();
     for line in [
         "version-mapping --kafka 4.0.2",

@@ -29,7 +29,7 @@ fn run_with_timeout(args: &[&str]) -> CliOutput {
         .unwrap_or_else(|_| panic!("`{command_line}` does not end"))
 }
 
-fn fifo(path: &Path) {
+fn create_fifo(path: &Path) {
     assert!(Command::new("mkfifo").arg(path).status().unwrap().success());
 }
 
@@ -37,7 +37,7 @@ fn fifo(path: &Path) {
 type UnreadableEntry = (&'static str, fn(&Path), &'static str);
 
 const UNREADABLE_ENTRIES: [UnreadableEntry; 8] = [
-    ("a FIFO", fifo, "a FIFO, not a regular file"),
+    ("a FIFO", create_fifo, "a FIFO, not a regular file"),
     (
         "/dev/zero behind a link",
         |path| symlink("/dev/zero", path).unwrap(),
@@ -78,10 +78,8 @@ const UNREADABLE_ENTRIES: [UnreadableEntry; 8] = [
     ),
 ];
 
-/// This variable is set when root runs a test again as the user nobody.
-const AS_NOBODY_VAR: &str = "KRAFTSIM_TEST_AS_NOBODY";
+const IS_RERUN_ENV_VAR: &str = "KRAFTSIM_TEST_AS_NOBODY";
 
-/// Files of a controller that are replaced by an [`UnreadableEntry`].
 const REPLACED_FILES: [&str; 4] = [
     "__cluster_metadata-0/00000000000000000000.log",
     "__cluster_metadata-0/00000000000000000008-0000000001.checkpoint",
@@ -90,7 +88,7 @@ const REPLACED_FILES: [&str; 4] = [
 ];
 
 /// Unpacks a recorded node. Returns the temporary folder, the config path and the data directory.
-fn node() -> (GoldenDir, String, PathBuf) {
+fn unpack_node() -> (GoldenDir, String, PathBuf) {
     let tmp = unpack_golden("c-restart-static-4.4.0");
     let config = tmp.config("phase-2/node-1");
     let data = tmp.path().join("phase-2/node-1/data");
@@ -104,11 +102,11 @@ fn rehearse(config: &str) -> CliOutput {
 
 #[test]
 fn rehearse_rejects_a_node_with_unreadable_files() {
-    let (_tmp, config, _) = node();
+    let (_tmp, config, _) = unpack_node();
     assert_eq!(rehearse(&config).code, 0);
     for file_name in REPLACED_FILES {
         for (description, create_entry, expected_error) in UNREADABLE_ENTRIES {
-            let (_tmp, config, data) = node();
+            let (_tmp, config, data) = unpack_node();
             let path = data.join(file_name);
             let _ = fs::remove_file(&path);
             create_entry(&path);
@@ -126,12 +124,12 @@ fn rehearse_rejects_a_node_with_unreadable_files() {
 #[test]
 fn an_unreadable_metadata_log_is_not_treated_as_empty() {
     for (description, create_entry, _) in UNREADABLE_ENTRIES {
-        let (_tmp, config, data) = node();
+        let (_tmp, config, data) = unpack_node();
         let partition = data.join("__cluster_metadata-0");
         fs::remove_dir_all(&partition).unwrap();
         create_entry(&partition);
         let output = rehearse(&config);
-        // An empty directory is read completely. The root directory contains no files of a controller.
+        // These two entries are readable directories without any file of a controller, so they do count as an empty log.
         let is_complete = ["a directory", "a link to the root"].contains(&description);
         let expected = if is_complete { 0 } else { 2 };
         assert_eq!(output.code, expected, "{description}: {output:?}");
@@ -142,7 +140,7 @@ fn an_unreadable_metadata_log_is_not_treated_as_empty() {
 fn inspect_lists_unreadable_files_first_and_fails() {
     for file_name in REPLACED_FILES {
         for (description, create_entry, expected_error) in UNREADABLE_ENTRIES {
-            let (_tmp, _, data) = node();
+            let (_tmp, _, data) = unpack_node();
             let path = data.join(file_name);
             let _ = fs::remove_file(&path);
             create_entry(&path);
@@ -184,17 +182,17 @@ fn inspect_lists_unreadable_files_first_and_fails() {
     }
 }
 
-/// Root can read files of mode 000, so root runs the test again as the user nobody.
+/// Root can read files of mode 000, so root runs the test again as the user `nobody`.
 fn rerun_as_nobody(test: &str) {
     const NOBODY_ID: u32 = 65_534;
     assert_eq!(
-        std::env::var_os(AS_NOBODY_VAR),
+        std::env::var_os(IS_RERUN_ENV_VAR),
         None,
         "already rerun as nobody"
     );
     let rerun = Command::new(std::env::current_exe().unwrap())
         .args(["--exact", test])
-        .env(AS_NOBODY_VAR, "1")
+        .env(IS_RERUN_ENV_VAR, "1")
         .uid(NOBODY_ID)
         .gid(NOBODY_ID)
         .output()
@@ -204,14 +202,13 @@ fn rerun_as_nobody(test: &str) {
     assert!(printed.contains("1 passed"), "{printed}{stderr}");
 }
 
-/// `load` and `info` must report the permission error.
 #[test]
 fn an_inaccessible_path_is_not_reported_as_missing() {
-    let (tmp, config, data) = node();
+    let (tmp, config, data) = unpack_node();
     let text = format!("controllers 1\nload 1 from {}\n", data.display());
     let scenario = tmp.write("loads.scenario", &text);
-    let locked_dirs = [data.parent().unwrap(), &data];
-    let outputs = locked_dirs.map(|folder| {
+    let inaccessible_dirs = [data.parent().unwrap(), &data];
+    let outputs = inaccessible_dirs.map(|folder| {
         let config = tmp.write("server.properties", &fs::read_to_string(&config).unwrap());
         fs::set_permissions(folder, PermissionsExt::from_mode(0o000)).unwrap();
         let is_readable = fs::read_dir(folder).is_ok();
@@ -241,7 +238,7 @@ fn an_inaccessible_path_is_not_reported_as_missing() {
 fn a_file_without_read_permission_is_an_error() {
     let other_paths = ["meta.properties", "__cluster_metadata-0", ""];
     for file_name in REPLACED_FILES.into_iter().chain(other_paths) {
-        let (_tmp, config, data) = node();
+        let (_tmp, config, data) = unpack_node();
         let path = data.join(file_name);
         if !path.exists() {
             write_file(&path, b"x");
@@ -282,7 +279,7 @@ fn a_file_without_read_permission_is_an_error() {
 
 #[test]
 fn an_archive_with_unreadable_members_is_incomplete() {
-    let (tmp, _, data) = node();
+    let (tmp, _, data) = unpack_node();
     let scenario = tmp.write("loads.scenario", "controllers 1\nload 1 from packed.tar\n");
     let tar_path = tmp.path().join("packed.tar");
     let segment = data.join(REPLACED_FILES[0]);
@@ -302,7 +299,7 @@ fn an_archive_with_unreadable_members_is_incomplete() {
         let inspect_output = run_with_timeout(&["inspect", tar_path.to_str().unwrap()]);
         let run_output = run_with_timeout(&["run", &scenario]);
         let codes = if is_complete { (0, 0) } else { (2, 2) };
-        // Status 1 counts as success, because the scenario omits the expected output of `load`.
+        // The scenario lists no expected output for `load`, so a successful load exits with status 1. Treat that as 0.
         let run_code = if run_output.code == 1 {
             0
         } else {
@@ -344,7 +341,7 @@ fn an_archive_with_unreadable_members_is_incomplete() {
 #[test]
 fn load_rejects_a_directory_with_unreadable_files() {
     for (description, create_entry, expected_error) in UNREADABLE_ENTRIES {
-        let (tmp, _, data) = node();
+        let (tmp, _, data) = unpack_node();
         let path = data.join(REPLACED_FILES[0]);
         fs::remove_file(&path).unwrap();
         create_entry(&path);
@@ -421,7 +418,7 @@ fn formatting_never_blocks() {
     let config = tmp.config("phase-1/node-1");
     let meta = tmp.path().join("phase-1/node-1/data/meta.properties");
     fs::remove_file(&meta).unwrap();
-    fifo(&meta);
+    create_fifo(&meta);
     let options = ["-t", "a3JhZnRzaW0tb3JhY2xlMQ", "--kafka", "4.4.0"];
     run_with_timeout(&[&["format", "-c", &config][..], &options].concat()).assert_err(1, "a FIFO");
     run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]).assert_out(1, "a FIFO");

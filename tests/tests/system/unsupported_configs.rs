@@ -14,21 +14,21 @@ fn fixture_dir() -> PathBuf {
     root().join("tests/operators/removed-topic-configs")
 }
 
-/// The names of the topics, features and configs in a checkpoint.
-fn names_in(checkpoint: &Path) -> BTreeSet<String> {
+/// The names of the topics and configs in a checkpoint.
+fn metadata_names_in(checkpoint: &Path) -> BTreeSet<String> {
     let output = run_cli(&["inspect", "--json", checkpoint.to_str().unwrap()]);
     let name = Regex::new(r#""name": ?"([a-z.]+)""#).unwrap();
     let names = name
         .captures_iter(&output.out)
         .map(|captures| captures[1].to_owned());
-    // Registrations list the features that their release supports.
+    // Skip the feature names (`*.version`): registrations list the supported features, which differ between releases.
     names
         .filter(|name| name.rsplit('.').next() != Some("version"))
         .collect()
 }
 
 /// Rehearses restarts from 3.9.2 through `releases`, and returns the names in the newest snapshot.
-fn names_after(releases: &[&str]) -> BTreeSet<String> {
+fn metadata_names_after(releases: &[&str]) -> BTreeSet<String> {
     let folder = tempfile::tempdir().unwrap();
     let output_dir = folder.path().join("kept");
     let (config, data) = (
@@ -48,7 +48,7 @@ fn names_after(releases: &[&str]) -> BTreeSet<String> {
         "{output:?}"
     );
     let snapshots = files(&output_dir, &[".checkpoint"]).into_iter();
-    names_in(
+    metadata_names_in(
         &snapshots
             .filter(|path| !path.ends_with("bootstrap.checkpoint"))
             .max()
@@ -58,12 +58,12 @@ fn names_after(releases: &[&str]) -> BTreeSet<String> {
 
 #[test]
 fn a_snapshot_has_the_configs_that_real_kafka_keeps() {
-    let real_names = names_in(&fixture_dir().join("real-4.4.0.checkpoint"));
+    let real_names = metadata_names_in(&fixture_dir().join("real-4.4.0.checkpoint"));
     for releases in [&["4.2.1"][..], &["4.4.0"], &["4.4.0", "3.9.2"]] {
-        assert_eq!(names_after(releases), real_names, "{releases:?}");
+        assert_eq!(metadata_names_after(releases), real_names, "{releases:?}");
     }
     assert_eq!(
-        names_after(&["4.2.0"])
+        metadata_names_after(&["4.2.0"])
             .difference(&real_names)
             .collect::<Vec<_>>(),
         [
@@ -75,6 +75,7 @@ fn a_snapshot_has_the_configs_that_real_kafka_keeps() {
 
 #[test]
 fn every_resource_type_but_brokers_is_filtered() {
+    // `kind` is the config resource type: 4 is a broker, 8 a broker logger, 16 client metrics, and 32 a group.
     let releases = [Release::V4_2_0, Release::V4_2_1, Release::V4_3_0];
     let is_supported =
         |kind, name| releases.map(|release| SupportedConfigs::of(release).contains(kind, name));

@@ -1,4 +1,4 @@
-//! Tests that `docs/random-testing.md` and the bug reports in `docs/findings` match the library and the recordings of real Kafka.
+//! Tests that `docs/random-testing.md` and the findings (reports of Kafka bugs, in `docs/findings`) match the code and the recordings.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -11,12 +11,12 @@ use simulator::upgrade::FINDINGS;
 /// The number of upgrade paths to test. `.ci/long` tests 1,000 with a release build.
 const PATH_COUNT: u64 = 8;
 
-fn page(name: &str) -> String {
+fn read_doc(name: &str) -> String {
     fs::read_to_string(root().join("docs").join(name)).unwrap()
 }
 
-/// Returns the cells of the Markdown table row that starts with `name`, without that first cell.
-fn row<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
+/// Returns one cell per `OutcomeKind` from the Markdown table row whose first cell is `name`.
+fn outcome_cells<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
     let start = format!("| {name} |");
     let row = page.lines().find_map(|line| line.strip_prefix(&start));
     let cells = row.unwrap_or_else(|| panic!("no row `{name}`"));
@@ -26,11 +26,11 @@ fn row<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
 
 #[test]
 fn documented_outcomes_match_the_library() {
-    let page = page("random-testing.md");
-    let columns = row(&page, "the operator");
+    let page = read_doc("random-testing.md");
+    let columns = outcome_cells(&page, "the operator");
     assert_eq!(columns, OutcomeKind::ALL.map(OutcomeKind::label));
     for operation in UnsupportedOperation::ALL {
-        let cells = row(&page, operation.description());
+        let cells = outcome_cells(&page, operation.description());
         for (outcome_kind, cell) in OutcomeKind::ALL.into_iter().zip(cells) {
             let is_expected = !cell.is_empty();
             let context = format!("operation {}: {}", operation.name(), outcome_kind.name());
@@ -49,15 +49,14 @@ fn documented_outcomes_match_the_library() {
 #[test]
 fn unsupported_paths_have_the_documented_outcome() {
     for seed in 1..=PATH_COUNT {
-        // This scope includes operations that Kafka does not support.
         let outcome = run(&Path::generate(seed, Scope::WITH_UNSUPPORTED), seed);
-        let is_known = outcome.is_expected() || !outcome.causes().is_empty();
-        assert!(is_known, "seed {seed}: {outcome}");
+        let is_explained = outcome.is_expected() || !outcome.causes().is_empty();
+        assert!(is_explained, "seed {seed}: {outcome}");
     }
 }
 
 /// The paths of the scenarios, schedules and Raft scripts that a Markdown document cites in backquotes.
-fn scenarios(page: &str) -> impl Iterator<Item = &str> {
+fn cited_files(page: &str) -> impl Iterator<Item = &str> {
     let code_spans = page.split('`').skip(1).step_by(2);
     code_spans.filter(|name| {
         name.ends_with(".scenario")
@@ -80,8 +79,8 @@ fn every_finding_has_a_page_with_a_scenario() {
             "README.md lists {name}"
         );
         let page = fs::read_to_string(path).unwrap();
-        assert!(scenarios(&page).count() > 0, "{name} names a scenario");
-        for scenario in scenarios(&page) {
+        assert!(cited_files(&page).count() > 0, "{name} names a scenario");
+        for scenario in cited_files(&page) {
             assert!(
                 root().join(scenario).is_file(),
                 "{name}: there is no {scenario}"
@@ -94,7 +93,7 @@ fn every_finding_has_a_page_with_a_scenario() {
     }
 }
 
-/// A page must list each release as reproduced or not reproduced, according to the recorded run of `reproduce`.
+/// A page must list each release as reproduced or not reproduced, according to the real Kafka runs recorded in `tests/reproduced`.
 #[test]
 fn the_pages_of_findings_agree_with_their_recorded_runs() {
     let mut recorded_findings = BTreeSet::new();

@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use crate::support::{assert_bad_input, assert_contains, assert_starts_with, write_file};
 
-/// Three controllers of 3.9.2 from a cluster with a broker.
+/// Unpacks three controllers of a recorded 3.9.2 cluster that also had a broker. Returns the folder and the config paths.
 fn three_controllers() -> (TempDir, Vec<String>) {
     unpack_history("l4-upgrade-static", "at-3.9.2")
 }
@@ -67,7 +67,7 @@ fn requirements_set_the_exit_status() {
         exit_code(&["--require", "active", "--require", "no-loss"]),
         0
     );
-    assert_eq!(exit_code(&["--require", "way-back"]), 1);
+    assert_eq!(exit_code(&["--require", "way-back"]), 1); // Requires that a rollback stays possible.
 }
 
 #[test]
@@ -112,8 +112,7 @@ fn each_restart_order_is_simulated_separately() {
     }
 }
 
-/// Creates a static quorum that was expanded from one voter to three, so only node 1 has a log. Returns the folder and config
-/// paths.
+/// Expands a static quorum from one voter to three, so only node 1 has a log. Returns the folder and the config paths.
 fn expanded_quorum() -> (TempDir, Vec<String>) {
     let tmp = tempfile::tempdir().unwrap();
     let config = |id: u8, voters: &str| {
@@ -143,8 +142,8 @@ fn expanded_quorum() -> (TempDir, Vec<String>) {
         .unwrap();
     fs::remove_dir_all(tmp.path().join("data-1")).unwrap();
     fs::rename(data, tmp.path().join("data-1")).unwrap();
-    let all = "1@localhost:29091,2@localhost:29092,3@localhost:29093";
-    let configs: Vec<String> = (1..=3).map(|id| config(id, all)).collect();
+    let all_voters = "1@localhost:29091,2@localhost:29092,3@localhost:29093";
+    let configs: Vec<String> = (1..=3).map(|id| config(id, all_voters)).collect();
     format(&configs[1]);
     format(&configs[2]);
     (tmp, configs)
@@ -208,12 +207,12 @@ fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
             file.display()
         );
     }
-    // `--report` and `--write` produce HTML reports with the same runs. Only the former records its command line.
+    // `--report` and `--write` produce HTML reports with the same runs. Only `--report` records its command line.
     let exported_html = fs::read_to_string(output_dir.join("report.html")).unwrap();
-    let standalone = fs::read_to_string(&report_path).unwrap();
+    let report_html = fs::read_to_string(&report_path).unwrap();
     let runs = |html: &str| html[html.find("id=\"run-0\"").unwrap()..].to_owned();
-    assert!(runs(&standalone) == runs(&exported_html));
-    assert!(standalone.contains("\"made_by\":\"kraftsim rehearse "));
+    assert!(runs(&report_html) == runs(&exported_html));
+    assert!(report_html.contains("\"made_by\":\"kraftsim rehearse "));
     assert!(exported_html.contains("\"made_by\":null"));
     let second_run = rehearse(&configs, &["--on", "4.0.2", "--write", folder]);
     assert_eq!(second_run.code, 2, "an existing folder is left alone");
@@ -297,9 +296,9 @@ fn invalid_input_is_refused() {
             .split(' ')
             .map(|option| option.replace("@1", &configs[0]))
             .collect();
-        let mut all = vec!["--on", "3.9.2"];
-        all.extend(options.iter().map(String::as_str));
-        let output = rehearse(&configs, &all);
+        let mut args = vec!["--on", "3.9.2"];
+        args.extend(options.iter().map(String::as_str));
+        let output = rehearse(&configs, &args);
         assert_eq!(output.code, 2, "{options:?}: {}", output.out);
         assert!(output.err.contains(expected), "{options:?}: {}", output.err);
     }

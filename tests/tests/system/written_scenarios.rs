@@ -9,8 +9,8 @@ use tempfile::TempDir;
 
 use crate::support::{assert_contains, split_args, write_file};
 
-/// A scenario that loads a directory that 3.9.2 formatted. After an injected crash, the restarted controller has no
-/// bootstrap records to write, so the last expectation fails.
+/// A scenario that loads a directory that 3.9.2 formatted. `sweep` reruns it with a crash at each possible point. After
+/// some crashes, the restarted controller has no bootstrap records to write, so the last expectation fails.
 const LOAD_SCENARIO: &str = "\
 controllers 1
 quorum dynamic
@@ -78,7 +78,7 @@ fn an_exported_scenario_has_adjusted_relative_paths() {
     assert!(rerun.out.contains(outcome), "{outcome}\n{rerun:?}");
 }
 
-/// The scenario cannot be swept or shrunk, but the output path is checked first.
+/// `sweep` and `shrink` would reject this scenario too. The error must name the output path, which is checked first.
 #[test]
 fn an_existing_target_is_refused_before_the_run() {
     let tmp = tempfile::tempdir().unwrap();
@@ -151,11 +151,11 @@ fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
 }
 
 #[test]
-fn shrink_without_effort_leaves_a_scenario_unchanged() {
+fn shrink_with_a_zero_budget_leaves_a_scenario_unchanged() {
     let tmp = tempfile::tempdir().unwrap();
     let root = tmp.path();
-    let museum = kraftsim_tests::repository::root().join("simulations/museum");
-    let text = fs::read_to_string(museum.join("KAFKA-20839.scenario")).unwrap();
+    let known_bugs_dir = kraftsim_tests::repository::root().join("simulations/museum");
+    let text = fs::read_to_string(known_bugs_dir.join("KAFKA-20839.scenario")).unwrap();
     write_file(root.join("input.scenario"), &text);
     let shrunk = run_in(root, &["shrink", "input.scenario", "--effort", "0"]);
     assert_eq!((shrunk.code, &shrunk.out), (0, &text), "{shrunk:?}");

@@ -8,11 +8,10 @@ use kraftsim_tests::mutants::needs_upgrade;
 use kraftsim_tests::tier;
 use releases::Mutant;
 
-/// The maximum number of paths in a search. A path takes about 40 ms in a debug build.
+/// The maximum number of upgrade paths that a test generates to find a bug. A path takes about 40 ms in a debug build.
 const MAX_PATHS: u64 = 600;
 
-/// The known problems of supported upgrades and rollbacks: the name, the old release, the new release, and the first triggering
-/// seed.
+/// The known problems of supported upgrades and rollbacks: name, old release, new release, and first triggering seed.
 const KNOWN_HAZARDS: &[(&str, Release, Release, u64)] = &[
     ("ELR-NOT-IN-SNAPSHOT", V3_9_2, V4_4_0, 42),
     ("KAFKA-18281", V3_8_1, V3_9_0, 2),
@@ -38,10 +37,9 @@ fn any_release_generator() -> Generator {
 }
 
 fn shrink(checker: &Checker, path: &UpgradePath) -> Verdict {
-    // The full test suite uses the same shrinking budget as the command line.
     checker.shrink(
         checker.verdict(path).unwrap(),
-        tier::sample_or_full(60_000, 15_000_000),
+        tier::sample_or_full(60_000, 15_000_000), // The larger budget is the command line's.
         &|| false,
     )
 }
@@ -139,11 +137,11 @@ fn paths_cover_every_release_and_feature() {
 /// Replays the exported scenario of each path, and checks in the journal that the nodes started on the intended releases.
 #[test]
 fn a_path_executes_its_steps_and_matches_its_scenario() {
-    let mut faults = Vec::new();
+    let mut fired = Vec::new();
     for seed in 1..=tier::sample_or_full(60, 1_000) {
         let path = any_release_generator().generate(seed).unwrap();
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
-        faults.extend(
+        fired.extend(
             verdict
                 .steps
                 .iter()
@@ -157,7 +155,7 @@ fn a_path_executes_its_steps_and_matches_its_scenario() {
         );
         if verdict.outcome() == Outcome::Passed {
             assert_eq!(verdict.steps.len(), path.steps().len() + 1);
-            let last = path.steps().into_iter().rev().find_map(Step::release);
+            let final_release = path.steps().into_iter().rev().find_map(Step::release);
             let releases = replay.journal.iter().filter_map(|entry| match entry.data {
                 kraftsim::EventData::Start(release) => Some((entry.node, Some(release))),
                 _ => None,
@@ -170,14 +168,12 @@ fn a_path_executes_its_steps_and_matches_its_scenario() {
             assert!(
                 releases
                     .iter()
-                    .all(|(node, release)| *release == last || is_retired(*node)),
+                    .all(|(node, release)| *release == final_release || is_retired(*node)),
                 "{path:?}"
             );
         }
     }
-    assert!(
-        faults.len() > 50 && faults.iter().filter(|fired| **fired).count() * 10 >= faults.len() * 9
-    );
+    assert!(fired.len() > 50 && fired.iter().filter(|flag| **flag).count() * 10 >= fired.len() * 9);
 }
 
 #[test]
@@ -222,7 +218,7 @@ fn only_two_known_bugs_cannot_be_injected_into_a_path() {
 
 #[test]
 fn a_rule_override_fails_the_same_paths_as_the_buggy_release() {
-    let (checker, mut hit_count) = (Checker::accepting_known_hazards(), 0);
+    let (checker, mut trigger_count) = (Checker::accepting_known_hazards(), 0);
     let modified_release: Release = "4.0.1+legacy_file_level=CheckedAtStart".parse().unwrap();
     for seed in 1..=tier::sample_or_full(40, MAX_PATHS) {
         let check = |to| {
@@ -233,13 +229,13 @@ fn a_rule_override_fails_the_same_paths_as_the_buggy_release() {
                     .unwrap(),
             )
         };
-        let is_hit = check(V4_0_0)
+        let has_bug = check(V4_0_0)
             .unwrap()
             .hazards()
             .iter()
             .any(|hazard| hazard.name == "KAFKA-19192");
-        assert_eq!(check(modified_release).is_err(), is_hit, "seed {seed}");
-        hit_count += u32::from(is_hit);
+        assert_eq!(check(modified_release).is_err(), has_bug, "seed {seed}");
+        trigger_count += u32::from(has_bug);
     }
-    assert!(hit_count > 0);
+    assert!(trigger_count > 0);
 }

@@ -8,6 +8,7 @@ use kraftsim::upgrade::{Path, Scope};
 use kraftsim::{Invariant, Logs, NodeId, Observation, Observed, QuorumKind};
 use proptest::test_runner::{TestError, TestRunner};
 
+/// A deliberate bug that the simulated controller can be run with.
 const MUTANT: &str = "MUTANT-UPGRADE-WITHOUT-MIN-ISR";
 
 /// A custom invariant that counts elections, and fails on the second.
@@ -28,7 +29,7 @@ impl Invariant for SingleElection {
     }
 
     fn observe(&mut self, _: &Logs, observation: &Observation<'_>) -> Result<(), String> {
-        self.0 += u32::from(matches!(observation.what, Observed::Leads(_)));
+        self.0 += u32::from(matches!(observation.what, Observed::Leads(_))); // A replica became the leader.
         if self.0 > 1 {
             Err("a second leader was elected".to_owned())
         } else {

@@ -8,14 +8,15 @@ use serde_json::{Value, json};
 
 use crate::support::{assert_bad_input, assert_contains, elements};
 
+/// A deliberate bug that the simulated controller can be run with.
 const MUTANT: &str = "MUTANT-UPGRADE-WITHOUT-MIN-ISR";
 
-fn command(line: &str) -> CliOutput {
+fn run_line(line: &str) -> CliOutput {
     run_cli(&shlex::split(line).unwrap())
 }
 
 fn run_json(line: &str) -> (u8, Value) {
-    let output = command(&format!("{line} --json"));
+    let output = run_line(&format!("{line} --json"));
     (output.code, output.json())
 }
 
@@ -99,7 +100,7 @@ fn a_failed_path_is_shrunk_printed_once_and_written() {
             "explore {args} --with {MUTANT} --effort 2000000 --failures '{}'",
             folder.path().display()
         );
-        assert_eq!(command(&line).out.matches(" quorum of 1").count(), 1);
+        assert_eq!(run_line(&line).out.matches(" quorum of 1").count(), 1);
         let (status, result) = run_json(&line);
         let failure = &result["distinct"][0];
         assert!(
@@ -108,12 +109,12 @@ fn a_failed_path_is_shrunk_printed_once_and_written() {
                 && failure["steps"].as_array().unwrap().len() <= 3,
             "{failure}"
         );
-        let run = format!(
+        let run_shrunk = format!(
             "run '{}/shrunk.scenario'",
             failure["folder"].as_str().unwrap()
         );
-        command(&run).assert_code(1);
-        command(&format!("{run} --without {MUTANT}")).assert_code(0);
+        run_line(&run_shrunk).assert_code(1);
+        run_line(&format!("{run_shrunk} --without {MUTANT}")).assert_code(0);
     }
 }
 
@@ -126,14 +127,14 @@ fn merged_shards_and_the_html_report_match_an_unsharded_run() {
     );
     for shard in [1, 2] {
         let line = format!("{args} --shard {shard}/2 --out '{folder}/{shard}'");
-        command(&line).assert_code(0);
+        run_line(&line).assert_code(0);
     }
-    let unsharded_output = command(&format!(
+    let unsharded_output = run_line(&format!(
         "{args} --no-failures --report '{folder}/page.html'"
     ))
     .out;
     assert_eq!(
-        command(&format!("merge --no-failures '{folder}/1' '{folder}/2'")).out,
+        run_line(&format!("merge --no-failures '{folder}/1' '{folder}/2'")).out,
         unsharded_output
     );
     let page = std::fs::read_to_string(format!("{folder}/page.html")).unwrap();
@@ -143,7 +144,7 @@ fn merged_shards_and_the_html_report_match_an_unsharded_run() {
 }
 
 #[test]
-fn the_profile_counts_its_unfired_faults() {
+fn the_upgrade_profile_counts_the_faults_that_never_triggered() {
     let unfired_counts = (1..11).map(|seed| {
         let path = kraftsim::Path::generate(seed, kraftsim::upgrade::Scope::Supported);
         kraftsim::upgrade::run(&path, seed).unfired_faults().len()
@@ -164,7 +165,7 @@ fn impossible_options_are_refused() {
         "--to any --profile all",
         "--to any --kafka 4.4.0",
     ] {
-        let output = command(&format!("explore {options}"));
+        let output = run_line(&format!("explore {options}"));
         assert_bad_input(&output, options);
     }
 }

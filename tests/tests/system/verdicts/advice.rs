@@ -29,8 +29,7 @@ fn the_only_log_is_copied_to_an_empty_majority_with_another_cluster_id() {
 
 #[test]
 fn no_procedure_lets_an_empty_majority_start_alone() {
-    // All metadata of these nodes is in a checkpoint.
-    let mut env = TestEnv::from_case("live-copies");
+    let mut env = TestEnv::from_case("live-copies"); // All its metadata is in a checkpoint.
     env.shell("tar xf live-copies.tar.xz && mv live/node-* .");
     (1..=3).for_each(|id| env.add_configs(&format!("node-{id}")));
     env.shell("rm -r node-[23]/data/__cluster_metadata-0");

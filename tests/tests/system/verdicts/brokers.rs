@@ -19,16 +19,16 @@ fn recorded_phases(name: &str) -> Vec<Value> {
 }
 
 /// Describes the first difference between a simulated phase and the real phase. Returns `None` if the phases match.
-fn difference(real: &Value, simulated: &Value) -> Option<String> {
+fn phase_difference(real: &Value, simulated: &Value) -> Option<String> {
     let nodes = real["nodes"].as_object().unwrap();
     let exited = nodes.iter().filter(|(_, state)| *state == "exited");
     let exited: Vec<i32> = exited.map(|(id, _)| id.parse().unwrap()).collect();
     let (brokers, response) = (&simulated["brokers"], &simulated["answers"][0]["answer"]);
-    let table = Release::V4_4_0.rules().features;
+    let feature_table = Release::V4_4_0.rules().features;
     let level = simulated["quorum"]["metadata_version"]
         .as_i64()
         .unwrap_or(0) as i16;
-    let version = table.metadata_version(records::feature::MetadataVersion(level));
+    let version = feature_table.metadata_version(records::feature::MetadataVersion(level));
     let fenced_count = nodes.values().filter(|state| *state == "waiting").count();
     let expected = json!({ "exited": exited, "fenced": fenced_count });
     let actual = [
@@ -60,8 +60,8 @@ fn difference(real: &Value, simulated: &Value) -> Option<String> {
     })
 }
 
-/// The first difference of each predicted outcome from the real one. The result is empty if any outcome matches.
-fn differences(name: &str, real: &[Value]) -> Vec<String> {
+/// Rehearses the recorded steps. Returns the first difference from `real` for each outcome, or nothing if any outcome matches.
+fn prediction_errors(name: &str, real: &[Value]) -> Vec<String> {
     let steps = real
         .iter()
         .map(|phase| format!(" --{}", phase["step"].as_str().unwrap()));
@@ -71,9 +71,9 @@ fn differences(name: &str, real: &[Value]) -> Vec<String> {
     let per_outcome = list(&rehearsal["outcomes"]).iter().map(|outcome| {
         let phases = list(&outcome["phases"]);
         assert_eq!(phases.len(), real.len(), "{name}");
-        real.iter()
-            .zip(phases)
-            .find_map(|(real, simulated)| Some(format!("{name}: {}", difference(real, simulated)?)))
+        real.iter().zip(phases).find_map(|(real, simulated)| {
+            Some(format!("{name}: {}", phase_difference(real, simulated)?))
+        })
     });
     per_outcome.collect::<Option<_>>().unwrap_or_default()
 }
@@ -85,7 +85,7 @@ fn real_outcomes_are_predicted() {
         .par_iter()
         .map(|folder| folder.file_name().unwrap().to_str().unwrap());
     let errors: Vec<String> = names
-        .flat_map(|name| differences(name, &recorded_phases(name)))
+        .flat_map(|name| prediction_errors(name, &recorded_phases(name)))
         .collect();
     assert!(errors.is_empty(), "{errors:#?}");
     assert!(folders.len() >= 28);
@@ -100,13 +100,13 @@ fn a_modified_recording_is_detected() {
     ] {
         let mut real = recorded_phases("path-002");
         real[phase][key] = value;
-        assert!(!differences("path-002", &real).is_empty(), "{key}");
+        assert!(!prediction_errors("path-002", &real).is_empty(), "{key}");
     }
 }
 
 #[test]
 fn a_refusal_or_an_error_at_startup_is_reported() {
-    for (name, steps, phrases) in [
+    for (name, steps, phrase) in [
         (
             "lost-and-found",
             "--on 3.9.2",
@@ -134,7 +134,7 @@ fn a_refusal_or_an_error_at_startup_is_reported() {
         ),
     ] {
         let output = TestEnv::with_brokers(name).run(&format!("rehearse {steps}"));
-        assert!(output.out.contains(phrases), "{name}: {output:?}");
+        assert!(output.out.contains(phrase), "{name}: {output:?}");
     }
 }
 
@@ -223,7 +223,7 @@ fn suspicious_broker_settings_and_directories_are_reported() {
         output.code == 0 && output.out.matches("not checked").count() == 1,
         "{output:?}"
     );
-    // With the shutdown marker, the checkpoints would prove that the partition was empty.
+    // Also remove the clean shutdown marker. With it, the offset checkpoints would prove that the deleted partition was empty.
     env.shell("rm -r data-11/orders-* data-11/single-0 data-11/.kafka_cleanshutdown || true");
     env.set_config(1, "broker.heartbeat.interval.ms", "9000");
     let voters = get_property(&env.configs[2], VOTERS_KEY).unwrap();

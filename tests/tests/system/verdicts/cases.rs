@@ -116,9 +116,10 @@ fn lagging_logs_pass_only_with_live_copies() {
         "add --live-copies",
     ];
     env.check("rehearse --on 3.9.2 --seeds 8", 1, &phrases);
-    let live = "rehearse --on 3.9.2 --roll 4.4.0 --seeds 8 --live-copies --require healthy";
-    env.check(live, 0, &["metadata is kept", "catch up"]);
-    // `--live-copies` tolerates lagging logs, but not missing logs.
+    let live_copies_line =
+        "rehearse --on 3.9.2 --roll 4.4.0 --seeds 8 --live-copies --require healthy";
+    env.check(live_copies_line, 0, &["metadata is kept", "catch up"]);
+    // `--live-copies` declares that the files were copied from running nodes. It tolerates lagging logs, but not missing logs.
     env.shell("rm -r node-[12]/data/__cluster_metadata-0");
     env.check(
         "rehearse --on 4.4.0 --seeds 8 --live-copies --require healthy",
@@ -150,6 +151,7 @@ fn a_procedure_must_not_crash_nodes() {
     for unexpected_text in ["are missing", "with --verbose"] {
         assert!(!output.out.contains(unexpected_text), "{}", output.out);
     }
+    // `then.left_out` lists the nodes that are still unhealthy after a procedure.
     let procedures = &env.json("diagnose --on 3.9.1")["procedures"];
     assert!(
         list(procedures)
@@ -223,8 +225,8 @@ fn a_feature_upgrade_requires_upgraded_brokers() {
 fn a_segment_size_below_the_new_minimum_fails_the_upgrade() {
     let output = TestEnv::from_case("small-segments-upgrade")
         .run("rehearse --on 3.9.2 --roll 4.4.0 --require active");
-    let phrases = "topic small segment.bytes=10000, below the minimum of 1048576";
-    assert_output(&output, 1, &["2. roll to 4.4.0", phrases]);
+    let phrase = "topic small segment.bytes=10000, below the minimum of 1048576";
+    assert_output(&output, 1, &["2. roll to 4.4.0", phrase]);
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use super::env::{TestEnv, assert_output, list, strings_at};
 
-/// Only node 3 has the SCRAM user bob. Nodes 1 and 2 were restored from backups, and their log start offsets have since passed the
-/// log end offset of node 3.
+/// Only node 3 has the SCRAM user bob. Nodes 1 and 2 were restored from older backups, and then ran until their logs started
+/// after the end of node 3's log. The logs therefore share no offset that could be compared.
 const DIVERGED_LOGS_WITH_GAP: &str = "version 2
     seed 2
     controllers 1 2 3
@@ -35,7 +35,7 @@ fn a_gap_between_logs_is_not_reported_as_lossless() {
         assert_output(&output, 0, &["a loss cannot be ruled out"]);
         assert!(!output.out.contains("nothing is lost"), "{}", output.out);
     }
-    // With this seed, the two histories have different leaders in one epoch, so a node exits.
+    // With this seed, the diverged logs have different leaders for the same epoch, so a node exits.
     let env = TestEnv::from_scenario(&DIVERGED_LOGS_WITH_GAP.replace("seed 2", "seed 6"));
     let procedures = &env.json("diagnose --on 4.4.0 --seeds 2")["procedures"];
     assert!(

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 
 pub(super) use crate::support::list;
 
-pub(super) const LOG: &str = "__cluster_metadata-0";
+pub(super) const METADATA_LOG_DIR: &str = "__cluster_metadata-0";
 pub(super) const VOTERS_KEY: &str = "controller.quorum.voters";
 
 /// A temporary folder with a cluster's files. `configs` has the path of each node's configuration.
@@ -20,7 +20,6 @@ pub(super) struct TestEnv {
     pub configs: Vec<String>,
 }
 
-/// The files of a folder with this suffix, sorted.
 pub(super) fn files(folder: &Path, suffix: &str) -> Vec<PathBuf> {
     let all = fs::read_dir(folder)
         .into_iter()
@@ -89,7 +88,7 @@ impl TestEnv {
         }
     }
 
-    /// Copies a case from `tests/operators`. The temporary folder's name has special characters, to test shell quoting.
+    /// Copies a misconfigured cluster from `tests/operators`. The folder's name has special characters, to test shell quoting.
     pub(super) fn from_case(name: &str) -> TestEnv {
         let folder = tempfile::Builder::new()
             .prefix("it's $x ")
@@ -141,7 +140,7 @@ impl TestEnv {
         }
     }
 
-    /// A healthy combined node of 3.9.2 with the topic `orders` and its messages.
+    /// A healthy combined node (broker and controller) of 3.9.2 with the topic `orders` and its messages.
     pub(super) fn combined() -> TestEnv {
         let env = TestEnv::from_case("changed-node-id");
         env.set_config(0, "node.id", "1");
@@ -149,7 +148,7 @@ impl TestEnv {
         env
     }
 
-    /// Unpacks the directories that a recorded cluster history saved under `label`.
+    /// Unpacks the copy named `label` of the directories of the recorded cluster `name`.
     pub(super) fn from_history(name: &str, label: &str) -> TestEnv {
         let (folder, configs) = unpack_history(name, label);
         TestEnv { folder, configs }
@@ -161,7 +160,7 @@ impl TestEnv {
 
     /// The metadata log directory of the node whose configuration is `configs[index]`.
     pub(super) fn log(&self, index: usize) -> PathBuf {
-        metadata_dir(&self.configs[index]).join(LOG)
+        metadata_dir(&self.configs[index]).join(METADATA_LOG_DIR)
     }
 
     pub(super) fn run(&self, line: &str) -> CliOutput {
@@ -174,11 +173,11 @@ impl TestEnv {
         assert_output(&self.run(line), code, parts);
     }
 
-    /// Sets a property in the configuration at `index`.
     pub(super) fn set_config(&self, index: usize, key: &str, value: &str) {
         set_property(&self.configs[index], key, value);
     }
 
+    /// Runs kraftsim with `-c` for each of `configs`. Except for `format`, it also fixes the date and defaults to four seeds.
     pub(super) fn run_with(
         &self,
         line: &str,
@@ -210,7 +209,7 @@ impl TestEnv {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Runs the commands of a procedure, up to its first start. `kraftsim format` stands in for the storage tool.
+    /// Runs the commands of a recovery procedure that precede the first node start. `kraftsim` stands in for `kafka-storage.sh`.
     pub(super) fn apply_procedure(&self, procedure: &Value) {
         for command in list(&procedure["commands"])
             .iter()

@@ -6,9 +6,8 @@ use raft_log::batch::read_batches;
 
 use super::env::{TestEnv, VOTERS_KEY, assert_output, edit_file, files, set_property, strings_at};
 
-/// Appends an incomplete batch to the log of the node at `index`.
-fn append_torn_batch(env: &TestEnv, index: usize) {
-    let segment = &files(&env.log(index), ".log")[0];
+fn append_torn_batch(env: &TestEnv, node_index: usize) {
+    let segment = &files(&env.log(node_index), ".log")[0];
     edit_file(segment, |bytes| bytes.extend_from_within(..70));
 }
 
@@ -281,8 +280,8 @@ fn a_partition_whose_replicas_all_lack_the_broker_role_is_reported() {
 #[test]
 fn logs_that_are_all_torn_may_hide_a_loss() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
-    for (node, code) in [(0, 0), (1, 0), (2, 1)] {
-        append_torn_batch(&env, node);
+    for (index, code) in [(0, 0), (1, 0), (2, 1)] {
+        append_torn_batch(&env, index);
         env.check(
             "rehearse --on 3.9.2 --seeds 2 --require no-loss",
             code,
@@ -294,8 +293,8 @@ fn logs_that_are_all_torn_may_hide_a_loss() {
 #[test]
 fn every_verdict_reports_that_all_logs_are_torn() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
-    for node in 0..3 {
-        append_torn_batch(&env, node);
+    for index in 0..3 {
+        append_torn_batch(&env, index);
     }
     let headline = "a loss cannot be ruled out: the logs of nodes 1, 2 and 3";
     let run = |line: &str| env.run(&format!("{line} --on 3.9.2 --seeds 2"));
@@ -324,7 +323,7 @@ fn an_emptied_log_has_no_epoch() {
 }
 
 #[test]
-fn messages_are_unchecked_without_a_registered_broker() {
+fn messages_are_unchecked_if_a_registered_broker_is_missing_from_the_input() {
     let mut env = TestEnv::from_case("two-voters");
     env.shell("rm -r ./*");
     env.configs.clear();
@@ -383,7 +382,7 @@ fn the_procedure_for_diverged_logs_repairs_them() {
     env.check(line, 0, &[]);
 }
 
-/// A scenario in which node 1 has a different ACL record than nodes 2 and 3, at the same offset and epoch.
+/// A scenario that leaves node 1 with a different ACL record than nodes 2 and 3, at the same offset and epoch.
 const DIVERGED_LOGS: &str = "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 30s\nstop all\nback-up 1 as b1\nback-up 2 as \
     b2\nback-up 3 as b3\nstart all\nrun until quiet within 30s\ncreate-acl allow User:alice read topic orders\nrun 2s\nstop \
     all\nback-up 1 as a1\nrestore b1 to 1\nrestore b2 to 2\nrestore b3 to 3\nstart all\nrun until quiet within 30s\ncreate-acl \

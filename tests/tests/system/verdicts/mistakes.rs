@@ -1,6 +1,5 @@
-//! Property test: after random operator mistakes, a verdict or recovery procedure that claims to be lossless must be
-//! lossless. The test does not use kraftsim's loss detection. It compares the metadata before the mistake with the leader's
-//! metadata after the recovery.
+//! Property test: after random operator mistakes, a verdict or recovery procedure that claims to be lossless must be lossless. The
+//! test compares the metadata before the mistake with the leader's after the recovery, without using kraftsim's loss detection.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,7 +13,8 @@ use releases::Release;
 use serde_json::Value;
 
 use super::env::{
-    LOG, TestEnv, VOTERS_KEY, edit_file, files, get_property, list, metadata_dir, set_property,
+    METADATA_LOG_DIR, TestEnv, VOTERS_KEY, edit_file, files, get_property, list, metadata_dir,
+    set_property,
 };
 
 /// Replays the newest checkpoint and the log, and lists the resulting topics, configs, ACLs, users and quotas.
@@ -45,7 +45,7 @@ fn entities(log: &Path) -> BTreeSet<String> {
         .chain(log_batches)
     {
         for record in metadata_records(&batch).unwrap() {
-            // Transaction markers and newer feature levels are refused, and are not listed anyway.
+            // The image rejects transaction markers and newer feature levels. Neither affects the listed entities.
             let _ = image.apply(&record, &dialect, &mut Delta::default());
         }
     }
@@ -63,13 +63,13 @@ fn entities(log: &Path) -> BTreeSet<String> {
     entities
 }
 
-const MISTAKE_KINDS: u64 = 12;
+const MISTAKE_KIND_COUNT: u64 = 12;
 
-/// Injects an operator mistake on one node, or returns `None` if it does not apply. `may_wipe` allows deleting the whole log.
+/// Applies mistake number `kind` to one node. Returns `None` if a file operation is impossible. `may_wipe` allows deleting the log.
 fn inject_mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Option<()> {
     let dir = metadata_dir(config);
     let (log, meta) = (
-        dir.join(LOG),
+        dir.join(METADATA_LOG_DIR),
         Some(dir.join("meta.properties")).filter(|file| file.exists())?,
     );
     let new_dir = format!("{}-new", dir.display());
@@ -115,7 +115,7 @@ fn inject_mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Opt
 }
 
 /// Rehearses a start. Returns the verdict, and whether the leader (if any) has all `expected` entities in every outcome.
-fn start(
+fn rehearse_start(
     env: &TestEnv,
     configs: &[String],
     options: &str,
@@ -135,16 +135,16 @@ fn start(
                 .is_none_or(|leader| {
                     let config =
                         output_dir.join(format!("ending-{number}/node-{leader}/server.properties"));
-                    entities(&metadata_dir(config).join(LOG)).is_superset(expected)
+                    entities(&metadata_dir(config).join(METADATA_LOG_DIR)).is_superset(expected)
                 })
         });
     (document["verdict"].clone(), is_intact)
 }
 
-/// Starts the nodes in the order of a recovery procedure. `ids` are the node ids from before the procedure was applied.
-fn start_after(
+/// Starts the nodes in the order of a recovery procedure. `original_ids` are the node ids from before it was applied.
+fn rehearse_start_after(
     env: &TestEnv,
-    ids: &[String],
+    original_ids: &[String],
     procedure: &Value,
     expected: &BTreeSet<String>,
 ) -> (Value, bool) {
@@ -153,7 +153,7 @@ fn start_after(
         .iter()
         .skip_while(|command| command["action"] != "start");
     for command in commands.take_while(|command| command["action"] != "admin") {
-        match ids
+        match original_ids
             .iter()
             .position(|id| id.parse().ok() == command["node"].as_i64())
         {
@@ -166,7 +166,7 @@ fn start_after(
         }
     }
     order.pop();
-    start(
+    rehearse_start(
         env,
         &configs,
         &format!("--on {release} --start-order {}", order.join(",")),
@@ -175,7 +175,7 @@ fn start_after(
 }
 
 /// Checks the property for one seed. Returns labels for the results and procedure kinds that occurred.
-fn check(seed: u64) -> Vec<String> {
+fn check_seed(seed: u64) -> Vec<String> {
     let (env, release) = match seed % 5 {
         0 => (TestEnv::combined(), "3.9.2"),
         1 => (TestEnv::from_history("l1-rich-4.4.0", "final"), "4.4.0"),
@@ -191,14 +191,15 @@ fn check(seed: u64) -> Vec<String> {
     };
     let (expected, mut rng) = (entities(&env.log(0)), Rng::from_seed(seed));
     assert!(!expected.is_empty());
-    let second_mistake = rng.chance(1, 3).then(|| rng.below(MISTAKE_KINDS));
-    for kind in std::iter::once(seed % MISTAKE_KINDS).chain(second_mistake) {
+    let second_mistake = rng.chance(1, 3).then(|| rng.below(MISTAKE_KIND_COUNT));
+    for kind in std::iter::once(seed % MISTAKE_KIND_COUNT).chain(second_mistake) {
         let first = rng.below(env.configs.len() as u64) as usize;
         for (index, config) in env.configs.iter().enumerate().skip(first) {
             inject_mistake(kind, config, index > 0 || seed.is_multiple_of(5), &mut rng);
         }
     }
-    let (verdict, is_intact) = start(&env, &env.configs, &format!("--on {release}"), &expected);
+    let (verdict, is_intact) =
+        rehearse_start(&env, &env.configs, &format!("--on {release}"), &expected);
     assert!(
         is_intact || (verdict["lossless"] == false && verdict["exit_status"] == 1),
         "seed {seed}: {verdict:#}"
@@ -212,7 +213,7 @@ fn check(seed: u64) -> Vec<String> {
         is_intact || diagnosis["verdict"]["lossless"] == false,
         "seed {seed}"
     );
-    let ids: Vec<String> = env
+    let original_ids: Vec<String> = env
         .configs
         .iter()
         .map(|config| get_property(config, "node.id").unwrap())
@@ -229,7 +230,8 @@ fn check(seed: u64) -> Vec<String> {
         env.apply_procedure(procedure);
         assert_eq!(message_checksums(), before, "seed {seed}: {procedure:#}");
         if procedure["lossless"] == true {
-            let (verdict, is_intact) = start_after(&env, &ids, procedure, &expected);
+            let (verdict, is_intact) =
+                rehearse_start_after(&env, &original_ids, procedure, &expected);
             assert!(
                 is_intact && verdict["lossless"] == true,
                 "seed {seed}: {procedure:#}\n{verdict:#}"
@@ -266,7 +268,7 @@ fn a_claim_of_no_loss_is_true() {
             .all(|result| observed_results.contains(*result))
     };
     for seed in 0..count {
-        observed_results.extend(check(seed));
+        observed_results.extend(check_seed(seed));
         if may_end_early && is_complete(&observed_results) {
             break;
         }

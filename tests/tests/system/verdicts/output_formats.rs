@@ -1,4 +1,4 @@
-//! Tests that all output formats show the same verdict.
+//! Tests that the text, JSON, Markdown and JUnit outputs of `rehearse` show the same verdict.
 
 use super::env::{TestEnv, assert_output, strings_at};
 use crate::support::assert_starts_with;
@@ -62,7 +62,7 @@ fn without_a_leader_no_requirement_is_met() {
 }
 
 #[test]
-fn a_follower_that_exits_is_in_the_first_line() {
+fn a_follower_that_exits_is_reported_in_the_first_line() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
     std::fs::write(env.log(2).join("quorum-state"), "garbage").unwrap();
     assert_starts_with(&env.run("rehearse --on 3.9.2").out, "node 3 is down");

@@ -8,11 +8,11 @@ use serde_json::{Value, json};
 use super::env::{TestEnv, VOTERS_KEY, assert_output, list, set_property, strings_at};
 
 // Problem kinds in the JSON report: a removed node is still registered, or a step made the quorum dynamic.
-const LEFTOVER: &str = "leftover-registration";
+const STALE_NODE: &str = "leftover-registration";
 const DYNAMIC: &str = "dynamic-quorum";
-const TO_4_4: &str = "on 4.1.2; roll 4.4.0; release-version 4.4";
+const PATH_4_4: &str = "on 4.1.2; roll 4.4.0; release-version 4.4";
 
-/// Three controllers that have run on `release`. The seed differs from the rehearsal's, to get distinct incarnation ids.
+/// Three controllers that have run on `release`. The seed differs from the rehearsal's, so that restarts get new incarnation ids.
 fn three_controllers(release: &str, format_options: &str) -> TestEnv {
     TestEnv::from_scenario(&format!(
         "seed 1000\ncontrollers 1 2 3\nrelease {release}\nformat all {format_options}\nstart all\nrun 10s\ncrash all\n"
@@ -44,7 +44,7 @@ fn add_controller(env: &mut TestEnv, id: u8) -> String {
     config
 }
 
-/// Rehearses an upgrade path file. In `path`, semicolons separate the lines.
+/// Rehearses an upgrade path. `path` is not a file name: it lists steps and options of `rehearse`, separated by semicolons.
 fn run(env: &TestEnv, path: &str) -> CliOutput {
     let file = env.path("a.path");
     fs::write(&file, path.replace("; ", "\n")).unwrap();
@@ -74,7 +74,7 @@ fn assert_problems(env: &TestEnv, path: &str, expected: &[&str]) -> Value {
     report
 }
 
-fn last_quorum(report: &Value) -> &Value {
+fn final_quorum(report: &Value) -> &Value {
     &list(&report["outcomes"][0]["phases"]).last().unwrap()["quorum"]
 }
 
@@ -92,13 +92,13 @@ fn release_version_makes_a_static_quorum_dynamic_from_4_1_on() {
             &format!("on {release}; release-version {release}"),
             expected,
         );
-        assert_eq!(last_quorum(&report)["metadata_version"], level);
+        assert_eq!(final_quorum(&report)["metadata_version"], level);
     }
     // Kafka raises kraft.version before it rejects the unsupported level (docs/findings/refused-upgrade.md).
     assert_problems(&env, "on 4.1.2; release-version 4.4", &["refused", DYNAMIC]);
     assert_problems(
         &three_controllers("4.1.2", "initial-controllers"),
-        TO_4_4,
+        PATH_4_4,
         &[],
     );
     let report = assert_problems(
@@ -124,7 +124,7 @@ fn every_output_format_warns_that_the_change_is_irreversible() {
     ] {
         let output = run(
             &env,
-            &format!("{TO_4_4}; reformat 3; require healthy; {output_format}"),
+            &format!("{PATH_4_4}; reformat 3; require healthy; {output_format}"),
         );
         assert_output(&output, 1, &[warning, "KAFKA-21426"]);
     }
@@ -135,14 +135,14 @@ fn every_output_format_warns_that_the_change_is_irreversible() {
 fn requested_changes_are_not_reported_as_loss() {
     let env = three_controllers("4.1.2", "initial-controllers");
     let report = assert_problems(&env, "on 4.4.0; downgrade-feature release-version 4.0", &[]);
-    assert_eq!(last_quorum(&report)["metadata_version"], 25);
+    assert_eq!(final_quorum(&report)["metadata_version"], 25);
     assert_problems(
         &env,
         "on 4.4.0; downgrade-feature release-version 3.9",
         &["refused"],
     );
     let env = with_brokers("alter-config broker 11 set min.insync.replicas 1");
-    assert_problems(&env, TO_4_4, &["old-brokers", "removed-configs", DYNAMIC]);
+    assert_problems(&env, PATH_4_4, &["old-brokers", "removed-configs", DYNAMIC]);
 }
 
 /// Kafka 4.1.2 wrote the input directory. Real Kafka 4.4.0 rejected the upgrade until the proposed remedy was applied.
@@ -150,7 +150,7 @@ fn requested_changes_are_not_reported_as_loss() {
 fn a_retired_observer_is_reported_and_its_remedy_works() {
     let mut env = TestEnv::from_case("retired-controller");
     let diagnosis = env.json("diagnose --on 4.4.0");
-    assert_eq!(problems(&diagnosis), [LEFTOVER]);
+    assert_eq!(problems(&diagnosis), [STALE_NODE]);
     assert_eq!(diagnosis["verdict"]["status"], "warning");
     let remedy = [
         "controller 2",
@@ -159,12 +159,12 @@ fn a_retired_observer_is_reported_and_its_remedy_works() {
         "unregister-controller --id 2",
     ];
     env.check("diagnose --on 4.4.0", 0, &remedy);
-    assert_output(&run(&env, TO_4_4), 0, &remedy);
-    assert_problems(&env, TO_4_4, &[LEFTOVER, "refused"]);
+    assert_output(&run(&env, PATH_4_4), 0, &remedy);
+    assert_problems(&env, PATH_4_4, &[STALE_NODE, "refused"]);
     assert_problems(
         &env,
         "on 4.4.0; unregister-controller 2",
-        &["refused", LEFTOVER],
+        &["refused", STALE_NODE],
     );
     add_controller(&mut env, 2);
     assert_problems(
@@ -178,20 +178,20 @@ fn a_retired_observer_is_reported_and_its_remedy_works() {
 fn a_retired_voter_differs_from_a_voter_missing_from_the_input() {
     let mut env = three_controllers("4.1.2", "initial-controllers");
     let retirement_path = "on 4.1.2; remove-voter 3; stop 3; roll 4.4.0; release-version 4.4";
-    assert_problems(&env, retirement_path, &[LEFTOVER, "refused"]);
-    assert_problems(&env, "on 4.1.2; stop 3", &[LEFTOVER]);
+    assert_problems(&env, retirement_path, &[STALE_NODE, "refused"]);
+    assert_problems(&env, "on 4.1.2; stop 3", &[STALE_NODE]);
     env.configs.pop();
     assert_problems(&env, "on 4.1.2", &[]);
-    assert_problems(&env, TO_4_4, &["voter-not-given", "refused"]);
+    assert_problems(&env, PATH_4_4, &["voter-not-given", "refused"]);
     assert_problems(
         &env,
         "on 4.1.2; remove-voter 3; remove-voter 3",
-        &["refused", LEFTOVER],
+        &["refused", STALE_NODE],
     );
 }
 
 #[test]
-fn the_remedy_works_in_a_static_quorum() {
+fn a_retired_controller_of_a_static_quorum_can_be_unregistered() {
     let mut env = three_controllers("4.1.2", "");
     env.configs.pop();
     for config in &env.configs {
@@ -219,19 +219,19 @@ fn a_controller_is_replaced_by_a_new_one() {
     add_controller(&mut env, 4);
     let path = "unformatted 4; on 4.4.0; format 4 no-initial-controllers; start 4; add-voter 4; remove-voter 3; stop 3; unregister-controller 3; then 4.4.0";
     let report = assert_problems(&env, path, &[]);
-    assert_eq!(last_quorum(&report)["voters"], json!([1, 2, 4]));
+    assert_eq!(final_quorum(&report)["voters"], json!([1, 2, 4]));
 }
 
 #[test]
 fn a_decommissioned_broker_blocks_an_upgrade_until_unregistered() {
     let env = with_brokers("stop 12");
     let upgrade = "roll to 4.4.0; upgrade-feature metadata.version 4.4";
-    assert_eq!(problems(&env.json("diagnose --on 3.9.2")), [LEFTOVER]);
-    assert_problems(&env, &format!("on 3.9.2; {upgrade}"), &[LEFTOVER]);
+    assert_eq!(problems(&env.json("diagnose --on 3.9.2")), [STALE_NODE]);
+    assert_problems(&env, &format!("on 3.9.2; {upgrade}"), &[STALE_NODE]);
     assert_problems(
         &env,
         &format!("on 3.9.2; stop 12; {upgrade}"),
-        &[LEFTOVER, "refused"],
+        &[STALE_NODE, "refused"],
     );
     assert_problems(
         &env,
