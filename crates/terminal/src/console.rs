@@ -3,11 +3,9 @@
 use std::ffi::OsStr;
 use std::io::Write;
 
-/// Whether escape codes can be printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Style {
     Plain,
-    /// Colours and bold text, for a terminal.
     Colour,
 }
 
@@ -43,7 +41,7 @@ pub struct Console<'a> {
     pub err: &'a mut dyn Write,
     /// The style for `out`.
     pub style: Style,
-    /// The command-line arguments, including the program name. Empty if a library calls a command directly.
+    /// The command-line arguments as the user typed them, including the program name. Empty if there is no command line.
     pub typed: Vec<String>,
 }
 

@@ -61,7 +61,6 @@ impl Diagnosis {
         self
     }
 
-    /// Adds a line that describes the actual value.
     #[must_use]
     pub fn found(mut self, found: impl Into<String>) -> Self {
         self.found.push(found.into());
@@ -75,7 +74,6 @@ impl Diagnosis {
         self
     }
 
-    /// Sets a hint on how to fix the error.
     #[must_use]
     pub fn advice(mut self, advice: impl Into<String>) -> Self {
         self.advice = Some(advice.into());

@@ -2,14 +2,14 @@
 
 use std::process::ExitCode;
 
-/// The exit status of a command, ordered from best to worst.
+/// The variants are ordered from best to worst, so `max` combines the statuses of several checks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Exit {
     /// 0: success. Every expectation and invariant held.
     Held,
     /// 130: Ctrl-C ended the command early, and all finished runs passed.
     Interrupted,
-    /// 1: an invariant violation, a failed expectation, a rejected `format` request, or a corrupt file.
+    /// 1: an invariant violation, a failed expectation, a refused storage format, or a corrupt file.
     Failed,
     /// 2: wrong usage or bad input. This includes input that was not read completely.
     BadInput,

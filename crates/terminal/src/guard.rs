@@ -1,8 +1,7 @@
-//! Wraps standard output and standard error to escape control characters and to tolerate closed pipes.
+//! Wraps standard output and standard error to escape control characters from external input and to tolerate closed pipes.
 //!
-//! Commands write to both streams without checking who reads them. If the reader has closed a stream, the guard
-//! ignores all further output, so that the command can finish with its normal exit status. The guard also makes sure
-//! that no control character from external input reaches a terminal.
+//! Commands write to both streams without checking that they are still open. If the reader has closed a stream, the guard
+//! ignores all further output, so that the command can finish with its normal exit status.
 
 use std::io::{self, Write};
 
@@ -19,7 +18,6 @@ pub enum Stream {
     Diagnostics,
 }
 
-/// A writer that escapes control characters and tolerates a closed pipe.
 pub struct Guard<'a> {
     inner: &'a mut dyn Write,
     stream: Stream,
@@ -29,7 +27,7 @@ pub struct Guard<'a> {
     pending: Vec<u8>,
 }
 
-const MAX_COLOUR_BYTES: usize = 24;
+const MAX_COLOUR_SEQUENCE_LEN: usize = 24;
 
 impl<'a> Guard<'a> {
     /// Adds a guard to a stream. `style` determines whether colours are allowed.
@@ -51,6 +49,7 @@ impl<'a> Guard<'a> {
         self.ignore_closed(result)
     }
 
+    /// Marks the stream as closed, and returns `Ok`, if `result` is an error that this kind of [`Stream`] tolerates.
     fn ignore_closed(&mut self, result: io::Result<()>) -> io::Result<()> {
         match result {
             Err(error)
@@ -105,14 +104,14 @@ enum ColourMatch {
 
 /// Matches an ANSI colour sequence (`ESC [`, digits and semicolons, `m`) at the start of `bytes`.
 fn match_colour(bytes: &[u8]) -> ColourMatch {
-    for (position, byte) in bytes.iter().enumerate().take(MAX_COLOUR_BYTES) {
+    for (position, byte) in bytes.iter().enumerate().take(MAX_COLOUR_SEQUENCE_LEN) {
         match (position, byte) {
             (0, 0x1b) | (1, b'[') | (2.., b'0'..=b'9' | b';') => {}
             (2.., b'm') => return ColourMatch::Complete(position + 1),
             _ => return ColourMatch::None,
         }
     }
-    if bytes.len() < MAX_COLOUR_BYTES {
+    if bytes.len() < MAX_COLOUR_SEQUENCE_LEN {
         ColourMatch::Prefix
     } else {
         ColourMatch::None

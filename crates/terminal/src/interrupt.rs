@@ -9,7 +9,7 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 /// Calls `run`, and returns `None` if Ctrl-C aborts its simulation. [`Interrupt::install`] must have been called first.
 pub fn until_interrupted<R>(run: impl FnOnce() -> R) -> Option<R> {
-    unless_stopped(|| RECEIVED.load(Ordering::Relaxed), run)
+    unless_stopped(|| SIGNAL_RECEIVED.load(Ordering::Relaxed), run)
 }
 
 /// Creates a progress bar on standard error. The bar is hidden unless standard error is a terminal.
@@ -23,8 +23,8 @@ pub fn progress_bar(count: u64, template: &str) -> ProgressBar {
 #[derive(Clone, Copy, Debug)]
 pub struct Interrupt(&'static AtomicBool);
 
-static RECEIVED: AtomicBool = AtomicBool::new(false);
-static HANDLER: OnceLock<()> = OnceLock::new();
+static SIGNAL_RECEIVED: AtomicBool = AtomicBool::new(false);
+static HANDLER_INSTALLED: OnceLock<()> = OnceLock::new();
 
 /// Signals within this interval count as one, because `timeout(1)` signals both the program and its process group.
 const DEBOUNCE_INTERVAL: Duration = Duration::from_millis(500);
@@ -35,10 +35,10 @@ const INTERRUPTED_STATUS: i32 = 130;
 impl Interrupt {
     /// Installs the signal handler, unless it is already installed.
     pub fn install() -> Self {
-        HANDLER.get_or_init(|| {
+        HANDLER_INSTALLED.get_or_init(|| {
             let mut first_signal_at = None;
             let result = ctrlc::set_handler(move || {
-                RECEIVED.store(true, Ordering::Relaxed);
+                SIGNAL_RECEIVED.store(true, Ordering::Relaxed);
                 if first_signal_at.get_or_insert_with(Instant::now).elapsed() > DEBOUNCE_INTERVAL {
                     std::process::exit(INTERRUPTED_STATUS);
                 }
@@ -46,7 +46,7 @@ impl Interrupt {
             // If no handler can be installed, Ctrl-C still terminates the program.
             drop(result);
         });
-        Interrupt(&RECEIVED)
+        Interrupt(&SIGNAL_RECEIVED)
     }
 
     pub fn is_received(self) -> bool {

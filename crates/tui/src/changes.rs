@@ -12,7 +12,7 @@ use scenario::verbs::inspection::Inspection;
 
 use super::replay::Replay;
 
-/// The lines of the detail panel for the stop with index `stop`.
+/// The lines of the detail panel. Here and below, `stop` is an index into [`Replay::stops`].
 pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
     let mut lines = Vec::new();
     if replay.begins_command(stop) {
@@ -43,10 +43,11 @@ pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
 fn preceding_comments(replay: &Replay, stop: usize) -> Vec<String> {
     let first_line = stop
         .checked_sub(1)
-        .map_or(0, |before| replay.line(before) + 1);
+        .map_or(0, |before| replay.line_index(before) + 1);
     let mut paragraphs: Vec<String> = Vec::new();
     let mut follows_comment = false;
-    for line in replay.text.lines().take(replay.line(stop)).skip(first_line) {
+    let command_line = replay.line_index(stop);
+    for line in replay.text.lines().take(command_line).skip(first_line) {
         let line = replay.redact(line);
         let comment = line.trim_start().strip_prefix('#').map(str::trim);
         match (comment, paragraphs.last_mut()) {
@@ -62,7 +63,7 @@ fn preceding_comments(replay: &Replay, stop: usize) -> Vec<String> {
     paragraphs
 }
 
-/// Returns the lines of the metadata image and of the file listing that changed at `stop`, for each node involved.
+/// Returns the lines of the metadata image and of the file listing that are new at `stop`, for each node involved.
 fn state_differences(replay: &Replay, stop: usize) -> Vec<String> {
     let Some(before) = replay.state_before(stop) else {
         return Vec::new();

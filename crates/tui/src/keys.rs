@@ -6,8 +6,7 @@ use tui_input::backend::crossterm::EventHandler as _;
 
 use super::stepper::{Mode, Prompt, Stepper};
 
-/// The key bindings, as the help page lists them.
-const KEYS: &[(&str, &str)] = &[
+const KEY_HELP: &[(&str, &str)] = &[
     ("→ ←", "next event, previous event"),
     (
         "1000 ←",
@@ -36,8 +35,7 @@ const KEYS: &[(&str, &str)] = &[
     ("q", "quit; with unsaved changes, press it twice"),
 ];
 
-/// The legend of the screen symbols, as the help page lists it.
-const SYMBOLS: &[(&str, &str)] = &[
+const SYMBOL_HELP: &[(&str, &str)] = &[
     ("L3a", "leader of epoch 3, with an active controller"),
     (
         "F C P U R",
@@ -64,21 +62,21 @@ pub(super) fn handle_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         return Some(Exit::SUCCESS);
     }
     match &mut stepper.mode {
-        Mode::Run => return handle_main_view_key(stepper, key),
-        Mode::Page { lines, scroll, .. } => {
+        Mode::Main => return handle_main_view_key(stepper, key),
+        Mode::Pager { lines, scroll, .. } => {
             let last = lines.len().saturating_sub(1);
             match key.code {
                 KeyCode::Up => *scroll = scroll.saturating_sub(1),
                 KeyCode::Down => *scroll = (*scroll + 1).min(last),
                 KeyCode::PageUp => *scroll = scroll.saturating_sub(10),
                 KeyCode::PageDown => *scroll = (*scroll + 10).min(last),
-                _ => stepper.mode = Mode::Run,
+                _ => stepper.mode = Mode::Main,
             }
         }
-        Mode::Text { line } => {
+        Mode::Source { line } => {
             let line = *line;
             let last = stepper.replay.text.lines().count().saturating_sub(1);
-            let select = |line| Mode::Text { line };
+            let select = |line| Mode::Source { line };
             stepper.mode = match key.code {
                 KeyCode::Up => select(line.saturating_sub(1)),
                 KeyCode::Down => select((line + 1).min(last)),
@@ -86,17 +84,17 @@ pub(super) fn handle_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
                 KeyCode::PageDown => select((line + 10).min(last)),
                 KeyCode::Enter => {
                     stepper.go_to_line(line);
-                    Mode::Run
+                    Mode::Main
                 }
                 KeyCode::Char('e') => {
                     stepper.open_prompt(Prompt::Line(line));
                     return None;
                 }
-                _ => Mode::Run,
+                _ => Mode::Main,
             };
         }
         Mode::Prompt(prompt, input) => match key.code {
-            KeyCode::Esc => stepper.mode = Mode::Run,
+            KeyCode::Esc => stepper.mode = Mode::Main,
             KeyCode::Enter => {
                 let (prompt, text) = (*prompt, input.value().to_owned());
                 stepper.submit(prompt, &text);
@@ -127,7 +125,7 @@ fn handle_main_view_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         KeyCode::End => stepper.go_to_end(),
         KeyCode::Down => stepper.node_index = (stepper.node_index + 1) % node_count,
         KeyCode::Up => stepper.node_index = (stepper.node_index + node_count - 1) % node_count,
-        KeyCode::Enter => stepper.mode = event_details(stepper),
+        KeyCode::Enter => stepper.mode = event_details_view(stepper),
         KeyCode::Char(letter) => return handle_letter(stepper, letter, times),
         _ => {}
     }
@@ -135,20 +133,20 @@ fn handle_main_view_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
 }
 
 fn handle_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exit> {
-    let line = stepper.replay.line(stepper.cursor);
+    let line = stepper.replay.line_index(stepper.cursor);
     match letter {
-        'n' => (0..times).for_each(|_| stepper.next_node_event()),
-        'N' => (0..times).for_each(|_| stepper.previous_node_event()),
-        'r' => (0..times).for_each(|_| stepper.next_role_change()),
-        'v' => stepper.next_violation(),
+        'n' => (0..times).for_each(|_| stepper.go_to_next_node_event()),
+        'N' => (0..times).for_each(|_| stepper.go_to_previous_node_event()),
+        'r' => (0..times).for_each(|_| stepper.go_to_next_role_change()),
+        'v' => stepper.go_to_next_violation(),
         'm' => stepper.shows_network_messages = !stepper.shows_network_messages,
         'u' => stepper.open_prompt(Prompt::Condition),
         ':' => stepper.open_prompt(Prompt::Command),
         'e' => stepper.open_prompt(Prompt::Line(line)),
         'w' => stepper.open_prompt(Prompt::File),
-        't' => stepper.mode = Mode::Text { line },
+        't' => stepper.mode = Mode::Source { line },
         'z' => stepper.undo(),
-        '?' => stepper.mode = help(),
+        '?' => stepper.mode = help_view(),
         'q' if stepper.has_unsaved_changes() => {
             stepper.quit_pending = true;
             "the changes are not saved: w writes them, q quits without them"
@@ -160,20 +158,20 @@ fn handle_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Ex
     None
 }
 
-fn event_details(stepper: &Stepper) -> Mode {
-    Mode::Page {
+fn event_details_view(stepper: &Stepper) -> Mode {
+    Mode::Pager {
         title: stepper.replay.headline(stepper.cursor).1,
         lines: super::changes::detail_lines(&stepper.replay, stepper.cursor),
         scroll: 0,
     }
 }
 
-fn help() -> Mode {
+fn help_view() -> Mode {
     let line = |(key, description): &(&str, &str)| format!("{key:<10} {description}");
-    let mut lines: Vec<String> = KEYS.iter().map(line).collect();
+    let mut lines: Vec<String> = KEY_HELP.iter().map(line).collect();
     lines.push(String::new());
-    lines.extend(SYMBOLS.iter().map(line));
-    Mode::Page {
+    lines.extend(SYMBOL_HELP.iter().map(line));
+    Mode::Pager {
         title: "Keys and symbols".to_owned(),
         lines,
         scroll: 0,

@@ -8,20 +8,20 @@ use records::NodeId;
 
 /// The state of one node, in a few characters: `L3a` is the leader of epoch 3 with an active controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Lane {
+pub(super) struct LaneState {
     /// The first letter of the Raft role; `None` if the node is down.
     role: Option<char>,
     epoch: i32,
     is_active: bool,
 }
 
-const DOWN: Lane = Lane {
+const DOWN: LaneState = LaneState {
     role: None,
     epoch: 0,
     is_active: false,
 };
 
-impl fmt::Display for Lane {
+impl fmt::Display for LaneState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.role {
             None => f.write_str("-"),
@@ -34,12 +34,12 @@ impl fmt::Display for Lane {
 }
 
 /// The state changes of each node, each with the index of its stop (a point at which the debugger can pause).
-pub(super) struct Lanes(Vec<(NodeId, Vec<(usize, Lane)>)>);
+pub(super) struct Lanes(Vec<(NodeId, Vec<(usize, LaneState)>)>);
 
 impl Lanes {
     pub(super) fn from_history(history: &History) -> Self {
         let final_states = history.outcome().left.iter();
-        let mut lanes: Vec<(NodeId, Vec<(usize, Lane)>)> = final_states
+        let mut lanes: Vec<(NodeId, Vec<(usize, LaneState)>)> = final_states
             .map(|state| (state.node, vec![(0, DOWN)]))
             .collect();
         for (stop_index, stop) in history.stops().iter().enumerate() {
@@ -61,14 +61,13 @@ impl Lanes {
     }
 
     /// The state of a node after a stop. `node_index` is the node's position in [`Self::nodes`].
-    pub(super) fn state_after(&self, node_index: usize, stop: usize) -> Lane {
+    pub(super) fn state_after(&self, node_index: usize, stop: usize) -> LaneState {
         let states = &self.0[node_index].1;
         let change_count = states.partition_point(|(from, _)| *from <= stop);
         states[change_count - 1].1
     }
 
-    /// Whether the state of any node changes at `stop`.
-    pub(super) fn changes_at(&self, stop: usize) -> bool {
+    pub(super) fn any_state_changes_at(&self, stop: usize) -> bool {
         let mut nodes = self.0.iter();
         nodes.any(|(_, states)| {
             states
@@ -78,21 +77,21 @@ impl Lanes {
     }
 }
 
-fn apply_event(lane: Lane, event: &JournalEvent) -> Lane {
-    let role = |name: &str, epoch| Lane {
+fn apply_event(lane: LaneState, event: &JournalEvent) -> LaneState {
+    let role = |name: &str, epoch| LaneState {
         role: name.chars().next(),
         epoch,
         is_active: false,
     };
     match event {
-        JournalEvent::Ended(_) | JournalEvent::Refused(_) => DOWN,
+        JournalEvent::Ended(_) | JournalEvent::Refused(_) => DOWN, // The process exited, or refused to start.
         JournalEvent::Role(name, epoch) => role(name, *epoch),
         JournalEvent::Leads(epoch) => role(raft::Role::Leader.name(), *epoch),
-        JournalEvent::Active(..) => Lane {
+        JournalEvent::Active(..) => LaneState {
             is_active: true,
             ..lane
         },
-        JournalEvent::Renounced(_) => Lane {
+        JournalEvent::Renounced(_) => LaneState {
             is_active: false,
             ..lane
         },

@@ -7,7 +7,6 @@ use raft_log::leader_epochs::{EpochEntry, LeaderEpochs};
 use records::{NodeId, OffsetAndEpoch};
 use world::Machine;
 
-/// The offset range of a log, with the leader epoch of each offset.
 pub(super) struct LogRow {
     pub(super) node: NodeId,
     pub(super) start: i64,
@@ -25,7 +24,7 @@ impl LogRow {
             .disk()
             .files_in(machine.partition_dir())
             .filter_map(|file| parse_name(file.name).ok().flatten())
-            .filter(|name| name.state == SnapshotState::Frozen)
+            .filter(|name| name.state == SnapshotState::Frozen) // Completely written.
             .map(|name| name.id)
             .collect();
         snapshots.sort_unstable();
@@ -43,6 +42,7 @@ impl LogRow {
                 epochs: log.epochs().clone(),
             };
         }
+        // The node is down or runs real Kafka, so read the log from its disk.
         let batches = batches(machine);
         let epochs = batches.iter().map(|batch| EpochEntry {
             epoch: batch.leader_epoch(),

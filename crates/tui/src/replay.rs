@@ -31,7 +31,7 @@ impl Replay {
     pub(super) fn new(text: &str, secrets: Secrets, loader: &mut Loader) -> Result<Self, Problem> {
         let scenario = parse(text)?;
         let no_output = vec![Vec::new(); scenario.statements().count()];
-        let text = scenario.bless(text, &no_output);
+        let text = scenario.bless(text, &no_output); // Removes the expected output.
         let scenario = parse(&text)?;
         let history = match secrets {
             Secrets::Shown => History::with_secrets(&scenario, &mut |path| loader.load(path))?,
@@ -44,6 +44,7 @@ impl Replay {
         let mut judgement = history.outcome().judgement.clone();
         judgement.policy.transcript = Transcript::Ignored;
         judgement.add_line_numbers(&text);
+        // Attribute the failures to known Kafka bugs.
         ScenarioInputs::new(&scenario, &Options::default(), &loader.loaded)
             .attribute(&mut judgement, history.outcome().events);
         Ok(Replay {
@@ -57,7 +58,6 @@ impl Replay {
         })
     }
 
-    /// Masks the secrets in `text`, unless `--show-secrets` is set.
     pub(super) fn redact(&self, text: &str) -> String {
         match self.secrets {
             Secrets::Shown => text.to_owned(),
@@ -76,14 +76,14 @@ impl Replay {
         statement.expect("every stop belongs to a command")
     }
 
-    /// That command as the user wrote it. Printing it would replace standard keywords by their legacy aliases.
+    /// The source text of the stop's command. Formatting the parsed command instead would replace some keywords by their legacy aliases.
     pub(super) fn command_text(&self, stop: usize) -> String {
-        let line = self.text.lines().nth(self.line(stop));
+        let line = self.text.lines().nth(self.line_index(stop));
         self.redact(line.unwrap_or_default().trim())
     }
 
     /// The zero-based line number of the command during which `stop` happened.
-    pub(super) fn line(&self, stop: usize) -> usize {
+    pub(super) fn line_index(&self, stop: usize) -> usize {
         LineColumn::from_offset(&self.text, self.statement(stop).command.span.start).line - 1
     }
 
@@ -115,7 +115,7 @@ impl Replay {
     pub(super) fn has_violation(&self, stop: usize) -> bool {
         let mut entries = self.entries(stop).iter();
         entries.any(|entry| match entry.data {
-            // An exit can fail the run without a violation in the journal.
+            // A process exit can fail the run without a violation in the journal.
             EventData::Exit(Some(_)) => {
                 let mut failures = self.judgement.failures().map(|failure| &failure.violation);
                 failures.any(|violation| (violation.node, violation.at) == (entry.node, entry.at))
@@ -128,16 +128,16 @@ impl Replay {
     pub(super) fn headline(&self, stop: usize) -> (Option<NodeId>, String) {
         let entries = self.entries(stop);
         // Reverse, so that the first of several equally important entries wins: `max_by_key` returns the last.
-        let main = entries.iter().rev().max_by_key(|entry| importance(entry));
+        let top_entry = entries.iter().rev().max_by_key(|entry| importance(entry));
         let command = &self.statement(stop).command.value;
-        let mut text = match main {
-            Some(main) if matches!(command, Command::Timing(_)) => self.describe(main),
+        let mut text = match top_entry {
+            Some(entry) if matches!(command, Command::Timing(_)) => self.describe(entry),
             _ => self.command_text(stop),
         };
         if entries.len() > 1 && matches!(command, Command::Timing(_)) {
             text = format!("{text} (+{})", entries.len() - 1);
         }
-        (main.and_then(|entry| entry.node), text)
+        (top_entry.and_then(|entry| entry.node), text)
     }
 
     pub(super) fn describe(&self, entry: &JournalEntry) -> String {
@@ -145,7 +145,7 @@ impl Replay {
         self.id_placeholders.replace(&visible(&line))
     }
 
-    /// The state before a stop; `None` before the first one.
+    /// The simulation's state before a stop; `None` for the first stop.
     pub(super) fn state_before(&self, stop: usize) -> Option<Run> {
         stop.checked_sub(1).map(|before| self.history.state(before))
     }

@@ -27,18 +27,17 @@ pub(super) enum Prompt {
     File,
 }
 
-/// The view that is displayed below the header.
 pub(super) enum Mode {
     /// The main view, with the event list, the logs and the details of the current event.
-    Run,
-    /// A scrollable page of text.
-    Page {
+    Main,
+    /// Scrollable text, such as the help or the output of a query.
+    Pager {
         title: String,
         lines: Vec<String>,
         scroll: usize,
     },
-    /// The text of the scenario, with a selected line.
-    Text {
+    /// The source text of the scenario, with the zero-based index of the selected line.
+    Source {
         line: usize,
     },
     Prompt(Prompt, Input),
@@ -54,11 +53,11 @@ pub(super) struct Stepper {
     pub(super) node_index: usize,
     pub(super) shows_network_messages: bool,
     pub(super) mode: Mode,
-    /// The status message after the last key press.
     pub(super) message: String,
+    /// The number typed so far, which repeats the next key; 0 if there is none.
     pub(super) repeat_count: usize,
     loader: Loader,
-    /// The undo history: earlier scenario texts, each with its cursor.
+    /// Earlier scenario texts, each with its cursor.
     undo_stack: Vec<(String, usize)>,
     saved_text: String,
     /// Whether the last key tried to quit with unsaved changes.
@@ -84,7 +83,7 @@ impl Stepper {
             cursor: 0,
             node_index: 0,
             shows_network_messages: false,
-            mode: Mode::Run,
+            mode: Mode::Main,
             message: message.to_owned(),
             repeat_count: 0,
             loader,
@@ -130,14 +129,14 @@ impl Stepper {
         nodes.nth(self.node_index).expect("a scenario has nodes")
     }
 
-    /// Replaces the run, clamps the node selection to the new run, and returns the previous run.
+    /// Clamps the node selection to the nodes of the new replay, and returns the previous replay.
     fn replace_replay(&mut self, replay: Replay) -> Replay {
         let last_index = replay.lanes.nodes().count().saturating_sub(1);
         self.node_index = self.node_index.min(last_index);
         std::mem::replace(&mut self.replay, replay)
     }
 
-    pub(super) fn next_node_event(&mut self) {
+    pub(super) fn go_to_next_node_event(&mut self) {
         let node = self.selected_node();
         let target = self
             .later_stops()
@@ -145,7 +144,7 @@ impl Stepper {
         self.jump_to(target, &format!("later event of node {node}"));
     }
 
-    pub(super) fn previous_node_event(&mut self) {
+    pub(super) fn go_to_previous_node_event(&mut self) {
         let node = self.selected_node();
         let target = self
             .earlier_stops()
@@ -153,14 +152,14 @@ impl Stepper {
         self.jump_to(target, &format!("earlier event of node {node}"));
     }
 
-    pub(super) fn next_role_change(&mut self) {
+    pub(super) fn go_to_next_role_change(&mut self) {
         let target = self
             .later_stops()
-            .find(|stop| self.replay.lanes.changes_at(*stop));
+            .find(|stop| self.replay.lanes.any_state_changes_at(*stop));
         self.jump_to(target, "later role change");
     }
 
-    pub(super) fn next_violation(&mut self) {
+    pub(super) fn go_to_next_violation(&mut self) {
         let target = self
             .later_stops()
             .find(|stop| self.replay.has_violation(*stop));
@@ -206,7 +205,7 @@ impl Stepper {
     }
 
     /// Runs a query such as `log 1`, or inserts a command into the scenario. If the cursor is in the middle of a command,
-    /// the new command is scheduled with an `after step N` prefix.
+    /// the new command is scheduled with an `after step N` prefix. Returns the view to show next, or an error message.
     fn execute_command(&mut self, text: &str) -> Result<Mode, String> {
         let command = parse_command(text).map_err(|problem| describe(&problem))?;
         let stop = self.replay.stops()[self.cursor].clone();
@@ -235,14 +234,15 @@ impl Stepper {
         };
         let new_text = format!("{before}{newline}{line}\n{after}");
         if let Command::Looking(query) = command {
+            // A query is validated as part of the scenario, but not inserted.
             let new_text = if inserts_after {
                 new_text
             } else {
                 format!("{}\n{}\n", self.replay.text, text)
             };
-            check_text(&new_text)?;
+            validate_scenario(&new_text)?;
             let run = self.replay.history.state_with_journal(self.cursor);
-            return Ok(Mode::Page {
+            return Ok(Mode::Pager {
                 title: text.trim().to_owned(),
                 lines: inspect(&run, &query),
                 scroll: 0,
@@ -261,7 +261,7 @@ impl Stepper {
         };
         let number = LineColumn::from_offset(&self.replay.text, position + newline.len()).line;
         self.message = format!("line {number} is new: {}", self.replay.redact(&line));
-        Ok(Mode::Run)
+        Ok(Mode::Main)
     }
 
     /// Replaces a line. An empty text removes it.
@@ -276,7 +276,7 @@ impl Stepper {
         self.apply_edit(&new_text)?;
         self.go_to_line(line);
         self.message = format!("line {} is changed", line + 1);
-        Ok(Mode::Run)
+        Ok(Mode::Main)
     }
 
     /// Replaces the scenario with `text` and reruns it. On an error, the previous scenario is kept.
@@ -309,7 +309,7 @@ impl Stepper {
     pub(super) fn go_to_line(&mut self, line: usize) {
         let stops = 0..self.replay.stops().len();
         let mut first_stops = stops.filter(|stop| self.replay.begins_command(*stop));
-        let target = first_stops.find(|stop| self.replay.line(*stop) >= line);
+        let target = first_stops.find(|stop| self.replay.line_index(*stop) >= line);
         self.cursor = target.unwrap_or(self.replay.stops().len() - 1);
     }
 
@@ -319,7 +319,7 @@ impl Stepper {
         let Command::Judging(Assertion::Expect(condition, _)) = command else {
             return Err(format!("`{text}` is not a condition"));
         };
-        check_text(&format!("{}\n{line}\n", self.replay.text))?;
+        validate_scenario(&format!("{}\n{line}\n", self.replay.text))?;
         match self.replay.history.next_where(&condition, self.cursor) {
             Some(stop) => {
                 self.cursor = stop;
@@ -327,7 +327,7 @@ impl Stepper {
             }
             None => self.message = format!("`{condition}` does not begin to hold later"),
         }
-        Ok(Mode::Run)
+        Ok(Mode::Main)
     }
 
     pub(super) fn has_unsaved_changes(&self) -> bool {
@@ -350,11 +350,11 @@ impl Stepper {
         })?;
         self.saved_text.clone_from(&self.replay.text);
         self.message = format!("the scenario is in {}", path.display());
-        Ok(Mode::Run)
+        Ok(Mode::Main)
     }
 }
 
-fn check_text(text: &str) -> Result<(), String> {
+fn validate_scenario(text: &str) -> Result<(), String> {
     let scenario = parse(text).and_then(|scenario| check(&scenario));
     scenario.map_err(|problem| describe(&problem))
 }

@@ -16,14 +16,13 @@ use super::keys::handle_key;
 use super::stepper::{Mode, Stepper};
 use super::view::draw;
 
-const TEXT: &str = "# Three controllers become a cluster.\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\n\
+const SCENARIO: &str = "# Three controllers become a cluster.\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\n\
                     format all\n| old output\nstart all\n# Node 1 wins the first election.\nrun until active within 10s\nrun 2s\n";
 
 fn stepper(text: &str) -> Stepper {
     stepper_for_file("three.scenario", text.to_owned())
 }
 
-/// Opens a file below `simulations`.
 fn open_scenario(path: &str) -> Stepper {
     let path = format!("../../simulations/{path}");
     stepper_for_file(&path, std::fs::read_to_string(&path).unwrap())
@@ -80,22 +79,22 @@ fn the_screenshot_in_the_documentation_is_current() {
     submit(&mut stepper, 'u', "down 1");
     let screen = screen(&stepper, 80, 24);
     let path = "../../docs/debugging.md";
-    let mut page = std::fs::read_to_string(path).unwrap();
+    let mut manual = std::fs::read_to_string(path).unwrap();
     if std::env::var_os("UPDATE_EXPECT").is_some() {
-        let start = page.find(" 05-an-interrupted").unwrap();
-        let end = start + page[start..].find("```").unwrap();
-        page.replace_range(start..end, &screen);
-        std::fs::write(path, &page).unwrap();
+        let start = manual.find(" 05-an-interrupted").unwrap();
+        let end = start + manual[start..].find("```").unwrap();
+        manual.replace_range(start..end, &screen);
+        std::fs::write(path, &manual).unwrap();
     }
     assert!(
-        page.contains(&screen),
+        manual.contains(&screen),
         "docs/debugging.md does not show this:\n{screen}"
     );
 }
 
 #[test]
 fn the_scenario_view_marks_the_current_and_the_selected_line() {
-    let mut stepper = stepper(TEXT);
+    let mut stepper = stepper(SCENARIO);
     press(&mut stepper, KeyCode::Char('t'));
     expect![[r"
          three.scenario:4  format all                 event 1 of 49
@@ -132,12 +131,12 @@ fn a_small_terminal_shows_the_required_size() {
 
 
     "]]
-    .assert_eq(&screen(&stepper(TEXT), 40, 10));
+    .assert_eq(&screen(&stepper(SCENARIO), 40, 10));
 }
 
 #[test]
 fn a_command_is_shown_as_written() {
-    let mut stepper = stepper(&TEXT.replace("run 2s", "run until quiescent within 9s"));
+    let mut stepper = stepper(&SCENARIO.replace("run 2s", "run until quiescent within 9s"));
     press(&mut stepper, KeyCode::End);
     let screen = screen(&stepper, 100, 30);
     assert!(screen.lines().next().unwrap().contains("until quiescent"));
@@ -145,7 +144,7 @@ fn a_command_is_shown_as_written() {
 
 #[test]
 fn stepping_and_jumping_reach_the_same_screens() {
-    let mut stepper = stepper(TEXT);
+    let mut stepper = stepper(SCENARIO);
     press(&mut stepper, KeyCode::Char('m'));
     let first = screen(&stepper, 100, 30);
     let stop_count = stepper.replay.stops().len();
@@ -169,7 +168,7 @@ fn jump_keys_find_violations_role_changes_and_node_events() {
     assert!(stepper.replay.has_violation(stepper.cursor));
     press(&mut stepper, KeyCode::Home);
     press(&mut stepper, KeyCode::Char('r'));
-    assert!(stepper.replay.lanes.changes_at(stepper.cursor));
+    assert!(stepper.replay.lanes.any_state_changes_at(stepper.cursor));
     press(&mut stepper, KeyCode::Down);
     let node = stepper.selected_node();
     press(&mut stepper, KeyCode::Char('n'));
@@ -183,7 +182,7 @@ fn jump_keys_find_violations_role_changes_and_node_events() {
 
 #[test]
 fn an_inserted_command_runs_at_the_current_event() {
-    let mut stepper = stepper(TEXT);
+    let mut stepper = stepper(SCENARIO);
     submit(&mut stepper, 'u', "claimed 1");
     let time = stepper.replay.stops()[stepper.cursor].at;
     submit(&mut stepper, ':', "crash 1");
@@ -211,7 +210,7 @@ fn an_inserted_command_runs_at_the_current_event() {
 
 #[test]
 fn only_a_valid_edit_changes_the_scenario() {
-    let mut stepper = stepper(TEXT);
+    let mut stepper = stepper(SCENARIO);
     press(&mut stepper, KeyCode::Char('e'));
     type_text(&mut stepper, " with 4.3.9");
     press(&mut stepper, KeyCode::Enter);
@@ -224,16 +223,16 @@ fn only_a_valid_edit_changes_the_scenario() {
     press(&mut stepper, KeyCode::Enter);
     assert_eq!(stepper.message, "line 4 is changed");
     assert!(stepper.replay.text.contains("format all with 4.3.1\n"));
-    assert!(matches!(stepper.mode, Mode::Run));
+    assert!(matches!(stepper.mode, Mode::Main));
 }
 
 #[test]
 fn a_query_does_not_change_the_scenario() {
-    let mut stepper = stepper(TEXT);
+    let mut stepper = stepper(SCENARIO);
     press(&mut stepper, KeyCode::End);
     let text = stepper.replay.text.clone();
     submit(&mut stepper, ':', "log 1");
-    let Mode::Page { lines, .. } = &stepper.mode else {
+    let Mode::Pager { lines, .. } = &stepper.mode else {
         panic!("{}", stepper.message);
     };
     let page = lines.join("\n");
@@ -246,7 +245,7 @@ fn a_query_does_not_change_the_scenario() {
 
 #[test]
 fn a_count_before_a_key_goes_back_that_many_events() {
-    let mut stepper = stepper(&TEXT.replace("run 2s", "run 3min"));
+    let mut stepper = stepper(&SCENARIO.replace("run 2s", "run 3min"));
     press(&mut stepper, KeyCode::Char('m'));
     press(&mut stepper, KeyCode::End);
     let start_cursor = stepper.cursor;
@@ -257,7 +256,7 @@ fn a_count_before_a_key_goes_back_that_many_events() {
 
 #[test]
 fn control_c_and_q_quit() {
-    let mut stepper = stepper(TEXT);
+    let mut stepper = stepper(SCENARIO);
     let control_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
     press(&mut stepper, KeyCode::Char(':'));
     assert_eq!(handle_key(&mut stepper, control_c), Some(Exit::Interrupted));
@@ -267,7 +266,7 @@ fn control_c_and_q_quit() {
 
 #[test]
 fn quitting_with_unsaved_changes_needs_confirmation() {
-    let mut stepper = stepper(TEXT);
+    let mut stepper = stepper(SCENARIO);
     submit(&mut stepper, ':', "crash 1");
     for confirmation in ['q', 'y'] {
         assert_eq!(press(&mut stepper, KeyCode::Char('q')), None);
@@ -303,7 +302,7 @@ fn a_password_is_edited_only_if_secrets_are_shown() {
     };
     for secrets in [Secrets::Redacted, Secrets::Shown] {
         let mut stepper = Stepper::new(&source, secrets).unwrap();
-        stepper.mode = Mode::Text { line: 1 };
+        stepper.mode = Mode::Source { line: 1 };
         press(&mut stepper, KeyCode::Char('e'));
         let is_shown = secrets == Secrets::Shown;
         assert_eq!(matches!(stepper.mode, Mode::Prompt(..)), is_shown);
@@ -313,7 +312,7 @@ fn a_password_is_edited_only_if_secrets_are_shown() {
 
 #[test]
 fn a_failed_save_is_explained_in_full() {
-    let mut stepper = stepper(TEXT);
+    let mut stepper = stepper(SCENARIO);
     submit(&mut stepper, 'w', "");
     assert!(screen(&stepper, 80, 24).contains("type a file name"));
     stepper.message = "a long error ".repeat(12) + "END";

@@ -13,12 +13,11 @@ use tui_input::Input;
 use super::changes;
 use super::stepper::{Mode, Prompt, Stepper};
 
-/// The minimum terminal size, in columns and rows.
-const MIN_SIZE: (u16, u16) = (60, 16);
+const MIN_COLUMNS_AND_ROWS: (u16, u16) = (60, 16);
 
 pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
     let area = frame.area();
-    let (columns, rows) = MIN_SIZE;
+    let (columns, rows) = MIN_COLUMNS_AND_ROWS;
     if area.width < columns || area.height < rows {
         let (width, height) = (area.width, area.height);
         let text =
@@ -32,8 +31,8 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
     let [header, body, footer] = split_rows(area, [1, 0, 1 + u16::from(!error.is_empty())]);
     draw_header(frame, header, stepper);
     match &stepper.mode {
-        Mode::Run | Mode::Prompt(..) => draw_run(frame, body, stepper),
-        Mode::Page {
+        Mode::Main | Mode::Prompt(..) => draw_main_view(frame, body, stepper),
+        Mode::Pager {
             title,
             lines,
             scroll,
@@ -43,7 +42,7 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
             let lines = wrap_lines(lines.iter().skip(*scroll), rest.width);
             frame.render_widget(Paragraph::new(lines), rest);
         }
-        Mode::Text { line } => draw_text(frame, body, stepper, *line),
+        Mode::Source { line } => draw_source(frame, body, stepper, *line),
     }
     // Draw a long error over the body instead of shrinking the body, which needs a minimum height.
     let height = error.len().min(usize::from(body.height)) as u16;
@@ -74,7 +73,8 @@ fn draw_header(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let count = number + stepper.later_stops().count();
     let right = format!(" event {number} of {count} ");
     let command = replay.command_text(cursor);
-    let left = format!(" {}:{}  {command}", stepper.name, replay.line(cursor) + 1);
+    let line_number = replay.line_index(cursor) + 1;
+    let left = format!(" {}:{line_number}  {command}", stepper.name);
     frame.render_widget(Line::from(left).reversed(), area);
     let width = (right.chars().count() as u16).min(area.width);
     let right_area = Rect {
@@ -85,7 +85,7 @@ fn draw_header(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     frame.render_widget(Line::from(right).reversed().bold(), right_area);
 }
 
-fn draw_run(frame: &mut Frame, area: Rect, stepper: &Stepper) {
+fn draw_main_view(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let node_count = stepper.replay.lanes.nodes().count();
     let log_rows = node_count.min(usize::from(area.height / 5)) as u16;
     let rest = area.height - (log_rows + 1);
@@ -114,13 +114,13 @@ fn wrap_lines<'a>(lines: impl Iterator<Item = &'a String>, width: u16) -> Vec<Li
     parts.map(|part| Line::from(format!(" {part}"))).collect()
 }
 
-fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) {
+fn draw_source(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) {
     let [top, rest] = split_rows(area, [1, 0]);
     frame.render_widget(title_bar("The scenario", top.width), top);
     let text = stepper.replay.redact(&stepper.replay.text);
     let capacity = usize::from(rest.height);
     let first_line = selected.saturating_sub(capacity / 2);
-    let current = stepper.replay.line(stepper.cursor);
+    let current = stepper.replay.line_index(stepper.cursor);
     let lines = text
         .lines()
         .enumerate()
@@ -141,9 +141,9 @@ fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) 
 fn draw_footer(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let Mode::Prompt(prompt, input) = &stepper.mode else {
         let keys = match &stepper.mode {
-            Mode::Page { .. } => " ↑ ↓ scroll  Esc back",
-            Mode::Text { .. } => " Enter goes to this line  e edits it  Esc back",
-            Mode::Run | Mode::Prompt(..) => " ? keys  q quit",
+            Mode::Pager { .. } => " ↑ ↓ scroll  Esc back",
+            Mode::Source { .. } => " Enter goes to this line  e edits it  Esc back",
+            Mode::Main | Mode::Prompt(..) => " ? keys  q quit",
         };
         let text = match (stepper.message.as_str(), stepper.repeat_count) {
             ("", 0) => keys.to_owned(),

@@ -22,8 +22,11 @@ enum Impact {
     Recovered,
     VoterDown,
     Outage,
+    /// A leader is elected without the committed records.
     EmptyLeader,
+    /// The cluster bootstraps a second time, from the legacy `bootstrap.checkpoint`.
     ResetToFile,
+    /// The cluster bootstraps a second time, from the release's default records.
     ResetToDefault,
 }
 
@@ -44,7 +47,7 @@ fn read(path: &str) -> String {
     fs::read_to_string(format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
 }
 
-fn rules(name: &str) -> Release {
+fn load_rule_set(name: &str) -> Release {
     rule_set(&read(&format!("simulations/deletion/{name}.toml"))).unwrap()
 }
 
@@ -137,10 +140,10 @@ fn the_manual_lists_the_worst_impact_for_every_subset() {
     let seed_count = std::env::var_os("KRAFTSIM_LONG").map_or(1, |_| 10);
     let releases = [
         Release::V4_4_0,
-        rules("after-commit"),
-        rules("after-snapshot"),
-        rules("refuse-at-activation"),
-        rules("refuse-at-start"),
+        load_rule_set("after-commit"),
+        load_rule_set("after-snapshot"),
+        load_rule_set("refuse-at-activation"),
+        load_rule_set("refuse-at-start"),
     ];
     let mut missing_rows = Vec::new();
     for (quorum, name) in [
@@ -177,7 +180,7 @@ fn the_manual_lists_the_worst_impact_for_every_subset() {
 
 #[test]
 fn refusal_rules_do_not_affect_new_clusters_restarts_or_brokers() {
-    for release in ["refuse-at-activation", "refuse-at-start"].map(rules) {
+    for release in ["refuse-at-activation", "refuse-at-start"].map(load_rule_set) {
         for format in ["4.3.1", "4.4.0"] {
             let text = format!(
                 "version 2\ncontrollers 1 2 3\nbrokers 11\nformat all with {format}\nstart all on {release}
@@ -194,8 +197,8 @@ fn a_log_without_bootstrap_records_is_refused_at_the_activation() {
         "version 2\ncontrollers 1\nformat 1 with 4.3.1\nremove 1:bootstrap.checkpoint\nrefused start 1 on {at_start}
         start 1 on {at_activation}\nrun until exited 1 within 5s\nexpect log-end 1 on 1
         start 1 on {at_start}\nrun until exited 1 within 5s\nexpect log-end 2 on 1",
-        at_start = rules("refuse-at-start"),
-        at_activation = rules("refuse-at-activation"),
+        at_start = load_rule_set("refuse-at-start"),
+        at_activation = load_rule_set("refuse-at-activation"),
     );
     assert_eq!(verify(&text).err(), None);
 }

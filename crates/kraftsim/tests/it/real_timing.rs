@@ -1,5 +1,5 @@
-//! Tests `remove_timing_mismatches`, which ignores the transcript differences of real Kafka nodes that timing alone can explain.
-//! The tests use simulated nodes, so they need no JVM.
+//! Tests `remove_timing_mismatches`, which excuses a difference between a scenario's expected output and the output of real Kafka
+//! nodes if timing alone can explain it. The tests use simulated nodes, so they need no JVM.
 
 use std::fs;
 

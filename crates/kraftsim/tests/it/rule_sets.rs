@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use crate::workdir::{PROGRAM, Workdir, list, repo_root};
 
-const LEGACY_WINS: &str = "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
-/// Prepares a disk with a legacy bootstrap.checkpoint and a zero checkpoint (the snapshot at offset 0), which alone has the user alice.
+const MY_RULE_SET: &str = "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
+/// Prepares a disk with a legacy bootstrap.checkpoint and a zero checkpoint (the snapshot at offset 0). Only the latter has user alice.
 const BOTH_FILES: &str = "version 2\ncontrollers 1\nformat 1 with 4.3.1 metadata-version 4.0-IV3\ncopy 1:bootstrap.checkpoint as old\n\
                        format 1 with 4.4.0 scram alice again\nput old at 1:bootstrap.checkpoint\n";
 const START: &str = "start 1\nrun 3s\n";
@@ -21,7 +21,7 @@ impl Folder {
         let folder = Folder(Workdir::new());
         let simulations = repo_root().join("simulations");
         std::os::unix::fs::symlink(simulations, folder.0.join("simulations")).unwrap();
-        for (name, text) in [("my.toml", LEGACY_WINS)].iter().chain(files) {
+        for (name, text) in [("my.toml", MY_RULE_SET)].iter().chain(files) {
             let path = folder.0.join(name);
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, text).unwrap();
@@ -122,7 +122,8 @@ fn each_outcome_has_a_command_that_reproduces_it() {
         let rows = document["outcomes"].as_array().unwrap();
         assert!(!rows.is_empty());
         for row in rows {
-            let rerun = folder.outcome(row["again"].as_str().unwrap());
+            let rerun_command = row["again"].as_str().unwrap();
+            let rerun = folder.outcome(rerun_command);
             for (key, value) in rerun.as_object().unwrap() {
                 assert_eq!(&row[key], value, "{row}");
             }
@@ -136,6 +137,7 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
     let zero_checkpoint = "1:__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
     let old = "version 2\ncontrollers 1\nformat 1 with 3.9.2 metadata-version 3.8-IV0\n";
     let new = "format 1 with 4.4.0 metadata-version 3.9-IV0 again\n";
+    // The numbers are the matrix's disk states: only the legacy file (1), only the zero checkpoint (3), and both (4).
     let states = [
         (1, old.to_owned()),
         (3, format!("{old}{new}")),
@@ -301,7 +303,7 @@ fn a_written_scenario_needs_no_rule_set_file() {
 fn every_command_rejects_invalid_rules() {
     let folder = Folder::new(&[
         ("a.scenario", &format!("{BOTH_FILES}{START}")),
-        ("bad.toml", &LEGACY_WINS.replace("4.4.0", "4.0.0")),
+        ("bad.toml", &MY_RULE_SET.replace("4.4.0", "4.0.0")),
     ]);
     let path = "rehearse --path simulations/upgrades/to-4.4.path";
     for command in [

@@ -78,7 +78,7 @@ fn the_terminal_is_restored_on_exit() {
     }
 }
 
-/// When the window of the terminal is closed, the program must exit, and not read the end of its input forever.
+/// When the terminal window is closed, the program must exit instead of looping on EOF.
 #[test]
 #[cfg(target_os = "linux")]
 fn step_exits_when_its_terminal_closes() {

@@ -18,12 +18,10 @@ pub(crate) fn assert_contains(text: &str, expected: &str) {
     assert!(text.contains(expected), "no `{expected}` in:\n{text}");
 }
 
-/// The elements of a JSON array.
 pub(crate) fn list(value: &Value) -> &[Value] {
     value.as_array().unwrap()
 }
 
-/// A temporary working directory, which is deleted on drop.
 pub(crate) struct Workdir(TempDir);
 
 impl Workdir {
@@ -58,7 +56,6 @@ impl Workdir {
         self.command(arguments).output().unwrap()
     }
 
-    /// Runs `kraftsim` and asserts that it succeeds.
     #[track_caller]
     pub(crate) fn run_ok(&self, arguments: &str) -> Output {
         let output = self.run(arguments);

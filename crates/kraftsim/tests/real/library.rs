@@ -37,13 +37,14 @@ fn jars_are_usable_until_dropped() {
             .skipped()
             .any(|skip| skip == invariants::Skip::RealNode)
     );
+    // Two sets of jars cannot share a release name in one cluster, so the second needs a number (`4.4.0+jars2`).
     let other_jars = open();
     assert!(cluster.bind(other_jars.release()).is_err());
     cluster
         .bind(other_jars.numbered(NonZeroU8::new(2).unwrap()).release())
         .unwrap();
 
-    // The published jars keep the config of a deleted topic, and the random requests of some seeds delete one.
+    // Kafka 4.4.0 keeps the config of a deleted topic, which violates invariant SNAP-3. Find a seed whose random requests delete a topic.
     let first_failure = (1..100).find_map(|seed| {
         let builder = UpgradePath::builder(Release::V4_3_1).seed(seed);
         let path = builder.roll(jars.release()).finalize().build().unwrap();

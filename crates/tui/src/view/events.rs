@@ -12,11 +12,11 @@ use super::super::stepper::Stepper;
 
 const LANE_WIDTH: usize = 6;
 const TIME_WIDTH: usize = 13;
-const TEXT_WIDTH: usize = 30;
+const MIN_SUMMARY_WIDTH: usize = 30;
 
 pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let node_count = stepper.replay.lanes.nodes().count();
-    let capacity = (usize::from(area.width) - TIME_WIDTH - TEXT_WIDTH) / LANE_WIDTH;
+    let capacity = (usize::from(area.width) - TIME_WIDTH - MIN_SUMMARY_WIDTH) / LANE_WIDTH;
     let lanes = scroll_window(stepper.node_index, node_count, capacity);
     let rows = usize::from(area.height) - 1;
     let before: Vec<usize> = stepper.earlier_stops().take(rows - 1).collect();
@@ -58,6 +58,7 @@ fn heading(stepper: &Stepper, lanes: Range<usize>) -> Line<'static> {
     Line::from(spans)
 }
 
+/// The row of one stop, a point at which the debugger can pause. `lanes` is the range of node indexes that fit on the screen.
 fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
     let replay = &stepper.replay;
     let (node, text) = replay.headline(stop);

@@ -11,8 +11,7 @@ use super::super::log_row::LogRow;
 use super::super::stepper::Stepper;
 use super::events::scroll_window;
 
-/// The colours through which consecutive epochs cycle.
-const COLOURS: [Color; 6] = [
+const EPOCH_COLOURS: [Color; 6] = [
     Color::Cyan,
     Color::Green,
     Color::Magenta,
@@ -46,13 +45,13 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     }
     let mut lines = vec![Line::from(heading + &ruler).dim()];
     for row in &rows {
-        let mut spans = vec![Span::raw(offset_columns(row))];
+        let mut spans = vec![Span::raw(summary_columns(row))];
         for offset in offsets.clone() {
             let Some(epoch) = row.epoch(offset) else {
                 spans.push(Span::raw("  "));
                 continue;
             };
-            let colour = COLOURS[epoch.unsigned_abs() as usize % COLOURS.len()];
+            let colour = EPOCH_COLOURS[epoch.unsigned_abs() as usize % EPOCH_COLOURS.len()];
             spans.push(Span::raw((epoch % 10).to_string()).fg(colour));
             spans.push(Span::raw(row.marker(offset)).bold());
         }
@@ -61,7 +60,7 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     frame.render_widget(Paragraph::new(lines), area);
 }
 
-fn offset_columns(row: &LogRow) -> String {
+fn summary_columns(row: &LogRow) -> String {
     let high_watermark = row
         .high_watermark
         .map_or_else(|| "-".to_owned(), |offset| offset.to_string());

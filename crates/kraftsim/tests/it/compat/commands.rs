@@ -10,12 +10,12 @@ use crate::compat::files::Fixture;
 use crate::compat::json;
 use crate::compat::release::Release;
 
-const ALL_SCENARIOS: &str = "run simulations --json";
+const RUN_ALL_SCENARIOS: &str = "run simulations --json";
 
 /// A command line, with the exit status and output that the released binary produced.
 #[derive(Deserialize)]
 pub(crate) struct RecordedCommand {
-    /// The test that runs this command.
+    /// The name, such as `profiles`, by which a test selects the commands that it reruns.
     pub group: String,
     pub line: String,
     /// The JSON paths whose values must not change; `status` is the exit status.
@@ -46,7 +46,7 @@ impl RecordedCommand {
         let paths = self.stable_paths.iter().filter(|path| *path != "status");
         let changes = paths.filter_map(|path| {
             let (old, new) = (&old[path], new.get(path).map_or(&[][..], Vec::as_slice));
-            // Release 0.1.0 reported only the first violation of a seed, so the `distinct` lists may grow.
+            // Release 0.1.0 reported only the first violation of a seed, so the lists of distinct failures (`distinct`) may grow.
             let min_compared_len = if path.starts_with("distinct.") {
                 0
             } else {
@@ -74,7 +74,7 @@ pub(crate) fn incompatibilities(
     // Keys are compared per subcommand, because a corrected result can empty a list in a single output.
     let mut outputs: BTreeMap<&str, (String, String)> = BTreeMap::new();
     for record in &mut records {
-        if record.line == ALL_SCENARIOS {
+        if record.line == RUN_ALL_SCENARIOS {
             record.out = drop_redundant_scenarios(release, files, &record.out);
         }
     }
@@ -122,7 +122,7 @@ fn drop_redundant_scenarios(release: &Release, files: &Fixture, out: &str) -> St
         let files = Fixture::extract(earlier);
         let record = RecordedCommand::load(&files)
             .into_iter()
-            .find(|record| record.line == ALL_SCENARIOS);
+            .find(|record| record.line == RUN_ALL_SCENARIOS);
         let document: Value = serde_json::from_str(&record.unwrap().out).unwrap();
         let scenarios = document["scenarios"].as_array().unwrap().iter();
         let valid_scenarios = scenarios.filter(|scenario| !is_corrected(earlier, scenario));
@@ -138,6 +138,6 @@ fn drop_redundant_scenarios(release: &Release, files: &Fixture, out: &str) -> St
         }
         !is_redundant
     });
-    document["held"] = scenarios.len().into();
+    document["held"] = scenarios.len().into(); // The number of passing scenarios.
     document.to_string()
 }

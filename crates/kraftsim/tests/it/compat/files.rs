@@ -1,4 +1,4 @@
-//! A temporary copy of a release's files, in which the current `kraftsim` binary runs.
+//! A temporary copy of the fixture files of a past kraftsim release, in which the current `kraftsim` binary runs.
 
 use std::fs::{self, File};
 use std::io::Read as _;
@@ -8,11 +8,11 @@ use std::process::Output;
 use crate::compat::release::Release;
 use crate::workdir::Workdir;
 
-const TESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests");
+const TESTS_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests");
 
-/// The content of a file below `tests/compat`.
+/// Reads a file below `tests/compat`. These files are frozen: they are never regenerated.
 pub(crate) fn read_frozen(name: &str) -> Vec<u8> {
-    fs::read(Path::new(TESTS).join("compat").join(name)).unwrap()
+    fs::read(Path::new(TESTS_DIR).join("compat").join(name)).unwrap()
 }
 
 fn decompress(name: &str) -> Vec<u8> {
@@ -34,7 +34,7 @@ impl Fixture {
     /// The scenarios of format version 0, with the recordings that some of them load.
     pub(crate) fn extract_version_0() -> Self {
         let files = Self::unpack(&decompress("scenarios-0.tar.xz"));
-        std::os::unix::fs::symlink(TESTS, files.0.join("tests")).unwrap();
+        std::os::unix::fs::symlink(TESTS_DIR, files.0.join("tests")).unwrap();
         files
     }
 

@@ -9,19 +9,19 @@ use clap::{Arg, Command};
 pub(crate) fn missing_flag_specs(recorded_specs: &str, mut cli: Command) -> Vec<&str> {
     cli.build();
     let mut specs = BTreeSet::new();
-    add_subcommands(&mut specs, "", &cli);
+    add_subcommand_specs(&mut specs, "", &cli);
     recorded_specs
         .lines()
         .filter(|spec| !specs.contains(*spec))
         .collect()
 }
 
-fn add_subcommands(specs: &mut BTreeSet<String>, prefix: &str, parent: &Command) {
+fn add_subcommand_specs(specs: &mut BTreeSet<String>, prefix: &str, parent: &Command) {
     for command in parent.get_subcommands() {
         for name in command.get_all_aliases().chain([command.get_name()]) {
             let name = format!("{prefix}{name}");
             specs.insert(name.clone());
-            add_subcommands(specs, &format!("{name} "), command);
+            add_subcommand_specs(specs, &format!("{name} "), command);
             for arg in command.get_arguments() {
                 let aliases = arg.get_all_aliases().unwrap_or_default();
                 let longs = aliases.into_iter().chain(arg.get_long());
@@ -46,7 +46,7 @@ fn argument_specs(arg: &Arg) -> Vec<String> {
     for default in arg.get_default_values() {
         specs.push(format!("defaults to {}", default.display()));
     }
-    // A default that is computed later appears only in the help text.
+    // A default that the program computes after parsing appears only in the help text.
     let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
     if let Some((default, _)) = help
         .split_once("[default: ")

@@ -6,24 +6,23 @@ use std::mem::discriminant;
 use serde_json::{Deserializer, Value, json};
 
 /// The values at each path, such as `phases.*.leader`. Arrays and objects are stored as `[]` and `{}`.
-pub(crate) type Paths = BTreeMap<String, Vec<Value>>;
+pub(crate) type ValuesByPath = BTreeMap<String, Vec<Value>>;
 
-/// Collects the values at each JSON path, from all JSON documents in `text`.
-pub(crate) fn flatten(text: &str) -> Paths {
-    let mut paths = Paths::new();
+pub(crate) fn flatten(text: &str) -> ValuesByPath {
+    let mut paths = ValuesByPath::new();
     for document in Deserializer::from_str(text).into_iter() {
-        add(&mut paths, "", document.unwrap());
+        add_value(&mut paths, "", document.unwrap());
     }
     paths
 }
 
-fn add(paths: &mut Paths, path: &str, value: Value) {
+fn add_value(paths: &mut ValuesByPath, path: &str, value: Value) {
     let mut add_child = |key: &str, value| {
         // Keys such as node ids and file names are not part of the schema, so they become `*`.
         let is_field = key.starts_with(char::is_alphabetic)
             && key.chars().all(|c| c.is_alphanumeric() || c == '_');
         let path = format!("{path}.{}", if is_field { key } else { "*" });
-        add(paths, path.trim_start_matches('.'), value);
+        add_value(paths, path.trim_start_matches('.'), value);
     };
     let leaf = match value {
         Value::Array(items) => {
@@ -44,7 +43,7 @@ fn add(paths: &mut Paths, path: &str, value: Value) {
 }
 
 /// Returns the paths in `old` that `new` lacks, or where `new` has no value of a type that `old` had.
-pub(crate) fn missing_paths(old: &Paths, new: &Paths) -> Vec<String> {
+pub(crate) fn missing_paths(old: &ValuesByPath, new: &ValuesByPath) -> Vec<String> {
     let has_type = |values: &[Value], old: &Value| {
         old.is_null()
             || values

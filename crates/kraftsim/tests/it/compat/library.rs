@@ -34,7 +34,7 @@ fn the_programs_of_each_release_pass() {
     assert_eq!(incompatibilities, [""; 0]);
 }
 
-/// Compiles the recorded uses of one type against modified definitions, to show that they detect breaking changes.
+/// Compiles the recorded uses of `Secrets` against modified definitions of it, to show that the uses detect breaking changes.
 #[test]
 fn recorded_api_uses_reject_only_breaking_changes() {
     const COMPATIBLE_API: &str =
@@ -73,7 +73,7 @@ fn recorded_api_uses_reject_only_breaking_changes() {
 #[allow(deprecated)]
 fn hidden_functions_keep_their_released_names() {
     use kraftsim::releases::{Release, keys};
-    let jars = Release::V4_4_0.of_jars(1);
-    assert_eq!(Release::with_jars_suffix("4.4.0+jars"), Some(jars));
+    let with_jars = Release::V4_4_0.of_jars(1);
+    assert_eq!(Release::with_jars_suffix("4.4.0+jars"), Some(with_jars));
     assert!(keys::may_name("node.id", false));
 }

@@ -92,7 +92,7 @@ fn results_that_were_wrong_in_a_release_are_now_correct() {
 }
 
 #[test]
-fn path_files_keep_their_meaning() {
+fn upgrade_path_files_keep_their_meaning() {
     assert_compatible("paths");
 }
 
@@ -124,7 +124,7 @@ fn commands_keep_their_json_keys() {
 #[test]
 fn live_recordings_replay_without_a_difference() {
     for (_, files) in assert_compatible("live") {
-        // A replay that stopped early would find no difference either.
+        // A replay that stopped early would find no difference either, so check that a wrong hash in the last step is detected.
         let text = files.read("live/1.jsonl");
         let (steps, _last_hash) = text.rsplit_once(',').unwrap();
         fs::write(files.0.join("live/1.jsonl"), format!("{steps},0]\n")).unwrap();

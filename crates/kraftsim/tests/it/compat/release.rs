@@ -5,7 +5,6 @@ use std::sync::OnceLock;
 /// The name and the function of a test program, which asserts the library's behaviour.
 pub(crate) type Program = (&'static str, fn());
 
-/// The fixtures of one release in `tests/compat`.
 pub(crate) struct Release {
     pub name: &'static str,
     /// The checksums of the [frozen files](Self::frozen_files).
@@ -53,8 +52,8 @@ pub(crate) static RELEASES: [Release; 3] = [
             "d9b19784a31b4133748b2d2b8ca364a2b45773ccec37563715528a9a0ce6840f",
         ],
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_0,
-        // The release passed this seed, although a replica loses entries of its leader epoch cache, which DUR-3 now checks. Real servers
-        // do so too: tests/reproduced/missing-epochs@4.4.0.json.
+        // 0.1.0 passed the first command, although a replica loses entries of its leader epoch cache, which invariant DUR-3 now checks.
+        // Real Kafka loses them too: tests/reproduced/missing-epochs@4.4.0.json.
         corrected_commands: &[
             (
                 "explore --kafka 4.4.0 --seeds 1..2 --no-failures --profile profiles/snapshot.toml --json",
@@ -88,7 +87,7 @@ pub(crate) static RELEASES: [Release; 3] = [
             "c74f8a573d4bc50434c5879212dfecbb2584046a6c2cf18374cfdd39b039d06f",
         ],
         corrected_scenarios: &[],
-        // The release listed only the first exit of these runs, although their transcripts show more. The runs are the same.
+        // 0.1.2 listed only the first process exit of each run, although the transcripts show more. The run hashes below are unchanged.
         corrected_commands: &[
             (
                 "run failures --json",
@@ -102,14 +101,14 @@ pub(crate) static RELEASES: [Release; 3] = [
     },
 ];
 
-/// The manuals of 0.1.0 and 0.1.1 show this command as passing. On 4.4.0, node 3 has exited before the scenario expects that it has
-/// loaded no metadata.version. Those releases treated that as true for any exited process. The run hash is unchanged.
+/// The manuals of 0.1.0 and 0.1.1 show this command as passing. The scenario expects that node 3 has loaded no metadata.version, but
+/// on Kafka 4.4.0 the node has already exited. Those releases let any exited process meet that expectation. The run hash is unchanged.
 const EXITED_NODE_COMMAND: (&str, &[&str]) = (
     "run simulations/museum/KAFKA-20839.scenario --kafka 4.4.0 --with KAFKA-20839",
     &["expected no metadata-version on 3", "effea1821ff8d0eb"],
 );
 
-/// 0.1.1 and 0.1.2 wrote three folders for this one bug. Its violations now share one folder, which has a shorter name.
+/// 0.1.1 and 0.1.2 wrote three failure folders for the one bug KAFKA-20839. Its violations now share one folder, which has a shorter name.
 /// Folders that those releases wrote are still recognised.
 pub(crate) const GROUPED_FAILURES_COMMAND: (&str, &[&str]) = (
     "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 448..450 --effort 1 --failures new-failures --json",
@@ -121,13 +120,13 @@ const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
     CORRECTED_SCENARIOS_OF_0_1_1[0],
     CORRECTED_SCENARIOS_OF_0_1_1[2],
     CORRECTED_SCENARIOS_OF_0_1_1[3],
-    // The release expected that node 4 never finds the new leader. Real servers do:
+    // 0.1.0 expected that node 4 never finds the new leader. On real Kafka it does:
     // tests/reproduced/observer-of-a-silent-leader@4.4.0.json.
     (
         "simulations/findings/observer-of-a-silent-leader.scenario",
         "node 4 is a voter",
     ),
-    // The release computed the majority from the leader's cached voter set, and so missed that the leader commits without a
+    // 0.1.0 computed the majority from the leader's cached voter set, and so missed that the leader commits without a
     // majority of the voters in its log. Real Kafka has the same stale voter set:
     // tests/reproduced/voters-after-truncation@4.4.0.json.
     (

@@ -30,7 +30,8 @@ const WRONGLY_PASSED: [(&str, &str); 2] = [
     ),
 ];
 
-fn commands(text: &str) -> Vec<&str> {
+/// The lines of a scenario, without those that a migration rewrites: the expected output (`|`), the version and the seed.
+fn authored_lines(text: &str) -> Vec<&str> {
     let is_generated = |line: &str| {
         ["|", "version ", "seed "]
             .iter()
@@ -77,14 +78,11 @@ fn scenarios_of_version_0_pass_after_migration() {
     assert_eq!(results.len(), 153);
     for result in results {
         let name = result["file"].as_str().unwrap();
+        let passed = result["verdict"] == "held";
+        assert_eq!(passed, !violating_files.contains(&name), "{name}");
         assert_eq!(
-            result["verdict"] == "held",
-            !violating_files.contains(&name),
-            "{name}"
-        );
-        assert_eq!(
-            commands(&old.read(name)),
-            commands(&new.read(name)),
+            authored_lines(&old.read(name)),
+            authored_lines(&new.read(name)),
             "{name}"
         );
     }

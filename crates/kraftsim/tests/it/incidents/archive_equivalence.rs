@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{Incident, incidents_with, read_recording, strings};
 
-/// Incidents that have only a Compose file. They are skipped, because `collect` needs a properties file.
+/// The broken clusters in `tests/incidents` that are skipped: they have only a Compose file, and `collect` needs a properties file.
 const WITHOUT_PROPERTIES: [&str; 2] = ["invented-cluster-id", "log-dir-on-no-volume"];
 
 /// Returns the properties files of an incident, and the other `diagnose` options as pairs of name and value.
@@ -46,7 +46,7 @@ fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
     // In a plain directory without segments, a missing clean-shutdown marker may just not have been copied, while an archive
     // proves a crash. Add the lock file that a killed server leaves, so that both inputs show the crash.
     incident.shell("for dir in data*; do ls $dir/[a-z]*/*.log || [ -e $dir/.kafka_cleanshutdown ] || [ ! -e $dir/replication-offset-checkpoint ] || touch $dir/.lock; done");
-    let mut is_refused = false;
+    let mut collect_failed = false;
     for config in configs {
         // Collect each node in a separate folder, which links only to the node's configured log directories.
         incident.shell(&format!(
@@ -61,7 +61,7 @@ fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
             .current_dir(host)
             .output()
             .unwrap();
-        is_refused |= output.status.code() == Some(2);
+        collect_failed |= output.status.code() == Some(2);
         write!(from_dirs, " -c {file}").unwrap();
         write!(from_archives, " {config}.tar.gz").unwrap();
     }
@@ -71,7 +71,7 @@ fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
         // There is no JSON output only if the configuration is invalid.
         serde_json::from_slice(&output.stdout).unwrap_or_else(|_| {
             assert!(
-                is_refused || String::from_utf8_lossy(&output.stderr).contains(".properties:"),
+                collect_failed || String::from_utf8_lossy(&output.stderr).contains(".properties:"),
                 "{name}: {output:?}"
             );
             output.status.code().into()
@@ -85,8 +85,9 @@ fn every_incident_has_the_same_diagnosis() {
     names.retain(|name| !WITHOUT_PROPERTIES.contains(&name.as_str()));
     names.sort();
     assert!(names.len() > 100);
-    let step = std::env::var_os("KRAFTSIM_LONG").map_or(12, |_| 1);
-    let mismatches = names.iter().step_by(step).filter(|name| {
+    // Check every 12th incident, or all of them in a long test run.
+    let stride = std::env::var_os("KRAFTSIM_LONG").map_or(12, |_| 1);
+    let mismatches = names.iter().step_by(stride).filter(|name| {
         let [mut from_dirs, from_archives] = diagnose_both(name, "");
         // An archive records whether its node was running, so only plain directories get the hint about `--live-copies`.
         if let Some(Value::Array(notes)) = from_dirs.pointer_mut("/verdict/notes") {

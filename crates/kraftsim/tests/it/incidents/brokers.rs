@@ -18,6 +18,7 @@ fn diagnose_after(script: &str) -> Value {
     cluster_after(script).json(&format!("diagnose {OPTIONS}"))
 }
 
+/// Whether the cluster passes `kraftsim rehearse --require` with this requirement.
 fn satisfies(incident: &Incident, requirement: &str) -> bool {
     let line = format!("rehearse {OPTIONS} --require {requirement}");
     incident.run(&line).status.success()
@@ -70,7 +71,7 @@ fn records_missing_from_all_replicas_are_lost_unless_the_topic_is_compacted() {
 }
 
 #[test]
-fn a_replica_with_a_hole_fetches_everything_again() {
+fn a_replica_without_its_first_segment_is_moved_aside_without_loss() {
     let document = diagnose_after("rm data-2/orders-0/*00.log");
     let procedure = &document["ways_out"][0];
     assert_eq!(procedure["kind"], "move-aside");
@@ -238,7 +239,7 @@ fn unassigned_partition_folders_are_reported() {
 
 /// After a clean shutdown, a real broker took the end of its log from a wrong index entry, and its follower truncated to that end.
 #[test]
-fn messages_are_unchecked_if_an_index_entry_misses_its_batch() {
+fn messages_are_unchecked_if_an_index_entry_has_a_wrong_position() {
     let state = |script| diagnose_after(script)["verdict"]["messages"]["state"].clone();
     let corrupt_index = r"printf '\0\0\0\5\0\0\0\120' >$(ls data-1/logs-0/*.index | tail -1)";
     assert_eq!([state("true"), state(corrupt_index)], ["kept", "unchecked"]);
@@ -247,9 +248,9 @@ fn messages_are_unchecked_if_an_index_entry_misses_its_batch() {
 /// Real brokers exited in the first two cases.
 #[test]
 fn an_unmodelled_directory_entry_is_reported_as_an_assumption() {
-    let future = "orders-0.0123456789abcdef0123456789abcdef-future";
+    let future_dir = "orders-0.0123456789abcdef0123456789abcdef-future";
     for (script, expected) in [
-        (&*format!("cp -r data-1/orders-0 data-1/{future}"), 1),
+        (&*format!("cp -r data-1/orders-0 data-1/{future_dir}"), 1),
         ("rm -r data-1/orders-0; ln -s nowhere data-1/orders-0", 1),
         ("touch data-1/payments-7", 1),
         ("touch data-1/notes", 0),
@@ -260,14 +261,14 @@ fn an_unmodelled_directory_entry_is_reported_as_an_assumption() {
 }
 
 #[test]
-fn links_and_swap_files_in_partition_folders_do_not_pass() {
-    let first = "data-1/logs-0/00000000000000000000";
-    let incident = cluster_after(&format!("ln -sf nowhere {first}.index"));
+fn dangling_links_and_swap_files_are_reported_and_backups_follow_links() {
+    let segment = "data-1/logs-0/00000000000000000000";
+    let incident = cluster_after(&format!("ln -sf nowhere {segment}.index"));
     assert_eq!(
         causes(&incident.json(&format!("diagnose {OPTIONS}"))),
         ["damaged-file"]
     );
-    let document = diagnose_after(&format!("touch {first}.log.swap"));
+    let document = diagnose_after(&format!("touch {segment}.log.swap"));
     assert_eq!(document["verdict"]["messages"]["state"], "unchecked");
     let incident =
         cluster_after("mv data-2/orders-0 far; ln -s ../far data-2/orders-0; rm far/*00.log");
@@ -292,7 +293,7 @@ fn trailing_zeros_are_harmless_only_if_log_recovery_removes_them() {
 }
 
 #[test]
-fn a_roll_that_omits_the_brokers_lists_them_as_not_checked() {
+fn a_rolling_restart_without_the_brokers_lists_them_as_not_checked() {
     let incident = Incident::new("tiered-storage-without-plugin");
     for (steps, is_listed) in [("", true), (" --roll-brokers 4.3.1", false)] {
         let document = incident.json(&format!(

@@ -15,6 +15,7 @@ const REHEARSE: &str = "rehearse --on 4.3.1 --seeds 1 --json";
 const ARCHIVES: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz host-11.tar.gz";
 const NOBODY_UID: u32 = 65534;
 
+/// Rehearses the nodes that the arguments `nodes` name, and returns the verdict.
 fn verdict(folder: &Workdir, nodes: &str) -> Value {
     let output = folder.run(&format!("{REHEARSE} {nodes}"));
     let mut document: Value =
@@ -151,7 +152,7 @@ fn an_unconfigured_log_directory_is_collected_but_a_backup_is_not() {
 fn unreadable_files_leave_messages_unchecked() {
     let incident = collect_after("");
     let folder = &incident.0;
-    // Root ignores permissions, so it runs the binary as `nobody`. That user may lack access to the build directory, hence the copy.
+    // Root ignores permissions, so as root the test runs a copy of the binary as `nobody`, who may lack access to the build directory.
     incident.shell(&format!("cp '{PROGRAM}' kraftsim"));
     for files in [
         "$1",

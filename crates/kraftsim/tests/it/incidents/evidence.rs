@@ -8,14 +8,14 @@ use super::{Incident, list, strings_at};
 
 const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-29 --seeds 2";
 
-/// Deletes topic segments and clean-shutdown markers. The archive command in the manuals of earlier releases omitted both.
+/// Deletes topic segments and clean-shutdown markers. Archives made by following the manuals of earlier kraftsim releases lack both.
 pub(super) fn strip_segments(incident: &Incident, directories: &str) {
     incident.shell(&format!(
         r"find {directories} -type f ! -path '*/__cluster_metadata-0/*' \( -name '0000*' -o -name .kafka_cleanshutdown \) -delete"
     ));
 }
 
-/// Asserts that there is a cause and a backup, but no procedure, and returns the nodes whose directories `diagnose` requests.
+/// Asserts that a diagnosis has findings and backup commands, but no procedure. Returns the nodes whose complete directories it requests.
 fn requested_nodes(document: &Value) -> Vec<&str> {
     assert_eq!(strings_at(&document["procedures"], "do"), [""; 0]);
     assert!(!list(&document["findings"]).is_empty() && !list(&document["backup"]).is_empty());
@@ -145,7 +145,7 @@ fn messages_are_not_reported_as_kept_if_all_replicas_have_the_same_damaged_tail(
 }
 
 #[test]
-fn a_log_with_a_missing_or_foreign_batch_is_never_reported_as_kept() {
+fn a_log_with_a_missing_batch_or_from_another_partition_is_never_reported_as_kept() {
     let is_kept = |nodes: &str, damage: &str| {
         let incident = Incident::new("empty-partitions");
         incident.shell(&format!("for folder in n{nodes}/data/orders-0; do (cd $folder; log=$(echo *.log); {damage}); done"));
@@ -157,7 +157,7 @@ fn a_log_with_a_missing_or_foreign_batch_is_never_reported_as_kept() {
         r"printf '0\n2\n0 0\n7 40\n' > leader-epoch-checkpoint"
     ));
     for nodes in ["1", "2", "3", "?"] {
-        // The log has four batches, and the first three have 311 bytes.
+        // The log has four batches, and the first three have 311 bytes each.
         for start in (0..4).map(|batch| batch * 311) {
             let damage = format!(
                 "(head -c {start} $log; tail -c +{} $log) > new; mv new $log",

@@ -6,7 +6,6 @@ use serde_json::Value;
 
 use super::Incident;
 
-/// Commands that destroy records of the segment `$log`.
 const DAMAGE_COMMANDS: [&str; 4] = [
     "rm $log",
     "rm ${log%log}*",
@@ -18,13 +17,13 @@ const DAMAGE_COMMANDS: [&str; 4] = [
 fn verdict_after(script: &str) -> Value {
     let incident = Incident::new("seed-6004");
     incident.shell(script);
-    let mut line = "rehearse --on 4.4.0 --seeds 1 --json".to_owned();
+    let mut rehearse = "rehearse --on 4.4.0 --seeds 1 --json".to_owned();
     for id in 1..=3 {
         let collect = format!("collect -c {id}.properties -o {id}.tgz");
         incident.0.run_ok(&collect);
-        write!(line, " {id}.tgz").unwrap();
+        write!(rehearse, " {id}.tgz").unwrap();
     }
-    let output = incident.0.run(&line);
+    let output = incident.0.run(&rehearse);
     serde_json::from_slice::<Value>(&output.stdout).unwrap()["verdict"].take()
 }
 
@@ -68,6 +67,7 @@ fn destroyed_metadata_is_never_reported_as_kept() {
 
 #[test]
 fn any_leftover_file_reveals_a_deleted_last_metadata_segment() {
+    // Remove or hide every file that proves that the segment existed. Each case then brings back at most one kind of file.
     let remove_evidence = "rm -r $dir/*89[45].* $dir/leader-epoch-checkpoint; \
         for file in $dir/*895-* $dir/quorum-state $dir/../../*/*/leader-epoch-checkpoint; do mv $file $file.deleted; done";
     let restore = |files| format!("for file in {files}.deleted; do mv $file ${{file%.*}}; done");

@@ -31,7 +31,7 @@ const REGRESSIONS: [&str; 9] = [
     "seed-1135",
     "seed-180",
 ];
-/// Further incidents without a `result.json`, all of Kafka 4.3.1.
+/// Further incidents, all of Kafka 4.3.1, that have no recorded result of real Kafka (`result.json`).
 const EXTRA_INCIDENTS: [&str; 4] = [
     "jbod-disk-replaced",
     "eligible-replica-without-disk",
@@ -53,7 +53,6 @@ struct Arguments {
 
 type Nodes = BTreeMap<NodeId, (PlannedNode, NodeInput)>;
 
-/// The nodes of an incident, loaded with and without their topic segments.
 struct IncidentInput {
     arguments: Arguments,
     full: Nodes,
@@ -69,7 +68,9 @@ struct Outcome {
 
 #[derive(Debug, PartialEq)]
 enum Violation {
+    /// Messages are reported as kept, although the complete input shows a loss.
     HiddenLoss,
+    /// A loss is reported, although the complete input is healthy.
     FalseAlarm,
     /// The title of a procedure, and the data that it destroys without reporting the loss.
     UnsafeProcedure(String, BTreeSet<String>),
@@ -154,7 +155,6 @@ impl IncidentInput {
         }
     }
 
-    /// Returns each incomplete variant of the input, with a description.
     fn incomplete_variants(&self) -> Vec<(String, Nodes)> {
         let mut variants = vec![("without segments".to_owned(), self.without_segments.clone())];
         for (id, (_, input)) in self.full.iter().filter(|_| self.full.len() > 1) {
@@ -234,7 +234,8 @@ fn warns_about(procedure: &Procedure, partition: &str) -> bool {
         })
 }
 
-/// Whether the procedure states that it applies only if the nodes missing from the input are permanently lost.
+/// Whether the procedure applies only if the nodes missing from the input are permanently lost. The kinds from `ShrinkQuorum` on
+/// replace the voter set, and `only_if` is the precondition.
 fn presumes_lost_nodes(procedure: &Procedure) -> bool {
     procedure.kind >= ProcedureKind::ShrinkQuorum && procedure.only_if.is_some()
 }
@@ -291,7 +292,7 @@ fn each_kind_of_violation_is_detected() {
         [Violation::FalseAlarm]
     );
 
-    // On real Kafka, an election while the stale broker 3 ran destroyed 30 messages of orders-2.
+    // On real Kafka, an election while the stale broker 3 ran destroyed 30 messages of orders-2. Remove the steps that keep it fenced.
     assert_eq!(stale.violations(&full, &bad_repair), []);
     let steps = &mut bad_repair.procedures[0].steps;
     steps.retain(|step| {

@@ -1,4 +1,4 @@
-//! Tests that the library API returns the same diagnosis as `kraftsim diagnose`.
+//! Tests that the library API returns the same diagnosis as `kraftsim diagnose`. In JSON, `ways_out` lists the recovery procedures.
 
 use std::collections::BTreeMap;
 
@@ -11,6 +11,7 @@ use kraftsim::{NodeId, Release};
 
 use super::{Incident, Workdir, strings_at};
 
+/// Loads `server.properties` and the log directory `data` from `folder` into a simulated node.
 fn load_node(folder: &std::path::Path, release: Release) -> PlannedNode {
     let text = std::fs::read_to_string(folder.join("server.properties")).unwrap();
     let text = text

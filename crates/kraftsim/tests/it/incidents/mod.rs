@@ -1,4 +1,4 @@
-//! Runs `diagnose` and `rehearse` on the broken clusters in `tests/incidents`, and compares the results with real Kafka's behaviour.
+//! Runs `diagnose` and `rehearse` on incidents, the broken clusters in `tests/incidents`, and compares the results with real Kafka.
 #![cfg(feature = "cli")]
 
 mod archive_equivalence;
@@ -29,12 +29,10 @@ fn strings(array: &Value) -> impl Iterator<Item = &str> {
     list(array).iter().map(|item| item.as_str().unwrap())
 }
 
-/// Returns the cause of each finding in the JSON output of `diagnose`.
 fn causes(document: &Value) -> Vec<&str> {
     strings_at(&document["findings"], "cause")
 }
 
-/// Returns the names of the incidents that have a file with this name.
 fn incidents_with(file: &str) -> Vec<String> {
     let entries = fs::read_dir(repo_root().join("tests/incidents")).unwrap();
     entries
@@ -83,7 +81,6 @@ impl Incident {
         Incident(dir)
     }
 
-    /// Returns the names of the nodes' `ID.properties` files.
     fn config_files(&self) -> impl Iterator<Item = String> {
         let names = (1..=13).map(|id| format!("{id}.properties"));
         names.filter(|name| self.0.join(name).exists())

@@ -24,14 +24,13 @@ fn assert_diagnosis(incident: &Incident, options: &str, cause: &str) -> Value {
     document
 }
 
-/// Returns the partitions for which a result reports lost messages.
 fn lost_partitions(result: &Value) -> Vec<&str> {
     let mut names = strings_at(&result["messages"]["losses"], "partition");
     names.dedup();
     names
 }
 
-/// The nodes that a procedure starts, with an `E` for each election.
+/// The ids of the nodes that a procedure starts, in order, with an `E` for each partition leader election.
 fn start_order(procedure: &Value) -> String {
     let commands = list(&procedure["commands"]).iter();
     let labels = commands.filter_map(|command| match command["action"].as_str() {
@@ -109,7 +108,7 @@ fn wiped_combined_nodes_run_as_controllers_only_until_the_intact_broker_leads() 
 }
 
 #[test]
-fn a_clone_gets_a_directory_id_of_its_own() {
+fn a_cloned_disk_gets_a_new_directory_id() {
     let incident = Incident::new("cloned-disk");
     let document = assert_diagnosis(&incident, "--on 3.9.2", "duplicate-directory-id");
     assert_eq!(lost_partitions(&document["verdict"]), ["logs-2"]);
@@ -178,7 +177,7 @@ fn a_conflicting_voter_set_is_the_first_finding() {
 }
 
 #[test]
-fn no_procedure_uses_a_cluster_id_generated_by_the_image() {
+fn no_procedure_uses_a_cluster_id_generated_by_the_docker_image() {
     let incident = Incident::new("invented-cluster-id");
     let options = "-c compose.yml --on 4.0.0 --unformatted 1,2,3";
     assert_eq!(
@@ -208,7 +207,7 @@ fn a_start_script_with_another_cluster_id_exits() {
 
 #[test]
 fn an_assumption_is_a_warning_until_it_is_confirmed() {
-    for (name, release, kind, fails_healthy) in [
+    for (name, release, kind, fails_require_healthy) in [
         ("renamed-hosts", "4.3.1", "voter-addresses", true),
         ("unadvertised-listener", "3.9.1", "machine-names", false),
     ] {
@@ -233,7 +232,7 @@ fn an_assumption_is_a_warning_until_it_is_confirmed() {
         );
         assert_eq!(
             incident.exit_code(&line),
-            Some(fails_healthy.into()),
+            Some(fails_require_healthy.into()),
             "{name}"
         );
         assert_eq!(

@@ -42,7 +42,7 @@ fn unreported_losses(run: &Value, prior_losses: &Value, prediction: &Value) -> V
     unreported_losses
 }
 
-fn is_serving(run: &Value) -> bool {
+fn all_nodes_serve(run: &Value) -> bool {
     run["nodes"]
         .as_object()
         .unwrap()
@@ -70,7 +70,8 @@ fn check(name: &str) -> Option<bool> {
     let arguments: Vec<&str> = strings(&recording["arguments"]).collect();
     let incident = Incident::new(name);
     let line = format!("diagnose --seeds 32 --jobs 1 {}", arguments.join(" "));
-    // `plain` is the real start without repair. `held` lists the partitions that had lost all (`gone`) or some (`diminished`) messages.
+    // `plain` is the real start without repair. `held` describes the disks before that start: it lists the partitions that had already
+    // lost all (`gone`) or some (`diminished`) of their messages.
     let (unrepaired_run, prior_losses) = (&recording["plain"], &recording["held"]["gone"]);
     let output = incident.run(&format!("{line} --json"));
     if output.status.code() == Some(2) {
@@ -98,7 +99,7 @@ fn check(name: &str) -> Option<bool> {
         verdict["lossless"] == false || is_lossless(unrepaired_run),
         "{name}"
     );
-    let is_broken = !is_serving(unrepaired_run) || !is_lossless(unrepaired_run);
+    let is_broken = !all_nodes_serve(unrepaired_run) || !is_lossless(unrepaired_run);
     assert!(
         !is_broken || verdict["exit_status"] == 1,
         "{name} passes although the real cluster was broken"
@@ -125,7 +126,7 @@ fn check(name: &str) -> Option<bool> {
             "{name}: record it again"
         );
         assert!(
-            real_repair["failure"].is_null() && is_serving(&real_repair["result"]),
+            real_repair["failure"].is_null() && all_nodes_serve(&real_repair["result"]),
             "{name}"
         );
         assert_eq!(real_repair["result"]["offline"], json!([]), "{name}");
@@ -176,7 +177,7 @@ fn clusters_that_stopped_under_load_raise_no_alarm() {
 
 /// Broker 12 was down while `events` was recreated. With the new id in its old folder, real Kafka lost the new topic's messages.
 #[test]
-fn a_folder_gets_no_topic_id_that_its_broker_has_never_seen() {
+fn a_folder_gets_no_topic_id_that_its_broker_never_replayed() {
     let document = Incident::new("seed-3009").json("diagnose --on 4.3.1 --now 2026-12-30");
     let procedures = document["ways_out"].to_string();
     assert!(

@@ -14,18 +14,20 @@ const OPTIONS_4_3: &str = "--on 4.3.1 --now 2026-12-29 --seeds 4";
 const OPTIONS_4_4: &str = "--on 4.4.0 --now 2026-12-30 --seeds 2";
 const STRAY_FOLDER: &str = "orders-0.0123456789abcdef0123456789abcdef-stray";
 
-/// A cleanly stopped node with tiered storage. `orders`, the compacted `state` and the remote `archive` have 40 messages each, in
-/// segments of 10. The script runs in its log directory.
+/// A cleanly stopped node with tiered storage. Its topics `orders`, `state` (compacted) and `archive` (tiered) have 40 messages each,
+/// in segments of 10. The script runs in its log directory.
 fn single_node(script: &str) -> Incident {
     let incident = Incident::new("tiered-storage");
     incident.shell(&format!("cd node-1; {script}"));
     incident
 }
 
+/// Rehearses the incident, and returns the part of the verdict about topic messages.
 fn messages(incident: &Incident, options: &str) -> Value {
     incident.json(&format!("rehearse {OPTIONS_4_4}{options}"))["verdict"]["messages"].take()
 }
 
+/// The reasons for which replicas are listed as unknown.
 fn reasons(messages: &Value) -> BTreeSet<&str> {
     strings_at(&messages["unknown"], "reason")
         .into_iter()
@@ -214,7 +216,7 @@ fn the_live_copies_option_does_not_hide_a_damaged_replica() {
     }
 }
 
-/// The nodes were killed in turn under load. Only node 1 has its last batches, which no producer saw acknowledged.
+/// The nodes were killed one after another under load. Only node 1 has the last batches, which were never acknowledged.
 #[test]
 fn records_in_flight_are_no_loss_unless_the_replica_that_lacks_them_is_damaged() {
     let incident = Incident::new("killed-under-load");

@@ -3,6 +3,7 @@
 use crate::inputs::case::Case;
 use crate::workdir::repo_root;
 
+/// Reads the data of node 1 from the archive file `host`.
 const OPTIONS: &str = "-c 1.properties --data 1=host";
 
 fn case() -> Case {
@@ -34,7 +35,7 @@ fn a_partial_incremental_archive_is_refused() {
     for format in ["gnu", "pax"] {
         let pack =
             format!("tar --listed-incremental={format}.snar --format={format} -cf host data-1");
-        // A file counts as unchanged only if it is older than the first archive.
+        // The second archive omits a file only if it is older than the first archive, hence the `sleep`.
         case.sh(&format!(
             "sleep 0.1; {pack}; touch data-1/meta.properties; {pack}"
         ));

@@ -11,7 +11,7 @@ use crate::workdir::repo_root;
 
 pub(super) struct Case(TempDir);
 
-/// The JSON document of a rehearsal.
+/// The output of `kraftsim rehearse --json`.
 #[derive(Debug)]
 pub(super) struct Report(pub(super) Value);
 
@@ -71,7 +71,7 @@ impl Case {
         self.expect(script, 0, &[])
     }
 
-    /// Runs a shell script, and asserts its exit status and that its output contains all `parts`. Returns the output with
+    /// Runs a shell script, and asserts its exit status and that its output contains all `parts`. Returns the output, with
     /// whitespace collapsed.
     #[track_caller]
     pub(super) fn expect(&self, script: &str, status: i32, parts: &[&str]) -> String {
@@ -105,7 +105,6 @@ impl Case {
         self.expect(&format!("{common} {options}"), status, parts)
     }
 
-    /// Runs `kraftsim rehearse --json`, asserts its exit status, and returns the report.
     #[track_caller]
     pub(super) fn report(&self, options: &str, status: i32) -> Report {
         let common = "kraftsim rehearse --on 4.4.0 --seeds 1 --now 2026-12-26 --json";

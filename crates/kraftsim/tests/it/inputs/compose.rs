@@ -197,7 +197,7 @@ fn then_config_rejects_a_compose_file_with_a_different_volume() {
 }
 
 #[test]
-fn variables_override_a_mounted_file_only_in_the_apache_image() {
+fn variables_override_a_mounted_file_only_in_the_apache_docker_image() {
     let case = Case::new("strimzi-secret-provider");
     for (image, dir, status) in [
         ("apache", "/mnt/shared", 2),
@@ -213,7 +213,7 @@ fn variables_override_a_mounted_file_only_in_the_apache_image() {
 }
 
 #[test]
-fn images_with_defaults_need_no_variables() {
+fn docker_images_with_defaults_need_no_variables() {
     let case = Case::new("compose-file");
     for image in ["apache/kafka", "confluentinc/confluent-local"] {
         case.write(
@@ -269,9 +269,9 @@ fn unverified_addresses_and_commands_are_reported() {
     let options = "-c compose.yml --new-cluster --require healthy";
     project("k", "kN:919N", "").report(options, 0);
     project("k", "localhost:919N", "").report(options, 1);
-    let foreign_address = project("k", "kN:919N", "");
-    foreign_address.sh("sed -i s,//:9191,//203.0.113.7:9191, compose.yml");
-    let notes = foreign_address
+    let non_local_address = project("k", "kN:919N", "");
+    non_local_address.sh("sed -i s,//:9191,//203.0.113.7:9191, compose.yml");
+    let notes = non_local_address
         .report(options, 0)
         .entries("not_checked", "bind-address");
     assert!(notes.contains("203.0.113.7"));

@@ -8,7 +8,7 @@ use crate::inputs::case::Case;
 use crate::workdir::assert_contains;
 
 const NEW_CLUSTER: &str = "-c compose.yml --new-cluster";
-/// The images refuse this variable on a controller.
+/// Kafka's Docker images refuse this environment variable on a controller.
 const FORBIDDEN_VAR: &str = "KAFKA_ADVERTISED_LISTENERS";
 
 /// The YAML of the service for node `id`, with the extra `keys`. Nodes 1 to `voter_count` are static voters, and the others brokers.
@@ -116,24 +116,24 @@ fn a_custom_command_formats_storage_if_it_ends_with_the_image_run_script() {
 #[test]
 fn a_voter_that_cannot_start_or_be_reached_leaves_no_quorum() {
     let case = Case::empty();
-    let write = |keys| {
+    let write_project = |keys| {
         let services = service(1, 2, "") + &service(2, 2, keys);
         case.write(
             "compose.yml",
             format!("services:\n{services}networks: {{own: }}"),
         );
     };
-    write("networks: [default, own]");
+    write_project("networks: [default, own]");
     assert!(case.report(NEW_CLUSTER, 0).is_active());
-    write("networks: [own]");
+    write_project("networks: [own]");
     case.rehearse(NEW_CLUSTER, 2, &["`networks`"]);
-    write("read_only: true");
+    write_project("read_only: true");
     assert_contains(&case.report(NEW_CLUSTER, 1).startup_errors(), "read_only");
-    write("deploy: {replicas: 0}");
+    write_project("deploy: {replicas: 0}");
     case.rehearse(NEW_CLUSTER, 1, &[]);
-    write("deploy: {replicas: 2}");
+    write_project("deploy: {replicas: 2}");
     case.rehearse(NEW_CLUSTER, 2, &["same node.id"]);
-    write("volumes_from: [n1]");
+    write_project("volumes_from: [n1]");
     let parts = case
         .report(NEW_CLUSTER, 0)
         .entries("not_checked", "compose-parts");

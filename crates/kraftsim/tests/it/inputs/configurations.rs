@@ -1,4 +1,5 @@
-//! Tests hand-written input: properties files, the environment variables of Docker images, `drive` schedules and release names.
+//! Tests hand-written input: properties files, the environment variables of Docker images, the schedules that `kraftsim drive` reads,
+//! and release names.
 
 use crate::inputs::case::Case;
 
@@ -152,7 +153,7 @@ fn an_entry_point_formats_a_new_node() {
 }
 
 #[test]
-fn values_of_unavailable_providers_stay_unresolved() {
+fn values_of_unavailable_config_providers_stay_unresolved() {
     let case = Case::new("strimzi-secret-provider");
     case.rehearse("-c 1.properties", 0, &["ssl.keystore.certificate.chain"]);
     case.sh("printf '%s\\n' config.providers=strimzisecrets,f 'num.io.threads=${f:missing:n}' \

@@ -11,7 +11,7 @@ use crate::workdir::repo_root;
 
 const SEGMENT: &str = "data/__cluster_metadata-0/00000000000000000000.log";
 
-/// A combined node with the topic `orders`.
+/// A combined node with the topic `orders`. Its properties file is named `c`.
 fn combined_node() -> Case {
     let case = Case::new("moved-metadata-dir");
     case.sh("grep -v metadata.log.dir 1.properties > c");
@@ -166,6 +166,7 @@ fn gzip_is_read_and_other_codecs_are_bad_input() {
     let set_codec = |codec: u8| {
         let batches = read_batches("", &log, 0).flat_map(|batch| {
             let mut bytes = batch.unwrap().bytes().to_vec();
+            // The low three bits of the attributes are the codec; 1 is gzip.
             if bytes[22] & 7 == 1 {
                 bytes[22] += codec - 1;
                 update_crc(&mut bytes);
@@ -189,7 +190,7 @@ fn inspect_groups_no_op_batches_until_a_corrupt_batch_or_a_new_epoch() {
     let case = Case::new("gzip-batch");
     let batches = (0..100).flat_map(|offset: u8| {
         let mut batch = [&[0; 61][..], &[20, 0, 0, 0, 1, 8, 1, 20, 0, 0, 0]].concat();
-        // Base offset, length, epoch, magic and count.
+        // Set the low bytes of the base offset, batch length and leader epoch, the magic byte, and the record count.
         (batch[7], batch[11], batch[15], batch[16], batch[60]) =
             (offset, 60, 1 + offset / 70, 2, 1);
         update_crc(&mut batch);

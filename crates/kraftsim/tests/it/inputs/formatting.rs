@@ -8,7 +8,7 @@ use crate::workdir::assert_contains;
 const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 const OTHER_ID: &str = "b3RoZXItY2x1c3Rlci1pZA";
 
-fn controller(id: i32, quorum: &str) -> String {
+fn properties(id: i32, quorum: &str) -> String {
     format!(
         "node.id={id}\nprocess.roles=controller\nlisteners=CONTROLLER://c{id}:9093\n\
          controller.listener.names=CONTROLLER\nlog.dirs=data-{id}\n{quorum}\n"
@@ -24,7 +24,7 @@ fn a_new_cluster_needs_no_directory_and_writes_none() {
     ] {
         let mut options = "--roll 4.4.0".to_owned();
         for id in 1..=3 {
-            case.write(&format!("{id}.properties"), controller(id, quorum));
+            case.write(&format!("{id}.properties"), properties(id, quorum));
             write!(options, " -c {id}.properties").unwrap();
         }
         let report = case.report(&format!("{options} --new-cluster"), 0);
@@ -42,7 +42,7 @@ fn a_new_cluster_needs_no_directory_and_writes_none() {
 #[test]
 fn a_start_script_exits_on_the_volume_of_another_cluster() {
     let case = Case::empty();
-    case.write("c", controller(1, "controller.quorum.voters=1@c1:9093"));
+    case.write("c", properties(1, "controller.quorum.voters=1@c1:9093"));
     case.sh(&format!(
         "kraftsim format --kafka 4.4.0 -c c -t {CLUSTER_ID}"
     ));
@@ -61,7 +61,7 @@ fn a_start_script_exits_on_the_volume_of_another_cluster() {
 }
 
 #[test]
-fn an_image_formats_a_broker_without_static_voters() {
+fn a_docker_image_formats_a_broker_without_static_voters() {
     let case = Case::empty();
     let common = format!("CLUSTER_ID={CLUSTER_ID}\nKAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER\n");
     let voters = "KAFKA_CONTROLLER_QUORUM_VOTERS=1@c1:9093";
@@ -76,7 +76,7 @@ fn an_image_formats_a_broker_without_static_voters() {
         let report = case.report(&options, 0);
         assert_eq!(report.0["phases"][0]["nodes"]["2"]["exited"], false);
         assert_eq!(report.startup_errors(), "");
-        // The storage tool requires a flag such as `--standalone` only for controllers, and the images pass none.
+        // The storage tool requires a flag such as `--standalone` only for controllers, and the Docker images pass none.
         case.write("1.env", format!("{common}{controller}\n{bootstrap}"));
         let errors = case.report(&options, 1).startup_errors();
         assert_contains(&errors, "KAFKA_CONTROLLER_QUORUM_VOTERS");
@@ -90,7 +90,7 @@ fn a_variable_outside_the_allowlist_of_a_provider_stays_unresolved() {
          config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n\
          config.providers.env.param.allowlist.pattern=";
     for (pattern, status) in [("KAFKA_.*", 1), ("MY_.*", 0)] {
-        case.write("c", controller(1, &format!("{providers}{pattern}")));
+        case.write("c", properties(1, &format!("{providers}{pattern}")));
         let format = format!("MY_ID=1 kraftsim format --kafka 4.4.0 -c c -t {CLUSTER_ID}");
         case.expect(&format, status, &[]);
     }

@@ -9,7 +9,7 @@ use crate::inputs::case::Case;
 const DIAGNOSE: &str = "kraftsim diagnose --seeds 2";
 const CONFIGS: &str = "-c 1.properties -c 2.properties -c 3.properties";
 
-/// Checks the status of the verdict, and returns the text of the diagnosis.
+/// Runs `diagnose`, asserts the verdict's `status` and that the text output contains all `parts`, and returns that text.
 #[track_caller]
 fn diagnose(case: &Case, options: &str, status: &str, parts: &[&str]) -> String {
     let exit = i32::from(!["passed", "warning"].contains(&status));
@@ -68,7 +68,7 @@ fn an_advertised_loopback_address_is_reported_with_a_fix() {
 }
 
 #[test]
-fn an_unknown_host_name_needs_assume_host_names() {
+fn an_unknown_host_name_passes_only_with_the_host_names_assumption() {
     let options = "--on 4.4.0 --new-cluster -c compose.yml";
     let case = project("kafka-#", "");
     let text = diagnose(
@@ -165,7 +165,7 @@ fn controllers_never_added_as_voters_cause_a_warning() {
 }
 
 #[test]
-fn only_the_first_format_asks_for_a_new_cluster_id() {
+fn a_new_cluster_id_is_recommended_only_if_no_node_is_formatted() {
     for quorum in ["bootstrap.servers=c1:9093", "voters=1@c1:9093"] {
         let command =
             format!("{DIAGNOSE} --on 4.0.0 -c 1.properties --unformatted 1 --procedure 1");

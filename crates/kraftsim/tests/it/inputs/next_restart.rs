@@ -1,5 +1,5 @@
 //! Tests that `diagnose` warns if and only if the next restart would replay the metadata log incorrectly, for example by restoring
-//! the config of a deleted topic.
+//! the config of a deleted topic. That violates SNAP-3: a snapshot and the records after it must give the same image as the whole log.
 
 use determinism::Rng;
 use serde_json::Value;
@@ -15,7 +15,7 @@ const CREATE: &str = "create-topic orders";
 const RESTART: &str = "set 1 metadata.log.max.record.bytes.between.snapshots 1\nrestart 1\nrun 5s";
 const DELETE: &str = "delete-topic orders";
 
-/// Runs the requests and saves the nodes' directories in `kept/before`. Also writes `after.scenario`, which adds a restart.
+/// Runs the admin `requests` and saves the nodes' directories in `kept/before`. Also writes `after.scenario`, which adds a restart.
 fn cluster(release: &str, snapshot_bytes: u32, requests: &[&str]) -> Case {
     let (case, requests) = (Case::empty(), requests.join("\nrun 200ms\ntry "));
     let scenario = format!(
@@ -113,7 +113,7 @@ fn generated_histories_get_a_warning_exactly_if_a_restart_fails() {
 
 #[test]
 fn stale_snapshot_configs_and_unchecked_brokers_are_reported() {
-    const CONTROLLER: &str =
+    const DIAGNOSE_CONTROLLER: &str =
         "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties --json";
     let case = cluster(
         "4.4.0",
@@ -124,13 +124,13 @@ fn stale_snapshot_configs_and_unchecked_brokers_are_reported() {
             &format!("{RESTART}\nexpect violation SNAP-3"),
         ],
     );
-    case.expect(CONTROLLER, 1, &["\"unsafe-restart\""]);
+    case.expect(DIAGNOSE_CONTROLLER, 1, &["\"unsafe-restart\""]);
     let case = cluster(
         "4.4.0",
         1_000_000,
         &[RESTART, CREATE_WITH_CONFIG, DELETE, CREATE],
     );
-    case.expect(CONTROLLER, 0, &["\"unsafe-restart\""]);
+    case.expect(DIAGNOSE_CONTROLLER, 0, &["\"unsafe-restart\""]);
 }
 
 #[test]
@@ -145,7 +145,7 @@ fn damage_already_in_a_snapshot_is_reported() {
     }
 }
 
-/// Each history that triggers a bug, with the request that `diagnose` recommends for it.
+/// Each sequence of admin requests that triggers a replay bug, with the request that `diagnose` recommends as the repair.
 const REPAIRS: [([&str; 3], &str); 2] = [
     (
         [CREATE_WITH_CONFIG, DELETE, CREATE],

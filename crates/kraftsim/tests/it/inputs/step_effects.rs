@@ -1,4 +1,4 @@
-//! Tests that a `rehearse` step fails if it has no effect, and that errors in a path file include the line number.
+//! Tests that a `rehearse` step fails if it has no effect, and that errors in an upgrade path file include the line number.
 
 use serde_json::Value;
 

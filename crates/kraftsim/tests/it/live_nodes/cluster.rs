@@ -20,9 +20,8 @@ use tempfile::TempDir;
 
 use crate::workdir::{PROGRAM, assert_contains};
 
-/// The timeout, which only a failing test reaches.
 const TIMEOUT: Duration = Duration::from_mins(2);
-pub(super) const LOG: &str = "__cluster_metadata-0/00000000000000000000.log";
+pub(super) const FIRST_SEGMENT: &str = "__cluster_metadata-0/00000000000000000000.log";
 
 pub(super) struct LiveCluster {
     folder: TempDir,
@@ -91,11 +90,11 @@ impl LiveCluster {
     }
 
     pub(super) fn log(&self, node: i32) -> Vec<u8> {
-        fs::read(self.path(&format!("data-{node}/{LOG}"))).unwrap_or_default()
+        fs::read(self.path(&format!("data-{node}/{FIRST_SEGMENT}"))).unwrap_or_default()
     }
 
-    fn spawn(&self, line: &str, output: &str) -> Child {
-        let output = File::create(self.path(output)).unwrap();
+    fn spawn(&self, line: &str, output_file: &str) -> Child {
+        let output = File::create(self.path(output_file)).unwrap();
         let mut command = Command::new(PROGRAM);
         command
             .current_dir(&self.folder)

@@ -7,7 +7,7 @@ mod properties;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
-use cluster::{LOG, LiveCluster, exchange, try_write, wait_for};
+use cluster::{FIRST_SEGMENT, LiveCluster, exchange, try_write, wait_for};
 use live::limits::{MAX_CONNECTIONS, MAX_REQUEST_BYTES};
 
 use crate::workdir::assert_contains;
@@ -139,7 +139,7 @@ fn an_invalid_frame_closes_only_its_connection() {
 }
 
 #[test]
-fn a_directory_in_use_or_with_a_foreign_log_is_refused() {
+fn a_directory_in_use_or_with_a_log_from_another_program_is_refused() {
     let mut cluster = LiveCluster::new(1);
     let assert_refused = |cluster: &LiveCluster, message: &str| {
         cluster.expect("live -c 1.properties --kafka 4.4.0", 2, message);
@@ -159,7 +159,7 @@ fn a_directory_in_use_or_with_a_foreign_log_is_refused() {
     fs::remove_file(&marker_file).unwrap();
     assert_refused(&cluster, "--allow-foreign-log");
     assert_eq!(
-        fs::read(cluster.path(&format!("data-1/{LOG}"))).unwrap(),
+        fs::read(cluster.path(&format!("data-1/{FIRST_SEGMENT}"))).unwrap(),
         log
     );
     cluster.start(1, "--allow-foreign-log");
