@@ -168,13 +168,13 @@ impl Invariants {
     /// Records that a cluster-wide precondition of a known failure holds from `now` on.
     #[doc(hidden)]
     pub fn begin_circumstance(&mut self, now: Time, circumstance: Circumstance) {
-        self.reports.remarks.begin(now, circumstance);
+        self.reports.remarks.begin_period(now, circumstance);
     }
 
     /// Records that a cluster-wide precondition of a known failure no longer holds.
     #[doc(hidden)]
     pub fn end_circumstance(&mut self, now: Time, circumstance: Circumstance) {
-        self.reports.remarks.end(now, circumstance);
+        self.reports.remarks.end_period(now, circumstance);
     }
 
     /// Exempts the metadata images before `offset` from the comparison with a replay of the log (SNAP-3 and BOOT-2).

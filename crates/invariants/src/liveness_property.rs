@@ -3,13 +3,13 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LivenessProperty {
     pub id: &'static str,
-    /// Description of the rule in one sentence.
+    /// The rule in one sentence.
     pub sentence: &'static str,
     /// Where Kafka or its documents state the rule.
     pub source: &'static str,
 }
 
-/// The invariants that are checked by waiting, such as `run until … within … else LIVE-1`.
+/// All liveness properties. A scenario checks one by waiting for a condition, as in `run until … within … else LIVE-1`.
 pub const LIVENESS_PROPERTIES: [LivenessProperty; 5] = [
     LivenessProperty {
         id: "LDR-3",

@@ -16,7 +16,7 @@ use super::{Breach, Checker, Context, Coverage, Observed};
 pub struct LogMatching {
     /// Sorted by position. A log grows at its end, so most insertions are at the end of this list.
     batches: Vec<BatchDigest>,
-    /// Ranges of imported batches, in observation order. An entry in `batches` for the same position takes precedence.
+    /// Ranges of batches imported from real log files, in observation order. For the same position, `batches` takes precedence.
     ranges: Vec<ObservedRange>,
 }
 
@@ -50,7 +50,7 @@ impl BatchDigest {
 }
 
 impl ObservedRange {
-    fn at(&self, offset: i64) -> Option<BatchDigest> {
+    fn digest_at(&self, offset: i64) -> Option<BatchDigest> {
         Some(BatchDigest::new(
             self.node,
             self.stored.batch_at(offset)?,
@@ -63,11 +63,11 @@ impl LogMatching {
     /// Returns the first batch that was seen at the same position. If there is none, stores `new` and returns `None`.
     fn find_or_insert(&mut self, new: BatchDigest) -> Option<BatchDigest> {
         let at = partition_point_near_end(&self.batches, |batch| batch.position < new.position);
-        let shared = self
+        let imported = self
             .ranges
             .iter()
-            .filter_map(|range| range.at(new.position.0));
-        let mut existing = self.batches.get(at).copied().into_iter().chain(shared);
+            .filter_map(|range| range.digest_at(new.position.0));
+        let mut existing = self.batches.get(at).copied().into_iter().chain(imported);
         let first = existing.find(|batch| batch.position == new.position);
         if first.is_none() {
             self.batches.insert(at, new);
@@ -75,6 +75,7 @@ impl LogMatching {
         first
     }
 
+    /// Compares `new` with the first batch that was observed at its position.
     fn compare(
         &mut self,
         logs: &Logs,
@@ -144,7 +145,7 @@ impl LogMatching {
         offsets.sort_unstable();
         let outcome = offsets
             .into_iter()
-            .filter_map(|offset| new.at(offset))
+            .filter_map(|offset| new.digest_at(offset))
             .try_for_each(|batch| self.compare(logs, batch, coverage));
         self.ranges.push(new);
         outcome

@@ -29,14 +29,14 @@ const KEPT_RECORDS: i64 = 1_000;
 pub struct Logs {
     replicas: BTreeMap<NodeId, ReplicaLog>,
     committed: Vec<CommittedBatch>,
-    /// The committed parts of long imported logs. The batches that checkers must see individually are in `committed` too.
+    /// The committed parts of long logs imported from real files. The batches that are checked individually are in `committed` too.
     committed_ranges: Vec<SharedBatches>,
     pruned_epochs: OffsetMap<i32>,
     pruned_before: i64,
     committed_end: i64,
     imported_end: i64,
     replays: ImageReplays,
-    /// The offset from which SNAP-3 and BOOT-2 compare images.
+    /// The offset from which the invariants SNAP-3 and BOOT-2 compare a node's metadata image with a replay of the log.
     pub(super) first_checked_image: i64,
     unknown_records: UnknownRecords,
 }
@@ -78,7 +78,7 @@ impl Logs {
             .append_shared(batches);
     }
 
-    /// Whether every committed record was written in this run and is known, so that the committed batches give the whole state.
+    /// Whether replaying `committed` yields the whole metadata: it starts at offset 0, omits no imported batch, and can be replayed.
     pub(super) fn is_complete(&self) -> bool {
         self.begins_at_zero()
             && self.committed_ranges.is_empty()
@@ -112,7 +112,7 @@ impl Logs {
         self.imported_end
     }
 
-    /// Whether a snapshot is known to be correct. Records that earlier snapshots also had are not decoded again.
+    /// Whether the encoded records `values` of a snapshot match a replay of the log up to `end`. `false` can also mean undecided.
     pub(super) fn verify_snapshot(
         &mut self,
         end: i64,
@@ -127,7 +127,7 @@ impl Logs {
         &self.replays
     }
 
-    /// Applies an observation, and returns the index of the first newly committed batch.
+    /// Applies an observation, and returns the index in `committed` at which the newly committed batches, if any, start.
     pub(super) fn observe(&mut self, observation: &Observation<'_>) -> usize {
         let log = self.replicas.entry(observation.node).or_default();
         match observation.what {

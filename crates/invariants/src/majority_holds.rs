@@ -19,6 +19,7 @@ impl Checker for MajorityHolds {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        // `Commits` is a change of a leader's high watermark.
         let Observed::Commits { offset, voters } = *event else {
             return Ok(());
         };
@@ -41,8 +42,8 @@ impl Checker for MajorityHolds {
         })
     }
 
-    /// Checks that a leader's high watermark ends in its own epoch. A later leader can still overwrite records of earlier epochs that a
-    /// majority has (Raft §5.4.2).
+    /// Checks that the last record below a leader's high watermark is of the leader's epoch. A record of an earlier epoch can still be
+    /// overwritten, even if a majority has it (Raft §5.4.2).
     #[inline]
     fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
         let Inspection::Committed { offset, epoch } = *event else {

@@ -10,10 +10,7 @@ use super::logs::Logs;
 use super::observation::SnapshotContent;
 use super::{Breach, Checker, Context, Coverage, Observed};
 
-/// The first committed metadata record must set metadata.version.
-///
-/// The checker follows the committed records. It tracks the open transaction, and whether metadata.version has
-/// been set. An activation is checked when all its records are committed.
+/// An activation, in which a controller becomes active and writes its first records, is checked once those records are committed.
 #[derive(Clone, Debug, Default)]
 pub struct MetadataVersionFirst {
     has_version: bool,
@@ -31,6 +28,7 @@ pub struct MetadataVersionFirst {
 #[derive(Clone, Debug, Default)]
 struct OpenTransaction {
     has_version: bool,
+    /// The first violation in the transaction. It is reported only if the transaction commits.
     breach: Option<Breach>,
 }
 

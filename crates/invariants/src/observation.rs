@@ -1,4 +1,4 @@
-//! The events and state changes that an observer can see.
+//! The events and state changes of a simulation that the invariant checkers receive.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -33,7 +33,6 @@ pub enum Observed<'a> {
     Started,
     /// The disk's content was replaced externally, so the node's earlier guarantees no longer apply.
     DiskReplaced,
-    /// The epoch of the replica changed.
     Epoch(i32),
     /// The content of `quorum-state` changed.
     Election {
@@ -53,14 +52,13 @@ pub enum Observed<'a> {
     Committed(&'a CommittedBatch),
     /// A controller completed its activation.
     Activated(&'a ObservedActivation),
-    /// The controller loaded a snapshot of committed records. The value says whether it sets metadata.version.
+    /// The controller loaded a snapshot of committed records.
     SnapshotLoaded(SnapshotContent),
-    /// A node loaded the bootstrap records of the zero checkpoint as committed, although they are in no log.
+    /// A node loaded the bootstrap records of the zero checkpoint (the snapshot at offset 0) as committed, although they are in no log.
     RecordsFromZeroCheckpoint,
     /// The high watermark of a leader changed.
     Commits {
         offset: i64,
-        /// The current voter set of the leader.
         voters: Voters<'a>,
     },
     /// The election state of a process has changed, in its memory or in its durable files.
@@ -70,7 +68,7 @@ pub enum Observed<'a> {
         /// According to `quorum-state` and the log on disk.
         files: ElectionState,
     },
-    /// A periodic report on a leader.
+    /// A periodic sample of a leader's check-quorum state.
     Leading(Leadership),
     /// A process received this version of a raft request for the first time.
     Request {
@@ -86,13 +84,12 @@ pub enum Observed<'a> {
         /// The requested change.
         wish: &'a AdminChange,
     },
-    /// An administrator received the response to this request.
+    /// An administrator received the response to the [`Self::Asked`] request with the same `number`.
     Answered {
-        /// Pairs the request with its response.
         number: u32,
         answer: AdminOutcome,
     },
-    /// In a strict run, an administrator sent a request to this node.
+    /// An administrator sent a request to this node. Reported only in a strict run, which also checks responses against a model.
     Requested {
         number: u32,
         request: &'a Request,
@@ -108,24 +105,21 @@ pub enum Observed<'a> {
     ToldFeatures {
         /// The finalized features epoch, which is a log offset; `None` if the node has not loaded metadata.
         epoch: Option<i64>,
-        /// The levels without kraft.version.
+        /// The level of each feature except kraft.version.
         levels: &'a BTreeMap<String, i16>,
     },
     Formatted(FormattedDisk<'a>),
-    /// A process continued although this data was written but not durable.
+    /// A process continued before a write was synced. The text names the data, such as `quorum-state`.
     NotDurable(&'static str),
-    /// A snapshot was added since the process started.
+    /// The running process added a snapshot (a checkpoint file).
     Checkpoint {
-        /// End offset and epoch.
         id: OffsetAndEpoch,
         /// The offsets at which the release allows snapshots to end.
         alignment: SnapshotAlignment,
     },
     /// The content of a new snapshot.
     CheckpointContent {
-        /// End offset and epoch.
         id: OffsetAndEpoch,
-        /// The voter set, if there is one.
         voters: Option<&'a VotersRecord>,
         /// The metadata records up to the first unreadable one.
         records: &'a [VersionedRecord],
@@ -134,7 +128,7 @@ pub enum Observed<'a> {
     LogBegins(LogStartState),
     /// The metadata loader published an image.
     Image(ObservedImage<'a>),
-    /// The stable state of the controller changed.
+    /// The controller's metadata at its last stable offset (committed, and outside a transaction) changed.
     Stable(ObservedImage<'a>),
     /// A broker process has started on a known release.
     BrokerStarted {
@@ -143,6 +137,7 @@ pub enum Observed<'a> {
     },
     /// The metadata on which a broker acts have changed.
     BrokerImage(ObservedImage<'a>),
+    /// Raft invoked a listener's callbacks in a way that the `RaftClient.Listener` contract forbids.
     Contract(ContractViolation),
 }
 
@@ -167,7 +162,7 @@ pub struct Leadership {
     pub is_voter: bool,
 }
 
-/// The options of the storage tool, and the content that it wrote.
+/// The options of a `kafka-storage format` command, and the content that it wrote.
 #[derive(Clone, Copy, Debug)]
 pub struct FormattedDisk<'a> {
     /// The initial voters requested on the command line.
@@ -248,7 +243,7 @@ pub enum SnapshotContent {
     WithoutMetadataVersion,
 }
 
-/// The voters that a leader counts.
+/// The voter set from which a leader computes its majority.
 #[derive(Clone, Copy, Debug)]
 pub struct Voters<'a> {
     pub count: usize,
@@ -275,15 +270,15 @@ pub struct ObservedImage<'a> {
     pub rules: &'a Rules,
 }
 
-/// The result of one activation.
+/// The result of one activation, in which a controller becomes active and writes its first records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObservedActivation {
-    /// The epoch in which the controller became active.
     pub epoch: i32,
+    /// Where the controller read its bootstrap records.
     pub source: SourceKind,
-    /// The records that the node's disk and release prescribe. There are several alternatives if the disk is ambiguous.
+    /// The bootstrap records that the release should use on this disk; several alternatives if the disk is ambiguous.
     pub expected: Vec<ExpectedBootstrap>,
-    /// The records that the formatter wrote to this source on the node's disk; empty for a default.
+    /// The records that `kafka-storage format` wrote to `source`; empty if the controller used built-in defaults.
     pub formatted: Vec<VersionedRecord>,
     /// All records of the activation, in order.
     pub written: Vec<VersionedRecord>,

@@ -23,7 +23,7 @@ enum Position {
 }
 
 impl OneLineFormatter {
-    /// The visited fields on one line. Secrets are hidden, unless the caller requested them.
+    /// The visited fields on one line. The values of fields that were visited as [`Secrecy::Secret`] are redacted.
     pub fn finish(self) -> String {
         self.text
     }
@@ -35,7 +35,7 @@ impl OneLineFormatter {
         self.position = Position::AfterValue;
     }
 
-    fn value(&mut self, value: &dyn std::fmt::Display) {
+    fn write_value(&mut self, value: &dyn std::fmt::Display) {
         self.write_separator();
         let result = match self.secrecy {
             Secrecy::Public => write!(self.text, "{value}"),
@@ -87,27 +87,27 @@ impl Visitor for OneLineFormatter {
     }
 
     fn boolean(&mut self, value: bool) {
-        self.value(&value);
+        self.write_value(&value);
     }
 
     fn integer(&mut self, value: i64) {
-        self.value(&value);
+        self.write_value(&value);
     }
 
     fn float(&mut self, value: f64) {
-        self.value(&value);
+        self.write_value(&value);
     }
 
     fn string(&mut self, value: &str) {
-        self.value(&value);
+        self.write_value(&value);
     }
 
     fn bytes(&mut self, value: &[u8]) {
-        self.value(&format_args!("{} bytes", value.len()));
+        self.write_value(&format_args!("{} bytes", value.len()));
     }
 
     fn uuid(&mut self, value: Uuid) {
-        self.value(&value);
+        self.write_value(&value);
     }
 }
 

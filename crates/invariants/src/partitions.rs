@@ -10,9 +10,10 @@ use releases::replication::{LastKnownLeader, NewIncarnation};
 use super::{Breach, Checker, Context, Coverage, Observed};
 
 const NO_LEADER: i32 = -1;
+/// The `leader_recovery_state` after an unclean election.
 const RECOVERING: i8 = 1;
 
-/// Compares each image with the previous one, so that only changes by the simulated controllers are checked.
+/// Compares each metadata image with the previous one. A partition is checked only if it changed, or an ISR member was fenced.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Partitions {
     has_brokers: bool,
@@ -20,7 +21,7 @@ pub(super) struct Partitions {
     elects_fenced: bool,
     /// Whether the run has used a release in which a broker keeps its leaderships when it re-registers while unfenced.
     keeps_leaders: bool,
-    /// The brokers that re-registered while unfenced on such a release. They count as unfenced until they really are again.
+    /// The brokers that re-registered while unfenced on such a release. They are treated as unfenced until they are unfenced again.
     replaced_brokers: BTreeSet<i32>,
     /// The number of states that were accepted only because of `elects_fenced` or `keeps_leaders`.
     pub(super) tolerated_states: usize,
@@ -111,11 +112,11 @@ impl Partitions {
                 let is_tolerated = self.elects_fenced
                     && new.leader_recovery_state == RECOVERING
                     && new.isr == [new.leader];
-                let error = state_error(new, &unfenced_after);
+                let error = state_violation(new, &unfenced_after);
                 self.tolerated_states += usize::from(is_tolerated && error.is_some());
                 if let Some(reason) = error
                     .filter(|_| !is_tolerated)
-                    .or_else(|| change_error(old?, new))
+                    .or_else(|| change_violation(old?, new))
                 {
                     let partition = format!("{}-{}", topic.name(), new.partition_id);
                     return Err(Breach::PartitionState {
@@ -130,7 +131,7 @@ impl Partitions {
     }
 }
 
-fn state_error(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<&'static str> {
+fn state_violation(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<&'static str> {
     let (isr, leader) = (&partition.isr, partition.leader);
     Some(if isr.iter().any(|id| !partition.replicas.contains(id)) {
         "its ISR has a broker that is no replica"
@@ -154,7 +155,7 @@ fn state_error(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<
     })
 }
 
-fn change_error(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static str> {
+fn change_violation(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static str> {
     let is_elected = new.leader != old.leader && new.leader != NO_LEADER;
     // The end of a reassignment changes the ISR and the leader in one record.
     let mut candidates = old
@@ -162,7 +163,7 @@ fn change_error(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static
         .iter()
         .chain(old.eligible_leader_replicas.iter().flatten())
         .chain(&old.adding_replicas);
-    let is_one_change = new.partition_epoch == old.partition_epoch.wrapping_add(1);
+    let is_single_update = new.partition_epoch == old.partition_epoch.wrapping_add(1);
     Some(
         if new.leader_epoch < old.leader_epoch || new.partition_epoch < old.partition_epoch {
             "an epoch has decreased"
@@ -171,7 +172,7 @@ fn change_error(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static
         } else if new.leader != old.leader && new.leader_epoch == old.leader_epoch {
             "its leader has changed within a leader epoch"
         } else if is_elected
-            && is_one_change
+            && is_single_update
             && new.leader_recovery_state != RECOVERING
             && !candidates.any(|id| *id == new.leader)
         {
@@ -184,7 +185,7 @@ fn change_error(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static
 
 #[cfg(test)]
 mod tests {
-    use super::{PartitionRecord, change_error, state_error};
+    use super::{PartitionRecord, change_violation, state_violation};
 
     fn partition(
         leader: i32,
@@ -203,8 +204,9 @@ mod tests {
 
     #[test]
     fn each_invalid_partition_state_is_reported() {
-        let error =
-            |leader, isr: &[i32]| state_error(&partition(leader, isr, (0, 0)), &[1, 2, 4].into());
+        let error = |leader, isr: &[i32]| {
+            state_violation(&partition(leader, isr, (0, 0)), &[1, 2, 4].into())
+        };
         assert_eq!((error(1, &[1, 2]), error(-1, &[3])), (None, None));
         for (leader, isr, expected_text) in [
             (1, &[1, 4][..], "no replica"),
@@ -222,13 +224,13 @@ mod tests {
             eligible_leader_replicas: Some(vec![1]),
             ..partition(1, &[1], (0, 0))
         };
-        assert!(state_error(&both, &[1].into()).is_some());
+        assert!(state_violation(&both, &[1].into()).is_some());
     }
 
     #[test]
     fn each_invalid_partition_change_is_reported() {
         let error = |leader, isr: &[i32], epochs| {
-            change_error(
+            change_violation(
                 &partition(1, &[1, 2], (5, 7)),
                 &partition(leader, isr, epochs),
             )

@@ -22,12 +22,13 @@ pub(crate) struct PedanticChecks(BTreeMap<NodeId, Process>);
 
 #[derive(Clone, Debug, Default)]
 struct Process {
-    /// The time of the last event, and whether raft was spinning after it.
+    /// The time of the last event, and whether the raft thread was busy-polling after it.
     last_event: (Time, bool),
+    /// The time spent busy-polling minus the time spent waiting. It never drops below zero.
     excess_spin: Time,
     /// The last epoch whose leader sent this process an `EndQuorumEpoch` request.
     resigned_epoch: Option<i32>,
-    /// The image after the last event.
+    /// The metadata image after the last event.
     image: MetadataImage,
 }
 
@@ -102,14 +103,15 @@ impl Process {
             self.resigned_epoch = Some(epoch);
         }
         let position = |end: OffsetAndEpoch| (end.epoch, end.offset);
-        let is_eligible = request.candidate.is_none()
+        // `candidate` is `None` in a pre-vote.
+        let is_up_to_date_pre_vote = request.candidate.is_none()
             && position(request.candidate_log?) >= position(node.log_end()?);
         let result = if request.is_granted {
             Ok(())
         } else {
             Err(Breach::SlowHandover { epoch })
         };
-        (is_eligible && self.resigned_epoch == Some(epoch)).then_some(result)
+        (is_up_to_date_pre_vote && self.resigned_epoch == Some(epoch)).then_some(result)
     }
 
     /// Finds a newly added partition whose replication factor differs from that of partition 0, unless either has changed since.

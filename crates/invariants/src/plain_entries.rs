@@ -147,7 +147,7 @@ pub(crate) fn entries_of_image(image: &MetadataImage, visit: &mut Visitor<'_>) {
     }
 }
 
-/// Visits the entries that a record sets. Returns false if the record removes entries instead.
+/// Visits the entries that a record sets, if any. Returns `false` only if the record removes entries.
 pub(crate) fn entries_of_record(record: &MetadataRecord, visit: &mut Visitor<'_>) -> bool {
     match record {
         MetadataRecord::FeatureLevel(record) if record.name == KRAFT_VERSION => {}

@@ -16,8 +16,7 @@ use super::content::{CommittedBatch, batches_from};
 use super::plain_entries::{Key, entries_of_image, entries_of_record};
 
 /// Finalized features, controllers, brokers, topics, configs, SCRAM credentials and producer ids. For partitions, the map has only the
-/// partition ids. It does not contain quotas, access control entries and tokens.
-///
+/// partition ids. It does not contain quotas, ACLs or delegation tokens.
 /// Clones share structure, which makes it cheap to keep one state per record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PlainState {
@@ -60,7 +59,7 @@ impl PlainState {
         sum == Some(self.sum)
     }
 
-    /// The first entry in which an image differs from this state.
+    /// Describes the first entry in which `image` differs from this state; `None` if they match.
     pub(crate) fn image_difference(&self, image: &MetadataImage) -> Option<String> {
         let mut sum = 0_u64;
         entries_of_image(image, &mut |_, hash| sum = sum.wrapping_add(hash));
@@ -141,7 +140,7 @@ impl PlainState {
         self.remove(&removed.into_owned());
     }
 
-    /// The first entry in which `actual` differs from this state.
+    /// Describes the first entry in which `actual` differs from this state; `None` if they match.
     pub(crate) fn difference(&self, actual: &PlainState) -> Option<String> {
         if self.sum == actual.sum {
             return None;
@@ -165,13 +164,13 @@ impl PlainState {
     }
 }
 
-/// In a long imported log, only one state in this many is kept. The others are recomputed on demand.
+/// For a log imported from real files, only one state in this many is kept. The others are recomputed on demand.
 const STATE_INTERVAL: usize = 4096;
 
 /// The state at every offset of the committed log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PlainHistory {
-    /// The states, each with the offset of the record that led to it; `None` if it is not kept.
+    /// The states, each with the offset of the record that produced it. A state is `None` if it is recomputed on demand.
     states: Vec<(i64, Option<PlainState>)>,
     current: PlainState,
     pre_transaction: Option<PlainState>,
@@ -220,23 +219,22 @@ impl PlainHistory {
     /// The state with this index; index 0 is the state before all records.
     pub(super) fn state(&self, committed: &[CommittedBatch], index: usize) -> PlainState {
         let states = &self.states[..index];
-        let checkpoint = states
+        let last_kept = states
             .iter()
             .rev()
             .find_map(|(offset, state)| Some((*offset, state.clone()?)));
-        let (Some((checkpoint_offset, current)), Some((last, _))) = (checkpoint, states.last())
-        else {
+        let (Some((kept_offset, current)), Some((last, _))) = (last_kept, states.last()) else {
             return PlainState::default();
         };
         let mut history = PlainHistory {
             current,
             ..PlainHistory::default()
         };
-        let records = batches_from(committed, checkpoint_offset)
+        let records = batches_from(committed, kept_offset)
             .iter()
             .flat_map(CommittedBatch::with_offsets);
         for (offset, record) in records.take_while(|(offset, _)| offset <= last) {
-            if offset > checkpoint_offset {
+            if offset > kept_offset {
                 history.replay(&record.record);
             }
         }

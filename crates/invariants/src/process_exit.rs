@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 use crate::known_failures::Circumstance;
 use crate::violation::Violation;
 
-/// An exit or a refused start. Runs that are not strict record them too.
+/// A process exit that the scenario did not request, or a failed startup. Every run records these.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProcessExit {
-    /// The exit as a violation of EXIT-1. It is reported only in a strict run, and only without a justification.
+    /// The exit as a violation of EXIT-1 (no unexpected exits). Reported only if the run is `strict` and `justification` is `None`.
     pub violation: Violation,
     pub is_refused_start: bool,
     /// The fault that justifies the exit; `None` if the exit is unexpected.
     pub justification: Option<ExitJustification>,
-    /// The preconditions of known failures that held for this process when it exited.
+    /// The preconditions of known Kafka bugs that held for this process when it exited.
     pub circumstances: BTreeSet<Circumstance>,
 }
 

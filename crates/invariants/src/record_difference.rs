@@ -8,7 +8,8 @@ use releases::loader::ElrInSnapshot;
 
 use crate::one_line::OneLineFormatter;
 
-/// The first record that only one of the images has in its snapshot. The text begins with the type of the record.
+/// Describes the first record that only one image would write to a snapshot, starting with its type; `None` if there is none.
+/// `dialect` holds the release-specific rules for writing snapshots.
 pub(super) fn record_difference(
     expected: &MetadataImage,
     actual: &MetadataImage,
@@ -23,23 +24,23 @@ pub(super) fn record_difference(
         image.snapshot_records(version, &dialect).ok()
     };
     let [expected, actual] = [expected, actual].map(|image| records(image).unwrap_or_default());
-    let missing = first_absent(&expected, &actual);
-    Some(match (missing, first_absent(&actual, &expected)) {
+    let missing = describe_unmatched(&expected, &actual);
+    Some(match (missing, describe_unmatched(&actual, &expected)) {
         (Some(missing), Some(extra)) => format!("{missing} is missing, and the node has {extra}"),
         (Some(missing), None) => format!("{missing} is missing"),
         (None, extra) => format!("{} should not exist", extra?),
     })
 }
 
-fn first_absent(records: &[VersionedRecord], others: &[VersionedRecord]) -> Option<String> {
+fn describe_unmatched(records: &[VersionedRecord], others: &[VersionedRecord]) -> Option<String> {
     let key = |record: &VersionedRecord| format!("{record:?}");
     let others: BTreeSet<String> = others.iter().map(key).collect();
-    let absent = records
+    let unmatched = records
         .iter()
         .find(|record| !others.contains(&key(record)))?;
     let mut fields = OneLineFormatter::default();
-    absent.accept(&mut fields);
-    Some(format!("{} {}", absent.record.name(), fields.finish()))
+    unmatched.accept(&mut fields);
+    Some(format!("{} {}", unmatched.record.name(), fields.finish()))
 }
 
 #[cfg(test)]

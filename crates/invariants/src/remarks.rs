@@ -1,4 +1,4 @@
-//! [`Remarks`]: the results of a run's checks other than its violations.
+//! [`Remarks`]: the supplementary results of a run's checks, such as process exits and skipped checks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,18 +9,18 @@ use crate::known_failures::Circumstance;
 use crate::process_exit::ProcessExit;
 use crate::violation::Violation;
 
-/// Additional results of the checks. The run's hash does not cover them.
+/// The check results that are excluded from the run hash, the digest that identifies a deterministic run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Remarks {
     /// The violations, mostly process exits, that run hashes and version 1 scenarios ignore for backward compatibility.
     pub exits: Vec<Violation>,
-    /// The preconditions of known failures that held at any time. See also [`Self::circumstances_at`].
+    /// The preconditions of known Kafka bugs that held at any time. See also [`Self::circumstances_at`].
     pub circumstances: BTreeSet<Circumstance>,
     pub skipped: BTreeSet<Skip>,
-    /// For each violated invariant, the time of its latest new symptom.
+    /// For each violated invariant, the last time at which it was violated in a new way.
     pub last_symptom: BTreeMap<&'static str, Time>,
-    /// The ids of the invariants that made at least one comparison. A custom invariant counts once it has received an observation.
+    /// The ids of the invariants that made at least one comparison. A custom invariant is included after its first observation.
     pub checked: BTreeSet<&'static str>,
     /// Whether the [strict properties](crate::StrictProperty) were switched on.
     pub is_strict: bool,
@@ -36,16 +36,13 @@ impl Remarks {
     /// Returns the preconditions that held at time `at` for the cluster, and for the process that last exited with reason `exit`. If
     /// several processes exited simultaneously, only their common preconditions are included.
     pub fn circumstances_at(&self, at: Time, exit: Option<ExitReason>) -> BTreeSet<Circumstance> {
-        let exits = self.process_exits.iter().rev().filter(|earlier_exit| {
-            earlier_exit.violation.at <= at && earlier_exit.violation.breach.exit_reason() == exit
+        let exits = self.process_exits.iter().rev().filter(|recorded| {
+            recorded.violation.at <= at && recorded.violation.breach.exit_reason() == exit
         });
-        let last = exits
-            .clone()
-            .next()
-            .map(|earlier_exit| earlier_exit.violation.at);
+        let last = exits.clone().next().map(|recorded| recorded.violation.at);
         let mut circumstances = exits
-            .take_while(|earlier_exit| Some(earlier_exit.violation.at) == last)
-            .map(|earlier_exit| earlier_exit.circumstances.clone())
+            .take_while(|recorded| Some(recorded.violation.at) == last)
+            .map(|recorded| recorded.circumstances.clone())
             .reduce(|common, next| &common & &next)
             .unwrap_or_default();
         let current = self
@@ -56,12 +53,12 @@ impl Remarks {
         circumstances
     }
 
-    pub(crate) fn begin(&mut self, now: Time, circumstance: Circumstance) {
+    pub(crate) fn begin_period(&mut self, now: Time, circumstance: Circumstance) {
         self.circumstances.insert(circumstance);
         self.periods.entry(circumstance).or_insert((now, Time::MAX));
     }
 
-    pub(crate) fn end(&mut self, now: Time, circumstance: Circumstance) {
+    pub(crate) fn end_period(&mut self, now: Time, circumstance: Circumstance) {
         self.periods
             .entry(circumstance)
             .and_modify(|(_, to)| *to = now);
@@ -79,7 +76,6 @@ macro_rules! skips {
         }
 
         impl Skip {
-            /// All variants, in declaration order.
             pub const ALL: &[Skip] = &[$(Skip::$variant,)*];
 
             pub fn reason(self) -> &'static str {

@@ -11,13 +11,12 @@ use super::shared_batches::{CHUNK_BATCHES, SharedBatches};
 /// A batch in the log of a replica.
 #[derive(Clone, Debug)]
 pub struct StoredBatch {
-    /// The batch. It shares its bytes with the disk.
     pub batch: Batch,
     /// Digest of this batch and of all earlier ones in the log.
     pub prefix: u64,
 }
 
-/// A range of imported batches in the log of a replica.
+/// A range of batches in the log of a replica that was imported from a real segment file.
 #[derive(Clone)]
 pub(super) struct StoredRange {
     pub(super) batches: SharedBatches,
@@ -84,7 +83,7 @@ pub struct ReplicaLog {
     start: i64,
     /// The batches that were observed one by one.
     pub(super) entries: Vec<StoredBatch>,
-    /// The batches that were observed as shared ranges. Their offsets can interleave with `entries`.
+    /// The imported batches, which were observed a range at a time. Their offsets can interleave with `entries`.
     pub(super) ranges: Vec<StoredRange>,
     pub(super) high_watermark: Option<i64>,
     /// The end of the latest durable snapshot, or 0; `None` if no process has opened the log.
@@ -127,7 +126,7 @@ impl ReplicaLog {
         )
     }
 
-    /// An offset up to which this log is known to agree with `batches`, from `offset` on.
+    /// An offset up to which this log is known to agree with `batches`, from `offset` on; `None` if none is known.
     pub fn common_end(&self, batches: &SharedBatches, offset: i64) -> Option<i64> {
         self.range_at(offset)?.batches.common_end(batches, offset)
     }
@@ -140,8 +139,8 @@ impl ReplicaLog {
             .rev()
             .find(|entry| !is_ignored(&entry.batch));
         let end = last.map_or(self.start, |entry| entry.batch.next_offset());
-        let shared = self.ranges.iter().flat_map(|range| range.batches.batches());
-        let mut later = shared.rev().take_while(|batch| batch.next_offset() > end);
+        let imported = self.ranges.iter().flat_map(|range| range.batches.batches());
+        let mut later = imported.rev().take_while(|batch| batch.next_offset() > end);
         later
             .find(|batch| !is_ignored(batch))
             .map_or(end, Batch::next_offset)
@@ -161,12 +160,12 @@ impl ReplicaLog {
         let Some(range) = self.ranges.last() else {
             return self.entries.last();
         };
-        let shared = range.entry(range.batches.count() - 1);
+        let imported = range.entry(range.batches.count() - 1);
         let entry = self
             .entries
             .last()
-            .filter(|entry| entry.batch.base_offset() > shared.batch.base_offset());
-        entry.or(Some(shared))
+            .filter(|entry| entry.batch.base_offset() > imported.batch.base_offset());
+        entry.or(Some(imported))
     }
 
     pub fn high_watermark(&self) -> Option<i64> {

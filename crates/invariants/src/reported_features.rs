@@ -20,7 +20,7 @@ pub struct ReportedFeatures {
     before_transaction: Option<Levels>,
     /// Each change, with its offset and the levels after it.
     history: Vec<(i64, Levels)>,
-    /// Whether some metadata is unknown: the log does not begin at offset 0, or a node loaded records from elsewhere.
+    /// Whether some metadata is unknown: the log does not begin at offset 0, or a node loaded records that are in no log.
     is_incomplete: bool,
 }
 
@@ -41,6 +41,7 @@ impl Checker for ReportedFeatures {
                     self.replay(offset, &record.record);
                 }
             }
+            // A node reported its finalized features to a client. Their `epoch` is a log offset, or `None` before it has metadata.
             Observed::ToldFeatures { epoch, levels } if !self.is_incomplete => {
                 cx.coverage.mark();
                 return self.check_levels(epoch, levels);

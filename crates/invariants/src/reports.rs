@@ -1,5 +1,5 @@
-//! [`Reports`] collects and deduplicates the violations of a run. A violation is unhashed if run hashes omit it, which keeps the hashes
-//! of stored runs valid.
+//! [`Reports`] collects and deduplicates the violations of a run. The run hash identifies a deterministic run. To keep stored hashes
+//! valid, it omits some violations: these are called unhashed, and go to `remarks.exits` with the other supplementary results.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -23,11 +23,11 @@ pub(crate) struct Reports {
     pub(crate) violations: Vec<Violation>,
     pub(crate) remarks: Remarks,
     symptoms: BTreeSet<(&'static str, Symptom, Option<ExitReason>)>,
-    /// The nodes whose violations of EXIT-1, EXIT-2, DUR-3 and SNAP-6 are left out of run hashes, as in kraftsim 0.1.2.
+    /// The nodes whose violations are unhashed if a disk fault can cause them (see [`Skip::DiskFault`]).
     pub(crate) unhashed_nodes: BTreeSet<NodeId>,
 }
 
-/// State fingerprints use this output. It omits the remarks that do not affect the rest of a run, so that equal states compare equal.
+/// This output is hashed to detect equal simulation states, so it omits the fields that do not affect the rest of a run.
 impl fmt::Debug for Reports {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Reports")
@@ -82,7 +82,7 @@ impl Reports {
         !is_unhashed
     }
 
-    /// Records an exit without reporting it.
+    /// Adds an exit to `remarks.process_exits`. Only [`Self::report_exit`] turns it into a reported violation.
     pub(crate) fn record_exit(&mut self, at: Time, node: NodeId, exit: &Exit) {
         let breach = Breach::ProcessExits {
             reason: exit.reason,
@@ -97,7 +97,7 @@ impl Reports {
         });
     }
 
-    /// Reports the last recorded exit, and returns it if it belongs in the journal. To keep stored transcripts valid,
+    /// Reports the last recorded exit, and returns it if it belongs in the journal, the run's event log. To keep stored outputs valid,
     /// the journal has only the exit that the run hash covers, and the first unhashed exit for each reason.
     pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
         let (last, earlier) = self.remarks.process_exits.split_last()?;
@@ -136,10 +136,10 @@ impl Reports {
     }
 }
 
-/// Whether the run hashes of kraftsim 0.1.2 leave out such an exit.
+/// Whether run hashes omit such an exit.
 fn is_unhashed(exit: &Exit) -> bool {
     is_unhashed_exit(exit.reason, &exit.circumstances)
-        // Exits after election or content damage stay in the hash: on hashed nodes, only an ignored fsync causes such damage.
+        // Exits after `Election` or `Content` damage are hashed: outside `unhashed_nodes`, only an ignored fsync causes it.
         || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
         || exit.reason == ExitReason::BrokerRegistration
         || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)

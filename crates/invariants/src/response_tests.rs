@@ -12,7 +12,7 @@ use crate::admin_model::{Request, Response, Server};
 use crate::testing::{data, metadata_version, voters};
 use crate::{Invariants, Observation, Observed, Symptom};
 
-/// The invariants of a strict run on one node.
+/// Feeds observations to all invariants, including the strict ones. Its methods return the symptom of the first LIN-2 violation.
 struct Harness(Invariants);
 
 impl Harness {
@@ -73,17 +73,17 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
         harness.observe(1, Observed::HighWatermark(2 + written.len() as i64))
     };
     let (broker_override, removal) = (|| min_isr("7", Some("3")), || min_isr("7", None));
-    let cluster = |value| min_isr("", Some(value));
+    let cluster_default = |value| min_isr("", Some(value));
     assert_eq!(
-        check_upgrade(broker_override(), &[cluster("1"), removal()]),
+        check_upgrade(broker_override(), &[cluster_default("1"), removal()]),
         Ok(())
     );
-    assert_eq!(check_upgrade(cluster("2"), &[]), Ok(()));
+    assert_eq!(check_upgrade(cluster_default("2"), &[]), Ok(()));
     for (before, written) in [
-        (broker_override(), vec![cluster("1")]),
+        (broker_override(), vec![cluster_default("1")]),
         (broker_override(), vec![removal()]),
-        (broker_override(), vec![cluster("2"), removal()]),
-        (cluster("2"), vec![cluster("1")]),
+        (broker_override(), vec![cluster_default("2"), removal()]),
+        (cluster_default("2"), vec![cluster_default("1")]),
     ] {
         assert_eq!(check_upgrade(before, &written), Err(Symptom::ElrConfig));
     }
@@ -116,14 +116,14 @@ fn the_error_code_and_the_committed_state_must_both_match_the_model() {
         is_dry_run: false,
     };
     let written = |level| Some(data(2, 1, &[metadata_version(level)]));
-    let [granted, refused] = [Errors::NONE, Errors::INVALID_UPDATE_VERSION].map(Response::Code);
-    assert_eq!(check_response(&upgrade(31), written(31), &granted), Ok(()));
+    let [success, refused] = [Errors::NONE, Errors::INVALID_UPDATE_VERSION].map(Response::Code);
+    assert_eq!(check_response(&upgrade(31), written(31), &success), Ok(()));
     assert_eq!(check_response(&upgrade(29), None, &refused), Ok(()));
     for (level, concurrent_batch, response, expected) in [
         (31, None, &refused, Symptom::WrongResponse),
-        (99, written(99), &granted, Symptom::WrongResponse),
-        (31, None, &granted, Symptom::WrongResult),
-        (31, written(32), &granted, Symptom::UnrequestedChange),
+        (99, written(99), &success, Symptom::WrongResponse),
+        (31, None, &success, Symptom::WrongResult),
+        (31, written(32), &success, Symptom::UnrequestedChange),
     ] {
         assert_eq!(
             check_response(&upgrade(level), concurrent_batch, response),

@@ -6,8 +6,8 @@ use super::{Breach, Checker, Context, Observed};
 
 /// A change that was confirmed must be committed, and a change that was refused must never be committed.
 ///
-/// After an inconclusive response (`SaysNothing`), such as a timeout, the change may or may not be committed. A refused change may still
-/// be committed if another request asked for it too.
+/// After an inconclusive response, such as a timeout, the change may or may not be committed. A refused change may still
+/// be committed if another request contained the same change.
 #[derive(Clone, Debug, Default)]
 pub struct ResponsesMatchLog(pub(crate) History);
 
@@ -42,14 +42,14 @@ mod tests {
         ReplicaKey::new(NodeId(id), Uuid::ZERO)
     }
 
-    /// An administrator requests voter 3 and gets `answer`. The voter set is committed before or after the response.
-    fn add_voter(answer: AdminOutcome, committed_before: bool) -> Result<(), String> {
+    /// An administrator adds voter 3, and the response (`Answered`) has the outcome `answer`. Returns the first violation.
+    fn add_voter(answer: AdminOutcome, commits_before_response: bool) -> Result<(), String> {
         let mut harness = Harness::<ResponsesMatchLog>::default();
         harness.observe(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
         harness.observe(1, Observed::HighWatermark(1))?;
         harness.request(7, &AdminChange::AddVoter(key(3)));
         harness.observe(1, Observed::Appended(&voters(1, 1, &[1, 2, 3])))?;
-        if committed_before {
+        if commits_before_response {
             harness.observe(1, Observed::HighWatermark(2))?;
         }
         let number = 7;

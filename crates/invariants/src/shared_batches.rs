@@ -1,4 +1,4 @@
-//! [`SharedBatches`]: many batches of an imported segment, which are observed and compared as a whole.
+//! [`SharedBatches`]: a range of batches of a real segment file. Replicas share it, and checkers compare it as a whole.
 
 use std::fmt;
 use std::ops::{Deref, Range};
@@ -27,7 +27,7 @@ struct Summary {
     sums: Vec<u64>,
     without_no_ops: Vec<usize>,
     quorum_changes: Vec<usize>,
-    /// The batches that checkers must see individually; see [`SharedBatches::significant`].
+    /// The batches that are checked individually; see [`SharedBatches::significant`].
     significant: Vec<usize>,
     /// The records of the `significant` batches.
     decoded: Vec<OnceLock<CommittedBatch>>,
@@ -81,7 +81,7 @@ impl Summary {
                 summary.significant.push(index);
                 summary.decoded.push(OnceLock::new());
             }
-            if records.iter().any(changes_context) {
+            if records.iter().any(affects_later_checks) {
                 record_shapes.clear();
             }
         }
@@ -90,7 +90,7 @@ impl Summary {
 }
 
 /// Whether the checks of a no-op record or a partition change may have a different result after this record.
-fn changes_context(record: &VersionedRecord) -> bool {
+fn affects_later_checks(record: &VersionedRecord) -> bool {
     matches!(
         record.record,
         MetadataRecord::FeatureLevel(_)
@@ -185,7 +185,7 @@ impl SharedBatches {
         self.batches_in(&self.summary.quorum_changes, 0)
     }
 
-    /// The batches that checkers must see when the range is committed: the first, the last, and all but repeated routine batches.
+    /// The batches that are checked individually when the range is committed: the first, the last, and all but repeated routine batches.
     ///
     /// A routine batch has only no-op records and partition changes. It is omitted if an earlier batch had the same epoch, record types
     /// and versions, and no feature or transaction record lies between the two.

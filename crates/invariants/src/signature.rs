@@ -21,8 +21,8 @@ pub fn signature(violation: &Violation) -> String {
 }
 
 fn details(breach: &Breach) -> Vec<String> {
-    // A request that succeeds by mistake is identified by the check that it should have failed.
-    let response = |request: String, found: String, expected: String| {
+    // If a request wrongly succeeds, the expected error identifies the failure. In `Other…` variants, "other" means mismatched.
+    let response_details = |request: String, found: String, expected: String| {
         let expected = (found == Errors::NONE.to_string()).then_some(expected);
         [request, found].into_iter().chain(expected).collect()
     };
@@ -41,7 +41,7 @@ fn details(breach: &Breach) -> Vec<String> {
             request,
             found,
             expected,
-        } => response(
+        } => response_details(
             operation(request),
             found.to_string(),
             expected.first().map_or(String::new(), ToString::to_string),
@@ -50,7 +50,7 @@ fn details(breach: &Breach) -> Vec<String> {
             request,
             found,
             expected,
-        } => response(operation(request), error_code(found), error_code(expected)),
+        } => response_details(operation(request), error_code(found), error_code(expected)),
         Breach::WrongResult { request } => vec![operation(request)],
         Breach::OtherEffect {
             request,
@@ -109,6 +109,7 @@ fn error_code(response: &str) -> String {
     }
 }
 
+/// Reduces the description of a difference to its record types and [`DIFFERENCE_KEYWORDS`], joined by hyphens.
 fn difference_kind(difference: &str) -> String {
     // Skip record fields, which are in braces. A word in backquotes is the resource name of a config.
     let mut depth = 0;

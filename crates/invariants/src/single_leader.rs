@@ -12,6 +12,7 @@ use super::{Breach, Checker, Context, Observed};
 #[derive(Clone, Debug, Default)]
 pub struct SingleLeader {
     leaders: BTreeMap<i32, NodeId>,
+    /// The latest durable vote of each node: the epoch and the candidate.
     votes: BTreeMap<NodeId, (i32, NodeId)>,
 }
 

@@ -1,4 +1,4 @@
-/// An invariant that faults outside the supported fault model can violate. It is checked only in runs that declare `strict`.
+/// An invariant that is checked only if the scenario declares `strict`, because faults that Kafka does not tolerate can violate it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StrictProperty {
@@ -33,7 +33,7 @@ impl StrictProperty {
         Self::ALL.into_iter().chain([Self::RequestsAreValidated])
     }
 
-    /// The input that this check needs from a strict run.
+    /// Describes what a run must contain for this property to be exercised.
     pub(crate) const fn input(self) -> &'static str {
         match self {
             Self::MemoryMatchesLog => "a running process without a disk fault",
@@ -51,7 +51,7 @@ impl StrictProperty {
         }
     }
 
-    /// The id, the description and the source of the property.
+    /// The id, the rule in one sentence, and the KIPs or Kafka sources that state it.
     pub const fn definition(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::MemoryMatchesLog => (

@@ -1,5 +1,3 @@
-//! Builds metadata images for tests.
-
 use image::{Delta, Dialect, MetadataImage};
 use records::metadata::{FeatureLevelRecord, VersionedRecord};
 

@@ -64,14 +64,14 @@ pub(super) fn voters(offset: i64, epoch: i32, ids: &[i32]) -> Batch {
 
 /// Feeds observations to one checker, and maintains the logs that it reads.
 #[derive(Default)]
-pub(super) struct Harness<I> {
-    checker: I,
+pub(super) struct Harness<C> {
+    checker: C,
     coverage: Coverage,
     pub(super) logs: Logs,
 }
 
-impl<I: Checker> Harness<I> {
-    /// Sends an admin request to node 1.
+impl<C: Checker> Harness<C> {
+    /// Observes an admin request for `change` on node 1. `number` pairs it with its response.
     pub(super) fn request(&mut self, number: u32, change: &AdminChange) {
         let event = Observed::Asked {
             number,

@@ -1,4 +1,4 @@
-//! [`UnknownRecords`]: decides whether the replays of the log stay valid after a record of an unknown type.
+//! [`UnknownRecords`]: decides whether the replays of the log stay valid after a record type that only a custom Kafka build defines.
 
 use std::collections::BTreeSet;
 
@@ -33,8 +33,8 @@ pub(crate) fn skips(event: Observed<'_>) -> impl Iterator<Item = Skip> {
 pub(crate) struct UnknownRecords {
     /// The offsets of the records that no controller's image has covered yet, ascending.
     unconfirmed_offsets: Vec<i64>,
-    /// The nodes that have been the active controller. Only their images confirm a record, as simulated brokers also ignore unknown
-    /// records.
+    /// The nodes that have been the active controller. Only their images can confirm that a record changed no known metadata:
+    /// simulated brokers ignore unknown records, just as the replays do.
     controllers: BTreeSet<NodeId>,
 }
 

@@ -16,9 +16,9 @@ use super::{Breach, Checker, Context, Coverage, Observed};
 /// Checks record versions against metadata.version, voter sets against kraft.version, and request versions against the receiver.
 #[derive(Clone, Debug, Default)]
 pub struct VersionsAllowed {
-    /// The finalized level; 0 until it is known.
+    /// The finalized metadata.version; 0 until it is known.
     metadata_version: i16,
-    /// The level before the open transaction.
+    /// `metadata_version` before the open transaction, to restore on an abort.
     previous_version: Option<i16>,
     kraft_version: i16,
     /// The last committed level of each other feature.
@@ -124,7 +124,7 @@ impl VersionsAllowed {
             let max_record_version = |version| {
                 ReleaseLine::ALL
                     .into_iter()
-                    // The unstable levels of 3.7 and 3.8 had other meanings under the same numbers.
+                    // Skip the unstable levels of Kafka 3.7 and 3.8, whose numbers later releases reused with other meanings.
                     .filter(|line| {
                         *line >= ReleaseLine::V3_9
                             || version <= FeatureTable::for_line(*line).latest_production

@@ -17,7 +17,7 @@ pub struct Violation {
     pub node: Option<NodeId>,
     /// The kind of violation, with the observed values.
     pub breach: Breach,
-    /// The description that run hashes and transcripts contain. Its wording never changes; [`Self::message`] has the text for users.
+    /// The description of `breach` in frozen wording, because it is hashed and stored. [`Self::message`] has the text for users.
     pub what: String,
     /// The rule in one sentence.
     pub sentence: &'static str,

@@ -21,7 +21,7 @@ use crate::{MappedSlice, redact};
 pub(crate) struct Batches {
     indexes: BTreeMap<Bytes, usize>,
     list: Vec<InternedBatch>,
-    /// The size limits. `None` if the run loads no real files, because simulated data is small and needs no redaction.
+    /// The size limits. `None` if the run loads no files of real nodes, because simulated data is small and needs no redaction.
     budget: Option<Budget>,
     omissions: BTreeSet<Omission>,
 }

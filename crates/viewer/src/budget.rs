@@ -55,7 +55,7 @@ const MAX_IMPORTANCE: u8 = 3;
 
 fn importance(event: &JournalEvent) -> u8 {
     match event {
-        JournalEvent::Saw(_) => 0, // A network message or a disk operation.
+        JournalEvent::Saw(_message_or_disk_operation) => 0,
         JournalEvent::Callback(..) => 1,
         JournalEvent::Appended(_) | JournalEvent::HighWatermark(_) => 2,
         _ => MAX_IMPORTANCE,
@@ -88,14 +88,14 @@ mod tests {
                 .expect("it happens")
         };
         let events = [
-            find(|event| matches!(event, JournalEvent::Saw(_))),
+            find(|event| matches!(event, JournalEvent::Saw(_message_or_io))),
             find(|event| matches!(event, JournalEvent::Appended(_))),
             find(|event| matches!(event, JournalEvent::Active(..))),
         ];
-        let mask = |selected: Vec<usize>| events.map(|index| selected.contains(&index));
+        let kept = |selected: Vec<usize>| events.map(|index| selected.contains(&index));
         assert_eq!(select(journal.len(), &[]).len(), journal.len());
-        assert_eq!(mask(select(journal.len() - 1, &[])), [false, true, true]);
-        assert_eq!(mask(select(0, &[])), [false, false, true]);
-        assert_eq!(mask(select(0, &events[..1])), [true, false, true]);
+        assert_eq!(kept(select(journal.len() - 1, &[])), [false, true, true]);
+        assert_eq!(kept(select(0, &[])), [false, false, true]);
+        assert_eq!(kept(select(0, &events[..1])), [true, false, true]);
     }
 }

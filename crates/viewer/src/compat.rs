@@ -1,3 +1,3 @@
-//! The names of earlier releases. They keep working, and nothing else in this crate uses them.
+//! The names of earlier kraftsim releases. They keep working, and nothing else in this crate uses them.
 
 pub use crate::has_simulator as is_alive;

@@ -59,7 +59,6 @@ impl EventEncoder {
         event
     }
 
-    /// Returns the interned strings, in index order.
     pub(crate) fn into_names(self) -> Vec<String> {
         self.names
     }
@@ -79,8 +78,8 @@ const ATTRIBUTES_INDEX: usize = 5;
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 enum EventAttributes {
-    /// The offset that follows a loaded snapshot.
-    Next(i64),
+    #[serde(rename = "next")]
+    SnapshotEndOffset(i64),
     Exit(&'static str),
     Command(&'static str),
     Invariant(&'static str),
@@ -111,11 +110,13 @@ enum ActionAttributes {
     },
     Stop {
         nodes: Option<Vec<i32>>,
-        limit: u64,
+        #[serde(rename = "limit")]
+        timeout_micros: u64,
     },
     Kill {
         nodes: Option<Vec<i32>>,
     },
+    /// A change of the voter set or of a feature level.
     Reconfigure,
 }
 
@@ -128,7 +129,7 @@ fn attributes(entry: &JournalEntry) -> Option<EventAttributes> {
         (
             JournalEvent::Callback(_, Callback::LoadSnapshot(id) | Callback::LoadBootstrap(id)),
             _,
-        ) => EventAttributes::Next(id.offset),
+        ) => EventAttributes::SnapshotEndOffset(id.offset),
         (_, EventData::Activation(decision)) => EventAttributes::Activation {
             log_is_empty: decision.log_is_empty,
             aborted_transaction: decision.aborted_transaction,
@@ -166,7 +167,7 @@ fn parse_action(command: &str) -> Option<ActionAttributes> {
         },
         Action::Process(ProcessAction::Stop(nodes, timeout)) => ActionAttributes::Stop {
             nodes: node_ids(&nodes),
-            limit: timeout.unwrap_or(STOP_TIMEOUT).as_micros(),
+            timeout_micros: timeout.unwrap_or(STOP_TIMEOUT).as_micros(),
         },
         Action::Process(
             ProcessAction::Crash(nodes)
@@ -233,7 +234,7 @@ fn details<'a>(event: &'a JournalEvent, batches: &mut Batches) -> Details<'a> {
             ("callback", vec![text(listener.name()), callback])
         }
         Event::Answered { command, outcome } => ("answer", vec![text(command), text(outcome)]),
-        Event::Saw(event) => trace_details(event),
+        Event::Saw(message_or_io) => trace_details(message_or_io),
         Event::Violation(message) => ("violation", vec![text(message)]),
     }
 }

@@ -7,7 +7,7 @@
 //! ```
 //! let request = r#"{"text": "controllers 1\nformat 1\nstart 1\nrun 5s\n", "release": "4.4.0"}"#;
 //! let run: serde_json::Value = serde_json::from_str(&viewer::handle_request(request))?;
-//! assert_eq!(run["held"], true); // The run passed.
+//! assert_eq!(run["held"], true); // `held` means that the run passed.
 //! # Ok::<(), serde_json::Error>(())
 //! ```
 
@@ -107,7 +107,6 @@ pub fn has_simulator() -> bool {
 /// A scenario in a playground, which is an HTML page that runs its scenarios in the browser.
 #[derive(Clone, Debug, Serialize)]
 pub struct PlaygroundScenario {
-    /// The name of the scenario file.
     pub file: String,
     pub text: String,
 }
@@ -179,7 +178,7 @@ fn write_page<W: Write>(
     out.write_all(rest.as_bytes())
 }
 
-/// The data that a report loads before it opens a run: the summaries, the selectable releases and known bugs, and the tables.
+/// The data that a report loads before it opens a run: the summaries, the selectable Kafka releases and known bugs, and the tables.
 #[derive(Serialize)]
 struct PageIndex<'a, R> {
     runs: &'a [R],

@@ -80,6 +80,7 @@ struct Summary<'a> {
 #[derive(Serialize)]
 struct RunOptions<'a> {
     release: Option<&'a str>,
+    /// The known bugs to inject into the release; `without` lists those to remove.
     with: &'a [String],
     without: &'a [String],
 }
@@ -98,7 +99,7 @@ struct ViolationJson {
     expected: bool,
 }
 
-/// The journal indexes of the events that the report includes, in ascending order.
+/// The indexes in the journal (the run's event log) of the events that the report includes, in ascending order.
 struct Selection(Vec<usize>);
 
 impl Selection {
@@ -156,7 +157,8 @@ impl Serialize for ReportRun<'_> {
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
         write_nodes(&mut map, outcome)?;
-        let commands = zip(scenario.statements(), &outcome.began).zip(&outcome.printed);
+        let first_events = &outcome.began;
+        let commands = zip(scenario.statements(), first_events).zip(&outcome.printed);
         let commands = commands.map(|((statement, first_event), printed)| {
             let LineColumn { line, .. } =
                 LineColumn::from_offset(text, statement.command.span.start);
@@ -212,7 +214,7 @@ impl ReportRun<'_> {
             events.borrow_mut().encode(entry, &mut batches.borrow_mut())
         };
         map.serialize_entry("events", &MappedSlice(&selection.0, encode_event))?;
-        // Step numbers are delta-encoded to save space.
+        // An entry's step is the number of simulator events and actions so far. Steps are delta-encoded to save space.
         let previous = Cell::new(0);
         let indexes_with_step = &selection.0[..selection.count_before(outcome.steps.len())];
         let steps = MappedSlice(indexes_with_step, |index: &usize| {
@@ -240,7 +242,8 @@ impl ReportRun<'_> {
 /// Writes the ids of all nodes, of broker-only nodes, and of unobserved nodes: the peers of a node that `kraftsim live` runs.
 fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Result<(), M::Error> {
     let ids = |predicate: fn(&FinalNodeState) -> bool| -> Vec<i32> {
-        let states = outcome.left.iter().filter(|state| predicate(state));
+        let final_states = &outcome.left;
+        let states = final_states.iter().filter(|state| predicate(state));
         states.map(|state| state.node.0).collect()
     };
     map.serialize_entry("nodes", &ids(|_| true))?;
@@ -306,7 +309,7 @@ fn output_mismatches(
     mismatches.collect()
 }
 
-/// Whether the run passed. If the scenario has no expected output, only its expectations count.
+/// Whether the run passed. If the scenario lists no expected output (no transcript), its output is not compared.
 fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
     outcome.verdict() == Verdict::PASSED
         || (!scenario.has_transcript() && outcome.expectations_hold())

@@ -67,7 +67,7 @@ pub(crate) fn redact_file(path: &str, content: &Bytes) -> Option<Bytes> {
         FileKind::PartitionMetadata => keep_if(PartitionMetadata::parse(path, content).is_ok()),
         FileKind::MetaProperties => redact_meta_properties(content),
         FileKind::Unknown if path.bytes().all(|byte| byte.is_ascii_digit()) => {
-            redact_records(content)
+            redact_length_prefixed_records(content)
         }
         // Indexes and producer snapshots hold only numbers.
         FileKind::Index | FileKind::Producers if is_named_by_offset(path) => keep_if(true),
@@ -97,7 +97,7 @@ fn redact_batches(content: &Bytes) -> Option<Bytes> {
 }
 
 /// Redacts an input file of the scenario command `write`, which holds length-prefixed records. `None` if a record is unreadable.
-fn redact_records(mut content: &[u8]) -> Option<Bytes> {
+fn redact_length_prefixed_records(mut content: &[u8]) -> Option<Bytes> {
     let mut redacted = Vec::new();
     while !content.is_empty() {
         let (length, rest) = content.split_first_chunk()?;

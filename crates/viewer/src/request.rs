@@ -18,7 +18,7 @@ struct Request {
     #[serde(default)]
     file: String,
     text: String,
-    /// Replaces the releases of all processes in the scenario.
+    /// The Kafka release that all processes run, instead of those in the scenario.
     #[serde(default)]
     release: Option<String>,
     /// The Jira ids, such as `KAFKA-20839`, of known bugs to inject into the releases.

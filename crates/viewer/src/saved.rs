@@ -45,10 +45,11 @@ impl Download {
         embedding: Embedding,
         passed: bool,
     ) -> Self {
-        // The file normally gets the actual output as its expected output. A run that failed on a mismatch keeps its text, to fail again.
-        let keeps_output = (original.has_transcript() || !passed) && !outcome.mismatches.is_empty();
+        // `bless` stores the actual output as the expected output. A run that failed on a mismatch keeps its text, to fail again.
+        let keeps_expected_output =
+            (original.has_transcript() || !passed) && !outcome.mismatches.is_empty();
         let to_download = |scenario: &Scenario, text: &str, outcome: &ScenarioOutcome| {
-            Download::Text(if keeps_output {
+            Download::Text(if keeps_expected_output {
                 text.to_owned()
             } else {
                 migrate_to_current_version(scenario, text, outcome)
@@ -113,7 +114,7 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
         .map(|declaration| {
             ScenarioLine::Statement(Statement::new(Command::Declaration(declaration)))
         });
-    // Options apply after the declarations at the top.
+    // Insert them after the scenario's leading declarations, which options override.
     let mut end = 0;
     for (index, line) in lines.iter().enumerate() {
         if let ScenarioLine::Statement(statement) = line {
@@ -136,7 +137,7 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     Scenario { lines }
 }
 
-/// Options can make a `with` or `without` line redundant, which must not fail the run.
+/// Accepts any outcome for the `with` and `without` lines, which inject and remove known bugs: options can make them redundant.
 fn allow_redundant_bug_lines(lines: &mut [ScenarioLine]) {
     for line in lines {
         if let ScenarioLine::Statement(statement) = line

@@ -38,6 +38,7 @@ pub(crate) fn justification(exit: &Exit) -> Option<ExitJustification> {
     }
 }
 
+/// Whether this kind of damage to a node's files can explain the exit.
 fn can_cause(damage: Damage, exit: &Exit) -> bool {
     use Damage::{Content, Election, Identity, Imported, IoError, Rewound};
     let causes: &[Damage] = match exit.reason {
@@ -82,6 +83,7 @@ impl Checker for NoUnexpectedError {
         {
             cx.coverage.mark_if(node.is_active());
         }
+        // The controller has renounced leadership, although raft still leads the same epoch.
         if let Inspection::Event {
             node,
             previous_active_epoch: Some(epoch),

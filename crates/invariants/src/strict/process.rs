@@ -28,7 +28,7 @@ impl Checker for MemoryMatchesLog {
             let stored = stored_voters.to_vec();
             return Err(Breach::VotersNotStored { known, stored });
         }
-        let epoch_of = |offset| {
+        let offset_with_epoch = |offset| {
             Some((
                 offset,
                 cx.logs
@@ -41,7 +41,7 @@ impl Checker for MemoryMatchesLog {
         let mismatch = [start, end - 1]
             .into_iter()
             .filter(|offset| (start..end).contains(offset))
-            .filter_map(epoch_of)
+            .filter_map(offset_with_epoch)
             .find(|(offset, epoch)| node.cached_epoch_at(*offset) != Some(*epoch));
         mismatch.map_or(Ok(()), |(offset, epoch)| {
             Err(Breach::EpochsIncomplete { offset, epoch })
@@ -58,7 +58,7 @@ impl Checker for NoBusyLoop {
     #[inline]
     fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
         match *event {
-            // Every event counts as checked, although the event rate is inspected only when it is high.
+            // `EventRate` is sent only when the rate is high, so any event marks this invariant as exercised.
             Inspection::Event { .. } => {
                 cx.coverage.mark();
                 Ok(())

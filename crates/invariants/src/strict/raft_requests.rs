@@ -50,7 +50,7 @@ impl Checker for RequestsAreValidated {
         let Some(request) = node.handled_request() else {
             return Ok(());
         };
-        // A voter repeats a stored vote without looking at the logs again, and its own log may have grown since.
+        // A voter repeats a stored vote without comparing the logs again, and its own log may have grown since.
         let is_repeated =
             voted.is_some() && voted == request.candidate && request.epoch == Some(epoch);
         let log_end = cx

@@ -10,7 +10,7 @@ use crate::inspection::{Inspection, LogFiles, PERIOD};
 use crate::replica_log::ReplicaLog;
 use crate::{Breach, Checker, Context, Coverage, Observed};
 
-/// The number of inspection [`PERIOD`]s after which cleaning is overdue. Raft cleans its log once a minute.
+/// The number of inspection [`PERIOD`]s after which deleting an old snapshot is overdue. Raft applies retention once a minute.
 const MAX_CLEANING_PERIODS: u64 = 130;
 
 #[derive(Clone, Debug, Default)]
@@ -18,7 +18,7 @@ pub(crate) struct SnapshotsAreUsed(BTreeMap<NodeId, ReaderState>);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct ReaderState {
-    /// The time since which the disk has had a snapshot other than the zero checkpoint.
+    /// The time since which the disk has had a snapshot other than the bootstrap snapshot at offset 0.
     snapshot_since: Option<Time>,
     /// The time of the process's first event.
     started_at: Option<Time>,
@@ -82,7 +82,7 @@ pub(crate) struct SnapshotsContinue(BTreeMap<NodeId, WriterState>);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct WriterState {
-    /// The loader's offset one period ago.
+    /// The metadata loader's offset one inspection [`PERIOD`] ago.
     previous_offset: i64,
     /// The latest snapshot, the loader's offset when that snapshot was first seen, and the number of periods since then.
     since_snapshot: Option<(Option<OffsetAndEpoch>, i64, u64)>,
@@ -136,9 +136,8 @@ impl WriterState {
         let max_ms = settings.max_snapshot_interval_ms.unsigned_abs();
         let millis = periods * PERIOD.as_millis();
         let is_past_interval = max_ms > 0 && millis > 2 * max_ms;
-        if node.next_at(Thread::Snapshots) != Time::MAX
-            || (!is_past_interval && files.bytes <= 2 * max_bytes)
-        {
+        let is_snapshot_pending = node.next_at(Thread::Snapshots) != Time::MAX;
+        if is_snapshot_pending || (!is_past_interval && files.bytes <= 2 * max_bytes) {
             return Ok(());
         }
         let batch_at = |offset| log.batch_at(offset).map(|stored| &stored.batch);

@@ -2,7 +2,7 @@
 //!
 //! A rule is a behavior that differs between Kafka releases. It affected a run if varying the rule changes the run's hash.
 
-use engine::playback::{Options, trial};
+use engine::playback::{Options, trial as run_until_violation};
 use releases::{ActiveRule, Variation};
 
 use super::outcome::SeedOutcome;
@@ -14,7 +14,7 @@ impl SeedOutcome {
             return Vec::new();
         }
         let scenario = self.scenario();
-        // There is no hash if the run has more events than the original, or if a changed rule refuses its configuration.
+        // There is no hash if the run has more events than the original, or if a varied rule rejects its configuration.
         let hash = |varied: &[ActiveRule]| {
             let variation = Variation {
                 varied: varied.to_vec(),
@@ -25,8 +25,7 @@ impl SeedOutcome {
                 ..Options::default()
             };
             let mut load = |_: &str| Err("a seed loads no files".to_owned());
-            // `trial` runs the scenario until its first violation, for at most `self.events` events.
-            let result = trial(&scenario, &options, (None, self.events), &mut load);
+            let result = run_until_violation(&scenario, &options, (None, self.events), &mut load);
             result.ok().map(|result| result.run.hash())
         };
         let original_hash = if self.violations.is_empty() {

@@ -30,7 +30,7 @@ fn config(id: i32) -> NodeConfig {
 
 fn start_cluster(release: Release) -> Run {
     let mut world = World::new(1);
-    world.set_wire(Wire::On);
+    world.set_wire(Wire::On); // Encode and decode every message; `wire_faults` lists the failures.
     add_formatted_voters(&mut world, release, config);
     for id in VOTERS {
         world.start(NodeId(id));

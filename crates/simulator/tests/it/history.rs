@@ -1,4 +1,5 @@
 //! Tests that `History` reconstructs earlier states of a run. A stop is a point of the run whose state can be restored.
+//! The journal is the run's event log, and a stop's `entries` are the journal indexes that it added.
 
 use records::NodeId;
 use simulator::run::condition::Fact;
@@ -39,11 +40,11 @@ fn a_state_does_not_depend_on_where_its_replay_starts() {
     let sparse = history(SCENARIO);
     let dense = history(&SCENARIO.replace("run 5s\n", &"run 100ms\nheal\n".repeat(50)));
     assert_eq!(sparse.outcome().journal, dense.outcome().journal);
-    for (stop, expected) in sparse.stops().iter().enumerate() {
+    for (sparse_index, expected) in sparse.stops().iter().enumerate() {
         let mut stops = dense.stops().iter();
         let index = stops.position(|stop| stop.entries == expected.entries);
         let index = index.expect("the journals are the same");
-        let (state, dense_state) = (sparse.state(stop), dense.state(index));
+        let (state, dense_state) = (sparse.state(sparse_index), dense.state(index));
         assert_eq!(state.hash(), dense_state.hash(), "{expected:?}");
         // The events replayed since the cached state match the original run.
         let prefix = &sparse.outcome().journal[..expected.entries.end];

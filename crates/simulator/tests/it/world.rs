@@ -106,7 +106,7 @@ fn the_same_seed_gives_the_same_hash() {
     }
 }
 
-/// A debug build writes the file, and both debug and release builds are compared with it.
+/// The hashes must be the same in Cargo's debug and release profiles.
 #[test]
 fn hashes_match_the_golden_file() {
     let mut actual = String::new();
@@ -213,10 +213,10 @@ fn every_controller_writes_checkpoints_and_starts_from_them() {
         start_all(&mut run);
         run.run_for(Time::from_secs(20));
         for machine in run.world().machines() {
-            let (checkpoint_count, faults) = machine.node().unwrap().checkpoints();
+            let (checkpoint_count, errors) = machine.node().unwrap().checkpoints();
             assert!(
-                checkpoint_count > 1 && faults.is_empty(),
-                "{release}: {checkpoint_count} {faults:?}"
+                checkpoint_count > 1 && errors.is_empty(),
+                "{release}: {checkpoint_count} {errors:?}"
             );
         }
         for id in VOTERS {
