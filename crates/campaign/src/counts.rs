@@ -45,6 +45,7 @@ impl<K: Ord + Clone> Counts<K> {
         }
     }
 
+    /// The number of occurrences of this key.
     pub fn times(&self, key: &K) -> u64 {
         self.0.get(key).map_or(0, |count| count.times)
     }

@@ -81,6 +81,7 @@ impl CoverageFile {
         lines.collect::<Result<_, _>>().map(CoverageFile)
     }
 
+    /// Whether any run reached this coverage point.
     pub fn has(&self, point: &CoveragePoint) -> bool {
         let seeds = self.0.get(point);
         seeds.is_some_and(|seeds| *seeds > 0)

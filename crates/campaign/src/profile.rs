@@ -120,6 +120,7 @@ impl ProfileKind {
         ProfileKind::from_toml(name, &text)
     }
 
+    /// Parses the text of a profile file.
     pub fn from_toml(name: &str, text: &str) -> Result<Self, String> {
         Ok(ProfileKind::Recipe {
             name: name.to_owned(),

@@ -14,6 +14,7 @@ use crate::result::SeedResult;
 use crate::seeds::Seeds;
 use crate::summary::Summary;
 
+/// The reason why a runner stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]

@@ -11,6 +11,7 @@ pub struct RunsHash {
 }
 
 impl RunsHash {
+    /// Adds the hash of the next run.
     pub fn add(&mut self, hash: u64) {
         if self.run_count == 0 {
             self.first_hash = hash;

@@ -9,6 +9,7 @@ pub struct Seeds {
     pub to: u64,
 }
 
+/// An error from parsing a range of seeds.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ParseSeedsError {

@@ -17,6 +17,7 @@ pub trait Sources {
     fn variable(&self, name: &str) -> Option<String>;
 }
 
+/// A source without files and variables.
 pub struct NoSources;
 
 impl Sources for NoSources {

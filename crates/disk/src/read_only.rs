@@ -11,6 +11,7 @@ pub struct ReadOnlyDisk<D> {
 }
 
 impl<D: Disk> ReadOnlyDisk<D> {
+    /// Wraps `inner`, which is never modified.
     pub fn new(inner: D) -> ReadOnlyDisk<D> {
         ReadOnlyDisk { inner }
     }

@@ -63,6 +63,7 @@ pub fn read(path: &Path, max_bytes: u64) -> io::Result<Bytes> {
     Ok(bytes.into())
 }
 
+/// The error for a file that exceeds the maximum size.
 pub fn too_large(size: u64, max_bytes: u64) -> io::Error {
     io::Error::new(
         io::ErrorKind::FileTooLarge,

@@ -128,6 +128,7 @@ pub enum ClientRequest {
     Unavailable(String),
 }
 
+/// A request to a controller.
 #[derive(Clone, Debug)]
 pub enum ControllerOperation {
     Request(ControllerRequest),
@@ -162,6 +163,7 @@ pub struct DropFilter {
     pub data: Option<bool>,
 }
 
+/// Whether a message is a request or a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageSide {
     Request,

@@ -99,6 +99,7 @@ impl Drive {
         &self.observer
     }
 
+    /// Executes a command, and returns its response.
     pub fn execute(&mut self, command: DriveCommand) -> CommandResponse {
         let trace = match command {
             DriveCommand::State(_) => Trace::Off,

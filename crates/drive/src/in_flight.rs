@@ -16,6 +16,7 @@ pub(super) struct InFlight {
     pub in_reply_to: Option<u64>,
 }
 
+/// The content of a message.
 #[derive(Clone, Debug, PartialEq)]
 pub enum MessagePayload {
     Request(Request),

@@ -44,6 +44,7 @@ const BATCH_TOO_LARGE: &str = "org.apache.kafka.common.errors.RecordBatchTooLarg
 const KAFKA_EXCEPTION: &str = "org.apache.kafka.common.KafkaException";
 
 impl CommandRefusal {
+    /// Creates a refusal that is reported as an `IllegalArgumentException`.
     pub fn illegal_argument(text: impl Into<String>) -> Self {
         Self::with_exception(ILLEGAL_ARGUMENT, text.into())
     }

@@ -17,6 +17,7 @@ pub struct CommandResponse {
     pub sent: Vec<SentMessage>,
 }
 
+/// The result of a command.
 #[derive(Clone, Debug)]
 pub enum CommandResult {
     /// The command succeeded and returns no data.
@@ -57,6 +58,7 @@ pub enum CommandResult {
     },
 }
 
+/// A message that was sent.
 #[derive(Clone, Debug)]
 pub struct SentMessage {
     /// The summary of the message: its kind, sender and receiver.

@@ -40,6 +40,7 @@ impl NodeState {
     }
 }
 
+/// The purpose of a random number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RandomPurpose {
     /// Randomized timeouts of the Raft replica.
@@ -75,6 +76,7 @@ pub struct ReplicaState {
     pub controller: Option<ControllerState>,
 }
 
+/// The state of a quorum controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerState {
     pub active: bool,

@@ -84,6 +84,7 @@ pub(crate) fn header(batch: &Batch) -> BatchHeader {
     }
 }
 
+/// A batch with its records.
 pub fn batch(batch: &Batch, secrets: Secrets) -> Value {
     to_json(BatchJson {
         header: header(batch),
@@ -120,6 +121,7 @@ fn unreadable(error: impl std::fmt::Display) -> Value {
     })
 }
 
+/// A metadata record.
 pub fn record(record: &VersionedRecord, secrets: Secrets) -> Value {
     let secrets = match &record.record {
         MetadataRecord::Config(config)
@@ -153,6 +155,7 @@ pub fn control_record(record: &ControlRecord, secrets: Secrets) -> Value {
     })
 }
 
+/// A violated invariant.
 pub fn violation(violation: &Violation) -> Value {
     violation_json(violation, None)
 }

@@ -26,6 +26,7 @@ pub struct Loader {
 }
 
 impl Loader {
+    /// A loader for the scenario at this path.
     pub fn for_scenario(scenario: &Path) -> Self {
         let directory = folder_of(scenario).to_path_buf();
         Loader {

@@ -75,6 +75,7 @@ pub struct NewFolder {
     access: Access,
 }
 
+/// Why something was not written.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
     /// The name is not a safe relative path, for example because it is absolute or leaves the folder.
@@ -203,6 +204,7 @@ pub fn discard_partial_file(path: &Path, error: &io::Error) -> Diagnosis {
     write_error(path, error)
 }
 
+/// The error for a file that was not written.
 pub fn write_error(path: &Path, error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the file cannot be written: {error}")).at(path.display().to_string())
 }

@@ -17,6 +17,7 @@ use crate::replace::folder_of;
 
 const SUFFIX: &str = "scenario";
 
+/// The text of a scenario with its path.
 pub struct ScenarioText {
     pub path: PathBuf,
     /// The path for messages.

@@ -8,6 +8,7 @@ use storage_tool::{ValueSource, salt_text};
 #[doc(hidden)]
 pub use crate::compat::SystemDraws;
 
+/// The operating system's random numbers and clock.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SystemEntropy;
 

@@ -46,6 +46,7 @@ impl PartialEq for Dialect {
 }
 
 impl Dialect {
+    /// The dialect of a release.
     pub fn from_rules(rules: &Rules) -> Self {
         Dialect {
             features: rules.features,

@@ -188,6 +188,7 @@ impl Invariants {
         self.reports.remarks.skipped.insert(skip);
     }
 
+    /// Whether [`Self::skip`] has recorded `skip`.
     pub fn has_skipped(&self, skip: Skip) -> bool {
         self.reports.remarks.skipped.contains(&skip)
     }

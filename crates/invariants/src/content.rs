@@ -82,6 +82,7 @@ pub(crate) fn introducing_builds(record: &VersionedRecord) -> impl Iterator<Item
         .filter(move |build| build.record(kind.api_key(), record.version).is_some() || is_unknown())
 }
 
+/// Whether a record sets metadata.version.
 pub fn sets_metadata_version(record: &VersionedRecord) -> bool {
     record.record.metadata_version().is_some()
 }

@@ -53,6 +53,7 @@ impl Logs {
         &self.committed
     }
 
+    /// The committed batch that contains `offset`.
     pub fn committed_at(&self, offset: i64) -> Option<&Batch> {
         match batches_from(&self.committed, offset).first() {
             Some(next) if next.base_offset() <= offset => Some(next),

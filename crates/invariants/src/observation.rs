@@ -295,6 +295,7 @@ pub struct ExpectedBootstrap {
 }
 
 impl ExpectedBootstrap {
+    /// Expects these records from this source.
     pub fn new(source: SourceKind, records: Vec<VersionedRecord>) -> Self {
         ExpectedBootstrap { source, records }
     }

@@ -7,6 +7,7 @@ use determinism::Time;
 /// The maximum total size of the messages. When it is exceeded, the older half of the entries is dropped.
 const MAX_BYTES: usize = 64 << 20;
 
+/// One log message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LogEntry {

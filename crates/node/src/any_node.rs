@@ -11,6 +11,7 @@ use crate::{
     Sender, Termination, Thread,
 };
 
+/// A modelled process, or one that runs real Kafka classes.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum AnyNode {

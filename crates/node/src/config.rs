@@ -37,6 +37,7 @@ pub enum AddressMatch {
 }
 
 impl NodeConfig {
+    /// Derives the node's endpoints from its server configuration.
     pub fn new(server: ServerConfig) -> Self {
         // The simulated network routes by these addresses. Those in the controller registration depend on the release and can differ.
         let listeners = server
@@ -58,6 +59,7 @@ impl NodeConfig {
         }
     }
 
+    /// Sets which advertised addresses are reachable.
     #[must_use]
     pub fn with_advertised(self, advertised: AdvertisedRouting) -> Self {
         NodeConfig { advertised, ..self }

@@ -26,6 +26,7 @@ pub struct HandledRequest {
 }
 
 impl HandledRequest {
+    /// A request without an epoch, a receiver or a response.
     pub fn new(api: ApiKey) -> Self {
         HandledRequest {
             api,

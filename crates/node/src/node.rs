@@ -25,6 +25,7 @@ use crate::{
 /// How long a stopping leader waits until another leader is known (`4.4:raft/…/KafkaRaftClientDriver.java`).
 const SHUTDOWN_TIMEOUT_MS: i64 = 5_000;
 
+/// Whether a process is running or stopping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lifecycle {
     Running,

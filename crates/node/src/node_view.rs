@@ -24,6 +24,7 @@ pub enum NodeView<'a> {
     External(&'a ExternalNode),
 }
 
+/// The metadata loader of a process.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct LoaderView<'a> {

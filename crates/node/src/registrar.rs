@@ -7,6 +7,7 @@ use records::NodeId;
 
 use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
 
+/// The state of a controller's registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RegistrationState {
     /// No request is needed: the controller is registered, the metadata.version predates registrations, or no voter is known.

@@ -27,6 +27,7 @@ use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
 use crate::{Broker, ExitReason, Node, NodeConfig, NodeRng, exception};
 
+/// The input for starting a process.
 #[derive(Clone, Debug)]
 pub struct NodeStart {
     pub config: Arc<NodeConfig>,
@@ -343,6 +344,7 @@ fn log_config(settings: &MetadataLogSettings) -> LogConfig {
     }
 }
 
+/// The configuration of the quorum controller for this node.
 pub fn controller_config(config: &NodeConfig, listener: ListenerId) -> ControllerConfig {
     let server = config.server();
     let voters = server.quorum_voters.iter().map(|(id, _)| *id).collect();

@@ -37,6 +37,7 @@ pub struct Address {
 }
 
 impl Address {
+    /// Creates the address `host:port`.
     pub fn new(host: &str, port: u16) -> Self {
         Address {
             host: host.into(),

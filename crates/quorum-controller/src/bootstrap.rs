@@ -12,6 +12,7 @@ use releases::bootstrap::{DefaultSource, LegacyFileLevel};
 #[doc(hidden)]
 pub use crate::compat::BootstrapRefusal;
 
+/// The source of the bootstrap records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BootstrapSource {
     /// `bootstrap.checkpoint` at this path.
@@ -71,6 +72,7 @@ pub struct BootstrapMetadata {
     source: BootstrapSource,
 }
 
+/// Why the bootstrap records of a node are not valid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BootstrapError {
     /// No record contains a metadata.version.

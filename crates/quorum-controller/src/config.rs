@@ -26,6 +26,7 @@ pub enum BackgroundWork {
     Everything,
 }
 
+/// The settings of a quorum controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerConfig {
     pub node_id: NodeId,

@@ -36,6 +36,7 @@ impl<T, E> Default for EventQueue<T, E> {
 pub struct Rejected<E>(pub E);
 
 impl<T: Ord + Copy, E> EventQueue<T, E> {
+    /// Adds an event at the end.
     pub fn append(&mut self, now: Time, event: E) -> Result<(), Rejected<E>> {
         if self.closed {
             return Err(Rejected(event));
@@ -78,12 +79,14 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         self.deadlines.insert(tag, slot);
     }
 
+    /// Cancels a deferred event.
     pub fn cancel(&mut self, tag: T) {
         if let Some(deadline) = self.deadlines.remove(&tag) {
             self.deferred.remove(&deadline);
         }
     }
 
+    /// Whether there is a deferred event with this tag.
     pub fn is_scheduled(&self, tag: T) -> bool {
         self.deadlines.contains_key(&tag)
     }

@@ -62,6 +62,7 @@ pub struct OffsetControl<S> {
 }
 
 impl<S: Revert> OffsetControl<S> {
+    /// The offsets before any record was read.
     pub fn new(initial: S, failover_rule: TransactionAfterLeadership) -> Self {
         OffsetControl {
             timeline: Timeline::new(initial),

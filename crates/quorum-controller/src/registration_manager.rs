@@ -10,6 +10,7 @@ use releases::{Rules, Safeguard};
 
 use crate::request::{ControllerRegistration, ControllerResponse, Endpoint, RequestError};
 
+/// The data of a node for its registration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegistrationConfig {
     pub node_id: NodeId,

@@ -30,6 +30,7 @@ pub struct ControllerResult {
 }
 
 impl ControllerResult {
+    /// Records that must be in one append.
     pub fn atomic(records: Vec<VersionedRecord>) -> Self {
         ControllerResult {
             records,
@@ -45,6 +46,7 @@ impl ControllerResult {
         })
     }
 
+    /// Records that can be split into several appends.
     pub fn splittable(records: Vec<VersionedRecord>) -> Self {
         ControllerResult {
             records,

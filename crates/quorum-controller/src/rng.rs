@@ -14,6 +14,7 @@ pub struct ControllerRng {
     pub ids: IdSource,
 }
 
+/// The source of new ids.
 #[derive(Clone, Debug)]
 pub enum IdSource {
     /// Random ids from a seeded generator.

@@ -27,6 +27,7 @@ pub struct Timeline<S> {
     snapshots: BTreeMap<i64, Arc<S>>,
 }
 
+/// Errors of the in-memory snapshots.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TimelineError {
     /// A snapshot cannot be created before an existing one.

@@ -38,6 +38,7 @@ pub struct Corrupt {
 }
 
 impl Corrupt {
+    /// Creates an error for invalid bytes at `position`.
     pub fn invalid(
         file: &str,
         position: u64,

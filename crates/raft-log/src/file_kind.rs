@@ -47,6 +47,7 @@ impl FileKind {
         }
     }
 
+    /// The kind of the file with this name.
     pub fn from_name(name: &str) -> FileKind {
         match name {
             "bootstrap.checkpoint" => return FileKind::Legacy,

@@ -123,6 +123,7 @@ impl VoterSet {
         copy
     }
 
+    /// The voter with this id.
     pub fn voter(&self, id: NodeId) -> Option<&VoterNode> {
         self.voters.get(&id)
     }
@@ -139,10 +140,12 @@ impl VoterSet {
             .unwrap_or_default()
     }
 
+    /// Whether this replica is a voter.
     pub fn is_voter(&self, key: ReplicaKey) -> bool {
         self.voter(key.id).is_some_and(|voter| voter.is_voter(key))
     }
 
+    /// Whether this replica is the only voter.
     pub fn is_only_voter(&self, key: ReplicaKey) -> bool {
         self.voters.len() == 1 && self.is_voter(key)
     }

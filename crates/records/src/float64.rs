@@ -7,6 +7,7 @@ use std::fmt;
 pub struct Float64(u64);
 
 impl Float64 {
+    /// The number with these bits.
     pub const fn from_bits(bits: u64) -> Self {
         Self(bits)
     }

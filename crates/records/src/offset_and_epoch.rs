@@ -14,6 +14,7 @@ pub struct OffsetAndEpoch {
 }
 
 impl OffsetAndEpoch {
+    /// Pairs an offset with an epoch, without validation.
     pub const fn new(offset: i64, epoch: i32) -> Self {
         Self { offset, epoch }
     }

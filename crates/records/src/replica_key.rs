@@ -15,6 +15,7 @@ pub struct ReplicaKey {
 }
 
 impl ReplicaKey {
+    /// A replica without a directory id.
     pub const fn of_node(id: NodeId) -> Self {
         Self {
             id,

@@ -40,6 +40,7 @@ pub struct RunKey {
 }
 
 impl RunResults {
+    /// Groups rehearsals of the same plan.
     pub fn of(rehearsals: impl IntoIterator<Item = Rehearsal>) -> Self {
         let mut results = RunResults::default();
         for rehearsal in rehearsals {

@@ -29,6 +29,7 @@ pub struct Trial {
 }
 
 impl Trial {
+    /// Summarizes the runs of one plan.
     pub fn of(results: &RunResults) -> Self {
         let runs = || results.endings.iter().map(|group| &group.example.phases);
         let unhealthy = results.last_phases().flat_map(PhaseOutcome::unhealthy);

@@ -58,6 +58,7 @@ pub enum FeatureTableFormat {
 }
 
 impl ClientFormats {
+    /// The formats of `line`.
     pub fn of(line: ReleaseLine) -> ClientFormats {
         ClientFormats {
             highest_error_code: value_at(

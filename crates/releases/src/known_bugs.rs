@@ -127,6 +127,7 @@ impl Release {
 }
 
 impl Rules {
+    /// The rules of a release with its own known bugs.
     pub fn of(release: Release) -> Self {
         let bugs = KNOWN_BUGS
             .iter()

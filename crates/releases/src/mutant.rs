@@ -328,6 +328,7 @@ mutants! {
 pub struct Mutants(u128);
 
 impl Mutants {
+    /// Whether this mutant is injected.
     #[inline]
     pub fn has(self, mutant: Mutant) -> bool {
         self.0 & mutant.bit() != 0

@@ -63,6 +63,7 @@ pub enum Count {
 }
 
 impl Count {
+    /// Whether `actual` satisfies the requirement.
     pub const fn matches(self, actual: i64) -> bool {
         match self {
             Count::Exactly(bound) => actual == bound,

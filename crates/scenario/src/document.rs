@@ -200,6 +200,7 @@ impl Scenario {
     }
 }
 
+/// The statements in a list of lines.
 pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
     lines.iter().filter_map(|line| match line {
         ScenarioLine::Statement(statement) => Some(statement),

@@ -16,6 +16,7 @@ pub struct Problem {
 }
 
 impl Problem {
+    /// An error at this position, without a suggestion.
     pub fn new(span: Span, message: impl Into<String>) -> Self {
         Problem {
             span,
@@ -25,6 +26,7 @@ impl Problem {
         }
     }
 
+    /// Adds a suggestion to the error.
     #[must_use]
     pub fn with_suggestion(mut self, suggestion: impl Into<String>) -> Self {
         self.suggestion = Some(suggestion.into());
@@ -50,6 +52,7 @@ impl Problem {
         self
     }
 
+    /// Line and column in the parsed text.
     pub fn position(&self, text: &str) -> LineColumn {
         LineColumn::from_offset(text, self.span.start)
     }

@@ -12,10 +12,12 @@ pub struct Spanned<T> {
 }
 
 impl<T> Spanned<T> {
+    /// A value with the position at which it was read.
     pub const fn new(value: T, span: Span) -> Self {
         Spanned { value, span }
     }
 
+    /// A value without a position.
     pub const fn unspanned(value: T) -> Self {
         Spanned { value, span: 0..0 }
     }

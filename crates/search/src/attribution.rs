@@ -442,6 +442,7 @@ impl<'a> Attribution<'a> {
     }
 }
 
+/// Whether the failure also happens without the injected mutants.
 pub fn is_independent_of_mutants(simulation: &dyn Rerunnable, failure: &Failure) -> bool {
     let mutants = simulation.mutants();
     mutants.is_empty()

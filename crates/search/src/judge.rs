@@ -19,6 +19,7 @@ pub struct ScenarioInputs<'a> {
 }
 
 impl<'a> ScenarioInputs<'a> {
+    /// Bundles a scenario with its options and the files that it loads.
     pub fn new(scenario: &'a Scenario, options: &'a Options, files: &'a InputFiles) -> Self {
         ScenarioInputs {
             scenario,

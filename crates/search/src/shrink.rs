@@ -32,6 +32,7 @@ const EXTRA_TIME: Time = Time::from_secs(2);
 pub type FindFirst<'a> =
     dyn Fn(usize, &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> + Sync + 'a;
 
+/// Tries one candidate after the other.
 pub fn find_sequentially(count: usize, fails: &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> {
     (0..count).find(|at| fails(*at))
 }

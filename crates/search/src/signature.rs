@@ -16,6 +16,7 @@ impl Signature {
         Signature(KnownFailure::named(bug.id))
     }
 
+    /// Whether the bug can cause this failure.
     pub fn matches(&self, failure: &Failure) -> bool {
         self.0.is_some_and(|row| failure.matches_known(row))
     }

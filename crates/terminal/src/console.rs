@@ -3,6 +3,7 @@
 use std::ffi::OsStr;
 use std::io::Write;
 
+/// Whether escape codes can be printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Style {
     Plain,
@@ -46,6 +47,7 @@ pub struct Console<'a> {
 }
 
 impl<'a> Console<'a> {
+    /// Makes a console from two writers.
     pub fn new(out: &'a mut dyn Write, err: &'a mut dyn Write, style: Style) -> Self {
         Console {
             out,

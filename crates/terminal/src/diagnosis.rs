@@ -55,12 +55,14 @@ impl Diagnosis {
         self
     }
 
+    /// The expected value.
     #[must_use]
     pub fn expected(mut self, expected: impl Into<String>) -> Self {
         self.expected = Some(expected.into());
         self
     }
 
+    /// Adds an actual value.
     #[must_use]
     pub fn found(mut self, found: impl Into<String>) -> Self {
         self.found.push(found.into());
@@ -74,6 +76,7 @@ impl Diagnosis {
         self
     }
 
+    /// Sets a hint on how to fix the error.
     #[must_use]
     pub fn advice(mut self, advice: impl Into<String>) -> Self {
         self.advice = Some(advice.into());

@@ -18,6 +18,7 @@ pub enum Stream {
     Diagnostics,
 }
 
+/// A writer that escapes control characters and tolerates a closed pipe.
 pub struct Guard<'a> {
     inner: &'a mut dyn Write,
     stream: Stream,

@@ -21,6 +21,7 @@ pub struct Verdict {
 }
 
 impl Verdict {
+    /// Creates a verdict that has only a headline.
     pub fn new(status: Status, headline: impl Into<String>) -> Self {
         Verdict {
             status,

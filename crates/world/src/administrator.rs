@@ -18,6 +18,7 @@ pub enum AdminRequest {
     Controller(ControllerRequest),
 }
 
+/// The response to an administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminResponse {
     Raft(Response),

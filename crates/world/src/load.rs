@@ -29,6 +29,7 @@ pub struct LoadedNode {
     pub notes: Vec<String>,
 }
 
+/// The result of reading one configured directory.
 #[derive(Debug)]
 pub struct ScannedDirectory {
     /// The path in the configuration.

@@ -113,6 +113,7 @@ impl Link {
     }
 }
 
+/// The result of sending a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SendOutcome {
     /// The message arrives at this time.
@@ -137,6 +138,7 @@ pub struct Network {
     lost_kinds: BTreeSet<&'static str>,
 }
 
+/// The result of resolving the host name of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DnsResult {
     /// The name does not resolve to a listening address, so no connection is possible.
@@ -177,10 +179,12 @@ impl Network {
         })
     }
 
+    /// Opens or cuts one direction of a link.
     pub fn set_state(&mut self, direction: Direction, state: LinkState) {
         self.link(direction).state = state;
     }
 
+    /// The state of one direction of a link.
     pub fn state(&self, direction: Direction) -> LinkState {
         self.links
             .get(&direction)
@@ -224,10 +228,12 @@ impl Network {
         }
     }
 
+    /// Sets how many bytes one direction of a link transports in a second.
     pub fn set_bandwidth(&mut self, direction: Direction, bytes_per_second: u64) {
         self.link(direction).bytes_per_second = Some(bytes_per_second);
     }
 
+    /// Whether the direction has a bandwidth limit.
     pub fn is_limited(&self, direction: Direction) -> bool {
         self.bandwidth(direction).is_some()
     }
@@ -237,10 +243,12 @@ impl Network {
         self.links.get(&direction)?.bytes_per_second
     }
 
+    /// Sets the delay of one direction.
     pub fn set_delay(&mut self, direction: Direction, delay: Time) {
         self.link(direction).delay = delay;
     }
 
+    /// Adds a rule for losing or delaying messages.
     pub fn add_rule(&mut self, rule: MessageRule) {
         self.rules
             .push((rule, Statistics(self.has_applied.0.len())));
@@ -252,6 +260,7 @@ impl Network {
         &self.has_applied.0
     }
 
+    /// The counters of one direction.
     pub fn traffic(&self, direction: Direction) -> Traffic {
         self.links
             .get(&direction)
@@ -352,6 +361,7 @@ impl Network {
         &self.lost_kinds
     }
 
+    /// The delay of messages in this direction.
     pub fn delay(&self, direction: Direction) -> Time {
         self.links
             .get(&direction)

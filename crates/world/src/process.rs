@@ -169,6 +169,7 @@ impl World {
         );
     }
 
+    /// Resumes the process.
     pub fn resume(&mut self, id: NodeId) {
         let Some(index) = self.by_id.get(&id).copied() else {
             return;

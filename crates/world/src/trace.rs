@@ -44,6 +44,7 @@ pub struct TraceOptions {
 }
 
 impl TraceOptions {
+    /// The union of both selections.
     #[must_use]
     pub fn union(self, other: TraceOptions) -> TraceOptions {
         TraceOptions {

@@ -207,6 +207,7 @@ impl World {
         self.now
     }
 
+    /// The machine with this id; `None` if there is none.
     pub fn machine(&self, id: NodeId) -> Option<&Machine> {
         self.by_id
             .get(&id)

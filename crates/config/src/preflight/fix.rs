@@ -12,6 +12,7 @@ use super::security::{
 use super::{Cause, addresses};
 use crate::ServerConfig;
 
+/// The correction of a problem.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fix {
     /// These changes remove the cause.

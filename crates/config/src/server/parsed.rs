@@ -84,6 +84,7 @@ impl ServerConfig {
         ))
     }
 
+    /// Whether `process.roles` contains this role.
     pub fn has_role(&self, role: ProcessRole) -> bool {
         self.process_roles.contains(&role)
     }

@@ -1,5 +1,6 @@
 //! The values of `process.roles`.
 
+/// A role of a process in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ProcessRole {
     /// The process stores partitions.

@@ -8,6 +8,7 @@ pub struct ScheduleLines<R> {
 }
 
 impl<R: BufRead> ScheduleLines<R> {
+    /// Reads lines of at most `max_bytes` bytes.
     pub fn new(reader: R, max_bytes: usize) -> Self {
         ScheduleLines { reader, max_bytes }
     }

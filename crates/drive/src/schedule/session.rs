@@ -65,6 +65,7 @@ impl ScheduleSession {
         })
     }
 
+    /// Executes one command.
     pub fn execute(&mut self, command: &Value) -> Value {
         let name = command["cmd"].as_str().unwrap_or_default();
         match self.dispatch(name, command) {

@@ -5,6 +5,7 @@ use records::control::ControlRecord;
 
 use super::record::{control_record, record};
 
+/// One record of a batch, as text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordLine {
     pub offset: i64,

@@ -13,6 +13,7 @@ use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path};
 use scenario::is_secret;
 
+/// A field of a record, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordField {
     /// Name, such as `key length` or `voters[0].voterId`.

@@ -16,6 +16,7 @@ pub fn feature_level(name: &str, level: i16) -> String {
     }
 }
 
+/// Describes a metadata record.
 pub fn record(record: &VersionedRecord) -> String {
     visible(&describe(record)).into_owned()
 }
@@ -95,6 +96,7 @@ fn scram_mechanism(mechanism: i8) -> String {
     }
 }
 
+/// Describes a control record.
 pub fn control_record(record: &ControlRecord) -> String {
     match record {
         ControlRecord::LeaderChange(change) => {

@@ -18,6 +18,7 @@ pub struct Checks {
     violated: BTreeMap<&'static str, (Status, BTreeSet<Vec<&'static str>>)>,
 }
 
+/// The result of one invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CheckResult {

@@ -120,6 +120,7 @@ impl Judgement {
             && (!self.warnings.is_empty() || self.with_status(Status::Warning).next().is_some())
     }
 
+    /// The status of a violation under the current policy.
     pub fn status(&self, entry: &JudgedViolation) -> Status {
         let causes = entry.causes.as_deref().unwrap_or_default();
         match self
@@ -137,6 +138,7 @@ impl Judgement {
         }
     }
 
+    /// The violations and exits with this status.
     pub fn with_status(&self, status: Status) -> impl Iterator<Item = &JudgedViolation> {
         self.violations
             .iter()

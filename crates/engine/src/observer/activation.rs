@@ -31,6 +31,7 @@ pub struct ActivationRow {
     pub text: String,
 }
 
+/// The source of the bootstrap records.
 pub fn source(activation: &Activation) -> SourceKind {
     match &activation.source {
         None => SourceKind::None,

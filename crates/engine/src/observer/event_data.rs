@@ -8,6 +8,7 @@ use quorum_controller::ErrorCode;
 use raft::message::Errors;
 use releases::Release;
 
+/// The structured data behind the text of a journal entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum EventData {
@@ -26,6 +27,7 @@ pub enum EventData {
     Format,
 }
 
+/// What a command of a scenario does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CommandKind {
@@ -37,6 +39,7 @@ pub enum CommandKind {
     Other,
 }
 
+/// The error code of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct ResponseCode {

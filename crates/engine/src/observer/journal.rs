@@ -8,6 +8,7 @@ use world::TraceEvent;
 
 use super::event_data::EventData;
 
+/// An event with its time and its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JournalEntry {
     pub at: Time,
@@ -19,6 +20,7 @@ pub struct JournalEntry {
     pub exception: Option<&'static str>,
 }
 
+/// An event on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JournalEvent {
     /// A process started with this release.

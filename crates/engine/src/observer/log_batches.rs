@@ -106,6 +106,7 @@ impl LogBatches {
         self.parts.push((self.len(), part));
     }
 
+    /// Appends the batches of `later`.
     pub fn append(&mut self, later: LogBatches) {
         for (_, part) in later.parts {
             self.push(part);

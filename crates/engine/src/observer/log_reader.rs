@@ -12,6 +12,7 @@ use super::log_batches::{LogBatches, LogPart, read_parts};
 #[doc(hidden)]
 pub use crate::compat::LogContent;
 
+/// An incremental reader of a metadata log.
 #[derive(Clone, Debug, Default)]
 pub struct LogReader {
     /// An index of the batches read so far, with their end offsets and their end positions in the segments.

@@ -138,6 +138,7 @@ impl PendingChecks {
         self.0.violations(run).any(|(_, fails)| fails)
     }
 
+    /// Adds the state of the pending checks to a fingerprint.
     pub fn fingerprint(&self, run: &Run, into: &mut Fingerprint) {
         for never in &self.0.never {
             into.add(&(never.span.start, never.failure().is_some()));

@@ -30,6 +30,7 @@ impl TrialEnd {
         TrialEnd::Signature(violation.id, digest.value())
     }
 
+    /// Whether this violation ends the trial.
     pub fn matches(self, violation: &Violation) -> bool {
         match self {
             TrialEnd::AnyViolation => true,

@@ -201,6 +201,7 @@ impl Run {
         self.spec.change_rules(change);
     }
 
+    /// Adds a custom invariant, which is checked from now on.
     pub fn add_invariant(&mut self, invariant: impl CustomInvariant + 'static) {
         self.observer.add_invariant(invariant);
     }

@@ -120,6 +120,7 @@ impl Run {
         self.active_process().map(NodeView::id)
     }
 
+    /// Whether the configuration of a node has a role.
     pub fn has_role(&self, id: NodeId, role: ProcessRole) -> bool {
         self.machine(id)
             .is_some_and(|machine| machine.has_role(role))
@@ -141,6 +142,7 @@ impl Run {
         offsets.max().unwrap_or(0)
     }
 
+    /// Whether a node has a running process.
     pub fn is_up(&self, id: NodeId) -> bool {
         self.process(id).is_some()
     }

@@ -90,6 +90,7 @@ pub(crate) enum Echo {
     Verbatim,
 }
 
+/// The delays of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delays {
     Fixed,

@@ -23,6 +23,7 @@ const TEXT_FILES: [&str; 4] = [
     "partition.metadata",
 ];
 
+/// A file's display path and content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeFile {
     /// The path relative to the folder of the node's `server.properties`, or the full path for a file outside that folder.

@@ -48,6 +48,7 @@ impl Status {
     }
 }
 
+/// A difference between two files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Difference {
     /// Path of the field, such as `batches[2].records[0].data.featureLevel`.
@@ -56,6 +57,7 @@ pub struct Difference {
     pub right: Option<Value>,
 }
 
+/// The comparison of one file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FileDiff {
     /// Path of the file in the sources.
@@ -233,10 +235,12 @@ fn diff_values(at: &str, pair: Pair, printable: Pair, diff: &mut FileDiff) {
     }
 }
 
+/// Whether both sides were read completely.
 pub fn are_complete(left: &InspectReport, right: &InspectReport) -> bool {
     left.is_complete() && right.is_complete()
 }
 
+/// The comparison as JSON.
 pub fn document(left: &InspectReport, right: &InspectReport, files: &[FileDiff]) -> Value {
     #[derive(Serialize)]
     struct Document<'a> {
@@ -259,6 +263,7 @@ pub fn document(left: &InspectReport, right: &InspectReport, files: &[FileDiff])
     })
 }
 
+/// Prints the comparison as text.
 pub fn print(
     left: &InspectReport,
     right: &InspectReport,

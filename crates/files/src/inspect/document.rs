@@ -158,6 +158,7 @@ impl Serialize for FileDocument<'_> {
     }
 }
 
+/// The damage of a file.
 pub fn damage_json(file: &FileReport) -> Value {
     file.damage.iter().map(damage).collect()
 }
@@ -203,6 +204,7 @@ pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Val
     })
 }
 
+/// A batch of a file.
 pub fn batch_json(entry: &PositionedBatch, secrets: Secrets) -> Value {
     to_json(BatchJson {
         position: entry.position,

@@ -28,6 +28,7 @@ pub enum Content {
     None,
 }
 
+/// A batch with its position.
 #[derive(Clone, Debug)]
 pub struct PositionedBatch {
     /// Position of its first byte.

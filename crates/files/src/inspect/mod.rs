@@ -22,6 +22,7 @@ use raft_log::FileKind;
 pub use source::Source;
 use terminal::Diagnosis;
 
+/// The content of a source, file by file.
 #[derive(Clone, Debug)]
 pub struct InspectReport {
     pub source: Source,

@@ -19,6 +19,7 @@ use crate::limits::MAX_INSPECTED_ENTRIES;
 use crate::server_log::{self, is_server_log};
 use crate::topic_data::is_partition_name;
 
+/// The type of a source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SourceKind {
     Directory,

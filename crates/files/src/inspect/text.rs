@@ -28,6 +28,7 @@ pub enum Verbosity {
     Full,
 }
 
+/// Prints the report.
 pub fn print(
     report: &InspectReport,
     verbosity: Verbosity,

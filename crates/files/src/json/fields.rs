@@ -56,6 +56,7 @@ enum Frame {
 }
 
 impl Fields {
+    /// A visitor without any fields yet.
     pub fn new(secrets: Secrets) -> Self {
         Fields {
             secrets,
@@ -65,6 +66,7 @@ impl Fields {
         }
     }
 
+    /// Sets how byte strings are printed.
     #[must_use]
     pub fn with_bytes(self, bytes: ByteStrings) -> Self {
         Fields { bytes, ..self }

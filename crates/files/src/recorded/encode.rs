@@ -8,6 +8,7 @@ use records::metadata::RecordKind;
 use records::{FieldKind, FieldSchema, StructSchema, Uuid};
 use serde_json::Value;
 
+/// Why a JSON record cannot be encoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EncodeError {
     #[error("there is no record {0}")]

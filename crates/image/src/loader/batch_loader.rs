@@ -56,6 +56,7 @@ pub struct BatchLoader {
 }
 
 impl BatchLoader {
+    /// A loader with the empty image.
     pub fn new(rules: &Rules) -> Self {
         BatchLoader {
             record_seen_rule: rules.loader.record_seen,

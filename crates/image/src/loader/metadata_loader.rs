@@ -66,6 +66,7 @@ pub struct Loader {
 }
 
 impl Loader {
+    /// A loader that has not read anything.
     pub fn new(config: LoaderConfig, rules: &Rules) -> Self {
         Loader {
             config,

@@ -27,6 +27,7 @@ impl AclsImage {
         self.entries.values().map(AsRef::as_ref)
     }
 
+    /// Looks up an ACL by its id.
     pub fn get(&self, id: Uuid) -> Option<&AccessControlEntryRecord> {
         self.entries.get(&id).map(AsRef::as_ref)
     }

@@ -37,6 +37,7 @@ impl ScramImage {
         self.credentials.values().map(AsRef::as_ref)
     }
 
+    /// Whether the user has a credential for this mechanism.
     pub fn has(&self, mechanism: i8, user: &str) -> bool {
         self.credentials
             .contains_key(&(normalize_mechanism(mechanism), user.to_owned()))

@@ -65,10 +65,12 @@ fn topic_hash(name: &str, id: Uuid) -> u64 {
 }
 
 impl TopicsImage {
+    /// Looks up a topic by its name.
     pub fn by_name(&self, name: &str) -> Option<&TopicImage> {
         self.by_id(*self.by_name.get(name)?)
     }
 
+    /// Looks up a topic by its id.
     pub fn by_id(&self, id: Uuid) -> Option<&TopicImage> {
         self.by_id.get(&id).map(AsRef::as_ref)
     }

@@ -23,6 +23,7 @@ pub struct ControllerState {
 }
 
 impl ControllerState {
+    /// Creates a snapshot of the controller state at time `at`.
     pub fn new(at: Time, image: MetadataImage, next_offset: i64) -> Self {
         ControllerState {
             at,
@@ -44,6 +45,7 @@ pub struct Exchange<'a> {
 }
 
 impl<'a> Exchange<'a> {
+    /// Creates an exchange with a controller that runs with `config`.
     pub fn new(
         config: &'a config::ServerConfig,
         request: &'a ControllerRequest,

@@ -78,6 +78,7 @@ pub struct FormatCommand<'a> {
     pub first_directory: Uuid,
 }
 
+/// The command that starts a process.
 #[derive(Clone, Debug)]
 pub struct StartCommand<'a> {
     pub context: CommandContext,

@@ -68,6 +68,7 @@ impl ExternalNode {
         rules.release.runs_on_jars() && config.server().has_role(ProcessRole::Controller)
     }
 
+    /// Starts a process that runs real Kafka jars.
     pub fn start(
         start: NodeStart,
         now: Time,

@@ -5,6 +5,7 @@ use records::{NodeId, Uuid};
 
 use super::Endpoint;
 
+/// The registration data of a broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerRegistration {
     pub broker_id: NodeId,

@@ -58,6 +58,7 @@ pub struct AlterConfigs {
 }
 
 impl AlterConfigs {
+    /// A request that applies or only validates these changes.
     pub fn new(resources: Vec<(ConfigResource, Vec<ConfigChange>)>, execution: Execution) -> Self {
         Self {
             resources,
@@ -89,6 +90,7 @@ pub struct ConfigChange {
 }
 
 impl ConfigChange {
+    /// An operation on the key `name`.
     pub fn new(name: impl Into<String>, operation: ConfigOperation, value: Option<String>) -> Self {
         Self {
             name: name.into(),

@@ -21,6 +21,7 @@ pub struct AlterClientQuotas {
 }
 
 impl AlterClientQuotas {
+    /// A request that applies or only validates these changes.
     pub fn new(entries: Vec<(QuotaEntity, QuotaChanges)>, execution: Execution) -> Self {
         Self { entries, execution }
     }

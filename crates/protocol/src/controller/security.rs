@@ -55,6 +55,7 @@ pub struct AlterScramCredentials {
 }
 
 impl AlterScramCredentials {
+    /// A request that removes some credentials and sets others.
     pub fn new(deletions: Vec<(String, i8)>, upsertions: Vec<ScramUpsertion>) -> Self {
         Self {
             deletions,
@@ -77,6 +78,7 @@ pub struct ScramUpsertion {
 }
 
 impl ScramUpsertion {
+    /// The credential of a user for one mechanism.
     pub fn new(
         user: impl Into<String>,
         mechanism: i8,

@@ -5,6 +5,7 @@ use records::Uuid;
 use super::Execution;
 use crate::api_error::ApiError;
 
+/// The description of a new topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewTopic {
     pub name: String,
@@ -46,6 +47,7 @@ pub struct CreateTopics {
 }
 
 impl CreateTopics {
+    /// A request that creates or only validates these topics.
     pub fn new(topics: Vec<ConfiguredTopic>, execution: Execution) -> Self {
         Self { topics, execution }
     }
@@ -89,17 +91,20 @@ pub struct CreatePartitions {
 }
 
 impl CreatePartitions {
+    /// A request that creates or only validates these partitions.
     pub fn new(topics: Vec<NewPartitions>, execution: Execution) -> Self {
         Self { topics, execution }
     }
 }
 
+/// The result for a new topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreatedTopic {
     pub name: String,
     pub outcome: Result<TopicProperties, ApiError>,
 }
 
+/// The properties of a new topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicProperties {
     pub id: Uuid,
@@ -118,6 +123,7 @@ pub struct EffectiveConfig {
     pub source: ConfigSource,
 }
 
+/// The source of a configuration value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConfigSource {
     /// The configuration of the topic itself.
@@ -193,6 +199,7 @@ pub struct IsrChange {
     pub recovery_state: i8,
 }
 
+/// The result for one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionOutcome<T> {
     pub partition: i32,

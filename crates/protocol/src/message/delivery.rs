@@ -36,6 +36,7 @@ pub enum Inbound {
     },
 }
 
+/// A received request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InboundRequest {
     /// An opaque id that the network layer chooses. The response has the same token.

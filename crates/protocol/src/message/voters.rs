@@ -55,6 +55,7 @@ impl VoterChangeResponse {
         }
     }
 
+    /// A response with an explanation.
     pub fn with_message(error_code: Errors, message: String) -> Self {
         VoterChangeResponse {
             error_code,

@@ -68,6 +68,7 @@ impl FrameLimit {
     }
 }
 
+/// The header of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestHeader {
     pub api: Api,
@@ -79,6 +80,7 @@ pub struct RequestHeader {
     pub unknown_tagged_fields: TaggedFields,
 }
 
+/// The header of a response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResponseHeader {
     pub correlation_id: i32,

@@ -115,6 +115,7 @@ impl Controller {
         }
     }
 
+    /// Replaces the random number generator.
     #[must_use]
     pub fn with_rng(mut self, rng: ControllerRng) -> Self {
         self.rng = rng;

@@ -23,6 +23,7 @@ pub struct Checkpoint {
 }
 
 impl Checkpoint {
+    /// The file with this name, id and content.
     pub fn new(name: &str, id: OffsetAndEpoch, bytes: Bytes) -> Checkpoint {
         Checkpoint {
             name: name.to_owned(),

@@ -13,6 +13,7 @@ use super::Replica;
 use crate::partition_state::is_reconfig_supported;
 use crate::{VoterSet, control_batch};
 
+/// Why a checkpoint cannot be created.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CreateSnapshotError {
     /// The snapshot id (end offset and epoch) does not match the committed log.

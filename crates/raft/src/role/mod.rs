@@ -30,6 +30,7 @@ pub(crate) use replica_state::ReplicaState;
 pub(crate) use resigned::Resigned;
 pub(crate) use unattached::Unattached;
 
+/// The name of a replica's role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Role {
     /// The replica knows no leader, or not its endpoints. It may have voted.

@@ -63,6 +63,7 @@ pub struct VersionRange {
 }
 
 impl VersionRange {
+    /// Whether `level` is in the range, ends included.
     pub fn contains(self, level: i16) -> bool {
         (self.min..=self.max).contains(&level)
     }
@@ -78,6 +79,7 @@ impl Feature {
         self.levels.first().map_or(0, |level| level.level)
     }
 
+    /// The level with this number.
     pub fn level(&self, level: i16) -> Option<&FeatureLevel> {
         self.levels
             .iter()

@@ -14,6 +14,7 @@ use super::{
 };
 
 impl FeatureTable {
+    /// The features of this line's releases.
     pub fn for_line(line: ReleaseLine) -> &'static FeatureTable {
         [&V3_7, &V3_8, &V3_9, &V4_0, &V4_1, &V4_2, &V4_3, &V4_4][line as usize]
     }

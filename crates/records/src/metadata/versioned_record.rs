@@ -47,6 +47,7 @@ pub struct VersionedRecord {
 }
 
 impl VersionedRecord {
+    /// Combines a record with the version in which it is written.
     pub fn new(version: i16, record: impl Into<MetadataRecord>) -> Self {
         Self {
             version,

@@ -107,6 +107,7 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// The next `len` bytes.
     #[inline]
     pub fn take(&mut self, path: &Path<'_>, len: u64) -> Result<&'a [u8], DecodeError> {
         self.ensure_remaining(path, len)?;
@@ -124,6 +125,7 @@ impl<'a> Reader<'a> {
         })
     }
 
+    /// The next `N` bytes.
     #[inline]
     pub fn array<const N: usize>(&mut self, path: &Path<'_>) -> Result<[u8; N], DecodeError> {
         let bytes = self.take(path, N as u64)?;

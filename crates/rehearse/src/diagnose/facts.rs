@@ -46,12 +46,14 @@ pub struct NodeFacts {
     pub(super) batches: LogBatches,
 }
 
+/// A location on a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FileLocation {
     pub file: String,
     pub at: Position,
 }
 
+/// A location in a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Position {
     #[default]
@@ -80,10 +82,12 @@ impl std::fmt::Display for FileLocation {
 }
 
 impl NodeFacts {
+    /// Reads a machine's disk.
     pub fn of(machine: &Machine) -> Self {
         Self::read(machine.config(), machine.disk())
     }
 
+    /// Reads the disk of a node before its start.
     pub fn of_planned(node: &PlannedNode) -> Self {
         Self::read(&node.config, &node.disk)
     }

@@ -185,6 +185,7 @@ impl RecoveryProcedure {
         self
     }
 
+    /// Returns `plan` with this procedure applied.
     pub fn applied_to(&self, plan: &Plan) -> Plan {
         let mut plan = plan.clone();
         let created = self.created.iter();

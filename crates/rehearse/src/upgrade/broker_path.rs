@@ -21,6 +21,7 @@ pub struct BrokerPath {
 }
 
 impl BrokerPath {
+    /// Combines the controllers' path with a broker topology.
     pub fn new(path: Path, topology: Topology) -> Self {
         BrokerPath { path, topology }
     }

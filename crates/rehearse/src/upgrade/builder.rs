@@ -98,6 +98,7 @@ impl PathBuilder {
         self
     }
 
+    /// Whether the voters are static or dynamic.
     pub fn quorum(mut self, quorum: QuorumKind) -> Self {
         self.path.quorum = quorum;
         self
@@ -136,6 +137,7 @@ impl PathBuilder {
         self.upgrade_feature(METADATA_VERSION, level)
     }
 
+    /// Adds a step that raises a feature to a level.
     pub fn upgrade_feature(self, feature: &str, level: i16) -> Self {
         let (feature, change) = (feature.to_owned(), UpgradeType::Upgrade);
         self.step(Step::UpdateFeature {

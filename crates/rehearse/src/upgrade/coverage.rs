@@ -48,12 +48,14 @@ fn crash_name(operation: Operation, file: &str) -> String {
 pub struct Coverage(BTreeMap<Transition, u64>);
 
 impl Coverage {
+    /// Counts the transitions of one more path.
     pub fn add(&mut self, outcome: &Outcome) {
         for transition in outcome.transitions() {
             *self.0.entry(transition).or_default() += 1;
         }
     }
 
+    /// Adds the counts of `other`.
     pub fn merge(&mut self, other: Coverage) {
         for (transition, count) in other.0 {
             *self.0.entry(transition).or_default() += count;

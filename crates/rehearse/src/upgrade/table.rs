@@ -23,6 +23,7 @@ impl Table {
         cells.map(|((operation, kind), count)| (*operation, *kind, *count))
     }
 
+    /// Adds the counts of `other`.
     pub fn merge(&mut self, other: Table) {
         for (cell, count) in other.0 {
             *self.0.entry(cell).or_default() += count;

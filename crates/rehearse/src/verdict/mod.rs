@@ -181,6 +181,7 @@ impl<'a> Verdict<'a> {
             .map_or(Status::Passed, |problem| problem.kind.status())
     }
 
+    /// Whether the kind of any problem satisfies a predicate.
     pub fn has(&self, is_selected: impl Fn(&ProblemKind) -> bool) -> bool {
         self.problems
             .iter()

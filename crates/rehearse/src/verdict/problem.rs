@@ -33,6 +33,7 @@ pub struct Problem {
     pub runs: Option<usize>,
 }
 
+/// The category of a [`Problem`], with its details.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum ProblemKind {
@@ -338,6 +339,7 @@ fn early_exit_headline(node: NodeId, exit: &EarlyExit) -> String {
 }
 
 impl Problem {
+    /// The problem in a few words.
     pub fn headline(&self, results: &RunResults) -> String {
         use ProblemKind as Kind;
         let in_runs = self.runs.map(|runs| text::frequency(runs, results));

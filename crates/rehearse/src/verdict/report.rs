@@ -9,6 +9,7 @@ use super::{ProblemKind, Status, Verdict};
 use crate::inventory::{LogStatus, ObligationScope, Uncertainty};
 use crate::{Entity, MessageLoss, MessageState, Messages};
 
+/// The serializable form of a [`Verdict`].
 #[derive(Clone, Debug, Serialize)]
 pub struct VerdictReport {
     status: Status,

@@ -36,10 +36,12 @@ impl Nodes {
         Nodes(vec![Spanned::unspanned(NodeSelector::All)])
     }
 
+    /// A single node.
     pub fn single(id: NodeId) -> Self {
         Nodes(vec![Spanned::unspanned(NodeSelector::Number(id))])
     }
 
+    /// Selects the nodes with the given ids.
     pub fn from_ids(ids: impl IntoIterator<Item = NodeId>) -> Self {
         let numbers = ids.into_iter().map(NodeSelector::Number);
         Nodes(numbers.map(Spanned::unspanned).collect())

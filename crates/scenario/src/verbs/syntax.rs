@@ -8,6 +8,7 @@ use super::inspection::Inspection;
 use crate::action::{Declaration, Nodes};
 use crate::{Action, Condition, Spanned};
 
+/// One command of the language.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
     /// Configures the simulated cluster.
@@ -74,6 +75,7 @@ pub enum ScenarioLine {
     Statement(Statement),
 }
 
+/// A command with its comment and its expected output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
     pub command: Spanned<Command>,
@@ -85,6 +87,7 @@ pub struct Statement {
     pub demand: Spanned<ExpectedOutcome>,
 }
 
+/// The expected outcome of a statement's command.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ExpectedOutcome {

@@ -65,6 +65,7 @@ impl Cluster {
         ids
     }
 
+    /// The machine of a node, which must be in the cluster.
     pub fn machine(&self, id: NodeId) -> &Machine {
         let machine = self.run.world().machine(id);
         machine.expect("every node of the cluster has a machine")
@@ -121,6 +122,7 @@ impl Cluster {
         self.director.record(Command::Judging(command));
     }
 
+    /// Advances time, and records that in the script.
     pub fn run_for(&mut self, duration: Time) {
         self.advance(self.run.now() + duration, |_| false);
         self.director.record(Timing::RunFor(duration).into());

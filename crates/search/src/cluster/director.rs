@@ -108,6 +108,7 @@ impl Director {
         self.tasks.insert((at, self.task_sequence), task);
     }
 
+    /// Plans an action.
     pub fn act_at(&mut self, at: Time, action: impl Into<Action>) {
         self.schedule(at, Task::Act(action.into()));
     }
@@ -119,10 +120,12 @@ impl Director {
         }
     }
 
+    /// Prevents the supervisor from starting this node.
     pub fn disable_restart(&mut self, id: NodeId) {
         self.restart_disabled.insert(id);
     }
 
+    /// Sets the release for the next process of a node.
     pub fn set_next_release(&mut self, id: NodeId, release: Release) {
         self.nodes.insert(id, release);
     }

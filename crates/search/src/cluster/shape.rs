@@ -199,6 +199,7 @@ impl ClusterShape {
         }
     }
 
+    /// Adds or removes known bugs in every release.
     #[must_use]
     pub fn with_bug_overrides(self, bugs: BugOverrides) -> Self {
         ClusterShape { bugs, ..self }
@@ -230,6 +231,7 @@ impl ClusterShape {
         self.nodes.iter().map(|(id, rules)| (*id, rules.release))
     }
 
+    /// Adds a controller that is not a voter.
     #[must_use]
     pub fn with_observer(mut self, rules: Rules) -> Self {
         let id = NodeId(self.nodes.len() as i32 + 1);

@@ -27,6 +27,7 @@ const FIRST_START_VOTER_COUNTS: &[u64] = &[1, 2, 3, 3, 3, 4, 5];
 const MEMBERSHIP_VOTER_COUNTS: &[u64] = &[3, 4, 5];
 const BROKER_VOTER_COUNTS: &[u64] = &[1, 3, 3];
 
+/// The selected situation does not support this number of voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("situation {} does not support {voters} voters; it needs {}", situation.name(), situation.voters())]
 pub struct ImpossibleSelection {

@@ -76,6 +76,7 @@ impl fmt::Display for Profile {
     }
 }
 
+/// The error for a name that is not a built-in profile.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "unknown profile `{0}`: there are bootstrap, quorum, membership, brokers, combined, setup, admin, storage, metadata, voters, directories and limits"

@@ -44,6 +44,7 @@ pub struct Recipe {
     pub faults: BTreeMap<String, u32>,
 }
 
+/// Why a recipe is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RecipeError {
     #[error(transparent)]

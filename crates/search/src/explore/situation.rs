@@ -120,6 +120,7 @@ impl Situation {
         }
     }
 
+    /// Whether the situation supports this number of voters.
     pub fn supports_voters(self, voters: u64) -> bool {
         self.row().supported_sizes.contains(&voters)
     }
@@ -141,6 +142,7 @@ impl fmt::Display for Situation {
     }
 }
 
+/// The error for a name that is not a situation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("unknown situation `{found}`: perhaps {nearest}; there are {}", Situation::ALL.map(Situation::name).join(", "))]
 pub struct UnknownSituation {

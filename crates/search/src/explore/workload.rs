@@ -34,6 +34,7 @@ pub struct RunMetrics {
 }
 
 impl RunMetrics {
+    /// The measurements of one seed.
     pub fn of(outcome: &SeedOutcome) -> Self {
         RunMetrics {
             events: outcome.events,

@@ -60,11 +60,13 @@ impl FeatureLevel {
 }
 
 impl UpgradePathBuilder {
+    /// Sets [`UpgradePath::seed`].
     pub fn seed(mut self, seed: u64) -> Self {
         self.path.seed = seed;
         self
     }
 
+    /// Sets the number of voters.
     pub fn voters(mut self, voters: usize) -> Self {
         self.path.setup.voters = voters;
         self
@@ -76,6 +78,7 @@ impl UpgradePathBuilder {
         self
     }
 
+    /// Gives the cluster brokers.
     pub fn brokers(mut self, brokers: Brokers) -> Self {
         self.path.setup.brokers = brokers;
         self
@@ -100,6 +103,7 @@ impl UpgradePathBuilder {
         })
     }
 
+    /// Adds any step.
     pub fn step(mut self, step: Step) -> Self {
         self.path.push(step);
         self
@@ -117,6 +121,7 @@ impl UpgradePathBuilder {
         })
     }
 
+    /// Adds a downgrade of a feature.
     pub fn downgrade(self, feature: &str, level: &str) -> Self {
         self.with_level(feature, level, |path, parsed| {
             path.push(Step::Downgrade(parsed));

@@ -52,6 +52,7 @@ pub struct Setup {
     pub has_wildcard_listener: bool,
 }
 
+/// The brokers of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Brokers {

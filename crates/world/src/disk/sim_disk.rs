@@ -114,6 +114,7 @@ impl SimDisk {
         }
     }
 
+    /// Sets the state of the whole disk.
     pub fn set_disk_state(&mut self, disk_state: DiskState) {
         self.disk_state = disk_state;
     }

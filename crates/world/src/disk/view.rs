@@ -111,6 +111,7 @@ impl SimDisk {
         Some(self.changes.since(since)?.map(|change| &change.path))
     }
 
+    /// Whether a file or a directory has this path.
     pub fn has_entry(&self, path: &str) -> bool {
         self.names.contains_key(&*normalize(path))
     }

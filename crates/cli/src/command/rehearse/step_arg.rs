@@ -57,6 +57,7 @@ impl StepArg {
     }
 }
 
+/// The order in which a rolling restart takes the nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RollOrderArg {
     Explicit(Vec<NodeId>),
@@ -74,6 +75,7 @@ impl RollOrderArg {
     }
 }
 
+/// The nodes that a step applies to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Group {
     All,

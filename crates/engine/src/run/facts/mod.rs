@@ -59,6 +59,7 @@ impl Explanation<'_> {
 }
 
 impl Run {
+    /// Whether a condition is true now.
     pub fn holds(&self, condition: &Condition) -> bool {
         let mut clauses = condition.clauses.iter();
         clauses.all(|clause| self.clause(clause, &mut Explanation::Discard) == Truth::True)
