@@ -52,8 +52,13 @@ fn all_nodes_serve(run: &Value) -> bool {
 
 /// Serializes the commands of a procedure for comparison, masking the generated suffix of backup and election file names.
 fn normalized_commands(procedure: &Value) -> String {
-    let commands = list(&procedure["commands"]).iter();
-    let normalized_commands = commands.map(|command| {
+    let mut commands = list(&procedure["commands"]).to_vec();
+    // The backups follow the order of the arguments, which differs if the recording was made from archives.
+    for backups in commands.chunk_by_mut(|a, b| a["action"] == "backup" && b["action"] == "backup")
+    {
+        backups.sort_by_key(|command| command["node"].as_i64());
+    }
+    let normalized_commands = commands.iter().map(|command| {
         ["node", "action", "shell", "release", "until", "nodes"].map(|key| &command[key])
     });
     let text = json!(normalized_commands.collect::<Vec<_>>()).to_string();
