@@ -106,8 +106,11 @@ impl CliOutput {
 /// Runs one command line, without the name of the program.
 pub fn run_cli<A: AsRef<str>>(args: &[A]) -> CliOutput {
     let (mut out, mut err) = (Vec::new(), Vec::new());
-    let argv = std::iter::once("kraftsim").chain(args.iter().map(AsRef::as_ref));
-    let exit = kraftsim::run(argv, &mut Console::new(&mut out, &mut err, Style::Plain));
+    let command_line = std::iter::once("kraftsim").chain(args.iter().map(AsRef::as_ref));
+    let exit = kraftsim::run(
+        command_line,
+        &mut Console::new(&mut out, &mut err, Style::Plain),
+    );
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     CliOutput {
         code: exit.code(),

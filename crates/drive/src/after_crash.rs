@@ -13,7 +13,7 @@ use super::driver_node::fault_call;
 
 /// Drains the event queue of a paused controller whose process has crashed, and returns the resulting faults.
 ///
-/// The Java test driver, which runs real Kafka classes, resumes the controller's thread after a crash. The thread handles its queued
+/// The Java harness, which runs real Kafka classes, resumes the controller's thread after a crash. The thread handles its queued
 /// events, but every call to the replica throws an exception, which is recorded as a fault.
 pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call> {
     let mut faults = Vec::new();

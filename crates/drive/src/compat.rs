@@ -1,4 +1,4 @@
-//! The names of earlier releases. They keep working, and nothing else in this crate uses them.
+//! Aliases for the API names of earlier kraftsim versions. Each reads `current as old`, and this crate does not use them.
 
 pub use crate::schedule::{MAX_LINE_BYTES as LINE_BYTES, ScheduleSession as DrivenSchedule};
 pub use crate::{

@@ -1,4 +1,4 @@
-//! Configures, formats, reads and truncates the log directory of a node, as the Java test driver for real Kafka does.
+//! Configures, formats, reads and truncates the log directory of a node, as the Java harness for real Kafka does.
 
 use config::ServerConfig;
 use determinism::Rng;
@@ -15,7 +15,7 @@ use super::{CommandRefusal, QuorumKind, Setup};
 /// The log directory of every node. Each node has its own disk.
 const LOG_DIR: &str = "/kafka";
 const METADATA_PARTITION_DIR: &str = "/kafka/__cluster_metadata-0";
-/// The time of formatting (the year 2100), in ms since 1970. The Java driver formats with the real clock, which is ahead of the simulated
+/// The time of formatting (the year 2100), in ms since 1970. The Java harness formats with the real clock, which is ahead of the simulated
 /// clock, so retention never deletes the bootstrap checkpoint at offset 0. A time in the future has the same effect.
 const FORMATTED_AT_MS: i64 = 4_102_444_800_000;
 
@@ -67,7 +67,7 @@ pub(super) fn node_config(setup: &Setup, node: NodeId) -> Result<NodeConfig, Com
             "node {node} cannot have node.id={configured_id}"
         )));
     }
-    // The Java driver passes a sorted map of the voters to the Raft client.
+    // The Java harness passes a sorted map of the voters to the Raft client.
     server.quorum_voters.sort_by_key(|(id, _)| *id);
     Ok(NodeConfig::new(server))
 }

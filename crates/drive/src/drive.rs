@@ -24,7 +24,7 @@ pub(super) fn process_of(world: &World, node: NodeId) -> Option<&Node> {
 
 /// Drives a cluster one command at a time, with explicit control over the clock and over message delivery.
 ///
-/// The nodes run in a [`World`]. This type reproduces the conventions of the Java test driver, which runs real Kafka classes.
+/// The nodes run in a [`World`]. This type reproduces the conventions of the Java harness, which runs real Kafka classes.
 #[derive(Clone, Debug)]
 pub struct Drive {
     pub(super) setup: Setup,
@@ -69,7 +69,7 @@ impl Drive {
 
     fn create_nodes(&mut self) -> Result<CommandResult, CommandRefusal> {
         for node in self.setup.all_nodes() {
-            // An invalid configuration is reported only when the node starts, as in the Java driver, which formats without it.
+            // An invalid configuration is reported only when the node starts, as in the Java harness, which formats without it.
             if let Ok(config) = directories::node_config(&self.setup, node) {
                 let disk = directories::format_disk(&self.setup, &config, 0)?;
                 self.world.add(config, self.setup.rules.clone());

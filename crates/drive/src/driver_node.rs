@@ -18,7 +18,7 @@ pub(super) struct DriverNode {
     pub status: ProcessStatus,
     /// Whether a `hold` command has paused the controller's thread.
     pub paused_by_command: bool,
-    /// Whether the clock has advanced since a fatal fault, in which case the Java driver pauses the controller's thread.
+    /// Whether the clock has advanced since a fatal fault, in which case the Java harness pauses the controller's thread.
     paused_by_fault: bool,
     pub start_count: i64,
     /// Number of times the log directory was replaced by one with a new directory id.

@@ -1,7 +1,7 @@
 //! Runs Raft replicas and quorum controllers step by step. Commands advance the clock and deliver the messages.
 //!
-//! This crate takes the same commands and gives the same responses as the Java test driver, which runs real Kafka classes
-//! (`oracle/README.md`, "Schedules"). It follows the conventions of the Java driver: a controller handles all its events between two
+//! This crate takes the same commands and gives the same responses as the Java harness, which runs real Kafka classes
+//! (`oracle/README.md`, "Schedules"). It follows the conventions of the Java harness: a controller handles all its events between two
 //! polls of its replica, random numbers come from `java.util.Random`, directory ids are fixed, and a node has neither a metadata loader
 //! nor a registration manager.
 //!

@@ -96,7 +96,7 @@ impl Drive {
     fn node_rng(&mut self, node: NodeId) -> Result<NodeRng, CommandRefusal> {
         let setup_seed = self.setup.seed;
         let driver_node = self.driver_node_mut(node)?;
-        // The seed must equal that of the Java driver, whose arithmetic wraps around.
+        // The seed must equal that of the Java harness, whose arithmetic wraps around.
         let seed_offset = i64::from(node.0) * 10 + (driver_node.start_count - 1) * 100_000;
         let seed = setup_seed.wrapping_mul(1000).wrapping_add(seed_offset);
         let logging_rng = |seed| {

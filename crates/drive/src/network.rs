@@ -38,7 +38,7 @@ fn convert_to_version(
 }
 
 /// Whether Kafka fails to encode the response because its snapshot bytes are null (`singletonFetchSnapshotResponse` in
-/// `4.4:raft/…/RaftUtil.java`). A server would send another error instead, but the Java driver sends nothing.
+/// `4.4:raft/…/RaftUtil.java`). A server would send another error instead, but the Java harness sends nothing.
 fn is_unencodable(response: &Response) -> bool {
     matches!(response, Response::FetchSnapshot(fetch) if fetch.error_code == Errors::UNKNOWN_SERVER_ERROR)
 }
@@ -98,7 +98,7 @@ impl Drive {
                     let mut nodes = self.nodes.keys();
                     let receiver = nodes.find(|id| port(**id) == i32::from(address.port));
                     let Some(receiver) = receiver.copied() else {
-                        // The Java driver's network throws an exception, which terminates the replica's thread.
+                        // The Java harness's network throws an exception, which terminates the replica's thread.
                         let refusal = CommandRefusal::NobodyThere(address.to_string());
                         self.driver_node_mut(node)?.fail_raft_thread(&refusal);
                         raft_thread_failed = true;

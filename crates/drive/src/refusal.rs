@@ -111,7 +111,7 @@ impl CommandRefusal {
         CommandRefusal::with_exception(exception, error)
     }
 
-    /// The exception class that the Java test driver, which runs real Kafka classes, reports for the same command.
+    /// The exception class that the Java harness, which runs real Kafka classes, reports for the same command.
     pub fn exception(&self) -> &'static str {
         match self {
             CommandRefusal::NoSuchNode(_)

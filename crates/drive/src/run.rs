@@ -78,7 +78,7 @@ impl Drive {
                     let replica = self.process(node).map(Node::replica);
                     let woken = replica.is_some_and(|replica| replica.wait_state().woken);
                     let has_work = needs_first_poll || woken || has_message;
-                    // A replica that has shut down never reads its inbox. The Java driver would poll it forever.
+                    // A replica that has shut down never reads its inbox. The Java harness would poll it forever.
                     let has_shut_down = replica.is_some_and(|replica| !replica.is_running());
                     if !has_work || (has_shut_down && !needs_first_poll) {
                         break;

@@ -60,10 +60,10 @@ pub enum Trace {
 }
 
 impl Setup {
-    /// The default cluster id of the Java driver.
+    /// The default cluster id of the Java harness.
     pub const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
-    /// Creates a setup with the defaults of the Java test driver, which runs real Kafka classes.
+    /// Creates a setup with the defaults of the Java harness, which runs real Kafka classes.
     pub fn new(rules: Rules, nodes: Vec<NodeId>) -> Self {
         Setup {
             rules,

@@ -14,7 +14,7 @@ pub trait Revert: Clone {
     fn reverted_to(&self, earlier: &Self) -> Self;
 
     /// Discards the undo history that is needed only for a revert to a state before `earliest`.
-    fn prune_history(&mut self, earliest: &Self);
+    fn forget(&mut self, earliest: &Self);
 }
 
 /// A state and its earlier versions.
@@ -121,7 +121,7 @@ impl<S: Revert> Timeline<S> {
                 .get_or_insert_with(|| Arc::new(self.current.clone())),
         };
         if old_earliest.is_none_or(|old_earliest| !Arc::ptr_eq(&old_earliest, earliest)) {
-            self.current.prune_history(earliest);
+            self.current.forget(earliest);
         }
     }
 
@@ -146,7 +146,7 @@ mod tests {
             *earlier
         }
 
-        fn prune_history(&mut self, _: &Self) {}
+        fn forget(&mut self, _: &Self) {}
     }
 
     impl Revert for &'static str {
@@ -154,7 +154,7 @@ mod tests {
             earlier
         }
 
-        fn prune_history(&mut self, _: &Self) {}
+        fn forget(&mut self, _: &Self) {}
     }
 
     #[test]

@@ -63,10 +63,12 @@ impl Kraftsim {
 /// Returns (exit status, stdout, stderr).
 fn run_in_process(args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
     let (mut out, mut err) = (Vec::new(), Vec::new());
-    let argv = std::iter::once("kraftsim").chain(args.iter().map(String::as_str));
+    let command_line = std::iter::once("kraftsim").chain(args.iter().map(String::as_str));
     let mut console = Console::new(&mut out, &mut err, Style::Plain);
     // A panic fails only the current test case, and must not abort the others.
-    let exit = catch_unwind(AssertUnwindSafe(|| kraftsim::run(argv, &mut console)));
+    let exit = catch_unwind(AssertUnwindSafe(|| {
+        kraftsim::run(command_line, &mut console)
+    }));
     match exit {
         Ok(exit) => (Some(i32::from(exit.code())), out, err),
         Err(panic) => {

@@ -1,4 +1,4 @@
-//! Typed recordings of real Kafka: the `spec.json` and `result.json` of test cases, and the responses of the Java driver. Output
+//! Typed recordings of real Kafka: the `spec.json` and `result.json` of test cases, and the responses of the Java harness. Output
 //! of kraftsim in the same format is read with the same types.
 //!
 //! Reading order: [`batches`] (batches and records, which are the same in all recordings), [`golden`]

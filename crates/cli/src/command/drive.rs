@@ -1,4 +1,4 @@
-//! `kraftsim drive`: runs a schedule, a list of JSON commands, on the model. The Java test driver accepts the same commands.
+//! `kraftsim drive`: runs a schedule, a list of JSON commands, on the model. The Java harness accepts the same commands.
 
 use std::io;
 

@@ -1,5 +1,5 @@
 //! Reads controller requests from the JSON of Kafka's converters. Each request is encoded to the wire format and decoded again,
-//! so that tests against the Java driver, which runs real Kafka, also cover the wire schemas.
+//! so that tests against the Java harness, which runs real Kafka, also cover the wire schemas.
 
 use std::collections::BTreeSet;
 
@@ -92,7 +92,7 @@ pub(super) fn read_partial(
     };
     let full_request = with_defaults(wire::schema(Api::from(api).request()), json);
     let mut request = decode(api, &full_request, version)?.into_request().ok();
-    // The Java driver passes every request as version 0, in which older releases identify topics by name.
+    // The Java harness passes every request as version 0, in which older releases identify topics by name.
     if let Some(ControllerRequest::AlterPartition(request)) = &mut request
         && client_rules.alter_partition_topics == TopicNaming::ByName
     {
@@ -153,7 +153,7 @@ pub(super) fn read_complete(
     })
 }
 
-/// Returns the reason why the Java driver rejects a request before it reaches the controller; `None` if the request is accepted.
+/// Returns the reason why the Java harness rejects a request before it reaches the controller; `None` if the request is accepted.
 fn driver_rejection(request: &ControllerRequest) -> Option<&'static str> {
     fn has_duplicate<T: Ord>(mut keys: impl Iterator<Item = T>) -> bool {
         let mut seen = BTreeSet::new();

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::{Call, ReadBatch};
 
-/// A [`Call`] in the format of the Java test driver, which runs real Kafka classes.
+/// A [`Call`] in the format of the Java harness, which runs real Kafka classes.
 #[derive(Serialize)]
 #[serde(tag = "call", rename_all = "camelCase")]
 pub(super) enum CallJson<'a> {

@@ -147,7 +147,7 @@ fn parse_node_command(
     })
 }
 
-/// The node that must be running for the command; `None` if it needs none. The Java driver checks the node before any other field.
+/// The node that must be running for the command; `None` if it needs none. The Java harness checks the node before any other field.
 pub(super) fn required_running_node(command: &Value) -> Option<NodeId> {
     let commands = [
         "poll",

@@ -3,7 +3,7 @@ use crate::CommandRefusal;
 const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
 const NUMBER_FORMAT: &str = "java.lang.NumberFormatException";
 
-/// A command error. It is displayed with the exception class that the Java test driver for real Kafka throws for the same command.
+/// A command error. It is displayed with the exception class that the Java harness for real Kafka throws for the same command.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Exception {
     /// The command lacks this required field.

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 
 use super::exceptions::Exception;
 
-/// The fields of all commands. As in the Java test driver for real Kafka, a field that belongs to another command is ignored.
+/// The fields of all commands. As in the Java harness for real Kafka, a field that belongs to another command is ignored.
 const COMMAND_FIELDS: [&str; 52] = [
     "api",
     "body",
@@ -118,7 +118,7 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// Reads a required field. If it is missing, the Java driver throws a `NullPointerException`.
+    /// Reads a required field. If it is missing, the Java harness throws a `NullPointerException`.
     pub(super) fn required<T>(
         &self,
         name: &'static str,

@@ -1,4 +1,4 @@
-//! Parses the `controller` command into a controller request, as the Java test driver for real Kafka does.
+//! Parses the `controller` command into a controller request, as the Java harness for real Kafka does.
 
 use quorum_controller::request::{Execution, RequestedBrokerState, ResourceKind, UpgradeType};
 use quorum_controller::{
@@ -42,7 +42,7 @@ pub(super) fn parse(
         "setConfig" => return parse_set_configs(fields),
         other => return parse_method_call(other, fields, context),
     };
-    // `None` means that a field is missing. The error is deferred, because the Java driver assigns the operation id first.
+    // `None` means that a field is missing. The error is deferred, because the Java harness assigns the operation id first.
     Ok(match request {
         Some(request) => ControllerOperation::Request(request),
         None => ControllerOperation::Refused(CommandRefusal::Incomplete),
@@ -70,7 +70,7 @@ fn broker_registration(
     context: &ScheduleContext,
 ) -> Result<Option<ControllerRequest>, Exception> {
     let incarnation = fields.number::<i32>("incarnation")?;
-    // `previous_epoch` is validated but unused, because the Java driver sends requests of version 0, which lack it.
+    // `previous_epoch` is validated but unused, because the Java harness sends requests of version 0, which lack it.
     fields.integer("previous_epoch")?;
     Ok(fields.number("id")?.map(|id| {
         ControllerRequest::RegisterBroker(BrokerRegistration {
@@ -94,7 +94,7 @@ fn endpoint(name: &str, base_port: i32, id: i32) -> Endpoint {
 }
 
 fn feature_update(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exception> {
-    // Like the Java driver, truncate the upgrade type and each level without a range check.
+    // Like the Java harness, truncate the upgrade type and each level without a range check.
     let upgrade_type = UpgradeType::from_code(fields.integer("type")?.unwrap_or(1) as i8);
     let execution = match fields.flag("validate_only")? {
         Some(true) => Execution::ValidateOnly,

@@ -1,4 +1,4 @@
-//! Converts the responses of a controller to the JSON that the Java test driver for real Kafka prints.
+//! Converts the responses of a controller to the JSON that the Java harness for real Kafka prints.
 
 use protocol::message::Errors;
 use protocol::wire::Message;
@@ -15,7 +15,7 @@ use super::bodies;
 /// Selects the fields of the newest version of any API.
 const NEWEST_VERSION: i16 = i16::MAX;
 
-/// The result of a request. The Java driver prints Java objects as text, and RPC responses as JSON.
+/// The result of a request. The Java harness prints Java objects as text, and RPC responses as JSON.
 pub(super) fn result_json(response: &ControllerResponse, rules: &Rules) -> Value {
     let line = rules.features.line;
     match response {
@@ -45,7 +45,7 @@ fn empty_request() -> ControllerMessage {
 fn rpc_response(response: &ControllerResponse, line: ReleaseLine) -> Option<Value> {
     let mut message = empty_request().response(response)?;
     let mut version = NEWEST_VERSION;
-    // The Java driver prints Kafka's defaults where the wire format has null.
+    // The Java harness prints Kafka's defaults where the wire format has null.
     match (&mut message, response) {
         (ControllerMessage::UpdateFeaturesResponse(body), ControllerResponse::Features(_)) => {
             body.error_message = Some(String::new());
@@ -62,7 +62,7 @@ fn rpc_response(response: &ControllerResponse, line: ReleaseLine) -> Option<Valu
         _ => {}
     }
     let mut json = bodies::to_json(&Message::Controller(message), version);
-    // The recorded output of the Java driver orders these keys differently from Kafka's schemas.
+    // The recorded output of the Java harness orders these keys differently from Kafka's schemas.
     move_to_end(&mut json, "allowReplicationFactorChange");
     for list in ["filterResults", "entries"] {
         let items = json.get_mut(list).and_then(Value::as_array_mut);

@@ -1,4 +1,4 @@
-//! Serializes the state of a node in the format of the Java test driver, which prints -1 for an unknown number.
+//! Serializes the state of a node in the format of the Java harness, which prints -1 for an unknown number.
 
 use std::collections::BTreeMap;
 

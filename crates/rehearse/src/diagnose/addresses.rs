@@ -222,7 +222,8 @@ fn finding(
         "voter {} is expected at {}, {actual_listener}",
         voter.0, voter.1
     );
-    let finding = Finding::new(Cause::OtherAddress, description).with_key(Some(voter.0), "");
+    let finding =
+        Finding::new(Cause::OtherAddress, description).with_node_and_tag(Some(voter.0), "");
     if quorum.is_static(source.node) && source.kraft_version == 0 {
         // If the list has an unknown id, the operator probably meant the id of the node that listens at that address.
         let intended = voters.iter().map(|voter| {

@@ -36,6 +36,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     }
     let runner = PlanRunner::new(plan);
     let quorum = Quorum::of(runner.run().world());
+    // Any cluster id can be the correct one, because the majority of the nodes may have been reformatted.
     for cluster in clusters {
         findings.extend(cluster_id_mismatch(&quorum, inventory, cluster));
     }
@@ -75,7 +76,7 @@ fn renamed_log(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Opt
     (!is_backup).then(|| finding.with_edits(title, [Edit::Move { node, from, to }]))
 }
 
-/// Reports the nodes that do not belong to `cluster`. The cluster that has the metadata is not always the one with most nodes.
+/// Reports the nodes that do not belong to `cluster`.
 fn cluster_id_mismatch(
     quorum: &Quorum<'_>,
     inventory: &Inventory,
@@ -100,7 +101,7 @@ fn cluster_id_mismatch(
     );
     Some(
         Finding::new(Cause::OtherClusterId, description)
-            .with_key(Some(newest.node), "source")
+            .with_node_and_tag(Some(newest.node), "source")
             .with_procedures(procedure),
     )
 }
@@ -171,7 +172,7 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
             )
         });
         Finding::new(Cause::DamagedFile, damage.to_string())
-            .with_key(Some(log.node), "")
+            .with_node_and_tag(Some(log.node), "")
             .with_evidence(Some(FileLocation::whole_file(damage.file.clone())))
             .with_procedures(rename_back)
             .with_procedures(move_aside)

@@ -13,7 +13,7 @@ pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
     let problems = world.configuration_problems();
     let findings = problems.iter().map(|problem| {
         let finding = Finding::new(Cause::Configuration, format!("{problem}; {}", problem.fix));
-        let finding = finding.with_key(problem.nodes.first().copied(), problem.name());
+        let finding = finding.with_node_and_tag(problem.nodes.first().copied(), problem.name());
         let Fix::Change(changes) = &problem.fix else {
             return finding;
         };

@@ -169,7 +169,7 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
         );
         Some(
             Finding::new(Cause::DuplicateDirectoryId, description)
-                .with_key(Some(*owner), "")
+                .with_node_and_tag(Some(*owner), "")
                 .with_procedures([procedure]),
         )
     });
@@ -213,7 +213,7 @@ fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
         nodes(&others.iter().map(|other| other.node).collect::<Vec<_>>()),
         join_ids(&peer_voters)
     );
-    let finding = Finding::new(Cause::OtherVoters, description).with_key(Some(id), "");
+    let finding = Finding::new(Cause::OtherVoters, description).with_node_and_tag(Some(id), "");
     Some(
         finding
             .with_evidence(Some(location.clone()))

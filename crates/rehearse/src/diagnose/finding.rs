@@ -55,7 +55,7 @@ impl Finding {
         }
     }
 
-    pub(crate) fn with_key(mut self, node: Option<NodeId>, tag: &'static str) -> Self {
+    pub(crate) fn with_node_and_tag(mut self, node: Option<NodeId>, tag: &'static str) -> Self {
         self.key = (node, tag);
         self
     }

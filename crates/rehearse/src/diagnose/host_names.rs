@@ -25,6 +25,7 @@ pub(crate) fn finding<'a>(unknown: impl Iterator<Item = &'a (String, String)>) -
         "{headline}, where the nodes look for controllers: write {}; if your DNS resolves such names, add --assume {ASSUMPTION}",
         fixes.join(", ")
     );
-    let finding = Finding::new(Cause::OtherAddress, description).with_key(None, ASSUMPTION);
+    let finding =
+        Finding::new(Cause::OtherAddress, description).with_node_and_tag(None, ASSUMPTION);
     (!hosts.is_empty()).then(|| finding.with_headline(headline))
 }

@@ -85,7 +85,7 @@ fn cluster_id_mismatch(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Findin
     let facts = &quorum.facts[&id];
     let finding = Finding::new(Cause::OtherClusterId, description);
     let finding = finding
-        .with_key(Some(id), "")
+        .with_node_and_tag(Some(id), "")
         .with_evidence(Some(facts.meta_properties_location()));
     let is_in_minority = quorum.cluster_id() != Some(cluster_id);
     let machine = quorum.world.machine(id)?;
@@ -197,7 +197,7 @@ fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Findi
     let facts = &quorum.facts[&id];
     let finding = Finding::new(Cause::OtherDirectoryId, description);
     let finding = finding
-        .with_key(Some(id), "")
+        .with_node_and_tag(Some(id), "")
         .with_evidence(Some(facts.meta_properties_location()));
     let mut procedure = write_meta_properties(
         id,

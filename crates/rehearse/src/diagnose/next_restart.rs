@@ -123,7 +123,7 @@ fn likely_damage(log: &StoredLog, reference: &StoredLog) -> Option<Finding> {
 
 fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
     Finding::for_node(Cause::UnsafeRestart, node, fact)
-        .with_key(Some(node), headline)
+        .with_node_and_tag(Some(node), headline)
         .with_headline(headline.to_owned())
 }
 

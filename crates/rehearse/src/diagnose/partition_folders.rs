@@ -71,7 +71,7 @@ pub(super) fn damaged_replica(
         "can delete messages of {names} at its start, because {reason}: back those folders up first"
     );
     Finding::for_node(Cause::DamagedFile, node, &fact)
-        .with_key(Some(node), Finding::DAMAGED_REPLICA)
+        .with_node_and_tag(Some(node), Finding::DAMAGED_REPLICA)
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {
@@ -136,7 +136,7 @@ pub(super) fn folders_without_topic_id(inventory: &Inventory) -> Vec<Finding> {
         );
         if is_uncertain {
             let fact = format!("{fact}; its own metadata log lacks that topic, so the folder may be left from a deleted one");
-            return Finding::for_node(Cause::PartitionWithoutTopicId, node, &fact).with_key(Some(node), "unknown topic");
+            return Finding::for_node(Cause::PartitionWithoutTopicId, node, &fact).with_node_and_tag(Some(node), "unknown topic");
         }
         let procedure = RecoveryProcedure::new(format!("write partition.metadata of {names} on node {node}"), edits);
         let procedure = procedure.only_if("these folders are not left from deleted topics of the same names");

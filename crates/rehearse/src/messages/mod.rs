@@ -1,6 +1,6 @@
 //! Tracks what happens to the messages of topics. No message is read, produced or consumed: a replica is a summary of its log.
 //!
-//! Reading order: `log` (the summary, and log truncation), `partition`, `directory`, `shutdown` and `partitions` (the input replicas),
+//! Reading order: `log` (the summary, and log truncation), `partition`, `directory`, `shutdown` and `partitions` (the replicas that were on disk before the run),
 //! `placement` (each broker's directories), `replication` (followers take their leader's log), `obligations` (kept or lost),
 //! `unknown` (why neither is proven), [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
 
@@ -33,7 +33,7 @@ pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;
 pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};
 
-/// The comparison of each partition's leader with the input replicas.
+/// The comparison of each partition's leader with the replicas that were on disk before the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Messages {

@@ -15,7 +15,7 @@ use super::placement::Placement;
 use super::shutdown::Shutdown;
 use super::{Candidacy, MessageLoss, Messages, UnknownReason, UnknownReplica};
 
-/// The state of one partition at the end of a phase, for comparing its leader's log with the input replicas.
+/// The state of one partition at the end of a phase, for comparing its leader's log with the replicas that were on disk before the run.
 pub(super) struct Comparison<'a> {
     pub(super) input: &'a Partitions,
     pub(super) placement: &'a Placement,

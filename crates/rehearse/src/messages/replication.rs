@@ -21,7 +21,7 @@ use super::{Candidacy, MessageLoss, Messages};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Replication {
-    input: Arc<Partitions>,
+    initial_partitions: Arc<Partitions>,
     placement: Placement,
     /// The logs that followers have fetched, by the index of the partition and the broker.
     fetched: BTreeMap<(usize, NodeId), Origin>,
@@ -48,7 +48,7 @@ impl Replication {
             }
         }
         let mut replication = Replication {
-            input,
+            initial_partitions: input,
             placement,
             behind,
             ..Replication::default()
@@ -77,7 +77,7 @@ impl Replication {
 
     fn update_differing(&mut self) {
         let differs = |index: &usize| {
-            let partition = &self.input.all[*index];
+            let partition = &self.initial_partitions.all[*index];
             let mut logs = partition
                 .replicas()
                 .map(|id| partition.log(self.origin(*index, id)));
@@ -85,24 +85,30 @@ impl Replication {
             let is_reassigning = !partition.record.adding_replicas.is_empty();
             is_reassigning || first.is_some_and(|first| logs.any(|log| !log.is_equivalent(first)))
         };
-        self.differing = (0..self.input.all.len()).filter(differs).collect();
+        self.differing = (0..self.initial_partitions.all.len())
+            .filter(differs)
+            .collect();
     }
 
     fn origin(&self, index: usize, broker: NodeId) -> Origin {
         let fetched = self.fetched.get(&(index, broker)).copied();
         fetched.unwrap_or_else(|| {
-            self.input
-                .origin(&self.input.all[index], broker, &self.placement)
+            self.initial_partitions.origin(
+                &self.initial_partitions.all[index],
+                broker,
+                &self.placement,
+            )
         })
     }
 
     pub(crate) fn observe(&mut self, run: &Run) {
         for (broker, assigned) in self.first_images.observe(run) {
-            for (index, Partition { record, .. }) in self.input.all.iter().enumerate() {
+            for (index, Partition { record, .. }) in self.initial_partitions.all.iter().enumerate()
+            {
                 let is_stray = record.replicas.contains(&broker.0)
                     && !assigned.contains(&(record.topic_id, record.partition_id));
                 if is_stray && self.origin(index, broker) != Origin::Unknown {
-                    let has_records = !self.input.all[index]
+                    let has_records = !self.initial_partitions.all[index]
                         .log(self.origin(index, broker))
                         .is_empty();
                     self.stray_in_isr
@@ -132,7 +138,7 @@ impl Replication {
         let fetching: BTreeSet<NodeId> = fetching.map(node::Broker::id).collect();
         let (serving, mut differing) = (serving_brokers(run), std::mem::take(&mut self.differing));
         differing.retain(|index| {
-            let record = record(image, &self.input.all[*index])
+            let record = record(image, &self.initial_partitions.all[*index])
                 .filter(|record| serving.contains(&NodeId(record.leader)));
             let Some(record) = record else {
                 return true;
@@ -147,7 +153,7 @@ impl Replication {
         self.differing = differing;
     }
 
-    /// Compares the leaders with the input replicas. Each loss is reported only once.
+    /// Compares the leaders with the replicas that were on disk before the run. Each loss is reported only once.
     pub(crate) fn compare(&mut self, run: &Run) -> Messages {
         self.observe(run);
         let (image, serving) = (
@@ -156,29 +162,34 @@ impl Replication {
         );
         let has_elr =
             image.is_some_and(|image| image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0);
-        let partitions = self.input.all.iter().enumerate().map(|(index, partition)| {
-            let record = image.and_then(|image| record(image, partition));
-            let leader = record
-                .map(|record| NodeId(record.leader))
-                .filter(|id| serving.contains(id));
-            Comparison {
-                input: &self.input,
-                placement: &self.placement,
-                partition,
-                leader: leader.map(|id| self.origin(index, id)),
-                logs: partition
-                    .replicas()
-                    .map(|id| (id, self.origin(index, id)))
-                    .collect(),
-                has_stray_in_isr: self.stray_in_isr.contains(&index),
-                behind: self
-                    .behind
-                    .get(&partition.name())
-                    .map_or(&[], Vec::as_slice),
-                has_elr,
-            }
-        });
-        let mut messages = Messages::of(&self.input, &self.placement, partitions);
+        let partitions =
+            self.initial_partitions
+                .all
+                .iter()
+                .enumerate()
+                .map(|(index, partition)| {
+                    let record = image.and_then(|image| record(image, partition));
+                    let leader = record
+                        .map(|record| NodeId(record.leader))
+                        .filter(|id| serving.contains(id));
+                    Comparison {
+                        input: &self.initial_partitions,
+                        placement: &self.placement,
+                        partition,
+                        leader: leader.map(|id| self.origin(index, id)),
+                        logs: partition
+                            .replicas()
+                            .map(|id| (id, self.origin(index, id)))
+                            .collect(),
+                        has_stray_in_isr: self.stray_in_isr.contains(&index),
+                        behind: self
+                            .behind
+                            .get(&partition.name())
+                            .map_or(&[], Vec::as_slice),
+                        has_elr,
+                    }
+                });
+        let mut messages = Messages::of(&self.initial_partitions, &self.placement, partitions);
         messages
             .losses
             .retain(|loss| self.reported_losses.insert(loss.clone()));

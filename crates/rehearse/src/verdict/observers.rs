@@ -34,7 +34,7 @@ pub(crate) fn finding(plan: &Plan, results: &RunResults) -> Option<Finding> {
     let mut procedure = RecoveryProcedure::new(title, Vec::new());
     procedure.steps = observers.into_iter().map(Step::AddVoter).collect();
     let procedure = (facts?.level(records::feature::KRAFT_VERSION) > 0).then_some(procedure);
-    let finding = Finding::new(Cause::OtherVoters, description).with_key(None, ASSUMPTION);
+    let finding = Finding::new(Cause::OtherVoters, description).with_node_and_tag(None, ASSUMPTION);
     Some(finding.with_headline(headline).with_procedures(procedure))
 }
 

@@ -27,7 +27,7 @@ const ACCEPTED_SIGNATURE: &str = "an accepted signature";
 #[must_use]
 pub struct Checker {
     accepted: AcceptedBugs,
-    signatures: Vec<String>,
+    accepted_signatures: Vec<String>,
     bugs: BugOverrides,
     invariants: Vec<Arc<dyn CustomInvariant>>,
     error: Option<Error>,
@@ -54,7 +54,7 @@ impl Checker {
         };
         Checker {
             accepted,
-            signatures: Vec::new(),
+            accepted_signatures: Vec::new(),
             bugs,
             invariants: Vec::new(),
             error: None,
@@ -75,7 +75,7 @@ impl Checker {
 
     /// Also accepts the violations with this [`invariants::signature`] on paths that run real Kafka jars, where causes are unknown.
     pub fn accept_signature(mut self, signature: &str) -> Self {
-        self.signatures.push(signature.to_owned());
+        self.accepted_signatures.push(signature.to_owned());
         if let AcceptedBugs::Only(names) = &mut self.accepted {
             names.insert(ACCEPTED_SIGNATURE.to_owned());
         }
