@@ -177,7 +177,8 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["RECORD-AFTER-CHECKPOINT"]).symptoms(&[&[ImageDiffers, NodeBehind]]).exits(&[Exit::Transaction]),
     bugs(&["ELR-NOT-IN-SNAPSHOT"]).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
     bugs(&["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"]).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]]),
-    bugs(&["KAFKA-19497"]).symptoms(&[&[BrokerImageDiffers]]).exits(&[Exit::Replay]),
+    // A broker whose replay fails before its own registration stays fenced.
+    bugs(&["KAFKA-19497"]).symptoms(&[&[BrokerImageDiffers, NoProgress]]).exits(&[Exit::Replay]),
     bugs(&["TIMED-OUT-REMOVAL"]).symptoms(&[&[NodeBehind]]).exits(&[Exit::BrokerRegistration]),
     bugs(&["LATE-REGISTRATION"]).symptoms(&[&[NoProgress]]),
     bugs(&["STALE-ELR-INDEX"]).symptoms(&[&[UnexpectedError, OtherEffect]]),
