@@ -8,16 +8,18 @@ mod tests;
 use determinism::Time;
 use engine::describe::without_numbers;
 use engine::judge::{AddedFaults, Judgement, Policy};
-use engine::playback::{Options, ScenarioOutcome, run};
+use engine::observer::EventData;
+use engine::playback::{Options, ScenarioOutcome, States, run};
 use engine::run::CrashOverlaps;
 use engine::{Continuation, run_continued};
+use records::NodeId;
 use scenario::action::{Action, ProcessAction};
 use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::{Command, Problem, Scenario};
 use world::TraceOptions;
 
 pub use self::point::SweepPoint;
-use self::point::{DOWNTIME, points};
+use self::point::{DOWNTIME, Restart, points};
 use self::recovery::Recovery;
 use super::expectation::without_time;
 use super::failure::Failure;
@@ -212,9 +214,9 @@ impl<'a> Sweep<'a> {
 
     fn trial(&self, point: &SweepPoint, options: &Options) -> SweepTrial {
         let SweepPoint::Crash { node, at, .. } = *point else {
-            return self.run_with_recovery(point, None, 0, options);
+            return self.run_with_recovery(point, Restart::Never, 0, options);
         };
-        let trial = self.run_with_recovery(point, Some(at + DOWNTIME), 0, options);
+        let trial = self.run_with_recovery(point, Restart::At(at + DOWNTIME), 0, options);
         // `Removable::Faults` identifies the liveness violations.
         let has_no_safety_violation = trial
             .outcome
@@ -230,10 +232,10 @@ impl<'a> Sweep<'a> {
             .range((node, at)..=(node, at + DOWNTIME));
         if trial.overlaps.in_shutdown.contains(&(node, at)) {
             // The crash happened during a planned shutdown, so leave the restart to the scenario.
-            self.run_with_recovery(point, None, 0, options)
+            self.run_with_recovery(point, Restart::Never, 0, options)
         } else if has_no_safety_violation && blocked_commands.next().is_some() {
             // Restart immediately, because a `stop` or `roll` command would otherwise skip the crashed node.
-            self.run_with_recovery(point, Some(at), 0, options)
+            self.restart_immediately(point, node, options)
         } else if has_no_safety_violation && trial.outcome.as_ref().is_some_and(fails_while_down) {
             // Let the cluster recover before the final expectations are checked.
             let lines = self.scenario.lines.iter().rev();
@@ -244,17 +246,47 @@ impl<'a> Sweep<'a> {
                 ),
                 _ => true,
             });
-            self.run_with_recovery(point, Some(at + DOWNTIME), checks.count(), options)
+            self.run_with_recovery(point, Restart::At(at + DOWNTIME), checks.count(), options)
         } else {
             trial
         }
+    }
+
+    /// Restarts `node` at the time of its crash, before any command of the scenario can find it down.
+    fn restart_immediately(
+        &self,
+        point: &SweepPoint,
+        node: NodeId,
+        options: &Options,
+    ) -> SweepTrial {
+        let at = point.at();
+        let trial = self.run_with_recovery(point, Restart::At(at), 0, options);
+        if !trial.overlaps.blocked_commands.contains(&(node, at)) {
+            return trial;
+        }
+        // The crash itself has ended a wait, so the next command precedes `at`. Only `after step` comes earlier.
+        let with_steps = Options {
+            states: States::Recorded,
+            ..options.clone()
+        };
+        let recorded = self.run_with_recovery(point, Restart::At(at), 0, &with_steps);
+        let crash_step = recorded.outcome.and_then(|outcome| {
+            let index = outcome.journal.iter().position(|entry| {
+                (entry.node, entry.at) == (Some(node), at)
+                    && matches!(entry.data, EventData::Exit(_))
+            })?;
+            outcome.steps.get(index).copied()
+        });
+        crash_step.map_or(trial, |step| {
+            self.run_with_recovery(point, Restart::AfterStep(step), 0, options)
+        })
     }
 
     /// Runs with the fault; a crashed node restarts at `restart`. Waits for recovery before the last `trailing_line_count` lines.
     fn run_with_recovery(
         &self,
         point: &SweepPoint,
-        restart: Option<Time>,
+        restart: Restart,
         trailing_line_count: usize,
         options: &Options,
     ) -> SweepTrial {
@@ -269,8 +301,11 @@ impl<'a> Sweep<'a> {
             if after.is_empty() && cluster.has_failed() {
                 return Ok(());
             }
-            self.recovery
-                .await_recovery(cluster, restart.unwrap_or(point.at()))
+            let restart_time = match restart {
+                Restart::At(time) => time,
+                Restart::Never | Restart::AfterStep(_) => point.at(),
+            };
+            self.recovery.await_recovery(cluster, restart_time)
         };
         let result = run_continued(
             &scenario,

@@ -87,6 +87,14 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
     points
 }
 
+/// When the sweep restarts a crashed node.
+#[derive(Clone, Copy)]
+pub(super) enum Restart {
+    Never,
+    At(Time),
+    AfterStep(u64),
+}
+
 impl SweepPoint {
     pub fn at(&self) -> Time {
         match self {
@@ -96,11 +104,11 @@ impl SweepPoint {
 
     /// The commands that schedule the fault before the first process starts.
     pub fn commands(&self) -> Vec<Command> {
-        self.commands_with(Some(self.at() + DOWNTIME))
+        self.commands_with(Restart::At(self.at() + DOWNTIME))
     }
 
     /// Like [`Self::commands`], but a crashed process restarts at `restart`, or never if that is `None`.
-    pub(super) fn commands_with(&self, restart: Option<Time>) -> Vec<Command> {
+    pub(super) fn commands_with(&self, restart: Restart) -> Vec<Command> {
         match self {
             SweepPoint::Crash { node, number, .. } => {
                 let node = || Nodes::single(*node);
@@ -110,8 +118,12 @@ impl SweepPoint {
                 };
                 let start: Action = ProcessAction::Start(node(), None).into();
                 let crash = Command::Action(ProcessAction::CrashAt(node(), point).into());
-                let restart =
-                    restart.map(|at| Timing::At(at, Box::new(Command::Action(start))).into());
+                let start = Box::new(Command::Action(start));
+                let restart = match restart {
+                    Restart::Never => None,
+                    Restart::At(time) => Some(Timing::At(time, start).into()),
+                    Restart::AfterStep(step) => Some(Timing::After(step, start).into()),
+                };
                 std::iter::once(crash).chain(restart).collect()
             }
             SweepPoint::Loss { number, .. } => {

@@ -53,6 +53,21 @@ fn a_request_that_a_fault_prevents_is_a_failure() {
 }
 
 #[test]
+fn a_crash_that_ends_a_wait_does_not_make_a_roll_skip_the_node() {
+    let text = "version 2\nseed 25\nrandom delays\ncontrollers 1\nbrokers 11\nrelease 4.3.1\nformat all\nstart all\n\
+                run until quiet within 20s\nroll all\n";
+    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
+    let sweep = Sweep::of(&scenario, &files).unwrap();
+    let is_case = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { node, number: 37, .. } if node.0 == 11);
+    let trial = sweep.judge(sweep.points.iter().find(is_case).unwrap());
+    assert!(matches!(
+        trial.fault[1],
+        Command::Timing(scenario::verbs::time::Timing::After(..))
+    ));
+    assert_eq!(play(&trial.scenario).unwrap().failures, []);
+}
+
+#[test]
 fn a_remove_command_is_not_a_crash_point() {
     let text = "release 4.3.1\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
