@@ -92,7 +92,12 @@ impl Cluster {
             .run
             .wait(&condition, timeout, invariant, &mut self.director);
         let is_met = result.is_ok_and(|result| result.is_ok());
-        let command = Timing::RunUntil(condition, timeout, else_clause(invariant));
+        // Without an invariant, a timeout is no failure, so the script must not fail either.
+        let command = if is_met || invariant.is_some() {
+            Timing::RunUntil(condition, timeout, else_clause(invariant))
+        } else {
+            Timing::RunFor(self.run.now().since(start))
+        };
         self.director.record(command.into());
         is_met.then(|| self.run.now().since(start))
     }

@@ -110,7 +110,7 @@ fn all_entry_points_agree_on_random_runs() {
         ("bootstrap", Release::V3_9_2),
         ("membership", Release::V4_4_0),
     ] {
-        for seed in 1..=case_count(15) as u64 {
+        for seed in 1..=case_count(16) as u64 {
             let exploration = Exploration::new(
                 profile.parse::<Profile>().unwrap(),
                 &[release],
