@@ -47,7 +47,8 @@ fn shrink(checker: &Checker, path: &UpgradePath) -> Verdict {
 #[test]
 fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
     let baseline_checker = Checker::accepting_known_hazards();
-    for mutant in Mutant::ALL.iter().filter(|mutant| needs_upgrade(**mutant)) {
+    let mutants = Mutant::ALL.iter().filter(|mutant| needs_upgrade(**mutant));
+    for mutant in mutants.step_by(tier::sample_or_full(3, 1)) {
         let checker = baseline_checker.clone().with_bug(mutant.name());
         let mut paths = (1..=MAX_PATHS).map(|seed| any_release_generator().generate(seed).unwrap());
         let path = paths
@@ -70,7 +71,7 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
 
 #[test]
 fn every_upgrade_hazard_is_reported_and_shrinks_to_five_steps() {
-    for (name, from, to, seed) in KNOWN_HAZARDS {
+    for (name, from, to, seed) in KNOWN_HAZARDS.iter().step_by(tier::sample_or_full(2, 1)) {
         assert!(*seed <= MAX_PATHS);
         let path = Generator::new([*from], [*to]).generate(*seed).unwrap();
         let hazards = Checker::accepting_known_hazards()
@@ -138,7 +139,8 @@ fn paths_cover_every_release_and_feature() {
 #[test]
 fn a_path_executes_its_steps_and_matches_its_scenario() {
     let mut fired = Vec::new();
-    for seed in 1..=tier::sample_or_full(60, 1_000) {
+    // In seed 305, KAFKA-19497 keeps a broker fenced.
+    for seed in (1..=tier::sample_or_full(60, 1_000)).chain([305]) {
         let path = any_release_generator().generate(seed).unwrap();
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
         fired.extend(
