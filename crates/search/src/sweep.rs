@@ -5,7 +5,6 @@ mod recovery;
 #[cfg(test)]
 mod tests;
 
-use determinism::Time;
 use engine::describe::without_numbers;
 use engine::judge::{AddedFaults, Judgement, Policy};
 use engine::observer::EventData;
@@ -275,7 +274,7 @@ impl<'a> Sweep<'a> {
                 (entry.node, entry.at) == (Some(node), at)
                     && matches!(entry.data, EventData::Exit(_))
             })?;
-            outcome.steps.get(index).copied()
+            u32::try_from(*outcome.steps.get(index)?).ok()
         });
         crash_step.map_or(trial, |step| {
             self.run_with_recovery(point, Restart::AfterStep(step), 0, options)

@@ -92,7 +92,7 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
 pub(super) enum Restart {
     Never,
     At(Time),
-    AfterStep(u64),
+    AfterStep(u32),
 }
 
 impl SweepPoint {

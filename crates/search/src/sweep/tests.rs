@@ -1,4 +1,5 @@
 use engine::observer::{JournalEntry, JournalEvent};
+use scenario::command::Timing;
 use scenario::parse;
 
 use super::*;
@@ -60,10 +61,7 @@ fn a_crash_that_ends_a_wait_does_not_make_a_roll_skip_the_node() {
     let sweep = Sweep::of(&scenario, &files).unwrap();
     let is_case = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { node, number: 37, .. } if node.0 == 11);
     let trial = sweep.judge(sweep.points.iter().find(is_case).unwrap());
-    assert!(matches!(
-        trial.fault[1],
-        Command::Timing(scenario::verbs::time::Timing::After(..))
-    ));
+    assert!(matches!(trial.fault[1], Command::Timing(Timing::After(..))));
     assert_eq!(play(&trial.scenario).unwrap().failures, []);
 }
 
