@@ -10,7 +10,7 @@ use raft_log::batch::{Batch, BatchRange, read_segment};
 use raft_log::log::{accept_offsets, offset_in_name, segment_file_name};
 use world::{FileView, SimDisk};
 
-/// Shared ranges below this size are split into single batches, so that the journal of a short log is complete.
+/// Shared ranges below this size are split into single batches, so that the event history of a run lists each batch of a short log.
 const MIN_SHARED_BYTES: u64 = 64 * 1024;
 
 /// Consecutive batches of a log.

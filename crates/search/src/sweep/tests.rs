@@ -1,6 +1,6 @@
 use engine::observer::{JournalEntry, JournalEvent};
-use scenario::command::Timing;
 use scenario::parse;
+use scenario::verbs::time::Timing;
 
 use super::*;
 
