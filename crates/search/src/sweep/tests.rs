@@ -62,7 +62,12 @@ fn a_crash_that_ends_a_wait_does_not_make_a_roll_skip_the_node() {
     let is_case = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { node, number: 37, .. } if node.0 == 11);
     let trial = sweep.judge(sweep.points.iter().find(is_case).unwrap());
     assert!(matches!(trial.fault[1], Command::Timing(Timing::After(..))));
-    assert_eq!(play(&trial.scenario).unwrap().failures, []);
+    let replay = run(
+        &trial.scenario,
+        &Options::default(),
+        &mut file_loader(&files),
+    );
+    assert_eq!(replay.unwrap().failures, []);
 }
 
 #[test]
