@@ -1,5 +1,6 @@
 //! Aliases for the API names of earlier kraftsim versions. Each reads `current as old`, and this crate does not use them.
 
+#[cfg(feature = "schedule")]
 pub use crate::schedule::{MAX_LINE_BYTES as LINE_BYTES, ScheduleSession as DrivenSchedule};
 pub use crate::{
     ClientRequest as Ask, CommandResponse as CommandAnswer, CommandResult as AnswerDetail,

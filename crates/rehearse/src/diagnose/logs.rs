@@ -117,7 +117,7 @@ fn undetected_fork(log: &StoredLog, other: &StoredLog) -> Option<i64> {
 
 /// Copies the log of one node to others, and gives them the cluster id and the directory ids that this log records for them.
 ///
-/// The second procedure also removes every `quorum-state`. Otherwise a former leader without that file exits when a peer reports it as leader.
+/// The second procedure also removes every `quorum-state`, because a former leader without that file exits if a peer names it as leader.
 pub(super) fn restore_log(
     quorum: &Quorum<'_>,
     from: NodeId,
