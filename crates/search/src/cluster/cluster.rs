@@ -14,7 +14,7 @@ use world::Machine;
 use super::custom_invariant::BoxedInvariant;
 use super::director::{Director, Supervision};
 
-/// A simulated cluster with the [`Director`] that schedules its actions and faults. Every action is recorded, so [`Cluster::into_script`]
+/// A simulated cluster with the `Director` that schedules its actions and faults. Every action is recorded, so [`Cluster::into_script`]
 /// returns a scenario with the same events and the same hash.
 #[derive(Clone, Debug)]
 pub struct Cluster {
