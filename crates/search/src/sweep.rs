@@ -7,11 +7,9 @@ mod tests;
 
 use engine::describe::without_numbers;
 use engine::judge::{AddedFaults, Judgement, Policy};
-use engine::observer::EventData;
-use engine::playback::{Options, ScenarioOutcome, States, run};
+use engine::playback::{Options, ScenarioOutcome, run};
 use engine::run::CrashOverlaps;
 use engine::{Continuation, run_continued};
-use records::NodeId;
 use scenario::action::{Action, ProcessAction};
 use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::{Command, Problem, Scenario};
@@ -232,9 +230,9 @@ impl<'a> Sweep<'a> {
         if trial.overlaps.in_shutdown.contains(&(node, at)) {
             // The crash happened during a planned shutdown, so leave the restart to the scenario.
             self.run_with_recovery(point, Restart::Never, 0, options)
-        } else if has_no_safety_violation && blocked_commands.next().is_some() {
+        } else if has_no_safety_violation && let Some((_, &crash_step)) = blocked_commands.next() {
             // Restart immediately, because a `stop` or `roll` command would otherwise skip the crashed node.
-            self.restart_immediately(point, node, options)
+            self.run_with_recovery(point, Restart::AfterStep(crash_step), 0, options)
         } else if has_no_safety_violation && trial.outcome.as_ref().is_some_and(fails_while_down) {
             // Let the cluster recover before the final expectations are checked.
             let lines = self.scenario.lines.iter().rev();
@@ -249,36 +247,6 @@ impl<'a> Sweep<'a> {
         } else {
             trial
         }
-    }
-
-    /// Restarts `node` at the time of its crash, before any command of the scenario can find it down.
-    fn restart_immediately(
-        &self,
-        point: &SweepPoint,
-        node: NodeId,
-        options: &Options,
-    ) -> SweepTrial {
-        let at = point.at();
-        let trial = self.run_with_recovery(point, Restart::At(at), 0, options);
-        if !trial.overlaps.blocked_commands.contains(&(node, at)) {
-            return trial;
-        }
-        // The crash itself has ended a wait, so the next command precedes `at`. Only `after step` comes earlier.
-        let with_steps = Options {
-            states: States::Recorded,
-            ..options.clone()
-        };
-        let recorded = self.run_with_recovery(point, Restart::At(at), 0, &with_steps);
-        let crash_step = recorded.outcome.and_then(|outcome| {
-            let index = outcome.journal.iter().position(|entry| {
-                (entry.node, entry.at) == (Some(node), at)
-                    && matches!(entry.data, EventData::Exit(_))
-            })?;
-            u32::try_from(*outcome.steps.get(index)?).ok()
-        });
-        crash_step.map_or(trial, |step| {
-            self.run_with_recovery(point, Restart::AfterStep(step), 0, options)
-        })
     }
 
     /// Runs with the fault; a crashed node restarts at `restart`. Waits for recovery before the last `trailing_line_count` lines.

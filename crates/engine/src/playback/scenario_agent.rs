@@ -260,6 +260,7 @@ impl ScenarioAgent {
     pub(super) fn end_step(&mut self, run: &mut Run) -> Result<(), Problem> {
         loop {
             let steps = self.steps(run);
+            run.effects.overlaps.on_step_end(steps);
             if let Some(recorder) = &mut self.recorder {
                 recorder.observe_step(run, steps);
             }

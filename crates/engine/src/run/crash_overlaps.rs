@@ -1,32 +1,43 @@
 //! [`CrashOverlaps`]: injected crashes that coincide with commands that need a running process, such as `stop`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use records::NodeId;
-use world::{DownReason, Machine};
+use world::Machine;
 
 /// Records when a crash injected at a disk operation overlaps a scenario's commands, so that a search over crash points can allow for it.
 #[derive(Clone, Debug, Default)]
 pub struct CrashOverlaps {
     /// The processes that are shutting down, as node id and start count.
     stopping: BTreeSet<(NodeId, u32)>,
+    /// The number of steps (events and actions) that have ended.
+    completed_steps: u64,
+    /// The step in which each process crashed, by node id and start count.
+    crash_steps: BTreeMap<(NodeId, u32), u64>,
     /// The node and the time of each crash during a clean shutdown.
     pub in_shutdown: BTreeSet<(NodeId, Time)>,
-    /// The node and the time of each command that needed a running process after that process had crashed.
-    pub blocked_commands: BTreeSet<(NodeId, Time)>,
-}
-
-fn crashed_in_disk_io(machine: &Machine) -> bool {
-    machine
-        .down_reason()
-        .is_some_and(DownReason::crashed_at_disk)
+    /// The node and the time of each command that needed a running process after that process had crashed, with the step of the crash.
+    pub blocked_commands: BTreeMap<(NodeId, Time), u64>,
 }
 
 impl CrashOverlaps {
+    /// The step in which the machine's process crashed at a disk operation; `None` if it did not. The first call records the step.
+    fn crash_step(&mut self, machine: &Machine) -> Option<u64> {
+        machine
+            .down_reason()
+            .filter(|reason| reason.crashed_at_disk())?;
+        let step = self.crash_steps.entry((machine.id(), machine.starts()));
+        Some(*step.or_insert(self.completed_steps + 1))
+    }
+
+    pub(crate) fn on_step_end(&mut self, steps: u64) {
+        self.completed_steps = steps;
+    }
+
     pub(super) fn on_command(&mut self, machine: &Machine, now: Time) {
-        if crashed_in_disk_io(machine) {
-            self.blocked_commands.insert((machine.id(), now));
+        if let Some(step) = self.crash_step(machine) {
+            self.blocked_commands.insert((machine.id(), now), step);
         }
     }
 
@@ -35,7 +46,9 @@ impl CrashOverlaps {
     }
 
     pub(super) fn on_event(&mut self, machine: &Machine, now: Time) {
-        if crashed_in_disk_io(machine) && self.stopping.remove(&(machine.id(), machine.starts())) {
+        if self.crash_step(machine).is_some()
+            && self.stopping.remove(&(machine.id(), machine.starts()))
+        {
             self.in_shutdown.insert((machine.id(), now));
         }
     }

@@ -92,7 +92,7 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
 pub(super) enum Restart {
     Never,
     At(Time),
-    AfterStep(u32),
+    AfterStep(u64),
 }
 
 impl SweepPoint {
@@ -107,7 +107,7 @@ impl SweepPoint {
         self.commands_with(Restart::At(self.at() + DOWNTIME))
     }
 
-    /// Like [`Self::commands`], but a crashed process restarts at `restart`, or never if that is `None`.
+    /// Like [`Self::commands`], but a crashed process restarts at `restart`.
     pub(super) fn commands_with(&self, restart: Restart) -> Vec<Command> {
         match self {
             SweepPoint::Crash { node, number, .. } => {
@@ -122,7 +122,9 @@ impl SweepPoint {
                 let restart = match restart {
                     Restart::Never => None,
                     Restart::At(time) => Some(Timing::At(time, start).into()),
-                    Restart::AfterStep(step) => Some(Timing::After(step, start).into()),
+                    Restart::AfterStep(step) => {
+                        Some(Timing::After(step.try_into().unwrap_or(u32::MAX), start).into())
+                    }
                 };
                 std::iter::once(crash).chain(restart).collect()
             }
