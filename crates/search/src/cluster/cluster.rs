@@ -92,14 +92,23 @@ impl Cluster {
             .run
             .wait(&condition, timeout, invariant, &mut self.director);
         let is_met = result.is_ok_and(|result| result.is_ok());
-        // Without an invariant, a timeout is no failure, so the script must not fail either.
-        let command = if is_met || invariant.is_some() {
-            Timing::RunUntil(condition, timeout, else_clause(invariant))
+        let command = Timing::RunUntil(condition, timeout, else_clause(invariant));
+        self.director.record(command.into());
+        is_met.then(|| self.run.now().since(start))
+    }
+
+    /// Waits until a condition holds, and returns whether it does. A timeout is not a failure, neither here nor in the recorded script.
+    pub(crate) fn try_wait(&mut self, condition: impl Into<Condition>, timeout: Time) -> bool {
+        let (condition, start) = (condition.into(), self.run.now());
+        let result = self.run.wait(&condition, timeout, None, &mut self.director);
+        let is_met = matches!(result, Ok(Ok(_)));
+        let command = if is_met {
+            Timing::RunUntil(condition, timeout, None)
         } else {
             Timing::RunFor(self.run.now().since(start))
         };
         self.director.record(command.into());
-        is_met.then(|| self.run.now().since(start))
+        is_met
     }
 
     /// Advances time by `duration`. If the condition stops holding meanwhile, `invariant` is violated.

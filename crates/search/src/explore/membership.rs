@@ -43,7 +43,7 @@ pub(super) fn check_voter_change(cluster: &mut Cluster, moved_voter: Option<Node
             .get_or_insert_with(|| next_voter_change(cluster, &voters))
             .clone();
         cluster.act(request);
-        if cluster.wait(goal, RETRY_INTERVAL, None).is_some() {
+        if cluster.try_wait(goal, RETRY_INTERVAL) {
             return;
         }
     }
