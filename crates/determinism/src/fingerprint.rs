@@ -1,4 +1,5 @@
 use std::fmt::{self, Write as _};
+use std::hash::Hash;
 
 use crate::Digest;
 
@@ -16,9 +17,14 @@ impl Default for Fingerprint {
 }
 
 impl Fingerprint {
-    /// Hashes the `Debug` output of `value`. With a derived `Debug`, new fields are covered automatically.
+    /// Hashes the `Debug` output of `value`. This is for values without `Hash`, such as custom invariants.
     pub fn add(&mut self, value: &impl fmt::Debug) {
         write!(self, "{value:?};").expect("writing to a fingerprint cannot fail");
+    }
+
+    /// Hashes `value` through its `Hash` implementation.
+    pub fn add_hash(&mut self, value: &impl Hash) {
+        self.0.iter_mut().for_each(|half| value.hash(half));
     }
 
     /// Hashes raw bytes.

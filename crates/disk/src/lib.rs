@@ -99,7 +99,7 @@ impl fmt::Display for Special {
 }
 
 /// The name of a [`Disk`] operation, for faults and errors.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Operation {
     /// [`Disk::list`]
     List,

@@ -4,7 +4,7 @@ use std::fmt;
 ///
 /// A pattern also matches its name with `.tmp` appended. Kafka writes `quorum-state` as `quorum-state.tmp` and renames it, so a fault
 /// at a sync of `quorum-state` must hit the temporary file.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct NamePattern(String);
 
 impl NamePattern {

@@ -3,7 +3,7 @@ use std::fmt;
 use determinism::Time;
 
 /// The fault mode of a simulated disk. A mode stays in effect until another one is set.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum DiskState {
     /// Healthy (`works` in scenario files).
     #[default]

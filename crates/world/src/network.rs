@@ -139,7 +139,7 @@ pub struct Network {
 }
 
 /// The result of resolving the host name of a machine.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum DnsResult {
     /// The name does not resolve to a listening address, so no connection is possible.
     Nothing,

@@ -141,7 +141,7 @@ impl PendingChecks {
     /// Adds the state of the pending checks to a fingerprint.
     pub fn fingerprint(&self, run: &Run, into: &mut Fingerprint) {
         for never in &self.0.never {
-            into.add(&(never.span.start, never.failure().is_some()));
+            into.add_hash(&(never.span.start, never.failure().is_some()));
         }
         into.add(&run.responses());
     }

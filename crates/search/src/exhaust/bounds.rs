@@ -61,7 +61,7 @@ impl Bounds {
 }
 
 /// The remaining number of deviations on a path, per kind and in total.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Budget {
     pub(super) counts: [u32; 5],
     pub(super) total: u32,

@@ -267,7 +267,7 @@ impl Walk<'_> {
         state
             .pending_checks
             .fingerprint(&state.cluster.run, &mut fingerprint);
-        fingerprint.add(&(state.budget, &state.last_active_nodes, state.last_deviation));
+        fingerprint.add_hash(&(state.budget, &state.last_active_nodes, state.last_deviation));
         !self.visited.insert(fingerprint.value())
     }
 

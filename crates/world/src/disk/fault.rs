@@ -1,7 +1,7 @@
 use disk::{NamePattern, Operation};
 
 /// What happens when a disk fault fires.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum FaultEffect {
     /// The process dies just before the operation.
     Crash,
@@ -30,7 +30,7 @@ impl FaultEffect {
 }
 
 /// A fault at a disk operation, such as "crash at the third sync of quorum-state".
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct DiskFault {
     /// The operation; `None` for every operation that changes the disk.
     pub operation: Option<Operation>,

@@ -11,7 +11,7 @@ pub(super) type FileId = u32;
 #[derive(Clone, Debug, Default)]
 pub(super) struct File {
     pub(super) written: FileContent,
-    durable: DurableContent,
+    pub(super) durable: DurableContent,
     pub(super) mode: Mode,
     /// Every name that the file has had.
     pub(super) paths: Vec<Arc<str>>,
@@ -36,13 +36,6 @@ impl Default for DurableContent {
 }
 
 impl File {
-    pub(super) fn fingerprint_durable(&self, hasher: &mut determinism::Fingerprint) {
-        match &self.durable {
-            DurableContent::Prefix(synced) => hasher.add(synced),
-            DurableContent::Truncated { min_size, .. } => hasher.add(&(min_size, self.durable())),
-        }
-    }
-
     pub(super) fn new_durable(bytes: Bytes) -> Self {
         let durable = DurableContent::Prefix(bytes.len() as u64);
         File {
@@ -121,7 +114,7 @@ impl File {
     }
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum Mode {
     #[default]
     Writable,

@@ -1,5 +1,6 @@
 use determinism::Fingerprint;
 
+use super::file::DurableContent::{Prefix, Truncated};
 use super::file::FileId;
 use super::names::DirEntry;
 use super::sim_disk::SimDisk;
@@ -42,30 +43,29 @@ impl SimDisk {
             .iter()
             .chain(durable_names)
             .map(|(path, entry)| (path, Some(*entry)));
-        hasher.add(&(
+        hasher.add_hash(&(
             names.len(),
             durable_names.len(),
             unsynced_entries.iter().map(Vec::len).collect::<Vec<_>>(),
         ));
         for (path, entry) in entries.chain(changes) {
-            hasher.add_bytes(path.as_bytes());
-            match entry {
-                Some(DirEntry::File(id)) => {
-                    let index = file_ids.iter().position(|known| *known == id);
-                    hasher.add(&index);
-                    file_ids.extend(index.is_none().then_some(id));
-                }
-                other => hasher.add(&other),
-            }
+            let id = match entry {
+                Some(DirEntry::File(id)) => Some(id),
+                _ => None,
+            };
+            let index = id.and_then(|id| file_ids.iter().position(|known| *known == id));
+            hasher.add_hash(&(path, entry == Some(DirEntry::Directory), index));
+            file_ids.extend(id.filter(|_| index.is_none()));
         }
         for (id, file) in file_ids.iter().filter_map(|id| Some((id, files.get(id)?))) {
-            hasher.add_bytes(&file.written.read_at(0, u64::MAX));
-            hasher.add(&(file.mode, file.is_truncated() && truncated.contains(id)));
-            file.fingerprint_durable(hasher);
+            let (Prefix(min_size) | Truncated { min_size, .. }) = file.durable;
+            let old_content = file.is_truncated().then(|| file.durable());
+            hasher.add_hash(&(file.written.read_at(0, u64::MAX), min_size, old_content));
+            hasher.add_hash(&(file.mode, file.is_truncated() && truncated.contains(id)));
         }
         let operations_until_crash =
             crash_at_operation.map(|number| number.wrapping_sub(*operations));
-        hasher.add(&(
+        hasher.add_hash(&(
             faults,
             errors,
             operations_until_crash,

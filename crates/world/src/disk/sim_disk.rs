@@ -56,7 +56,7 @@ pub struct SimDisk {
     pub(super) disk_latency: Time,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum CrashState {
     #[default]
     Up,

@@ -36,17 +36,16 @@ struct Observations {
 /// Fingerprints the disk and network state, which commands can change without causing an event.
 fn state_fingerprint(run: &Run) -> u128 {
     let (mut hasher, network) = (Fingerprint::default(), run.world().network());
-    hasher.add(&network.is_healthy());
+    hasher.add_hash(&network.is_healthy());
     for machine in run.world().machines() {
         let (disk, from) = (machine.disk(), machine.id());
-        hasher.add(&(disk.armed_faults(), disk.disk_state()));
+        hasher.add_hash(&(disk.armed_faults(), disk.disk_state()));
         for file in disk.files_in("") {
-            hasher.add_bytes(file.name.as_bytes());
-            hasher.add_bytes(&file.content());
+            hasher.add_hash(&(file.name, file.content()));
         }
         for to in run.world().machines().map(Machine::id) {
             let link = Direction { from, to };
-            hasher.add(&(network.is_impaired(link), network.dns_result(link)));
+            hasher.add_hash(&(network.is_impaired(link), network.dns_result(link)));
         }
     }
     hasher.value()
