@@ -61,6 +61,31 @@ pub(super) fn abbreviate(value: &str) -> String {
 }
 
 impl ConfigError {
+    /// Whether the error is about the property `name`. Of several such properties, the one with the longest name is the most specific.
+    pub fn involves(&self, name: &str) -> bool {
+        match self {
+            Self::Missing { key } => name == *key,
+            Self::Value { key, .. } => name == key,
+            Self::DuplicateRole { .. } => name == "process.roles",
+            Self::TwoNodeIds { .. } => matches!(name, "node.id" | "broker.id"),
+            Self::NoLogDirectory => matches!(name, "log.dirs" | "log.dir"),
+            Self::NoQuorum => matches!(
+                name,
+                "process.roles"
+                    | "controller.quorum.voters"
+                    | "controller.quorum.bootstrap.servers"
+            ),
+            // These variants name some or all of their properties only in text, and new fields would break callers' patterns.
+            Self::Listener { key, expected, .. } => name == *key || expected.contains(name),
+            Self::Provider { problem: text } | Self::TooMuch { what: text, .. } => {
+                text.contains(name)
+            }
+            Self::Inconsistent { problem, remedy } => {
+                problem.contains(name) || remedy.contains(name)
+            }
+        }
+    }
+
     /// `node.id` and `broker.id` are synonyms. Makes the error report the key that the file actually sets.
     pub(super) fn with_configured_id_key(
         mut self,

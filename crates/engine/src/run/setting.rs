@@ -422,12 +422,12 @@ impl ClusterSpec {
         self.properties.iter().any(enables_auto_join)
     }
 
-    /// The span of the declaration with the longest key that the error mentions, or else of the last declaration.
-    fn error_span(&self, node: NodeId, error: &str) -> Span {
+    /// The span of the declaration with the longest key that is involved in an error, or else of the last declaration.
+    fn error_span(&self, node: NodeId, is_involved: impl Fn(&str) -> bool) -> Span {
         let declared = self.declared_properties(node);
-        let mentioned = declared.filter(|property| error.contains(&property.key));
+        let involved = declared.filter(|property| is_involved(&property.key));
         // If several keys have the same length, the last one is used.
-        let culprit = mentioned.max_by_key(|property| property.key.len());
+        let culprit = involved.max_by_key(|property| property.key.len());
         culprit.map_or(self.span.clone(), |property| property.span.clone())
     }
 
@@ -439,15 +439,15 @@ impl ClusterSpec {
     pub fn config(&self, node: NodeId, release: Release) -> Result<NodeConfig, Problem> {
         let lines = self.properties_of(node);
         let server = self.parse_config(release, lines).map_err(|error| {
-            let error = error.to_string();
-            let shown = scenario::secrets::output_without_secrets(&error);
+            let shown = scenario::secrets::output_without_secrets(&error.to_string());
             let message = format!("node {node} cannot be configured: {shown}");
-            Problem::new(self.error_span(node, &error), message)
+            Problem::new(self.error_span(node, |key| error.involves(key)), message)
         })?;
         if !server.has_role(ProcessRole::Controller) && !self.brokers.contains(&node) {
             let message =
                 format!("node {node} is not a controller, and is not among the `brokers`");
-            let problem = Problem::new(self.error_span(node, "process.roles"), message);
+            let problem =
+                Problem::new(self.error_span(node, |key| key == "process.roles"), message);
             return Err(problem.with_suggestion(format!(
                 "declare it with `brokers {node}`, or let process.roles name controller"
             )));

@@ -265,36 +265,17 @@ fn is_vendor_key(key: &str) -> bool {
 }
 
 fn config_diagnosis(source: &NodeSource, error: &ConfigError) -> Diagnosis {
-    let message = error.to_string();
-    let first_set = |keys: &[&'static str]| {
-        keys.iter()
-            .copied()
-            .find(|key| source.properties.get(key).is_some())
-    };
+    let keys = source.properties.iter().map(|(key, _)| key);
     let offending_key = match error {
         ConfigError::Missing { key } | ConfigError::Listener { key, .. } => Some(*key),
         ConfigError::Value { key, .. } => Some(key.as_str()),
-        ConfigError::DuplicateRole { .. } => Some("process.roles"),
-        ConfigError::TwoNodeIds { .. } => Some("broker.id"),
-        ConfigError::NoLogDirectory => first_set(&["log.dirs", "log.dir"]),
-        ConfigError::NoQuorum => first_set(&[
-            "controller.quorum.bootstrap.servers",
-            "controller.quorum.voters",
-            "process.roles",
-        ]),
-        // The other errors carry only text. Take the longest key in the text, so that `advertised.listeners` wins over `listeners`.
-        _ => source
-            .properties
-            .iter()
-            .map(|(key, _)| key)
-            .filter(|key| message.contains(key))
+        _ => keys
+            .filter(|key| error.involves(key))
             .max_by_key(|key| key.len()),
     };
     let location = offending_key.map_or_else(|| source.file.clone(), |key| location(source, key));
-    with_notes(
-        source,
-        Diagnosis::new(format!("the configuration cannot be used: {message}")).at(location),
-    )
+    let diagnosis = Diagnosis::new(format!("the configuration cannot be used: {error}"));
+    with_notes(source, diagnosis.at(location))
 }
 
 /// Adds the notes on how the file was read to an error. The notes often explain why a property is missing.
