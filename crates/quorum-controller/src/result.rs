@@ -65,7 +65,7 @@ pub(crate) enum WriteFailure {
     /// This node is no longer the Raft leader. The controller renounces leadership, without reporting a fault.
     NotLeader,
     /// A periodic task failed. The controller reports a non-fatal fault, and runs the task again later.
-    TaskFailed { task: &'static str, text: String },
+    TaskFailed(String),
     /// An unexpected error. The controller reports a non-fatal fault, and renounces leadership.
     Unexpected(String),
 }

@@ -63,6 +63,7 @@ pub struct Controller {
     /// Whether this process has replayed any metadata record, committed or not. It never becomes false again: see
     /// [`EmptyLogTest::NoRecordEverReplayed`].
     has_ever_replayed: bool,
+    has_failed_empty_append: bool,
     replies: VecDeque<Reply>,
     activations: Vec<Activation>,
     faults: Vec<NonFatalFault>,
@@ -102,6 +103,7 @@ impl Controller {
             deferred: DeferredEvents::default(),
             claim_epoch: None,
             has_ever_replayed: false,
+            has_failed_empty_append: false,
             replies: VecDeque::new(),
             activations: Vec::new(),
             faults: Vec::new(),
@@ -242,6 +244,11 @@ impl Controller {
 
     pub fn faults(&self) -> &[NonFatalFault] {
         &self.faults
+    }
+
+    /// Whether a write has failed because raft refused its last batch, which was empty (KAFKA-21129).
+    pub fn has_failed_empty_append(&self) -> bool {
+        self.has_failed_empty_append
     }
 
     /// Fatal faults that did not end the process: see [`ControllerConfig::fatal_faults`].

@@ -72,10 +72,11 @@ impl Controller {
                 }
                 // Tasks fail only with `Unexpected`. The text must not change: saved simulation failures can quote it.
                 let to_failure = |failure| match failure {
-                    WriteFailure::Unexpected(text) => WriteFailure::TaskFailed {
-                        task: task.name(),
-                        text: format!("Unexpected({})", text.to_text()),
-                    },
+                    WriteFailure::Unexpected(text) => WriteFailure::TaskFailed(format!(
+                        "{}: Unexpected({})",
+                        task.name(),
+                        text.to_text()
+                    )),
                     other => other,
                 };
                 let (records, _) = outcome.map_err(to_failure)?;

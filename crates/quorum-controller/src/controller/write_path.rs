@@ -78,17 +78,12 @@ impl Controller {
         };
         self.after_write(now, event, &response, last_offset);
         let response = request_id(event).map(|id| (id, response));
-        match awaited_offset.filter(|_| !mutant!(self.rules, AnswerBeforeCommit)) {
-            Some(offset) => {
-                self.deferred
-                    .add(offset, response)
-                    .map_err(|error| WriteFailure::Unexpected(error.to_string()))?;
-            }
-            None => {
-                if let Some((id, response)) = response {
-                    self.reply(id, response);
-                }
-            }
+        if let Some(offset) = awaited_offset.filter(|_| !mutant!(self.rules, AnswerBeforeCommit)) {
+            self.deferred
+                .add(offset, response)
+                .map_err(|error| WriteFailure::Unexpected(error.to_string()))?;
+        } else if let Some((id, response)) = response {
+            self.reply(id, response);
         }
         Ok(())
     }
@@ -365,6 +360,7 @@ impl Controller {
             Some(base_offset) => raft.prepare_append_at(now, epoch, base_offset, records),
             None => raft.prepare_append(now, epoch, records),
         };
+        self.has_failed_empty_append |= matches!(append_result, Err(AppendError::NoRecords));
         let last_offset = append_result.map_err(append_failure)?;
         let base_offset = last_offset - records.len() as i64 + 1;
         tracing::debug!(epoch, base_offset, last_offset, "appends records");
@@ -397,12 +393,7 @@ impl Controller {
                 active: raft.leader_and_epoch().leader,
             },
             WriteFailure::Refused(error) => error.clone(),
-            WriteFailure::TaskFailed { task, text } => {
-                let text = format!("{task}: {text}");
-                self.record_non_fatal_fault(event.name(), text.clone());
-                RequestError::Unknown(text)
-            }
-            WriteFailure::Unexpected(text) => {
+            WriteFailure::TaskFailed(text) | WriteFailure::Unexpected(text) => {
                 self.record_non_fatal_fault(event.name(), text.clone());
                 RequestError::Unknown(text.clone())
             }

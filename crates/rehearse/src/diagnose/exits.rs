@@ -71,7 +71,6 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
         }
         Reason::NoMetadataVersion => {
             let why = "its log holds metadata records but no metadata.version, since a controller was interrupted at its first activation";
-
             (Cause::NoMetadataVersion, why.into(), Some(&log))
         }
         Reason::Other => (Cause::UNCLASSIFIED, down.to_string(), None),

@@ -1,6 +1,5 @@
 //! Findings about a leader that is elected but makes no progress.
 
-use listener::AppendError;
 use world::{Machine, World};
 
 use super::cause::Cause;
@@ -38,16 +37,14 @@ pub(super) fn finding(world: &World) -> Option<Finding> {
 /// Reports a controller that resigned because it split a large write into batches, and the last one was empty (KAFKA-21129).
 /// This matters only if the cluster has not recovered.
 pub(crate) fn resignation_finding(world: &World) -> Option<Finding> {
-    // A simulated controller (`model`) stores only the text of a fault. A node that runs real Kafka reports faults as warnings instead.
-    let empty_append = AppendError::NoRecords.to_string();
-    let controllers = world
+    // Only a simulated controller (`model`) records this. A node that runs real Kafka reports faults as warnings instead.
+    let mut controllers = world
         .machines()
         .filter_map(|machine| machine.last_process()?.model()?.controller());
-    let mut faults = controllers.flat_map(|controller| controller.faults().iter());
     let description = "the controller resigns when a write has an exact multiple of 10,000 records, as for the partitions of one broker \
         (kraftsim explain ten-thousand-records). The simulation repeats this, but the loop is not confirmed on real Kafka, \
         which resigned once; if it does repeat, change that broker's number of partitions";
-    faults
-        .any(|fault| fault.text.ends_with(&empty_append))
+    controllers
+        .any(quorum_controller::Controller::has_failed_empty_append)
         .then(|| Finding::new(Cause::UNCLASSIFIED, description))
 }
