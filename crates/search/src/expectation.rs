@@ -91,7 +91,7 @@ pub fn shrink_expectation(
     }))
 }
 
-/// The message of a failed expectation without the simulated time at its end.
+/// The message of a failed expectation without the simulated time at its end. A [`Problem`] has no field for the time.
 pub(super) fn without_time(message: &str) -> &str {
     let parts = message.rsplit_once(" (after ");
     parts.map_or(message, |(text, _)| text)
