@@ -85,7 +85,11 @@ impl ProfilePaths {
             scenario: outcome.scenario(),
             violations: outcome.violations().to_vec(),
             description: outcome.to_string(),
-            steps: path.legs.iter().map(|leg| leg.step.to_string()).collect(),
+            steps: path
+                .steps()
+                .iter()
+                .map(|entry| entry.step.to_string())
+                .collect(),
         }
     }
 
@@ -123,10 +127,12 @@ impl ProfilePaths {
             .rehearsal
             .phases
             .iter()
-            .filter(|phase| phase.troubled) // The planned fault of the phase fired.
+            .filter(|phase| phase.fault_fired())
             .map(|_| PathEvent::FaultFired);
         let unfired_faults = vec![PathEvent::FaultUnfired; outcome.unfired_faults().len()];
-        let unsupported_step = outcome.beyond.map(|step| step.name().to_owned());
+        let unsupported_step = outcome
+            .unsupported_operation()
+            .map(|step| step.name().to_owned());
         SeedResult {
             seed,
             hash: outcome.rehearsal.hash,
@@ -139,7 +145,7 @@ impl ProfilePaths {
                     .then(|| PathFailure::of(judged.deciding_outcome())),
                 causes: to_strings(causes.iter().copied()),
                 ending: (unsupported_step.is_none() || has_no_violation)
-                    .then(|| (unsupported_step, outcome.ending.name().to_owned())),
+                    .then(|| (unsupported_step, outcome.kind().name().to_owned())),
                 transitions,
                 outcome: judged.deciding_outcome().to_string(),
                 events: fired_faults.chain(unfired_faults).collect(),

@@ -144,6 +144,16 @@ impl Rehearsal {
 }
 
 impl PhaseOutcome {
+    /// Whether the planned fault of this phase fired.
+    pub fn fault_fired(&self) -> bool {
+        self.troubled
+    }
+
+    /// The rollback results, one for each release that ran before, the newest first.
+    pub fn rollbacks(&self) -> &[Rollback] {
+        &self.way_back
+    }
+
     /// Whether records, entities or committed messages were lost in this phase.
     pub fn has_losses(&self) -> bool {
         self.loses_metadata() || self.audit.messages.state() == MessageState::Lost

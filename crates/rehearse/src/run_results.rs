@@ -49,6 +49,11 @@ impl RunResults {
         results
     }
 
+    /// The groups of runs with equal outcomes, the most frequent first.
+    pub fn groups(&self) -> &[RunGroup] {
+        &self.endings
+    }
+
     /// Adds a rehearsal to the group with the same outcome, or to a new group.
     pub fn add(&mut self, rehearsal: Rehearsal) {
         for loss in rehearsal.phases.iter().flat_map(|phase| &phase.losses) {
@@ -62,7 +67,7 @@ impl RunResults {
         }
         let Rehearsal { seed, crash, .. } = rehearsal;
         let signature = Signature::of(&rehearsal);
-        let mut groups = self.endings.iter();
+        let mut groups = self.groups().iter();
         match groups.position(|group| group.signature == signature) {
             Some(index) => {
                 self.endings[index].runs.push(RunKey { seed, crash });
@@ -78,7 +83,7 @@ impl RunResults {
 
     /// The results of the data loss checks, from one example run per group.
     pub(crate) fn audits(&self) -> Vec<RunAudit<'_>> {
-        let audits = self.endings.iter().map(|group| {
+        let audits = self.groups().iter().map(|group| {
             let phases = &group.example.phases;
             let mut logs = phases.iter().map(|phase| phase.audit.logs.as_slice());
             RunAudit {
@@ -93,22 +98,22 @@ impl RunResults {
 
     /// The phase with this index in one run of each group.
     pub(crate) fn phase_outcomes(&self, index: usize) -> impl Iterator<Item = &PhaseOutcome> {
-        let groups = self.endings.iter();
+        let groups = self.groups().iter();
         groups.map(move |group| &group.example.phases[index])
     }
 
     pub(crate) fn last_phases(&self) -> impl Iterator<Item = &PhaseOutcome> {
-        let groups = self.endings.iter();
+        let groups = self.groups().iter();
         groups.filter_map(|group| group.example.phases.last())
     }
 
     pub fn count(&self) -> usize {
-        self.endings.iter().map(|group| group.runs.len()).sum()
+        self.groups().iter().map(|group| group.runs.len()).sum()
     }
 
     /// The number of runs that satisfy a predicate, which is evaluated on one example of each outcome.
     pub fn count_where(&self, predicate: impl Fn(&Rehearsal) -> bool) -> usize {
-        let groups = self.endings.iter();
+        let groups = self.groups().iter();
         let matching = groups.filter(|group| predicate(&group.example));
         matching.map(|group| group.runs.len()).sum()
     }

@@ -31,7 +31,7 @@ pub struct Trial {
 impl Trial {
     /// Summarizes the runs of one plan.
     pub fn of(results: &RunResults) -> Self {
-        let runs = || results.endings.iter().map(|group| &group.example.phases);
+        let runs = || results.groups().iter().map(|group| &group.example.phases);
         let unhealthy = results.last_phases().flat_map(PhaseOutcome::unhealthy);
         let missing = runs().flatten().flat_map(|phase| &phase.audit.missing);
         let without_version = results.count_where(|run| {

@@ -34,15 +34,15 @@ pub fn generate_path(seed: u64) -> Path {
         let path = Path::generate(rng.next_u64(), scope);
         let has_three_voters = path.voters == CONTROLLERS.len() && path.observers == 0;
         if has_three_voters
-            && (1..=MAX_STEPS).contains(&path.legs.len())
+            && (1..=MAX_STEPS).contains(&path.steps().len())
             && supports_admin_requests(&path)
         {
             break path;
         }
     };
     let mut steps = Vec::new();
-    for entry in path.legs {
-        match entry.step {
+    for entry in path.steps() {
+        match entry.step.clone() {
             Step::Roll(changes, _) => {
                 let mut order = CONTROLLERS;
                 rng.shuffle(&mut order);
@@ -55,7 +55,7 @@ pub fn generate_path(seed: u64) -> Path {
     }
     let kill = Step::Kill(CONTROLLERS[rng.below(3) as usize]);
     steps.insert(rng.below(steps.len() as u64 + 1) as usize, kill);
-    path.legs = path_steps(steps);
+    *path.steps_mut() = path_steps(steps);
     path.checkpoints = Checkpoints::Hourly;
     // `tool` is the release of the `kafka-storage` that formats the nodes.
     path.tool = recorded_release(path.tool);
@@ -77,8 +77,9 @@ fn supports_admin_requests(path: &Path) -> bool {
             Step::UpdateFeature { .. } | Step::AddVoter(_) | Step::RemoveVoter(_)
         )
     };
+    let steps = path.steps();
     path.metadata_version.is_none_or(accepts_admin_requests)
-        || !path.legs.iter().any(|entry| is_admin_request(&entry.step))
+        || !steps.iter().any(|entry| is_admin_request(&entry.step))
 }
 
 pub(super) fn path_steps(steps: Vec<Step>) -> Vec<PathStep> {

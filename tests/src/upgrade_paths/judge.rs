@@ -127,6 +127,7 @@ fn build_plan(path: &Path, recording: &Recording) -> Result<(Plan, IdPlaceholder
     });
     let mut plan = Plan::new(nodes.collect());
     plan.phase_limit = PHASE_LIMIT;
-    plan.steps = path.legs.iter().map(|entry| entry.step.clone()).collect();
+    let steps = path.steps().iter().map(|entry| entry.step.clone());
+    plan.steps = steps.collect();
     Ok((plan, id_placeholders))
 }

@@ -59,7 +59,7 @@ pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> Str
 /// Describes the path, and merges consecutive single-node restarts on the same release into one rolling restart.
 pub fn describe_path(path: &Path) -> String {
     let mut path = path.clone();
-    path.legs.dedup_by(|next, roll| {
+    path.steps_mut().dedup_by(|next, roll| {
         let (
             Step::Roll(next_changes, RollOrder::Given(ids)),
             Step::Roll(changes, RollOrder::Given(order)),

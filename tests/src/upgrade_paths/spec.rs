@@ -42,7 +42,7 @@ pub fn spec(id: &str, path: &Path) -> Value {
     }
     let mut actions = vec![format, start("controllers", Some(path.start.release))];
     let mut directories = DirectoryGenerations::default();
-    for entry in &path.legs {
+    for entry in path.steps() {
         actions.extend(actions_of(&entry.step, path.quorum, &mut directories));
     }
     actions.extend([
@@ -285,9 +285,9 @@ mod tests {
             };
             let (parsed, phases) = path_of(&recording).unwrap();
             assert_eq!(parsed, path);
-            assert_eq!(phases.len(), path.legs.len() + 2);
+            assert_eq!(phases.len(), path.steps().len() + 2);
             let kills = path
-                .legs
+                .steps()
                 .iter()
                 .filter(|entry| matches!(entry.step, Step::Kill(_)));
             assert_eq!(kills.count(), 1, "{path}");

@@ -102,7 +102,7 @@ fn a_custom_invariant_checks_the_committed_records() {
         run_with_invariants(&path, 1, &bugs, &[&MaxUpdates(2), &MaxUpdates(1)]),
         with_brokers.run_with_invariants(1, &bugs, &[&MaxUpdates(1)]),
     ] {
-        assert_eq!(outcome.ending, OutcomeKind::Violated, "{outcome}");
+        assert_eq!(outcome.kind(), OutcomeKind::Violated, "{outcome}");
         assert_eq!(outcome.violations()[0].id, "LEVEL-1");
         assert!(!outcome.is_expected() && outcome.causes().is_empty());
         assert!(outcome.scenario().to_string().contains("LEVEL-1"));

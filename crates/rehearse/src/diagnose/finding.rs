@@ -45,6 +45,11 @@ impl Finding {
         }
     }
 
+    /// The candidate recovery procedures, the least harmful first.
+    pub fn procedures(&self) -> &[RecoveryProcedure] {
+        &self.ways_out
+    }
+
     /// A finding that reads `node {node} {fact}`.
     pub(crate) fn for_node(cause: Cause, node: NodeId, fact: &str) -> Self {
         Finding {
@@ -128,8 +133,8 @@ pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<F
         match groups.iter_mut().find(same) {
             Some((kept, nodes)) => {
                 nodes.extend(finding.node);
-                let mut new = finding.ways_out.clone();
-                new.retain(|procedure| !kept.ways_out.contains(procedure));
+                let mut new = finding.procedures().to_vec();
+                new.retain(|procedure| !kept.procedures().contains(procedure));
                 kept.ways_out.extend(new);
             }
             None => groups.push((finding.clone(), finding.node.into_iter().collect())),
@@ -170,6 +175,10 @@ impl RecoveryProcedure {
         }
     }
 
+    pub fn title(&self) -> &str {
+        &self.words
+    }
+
     pub(super) fn only_if(mut self, condition: impl Into<String>) -> Self {
         self.only_if = Some(condition.into());
         self
@@ -205,7 +214,7 @@ impl RecoveryProcedure {
     #[must_use]
     pub fn and(&self, other: &RecoveryProcedure) -> RecoveryProcedure {
         RecoveryProcedure {
-            words: format!("{}; {}", self.words, other.words),
+            words: format!("{}; {}", self.title(), other.title()),
             only_if: match (&self.only_if, &other.only_if) {
                 (Some(first), Some(second)) if first != second => {
                     Some(format!("{first}, and {second}"))

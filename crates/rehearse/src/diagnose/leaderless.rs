@@ -165,7 +165,7 @@ fn upgrade_to_dynamic_quorum(
     let title = format!(
         "{}{start}, raise kraft.version with `kafka-features upgrade --feature {KRAFT_VERSION}=1`, and restart the nodes without \
          the list: from then on controller.quorum.bootstrap.servers is enough",
-        restore_voters.words
+        restore_voters.title()
     );
     let raise = Step::UpdateFeature {
         feature: KRAFT_VERSION.to_owned(),

@@ -118,7 +118,7 @@ impl<'a> Diagnosis<'a> {
                 .iter()
                 .filter(|problem| survives_recovery(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
-            let title = Some(procedure.words.clone()).filter(|title| !title.is_empty());
+            let title = Some(procedure.title().to_owned()).filter(|title| !title.is_empty());
             let elections = schedule.describe_elections();
             let title: Vec<_> = title.into_iter().chain(elections).collect();
             Procedure {

@@ -88,14 +88,14 @@ impl Search<'_> {
 
     /// Returns the procedures that work, the least destructive first. If any of them destroys nothing, the destructive ones are omitted.
     pub(super) fn verified_procedures(&self, findings: &[Finding]) -> Vec<VerifiedProcedure> {
-        let proposals = distinct(findings.iter().flat_map(|finding| &finding.ways_out));
+        let proposals = distinct(findings.iter().flat_map(Finding::procedures));
         let mut verified: Vec<VerifiedProcedure> = Vec::new();
         let kinds: BTreeSet<_> = proposals.iter().map(RecoveryProcedure::kind).collect();
         for kind in kinds {
             // Several nodes can have the same fault, and then one procedure should repair all of them.
             let candidates = findings.iter().filter_map(|finding| {
                 finding
-                    .ways_out
+                    .procedures()
                     .iter()
                     .find(|procedure| procedure.kind() == kind)
             });
@@ -163,8 +163,8 @@ impl Search<'_> {
             return None;
         }
         let candidate = self.best_schedule(procedure, self.seed_count)?;
-        // A procedure without a title (`words`) only orders the starts and the elections.
-        if procedure.words.is_empty() && candidate.schedule.describe_elections().is_none() {
+        // A procedure without a title only orders the starts and the elections.
+        if procedure.title().is_empty() && candidate.schedule.describe_elections().is_none() {
             return None;
         }
         let (before, after) = (cost(self.baseline), cost(&candidate.trial));
@@ -269,7 +269,7 @@ impl Search<'_> {
                 trial.missing.extend(worst.missing);
             }
             // A majority of lagging voters could elect its own leader, and act as a second cluster until a higher epoch wins.
-            let voters = &results.endings[0].example.phases[0].facts.as_ref()?.voters;
+            let voters = &results.groups()[0].example.phases[0].facts.as_ref()?.voters;
             let mut behind = self.inputs.lagging_voters(voters);
             behind.retain(|id| procedure.votes_with_current_log(*id));
             if behind.len() > voters.len() / 2 && !trial.loses_metadata() {
@@ -362,7 +362,7 @@ impl Search<'_> {
                 break;
             };
             unresolved.retain(|finding| {
-                !finding.ways_out.contains(&procedure) && findings.contains(finding)
+                !finding.procedures().contains(&procedure) && findings.contains(finding)
             });
             unresolved.extend(findings_after);
             parts.push(procedure);
@@ -390,11 +390,11 @@ impl Search<'_> {
     ) -> Option<(RecoveryProcedure, Vec<Finding>)> {
         let candidates = unresolved
             .iter()
-            .flat_map(|finding| std::iter::repeat(finding).zip(&finding.ways_out));
+            .flat_map(|finding| std::iter::repeat(finding).zip(finding.procedures()));
         let mut candidates: Vec<_> = candidates
             .filter(|(_, procedure)| {
                 !parts.contains(procedure)
-                    && !procedure.words.is_empty()
+                    && !procedure.title().is_empty()
                     && procedure.kind() != ProcedureKind::Reformat
             })
             .collect();
@@ -451,7 +451,7 @@ fn distinct<'a>(procedures: impl Iterator<Item = &'a RecoveryProcedure>) -> Vec<
 fn combine(procedures: &[RecoveryProcedure]) -> RecoveryProcedure {
     let procedures = procedures
         .iter()
-        .filter(|procedure| !procedure.words.is_empty())
+        .filter(|procedure| !procedure.title().is_empty())
         .cloned();
     procedures
         .reduce(|all, procedure| all.and(&procedure))

@@ -49,7 +49,7 @@ impl BrokerPath {
             trouble: None,
         };
         let mut steps = vec![without_fault(Step::CreateTopic("orders".to_owned(), 4))];
-        for mut entry in self.path.legs.iter().cloned() {
+        for mut entry in self.path.steps().iter().cloned() {
             let mut broker_roll = None;
             match &mut entry.step {
                 Step::Roll(changes, _) if self.topology.brokers > 0 => {

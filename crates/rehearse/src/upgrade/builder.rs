@@ -63,10 +63,10 @@ impl Path {
             return Err(PathError::NodeCount);
         }
         let steps = self
-            .legs
+            .steps()
             .iter()
-            .map(|entry| (Some(&entry.step), &entry.trouble));
-        let phases = std::iter::once((None, &self.start.trouble)).chain(steps);
+            .map(|entry| (Some(&entry.step), entry.fault()));
+        let phases = std::iter::once((None, self.start.fault())).chain(steps);
         for (step, (action, fault)) in phases.enumerate() {
             let mut ids = match action {
                 Some(
@@ -149,7 +149,7 @@ impl PathBuilder {
 
     /// Adds any step, such as [`Step::AddVoter`] or [`Step::Kill`].
     pub fn step(mut self, step: Step) -> Self {
-        self.path.legs.push(PathStep {
+        self.path.steps_mut().push(PathStep {
             step,
             trouble: None,
         });
@@ -172,7 +172,7 @@ impl PathBuilder {
         self.path.check()?;
         // `ALL_NODES` is expanded only now, because `nodes` may be called after `roll`.
         let nodes = self.path.nodes();
-        for entry in &mut self.path.legs {
+        for entry in self.path.steps_mut() {
             if let Step::Roll(changes, _) | Step::Restart(changes, _) = &mut entry.step
                 && let Some(release) = changes.releases.remove(&ALL_NODES)
             {
@@ -183,8 +183,10 @@ impl PathBuilder {
     }
 
     fn with_fault(mut self, fault: PhaseFault) -> Self {
-        let last = self.path.legs.last_mut().map(|entry| &mut entry.trouble);
-        *last.unwrap_or(&mut self.path.start.trouble) = Some(fault);
+        match self.path.steps_mut().last_mut() {
+            Some(entry) => entry.trouble = Some(fault),
+            None => self.path.start.trouble = Some(fault),
+        }
         self
     }
 

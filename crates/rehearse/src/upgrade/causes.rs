@@ -47,7 +47,7 @@ impl Outcome {
         let mut unsupported = self.path.unsupported_operations();
         // A static voter remains a voter after a request to remove it, so later steps can do more harm than intended.
         let (mut without_static_changes, mut phase) = (self.path.clone(), 0);
-        without_static_changes.legs.retain(|_| {
+        without_static_changes.steps_mut().retain(|_| {
             phase += 1;
             !unsupported.contains(&(phase, UnsupportedOperation::StaticVoters))
         });
@@ -75,14 +75,14 @@ impl Outcome {
                         .all(|(failure, _)| failure.exit != Some(reason))
             })
         });
-        let is_allowed = excusing_operations().any(|operation| operation.allows(self.ending))
-            && (self.ending == baseline.ending
-                || self.ending < baseline.ending.min(OutcomeKind::NodesDown))
+        let is_allowed = excusing_operations().any(|operation| operation.allows(self.kind()))
+            && (self.kind() == baseline.kind()
+                || self.kind() < baseline.kind().min(OutcomeKind::NodesDown))
             && !self.has_ineffective_update();
         if failures.is_empty() && !is_allowed {
             let final_facts = phases.last().and_then(|phase| phase.facts.as_ref());
             let symptom = match final_facts {
-                _ if self.ending == OutcomeKind::NoLeader => Symptom::NoActiveController,
+                _ if self.kind() == OutcomeKind::NoLeader => Symptom::NoActiveController,
                 Some(facts) if facts.voters != self.path.expected_state().0.facts.voters => {
                     Symptom::VoterChangePending
                 }
@@ -102,7 +102,7 @@ impl Outcome {
 
     /// Whether a successful feature update had no effect. kraft.version is exempt, because releases before 4.1 ignore its upgrade.
     fn has_ineffective_update(&self) -> bool {
-        zip(&self.path.legs, &self.rehearsal.phases[1..]).any(|(entry, phase)| {
+        zip(self.path.steps(), &self.rehearsal.phases[1..]).any(|(entry, phase)| {
             let (Step::UpdateFeature { feature, level, .. }, Some(facts)) =
                 (&entry.step, &phase.facts)
             else {
@@ -135,7 +135,7 @@ impl Outcome {
         remaining_depth: usize,
     ) -> Option<Vec<&'static str>> {
         let unsupported = self.path.unsupported_operations();
-        let reformat_index = (1..).zip(&self.path.legs).position(|(phase, entry)| {
+        let reformat_index = (1..).zip(self.path.steps()).position(|(phase, entry)| {
             // A leader may count an acknowledgement that was in flight when the majority was erased.
             let erases_majority = failure.symptom == Symptom::NoMajority
                 && unsupported.contains(&(phase, UnsupportedOperation::MajorityLost));
@@ -143,7 +143,7 @@ impl Outcome {
                 && (erases_majority || !self.is_healthy_before(phase))
         })?;
         let mut path = self.path.clone();
-        path.legs.truncate(reformat_index);
+        path.steps_mut().truncate(reformat_index);
         let before = run_in(&path, self.topology, self.rehearsal.seed, &self.quirks, &[]);
         let mut causes = before.find_causes(remaining_depth.checked_sub(1)?)?;
         causes.push(FORMATTED_IN_OUTAGE);

@@ -76,9 +76,9 @@ impl Outcome {
             from: self.path.tool,
             to: release,
             step: STEPS[0],
-            trouble: self.fired_fault(0, self.path.start.trouble.as_ref()),
+            trouble: self.fired_fault(0, self.path.start.fault()),
         }];
-        for (entry, phase) in self.path.legs.iter().zip(1..) {
+        for (entry, phase) in self.path.steps().iter().zip(1..) {
             let from = release;
             if let Step::Restart(changes, _) | Step::Roll(changes, _) = &entry.step {
                 release = changes.releases.values().next().copied().unwrap_or(from);
@@ -87,7 +87,7 @@ impl Outcome {
                 from,
                 to: release,
                 step: step_kind(&entry.step),
-                trouble: self.fired_fault(phase, entry.trouble.as_ref()),
+                trouble: self.fired_fault(phase, entry.fault()),
             });
         }
         transitions
@@ -96,7 +96,7 @@ impl Outcome {
     /// The name of the fault of a phase, or `None` if it did not fire.
     fn fired_fault(&self, phase: usize, planned: Option<&PhaseFault>) -> Option<String> {
         let phase = self.rehearsal.phases.get(phase)?;
-        let planned = planned.filter(|_| phase.troubled)?;
+        let planned = planned.filter(|_| phase.fault_fired())?;
         Some(match planned {
             PhaseFault::Crash(_, point) => match &point.what {
                 Some((operation, file)) => crash_name(*operation, file),

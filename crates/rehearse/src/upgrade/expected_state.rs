@@ -30,7 +30,7 @@ impl Path {
     pub fn expected_state(&self) -> (ExpectedState, Option<UnsupportedOperation>) {
         let mut state = ExpectedState::formatted(self);
         let mut operation = state.start(self.start.release).err();
-        for entry in &self.legs {
+        for entry in self.steps() {
             operation = operation.or(state.apply(&entry.step).err());
         }
         (state, operation)
@@ -41,7 +41,7 @@ impl Path {
         let mut state = ExpectedState::formatted(self);
         let first = state.start(self.start.release);
         let phases =
-            std::iter::once(first).chain(self.legs.iter().map(|entry| state.apply(&entry.step)));
+            std::iter::once(first).chain(self.steps().iter().map(|entry| state.apply(&entry.step)));
         phases
             .enumerate()
             .filter_map(|(index, phase)| Some((index, phase.err()?)))

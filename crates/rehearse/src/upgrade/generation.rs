@@ -108,7 +108,8 @@ impl Generator<'_> {
         self.try_admit(started.is_ok()).then_some(())?;
         path.start.trouble = self.random_fault(&path);
         for _ in 0..self.rng.below(MAX_STEPS + 1) {
-            path.legs.extend(self.path_step(&path, &mut state));
+            let step = self.path_step(&path, &mut state);
+            path.steps_mut().extend(step);
         }
         Some(path)
     }

@@ -12,7 +12,7 @@
 //!
 //! let path = Path::generate(2, Scope::Supported);
 //! let outcome = run(&path, 7);
-//! assert_eq!(outcome.ending, OutcomeKind::AS_REQUESTED, "{outcome}");
+//! assert_eq!(outcome.kind(), OutcomeKind::AS_REQUESTED, "{outcome}");
 //! ```
 
 mod broker_path;

@@ -15,7 +15,7 @@ use crate::{PhaseFault, PhaseVerdict, Rehearsal, rehearse_in};
 
 /// The result of running a path with one seed.
 #[derive(Clone, Debug)]
-#[must_use = "a failed path is not an error; check its `ending`"]
+#[must_use = "a failed path is not an error; check its `kind()`"]
 pub struct Outcome {
     pub path: Path,
     /// The first unsupported operation on the path, or `None` if Kafka's documentation supports all of them.
@@ -122,7 +122,7 @@ impl OutcomeKind {
 /// Whether a request was refused, and the steps that succeeded lead to the final features and voters.
 fn is_explained_by_refusal(path: &Path, rehearsal: &Rehearsal) -> bool {
     let mut candidates = vec![ExpectedState::formatted(path)];
-    for (entry, phase) in path.legs.iter().zip(&rehearsal.phases[1..]) {
+    for (entry, phase) in path.steps().iter().zip(&rehearsal.phases[1..]) {
         // A failed step may or may not have taken effect (a timeout), so both states stay possible. A step without a response
         // has succeeded if a controller is active.
         let succeeded = phase
@@ -247,10 +247,20 @@ pub(super) fn run_in(
 }
 
 impl Outcome {
+    /// The state of the cluster at the end of the path.
+    pub fn kind(&self) -> OutcomeKind {
+        self.ending
+    }
+
+    /// The first operation on the path that Kafka's documentation does not support.
+    pub fn unsupported_operation(&self) -> Option<UnsupportedOperation> {
+        self.beyond
+    }
+
     /// Whether the cluster ended as requested. This does not imply that its faults fired: see [`Self::unfired_faults`].
     /// Nor does it include the audit: see [`Path::verify`].
     pub fn is_as_requested(&self) -> bool {
-        self.ending == OutcomeKind::AsAsked
+        self.kind() == OutcomeKind::AS_REQUESTED
     }
 
     /// Reruns the path with the [audit](Topology::is_audited); `None` unless the path is supported and this run ended as requested.
@@ -259,7 +269,7 @@ impl Outcome {
             is_audited: true,
             ..self.topology
         };
-        (self.beyond.is_none() && self.is_as_requested())
+        (self.unsupported_operation().is_none() && self.is_as_requested())
             .then(|| run_in(&self.path, topology, self.rehearsal.seed, &self.quirks, &[]))
     }
 
@@ -274,9 +284,9 @@ impl Outcome {
     }
 
     /// The faults of the path that did not happen, such as a crash at a disk operation that the node never performed. Each
-    /// comes with the number of its step: 0 is the first start, and 1 the first of [`Path::legs`].
+    /// comes with the number of its step: 0 is the first start, and 1 the first of [`Path::steps`].
     pub fn unfired_faults(&self) -> Vec<(usize, &PhaseFault)> {
-        let is_unfired = |(step, _): &(usize, _)| !self.rehearsal.phases[*step].troubled;
+        let is_unfired = |(step, _): &(usize, _)| !self.rehearsal.phases[*step].fault_fired();
         self.path.faults().filter(is_unfired).collect()
     }
 
@@ -284,7 +294,7 @@ impl Outcome {
         self.unfired_faults().into_iter().map(|(step, fault)| {
             let during = step.checked_sub(1).map_or_else(
                 || "the first start".to_owned(),
-                |index| format!("step {step} ({})", self.path.legs[index].step),
+                |index| format!("step {step} ({})", self.path.steps()[index].step),
             );
             format!("did not happen during {during}: {fault}")
         })
@@ -306,7 +316,7 @@ impl Outcome {
 
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{}: {}{}", self.ending.label(), self.topology, self.path)?;
+        writeln!(f, "{}: {}{}", self.kind().label(), self.topology, self.path)?;
         for violation in self.violations() {
             writeln!(f, "  {violation}")?;
         }

@@ -61,7 +61,28 @@ pub struct PathStep {
     pub trouble: Option<PhaseFault>,
 }
 
+impl Start {
+    pub fn fault(&self) -> Option<&PhaseFault> {
+        self.trouble.as_ref()
+    }
+}
+
+impl PathStep {
+    pub fn fault(&self) -> Option<&PhaseFault> {
+        self.trouble.as_ref()
+    }
+}
+
 impl Path {
+    /// The steps after the first start.
+    pub fn steps(&self) -> &[PathStep] {
+        &self.legs
+    }
+
+    pub fn steps_mut(&mut self) -> &mut Vec<PathStep> {
+        &mut self.legs
+    }
+
     /// The ids of all nodes, in ascending order.
     pub fn nodes(&self) -> Vec<NodeId> {
         let count = self.voters + self.observers;
@@ -70,7 +91,7 @@ impl Path {
 
     /// Every release on the path, including that of `kafka-storage`.
     pub fn releases(&self) -> BTreeSet<Release> {
-        let changed = self.legs.iter().flat_map(|entry| match &entry.step {
+        let changed = self.steps().iter().flat_map(|entry| match &entry.step {
             Step::Restart(changes, _) | Step::Roll(changes, _) => {
                 changes.releases.values().copied().collect()
             }
@@ -82,10 +103,10 @@ impl Path {
 
     /// The faults, each with the number of its phase.
     pub(super) fn faults(&self) -> impl Iterator<Item = (usize, &PhaseFault)> {
-        let step_faults = self.legs.iter().map(|entry| &entry.trouble);
-        let all = std::iter::once(&self.start.trouble).chain(step_faults);
+        let step_faults = self.steps().iter().map(PathStep::fault);
+        let all = std::iter::once(self.start.fault()).chain(step_faults);
         all.enumerate()
-            .filter_map(|(phase, fault)| Some((phase, fault.as_ref()?)))
+            .filter_map(|(phase, fault)| Some((phase, fault?)))
     }
 
     pub(super) fn plan(&self, seed: u64, bugs: &BugOverrides) -> Plan {
@@ -94,7 +115,8 @@ impl Path {
         plan.quirks = bugs.clone();
         plan.phase_limit = PHASE_LIMIT;
         plan.attempts = MAX_REQUEST_ATTEMPTS;
-        plan.steps = self.legs.iter().map(|entry| entry.step.clone()).collect();
+        let steps = self.steps().iter().map(|entry| entry.step.clone());
+        plan.steps = steps.collect();
         let faults = self.faults().map(|(phase, fault)| (phase, fault.clone()));
         plan.troubles = faults.collect();
         plan
@@ -138,14 +160,14 @@ impl fmt::Display for Path {
             f.write_str(", with frequent snapshots")?;
         }
         write!(f, "; start on {}", self.start.release)?;
-        let write_fault = |f: &mut fmt::Formatter<'_>, fault: &Option<PhaseFault>| match fault {
+        let write_fault = |f: &mut fmt::Formatter<'_>, fault: Option<&PhaseFault>| match fault {
             Some(fault) => write!(f, " while {fault}"),
             None => Ok(()),
         };
-        write_fault(f, &self.start.trouble)?;
-        for entry in &self.legs {
+        write_fault(f, self.start.fault())?;
+        for entry in self.steps() {
             write!(f, "; {}", entry.step)?;
-            write_fault(f, &entry.trouble)?;
+            write_fault(f, entry.fault())?;
         }
         Ok(())
     }

@@ -29,12 +29,12 @@ impl Path {
             variant(&|path| path.limit_nodes(3, 0)),
             variant(&|path| path.limit_nodes(path.voters, 0)),
         ];
-        for index in (0..self.legs.len()).rev() {
-            paths.push(variant(&|path| _ = path.legs.remove(index)));
+        for index in (0..self.steps().len()).rev() {
+            paths.push(variant(&|path| _ = path.steps_mut().remove(index)));
         }
         paths.push(variant(&|path| path.start.trouble = None));
-        for index in 0..self.legs.len() {
-            paths.push(variant(&|path| path.legs[index].trouble = None));
+        for index in 0..self.steps().len() {
+            paths.push(variant(&|path| path.steps_mut()[index].trouble = None));
         }
         paths.push(variant(&|path| path.checkpoints = Checkpoints::Hourly));
         paths.push(variant(&|path| path.metadata_version = None));
@@ -57,7 +57,7 @@ impl Path {
             PhaseFault::Crash(id, _) => remaining.contains(id),
             PhaseFault::LeadersCutOff => true,
         };
-        self.legs.retain(|entry| match &entry.step {
+        self.steps_mut().retain(|entry| match &entry.step {
             Step::AddVoter(id)
             | Step::RemoveVoter(id)
             | Step::Kill(id)
@@ -73,7 +73,7 @@ impl Path {
             | Step::CreateTopic(..) => true,
         });
         self.start.trouble = self.start.trouble.take().filter(still_applies);
-        for entry in &mut self.legs {
+        for entry in self.steps_mut() {
             entry.trouble = entry.trouble.take().filter(still_applies);
             if let Step::Restart(changes, _) | Step::Roll(changes, _) = &mut entry.step {
                 changes.releases.retain(|id, _| remaining.contains(id));

@@ -12,8 +12,9 @@ impl Table {
     /// Counts one more path. A path with an unsupported operation is skipped if its outcome is unexpected, because the effect of a known
     /// bug says nothing about the operation.
     pub fn add(&mut self, outcome: &Outcome) {
-        if outcome.beyond.is_none() || outcome.is_expected() {
-            *self.0.entry((outcome.beyond, outcome.ending)).or_default() += 1;
+        let operation = outcome.unsupported_operation();
+        if operation.is_none() || outcome.is_expected() {
+            *self.0.entry((operation, outcome.kind())).or_default() += 1;
         }
     }
 

@@ -67,11 +67,11 @@ fn an_unsupported_operation_is_reported() {
     let example = (0..200).find_map(|seed| {
         let path = Path::generate(seed, Scope::WITH_UNSUPPORTED);
         let is_wanted = path.expected_state().1 == Some(UnsupportedOperation::StaticVoters);
-        (is_wanted && path.legs.last().is_some_and(is_removal)).then_some((seed, path))
+        (is_wanted && path.steps().last().is_some_and(is_removal)).then_some((seed, path))
     });
     let (seed, path) = example.expect("some path ends with the removal of a static voter");
     let outcome = run(&path, seed);
-    assert_eq!(outcome.ending, OutcomeKind::Refused, "{outcome}");
+    assert_eq!(outcome.kind(), OutcomeKind::Refused, "{outcome}");
 }
 
 /// KAFKA-20839 occurs if newly elected leaders are isolated from the network, on a release that has the bug.
@@ -81,7 +81,7 @@ fn a_known_bug_is_reported_as_the_cause() {
         &Path::generate(SEED_OF_KAFKA_20839, Scope::Supported),
         SEED_OF_KAFKA_20839,
     );
-    assert_eq!(outcome.ending, OutcomeKind::Violated, "{outcome}");
+    assert_eq!(outcome.kind(), OutcomeKind::Violated, "{outcome}");
     assert_eq!(outcome.known_bugs(), ["KAFKA-20839"]);
 }
 

@@ -75,7 +75,7 @@ fn unexpected_outcome(outcome: &Outcome) -> Violation {
         .expect("it is built in");
     let what = format!(
         "the path ends with the outcome `{}`",
-        outcome.ending.label()
+        outcome.kind().label()
     );
     let phases = outcome.rehearsal.phases.iter();
     Violation {

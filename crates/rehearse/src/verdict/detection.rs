@@ -100,7 +100,7 @@ fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
 
 /// Reports that a majority of the voters lacks records, unless `--start-order` determines which nodes start first.
 pub(super) fn majority_behind(inputs: &Inputs, results: &RunResults) -> Option<ProblemKind> {
-    let facts = results.endings.first()?.example.phases[0].facts.as_ref()?;
+    let facts = results.groups().first()?.example.phases[0].facts.as_ref()?;
     let behind = inputs.lagging_voters(&facts.voters);
     let is_possible =
         inputs.plans[0].order == StartOrder::RANDOM && behind.len() > facts.voters.len() / 2;
@@ -113,7 +113,7 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults) -> Vec<Problem> {
     for (index, step) in steps.enumerate() {
         problems.extend(metadata_loss(results, index));
         problems.extend(message_loss(results, index));
-        for group in &results.endings {
+        for group in results.groups() {
             let phases = &group.example.phases;
             let mut kinds = phase_problems(step, &phases[index]);
             kinds.extend(permanent_effects(step, phases, index));
@@ -132,7 +132,7 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults) -> Vec<Problem> {
             }
         }
     }
-    let groups = results.endings.iter().rev();
+    let groups = results.groups().iter().rev();
     let violations = groups.flat_map(|group| &group.example.violations);
     let violations: BTreeMap<&str, &Violation> = violations
         .map(|violation| (violation.id, violation))
@@ -291,7 +291,7 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind>
         )),
     }
     let blocked = phase
-        .way_back
+        .rollbacks()
         .iter()
         .filter(|rollback| rollback.barred_by.is_some());
     kinds.extend(blocked.map(|rollback| ProblemKind::NoRollback(rollback.release)));

@@ -59,7 +59,7 @@ pub(super) fn document(
         .iter()
         .zip(&runs.per_plan)
         .flat_map(|(plan, results)| {
-            let groups = results.endings.iter();
+            let groups = results.groups().iter();
             groups.map(|group| outcome(plan, group))
         });
     Document {
@@ -134,8 +134,8 @@ fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
                 .cloned()
                 .map(|(command, text)| Response { command, text })
                 .collect(),
-            legacy_rollback: phase.way_back.iter().map(rollback).collect(),
-            rollback: phase.way_back.iter().map(rollback).collect(),
+            legacy_rollback: phase.rollbacks().iter().map(rollback).collect(),
+            rollback: phase.rollbacks().iter().map(rollback).collect(),
             reasons: strings(deduplicate(&phase.findings)),
         });
     let violations = &group.example.violations;

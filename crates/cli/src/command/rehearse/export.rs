@@ -93,7 +93,7 @@ fn numbered_outcomes<'a>(
     let outcomes = plans
         .iter()
         .zip(&runs.per_plan)
-        .flat_map(|(plan, results)| results.endings.iter().map(move |group| (plan, group)));
+        .flat_map(|(plan, results)| results.groups().iter().map(move |group| (plan, group)));
     (1..)
         .zip(outcomes)
         .map(|(number, (plan, group))| (number, plan, group))

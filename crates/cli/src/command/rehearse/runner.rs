@@ -41,7 +41,7 @@ impl Runs {
             .iter()
             .zip(&self.per_plan)
             .flat_map(|(plan, results)| {
-                let keys = results.endings.iter().flat_map(|group| &group.runs);
+                let keys = results.groups().iter().flat_map(|group| &group.runs);
                 keys.map(|key| Plan {
                     seed: key.seed,
                     crash: key.crash,

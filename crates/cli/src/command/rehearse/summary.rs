@@ -205,7 +205,7 @@ pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
 
 /// A note about `bootstrap.checkpoint` files that no controller used on becoming active, because the log was not empty.
 fn unused_bootstrap_files(sources: &[InputNode], results: &RunResults) -> Option<SummaryLine> {
-    let examples = results.endings.iter().map(|group| &group.example);
+    let examples = results.groups().iter().map(|group| &group.example);
     let nodes = examples
         .flat_map(|run| &run.phases)
         .flat_map(|phase| phase.nodes.values());
@@ -238,7 +238,7 @@ impl PhaseSummary {
     fn new(verdict: &Verdict, runs: &Runs, index: usize) -> Self {
         let (plan, results) = (verdict.plan, verdict.timings);
         let step = index.checked_sub(1).map(|step| &plan.steps[step]);
-        let example_phases = results.endings.first().map(|group| &group.example.phases);
+        let example_phases = results.groups().first().map(|group| &group.example.phases);
         let mut lines = Vec::new();
         if let Some(phases) = example_phases {
             let before = phases[..index].last();
@@ -269,7 +269,7 @@ impl PhaseSummary {
             lines.extend(rollbacks(&runs.first.phases[index]));
         }
         let failure = problems().find(|problem| problem.kind.status() >= Status::Unhealthy);
-        let implied_roll = results.endings.iter().find_map(|group| {
+        let implied_roll = results.groups().iter().find_map(|group| {
             let audit = &group.example.phases[index].audit;
             let mut ids: Vec<NodeId> = audit.old_brokers.iter().map(|broker| broker.id).collect();
             ids.sort_unstable();
@@ -292,7 +292,7 @@ impl PhaseSummary {
 /// The findings and error responses of a phase. Each line appears once, with the number of runs that have it.
 fn counted_problems(results: &RunResults, index: usize) -> Vec<SummaryLine> {
     let mut counts: Vec<(SummaryLine, usize)> = Vec::new();
-    for group in &results.endings {
+    for group in results.groups() {
         for new in phase_problems(&group.example.phases[index]) {
             let existing = counts.iter_mut().find(|(line, _)| line.text == new.text);
             match existing {
@@ -344,7 +344,7 @@ fn phase_problems(phase: &PhaseOutcome) -> Vec<SummaryLine> {
 /// One line for all releases that the cluster can roll back to, and one for each blocked rollback.
 fn rollbacks(phase: &PhaseOutcome) -> Vec<SummaryLine> {
     let possible = phase
-        .way_back
+        .rollbacks()
         .iter()
         .filter(|rollback| rollback.barred_by.is_none());
     let possible: Vec<&str> = possible.map(|rollback| rollback.release.name()).collect();
@@ -353,7 +353,7 @@ fn rollbacks(phase: &PhaseOutcome) -> Vec<SummaryLine> {
         let text = format!("can roll back to {}", possible.join(" and "));
         lines.push(line(Tone::Faint, text));
     }
-    for rollback in &phase.way_back {
+    for rollback in phase.rollbacks() {
         if let Some(reason) = &rollback.barred_by {
             let text = format!(
                 "cannot roll back to {}: {}",
@@ -392,7 +392,7 @@ fn describe_active(active: &BTreeMap<Option<NodeId>, usize>, results: &RunResult
 /// If there are several kinds of outcome, lists each with its count and a way to reproduce it.
 fn outcomes(results: &RunResults) -> Vec<String> {
     let mut kinds: Vec<(&str, usize, &RunGroup)> = Vec::new();
-    for group in &results.endings {
+    for group in results.groups() {
         let (text, count) = (describe_outcome(&group.example), group.runs.len());
         match kinds.iter_mut().find(|(existing, ..)| *existing == text) {
             Some((_, existing, _)) => *existing += count,
