@@ -59,15 +59,20 @@ static RULES_BY_NAME: LazyLock<BTreeMap<String, Vec<RuleRow>>> = LazyLock::new(|
 });
 
 impl RuleRow {
-    /// The name prefixed with its component (`room`), such as `controller.empty_log_test`.
+    /// The component that implements the rule, such as `controller`.
+    pub fn component(&self) -> &'static str {
+        self.room
+    }
+
+    /// The name prefixed with its component, such as `controller.empty_log_test`.
     pub fn full_name(&self) -> String {
-        format!("{}.{}", self.room, self.name)
+        format!("{}.{}", self.component(), self.name)
     }
 
     /// The change that sets this rule to its current behaviour.
     pub fn as_change(&self) -> RuleChange {
         RuleChange {
-            room: self.room,
+            room: self.component(),
             name: self.name,
             behaviour: self.behaviour.name,
         }
@@ -85,7 +90,8 @@ impl RuleChange {
                 let short_name = rule.rsplit('.').next().unwrap_or(rule);
                 let closest = nearest(short_name, rows.iter().map(|row| row.name));
                 rows.sort_by_key(|row| row.name != closest);
-                let same_component = rows.iter().filter(|row| row.room == rows[0].room);
+                let component = rows[0].component();
+                let same_component = rows.iter().filter(|row| row.component() == component);
                 let choices = same_component.take(8).map(RuleRow::full_name).collect();
                 return Err(RuleError::UnknownRule { given, choices });
             }

@@ -263,9 +263,7 @@ fn each_known_bug_changes_one_rule_and_its_scenario_exists() {
         }
         // A rule's full name is `<component>.<name>`. The component is in the field `room`.
         let all_rules = Release::V4_4_0.rules().rows();
-        let is_rule = all_rules
-            .iter()
-            .any(|row| bug.field == format!("{}.{}", row.room, row.name));
+        let is_rule = all_rules.iter().any(|row| bug.field == row.full_name());
         assert!(
             is_rule,
             "{} decides {}, which is no rule",
@@ -277,7 +275,7 @@ fn each_known_bug_changes_one_rule_and_its_scenario_exists() {
             .iter()
             .zip(&rules_with_bug)
             .filter(|(before, after)| before.behaviour != after.behaviour)
-            .map(|(before, _)| format!("{}.{}", before.room, before.name))
+            .map(|(before, _)| before.full_name())
             .collect();
         assert_eq!(
             changed_rules,

@@ -57,7 +57,7 @@ mod tests {
             let row = |rules: &Rules| {
                 // `room` is the rule's component.
                 let mut rows = rules.rows().into_iter();
-                rows.find(|row| patch.field.split_once('.') == Some((row.room, row.name)))
+                rows.find(|row| patch.field.split_once('.') == Some((row.component(), row.name)))
                     .unwrap()
             };
             let without_bugs = Rules::without_bugs(patch.release);

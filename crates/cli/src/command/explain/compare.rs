@@ -30,7 +30,7 @@ pub(super) const KIP_1170: &str = "KIP-1170 moves the bootstrap records from boo
     (simulations/kip-1170/final.toml). `kraftsim explain activation` lists all behaviours.";
 
 pub(super) fn affects_activation(row: &RuleRow) -> bool {
-    row.room == "bootstrap" || ACTIVATION_RULES.contains(&row.full_name().as_str())
+    row.component() == "bootstrap" || ACTIVATION_RULES.contains(&row.full_name().as_str())
 }
 
 pub(super) struct Comparison {

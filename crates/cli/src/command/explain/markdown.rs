@@ -50,9 +50,8 @@ fn write_page(page: &mut String) -> fmt::Result {
     write_overview(page, &columns)?;
     let mut component = "";
     for (at, row) in columns[0].iter().enumerate() {
-        let row_component = row.room;
-        if row_component != component {
-            component = row_component;
+        if row.component() != component {
+            component = row.component();
             writeln!(page, "\n## Rules of {}", component_title(component))?;
         }
         let active_behaviours: Vec<&'static str> =
