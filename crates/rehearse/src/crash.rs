@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use engine::observer::JournalEvent;
 use world::{Machine, TraceEvent, TraceOptions};
 
 use super::plan::{CrashPoint, Plan, Step};
@@ -28,10 +27,9 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
         let count = u32::try_from(count).unwrap_or(u32::MAX);
         (1..=count).map(move |nth| CrashPoint::Disk { node, nth })
     });
-    // `Saw` wraps an event of the simulator's trace.
     let journal = run.observer().journal().iter();
     let arrivals: BTreeSet<CrashPoint> = journal
-        .filter(|entry| matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. })))
+        .filter(|entry| matches!(entry.what.as_trace(), Some(TraceEvent::Arrived { .. })))
         .filter(|entry| busy_periods.iter().any(|span| span.contains(&entry.at)))
         .filter_map(|entry| {
             let (node, at) = (entry.node?, entry.at);

@@ -1,4 +1,4 @@
-//! Parses, prints and classifies a scenario [`Command`]. `Command::Looking` is an inspection, `Command::Judging` an assertion.
+//! Parses, prints and classifies a scenario [`Command`].
 
 use std::fmt;
 
@@ -10,7 +10,7 @@ use super::verbs::assertion::{Assertion, assertion};
 use super::verbs::client::client;
 use super::verbs::declaration::declaration;
 use super::verbs::disk::disk;
-use super::verbs::inspection::inspection;
+use super::verbs::inspection::{Inspection, inspection};
 use super::verbs::machine::machine;
 use super::verbs::network::network;
 use super::verbs::process::process;
@@ -21,6 +21,22 @@ use crate::verbs::syntax::ExpectedOutcome;
 use crate::{Action, Condition, Problem, Span};
 
 impl Command {
+    /// The assertion, if this command is one, such as `expect` or `never`.
+    pub fn as_assertion(&self) -> Option<&Assertion> {
+        match self {
+            Command::Judging(assertion) => Some(assertion),
+            _ => None,
+        }
+    }
+
+    /// The inspection, if this command only prints cluster state.
+    pub fn as_inspection(&self) -> Option<&Inspection> {
+        match self {
+            Command::Looking(inspection) => Some(inspection),
+            _ => None,
+        }
+    }
+
     /// The command that follows `at`, `after` or `when`; `None` for all other commands.
     pub fn deferred(&self) -> Option<&Command> {
         match self {
@@ -126,6 +142,12 @@ pub(crate) fn command(input: &mut Input<'_>) -> ParseResult<Command> {
         assertion.map(Command::Judging),
     ))
     .parse_next(input)
+}
+
+impl From<Assertion> for Command {
+    fn from(assertion: Assertion) -> Self {
+        Command::Judging(assertion)
+    }
 }
 
 impl From<Timing> for Command {

@@ -24,11 +24,17 @@ pub struct Clause {
     pub fact: Fact,
 }
 
+impl Clause {
+    pub fn polarity(&self) -> Polarity {
+        self.sense
+    }
+}
+
 impl Condition {
     /// The condition that all these facts hold.
     pub fn all(facts: impl IntoIterator<Item = Fact>) -> Self {
         let clause = |fact| Clause {
-            sense: Polarity::Holds,
+            sense: Polarity::POSITIVE,
             fact,
         };
         Condition {
@@ -49,6 +55,13 @@ pub enum Polarity {
     Holds,
     /// `no …`
     HoldsNot,
+}
+
+impl Polarity {
+    /// The preferred alias for [`Self::Holds`].
+    pub const POSITIVE: Self = Self::Holds;
+    /// The preferred alias for [`Self::HoldsNot`].
+    pub const NEGATIVE: Self = Self::HoldsNot;
 }
 
 /// A constraint on a number.

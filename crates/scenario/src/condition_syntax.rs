@@ -29,7 +29,8 @@ pub(crate) fn condition(input: &mut Input<'_>) -> ParseResult<Condition> {
 }
 
 fn clause(input: &mut Input<'_>) -> ParseResult<Clause> {
-    let polarity = opt(keyword("no")).map(|no| no.map_or(Polarity::Holds, |_| Polarity::HoldsNot));
+    let polarity =
+        opt(keyword("no")).map(|no| no.map_or(Polarity::POSITIVE, |_| Polarity::NEGATIVE));
     (polarity, fact)
         .map(|(polarity, fact)| Clause {
             sense: polarity,

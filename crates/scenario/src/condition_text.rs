@@ -12,9 +12,9 @@ impl fmt::Display for Condition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (i, clause) in self.clauses.iter().enumerate() {
             let separator = if i == 0 { "" } else { " and " };
-            let negation = match clause.sense {
-                Polarity::Holds => "",
-                Polarity::HoldsNot => "no ",
+            let negation = match clause.polarity() {
+                Polarity::POSITIVE => "",
+                Polarity::NEGATIVE => "no ",
             };
             write!(f, "{separator}{negation}")?;
             clause.fact.fmt(f)?;

@@ -69,7 +69,7 @@ pub fn with_quantifier(quantifier: Quantifier, fact: &Fact) -> Fact {
 /// Whether a clause could mean either `any of` or `all of` its nodes. `in_never` is true in a `never` command, which negates it.
 pub(crate) fn is_ambiguous(clause: &Clause, in_never: bool) -> bool {
     use NodeSelector::{All, Brokers, Controllers, Followers, Running};
-    let is_negated = in_never || clause.sense == Polarity::HoldsNot;
+    let is_negated = in_never || clause.polarity() == Polarity::NEGATIVE;
     nodes_of(&clause.fact).is_some_and(|nodes| match nodes.0.as_slice() {
         [] => false,
         [only] => is_negated && matches!(only.value, Brokers | Controllers | Followers | Running),
@@ -81,7 +81,7 @@ pub(crate) fn is_ambiguous(clause: &Clause, in_never: bool) -> bool {
 /// An error for the first ambiguous clause of a command, which suggests both quantifiers; `None` if there is no such
 /// clause.
 pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
-    let in_never = matches!(command, Command::Judging(Assertion::Never(_)));
+    let in_never = matches!(command.as_assertion(), Some(Assertion::Never(_)));
     let mut clauses = command.condition()?.without_secrets().clauses.into_iter();
     let fact = clauses.find(|clause| is_ambiguous(clause, in_never))?.fact;
     let mut nodes = nodes_of(&fact)?;

@@ -55,7 +55,7 @@ fn modernize_line(line: &str) -> Result<String, Problem> {
 }
 
 fn ambiguous_clause_count(command: &Command) -> usize {
-    let in_never = matches!(command, Command::Judging(Assertion::Never(_)));
+    let in_never = matches!(command.as_assertion(), Some(Assertion::Never(_)));
     let clauses = command
         .condition()
         .into_iter()

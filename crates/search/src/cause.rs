@@ -1,5 +1,4 @@
-//! Selects the journal entries that causally precede a violation, using vector clocks. Sent, lost and arrived messages are
-//! [`TraceEvent`]s, which the journal wraps in [`JournalEvent::Saw`].
+//! Selects the journal entries that causally precede a violation, using vector clocks.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -49,8 +48,8 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
         if frontier.get(&node).is_none_or(|frontier| at > *frontier) {
             continue;
         }
-        if let (JournalEvent::Saw(TraceEvent::Arrived { from, .. }), Some(send_position)) =
-            (&entry.what, clock_advancing_arrivals.get(&at))
+        if let (Some(TraceEvent::Arrived { from, .. }), Some(send_position)) =
+            (entry.what.as_trace(), clock_advancing_arrivals.get(&at))
         {
             let frontier = frontier.entry(*from).or_default();
             *frontier = (*frontier).max(*send_position);
@@ -105,10 +104,10 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
     let is_role =
         |event: &JournalEvent| matches!(event, JournalEvent::Role(..) | JournalEvent::Leads(_));
     let arrival = latest(last.node, |event| {
-        matches!(event, JournalEvent::Saw(TraceEvent::Arrived { .. }))
+        matches!(event.as_trace(), Some(TraceEvent::Arrived { .. }))
     });
-    let sender_role = arrival.and_then(|at| match before[at].what {
-        JournalEvent::Saw(TraceEvent::Arrived { from, .. }) => latest(Some(from), is_role),
+    let sender_role = arrival.and_then(|at| match before[at].what.as_trace() {
+        Some(&TraceEvent::Arrived { from, .. }) => latest(Some(from), is_role),
         _ => None,
     });
     let same_instant = before
@@ -117,10 +116,8 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
         .rev()
         .take_while(|(_, entry)| entry.at == last.at);
     let simultaneous = same_instant.filter(|(_, entry)| {
-        let is_input = matches!(
-            entry.what,
-            JournalEvent::Saw(TraceEvent::Arrived { .. }) | JournalEvent::Claimed(_)
-        );
+        let is_input = matches!(entry.what.as_trace(), Some(TraceEvent::Arrived { .. }))
+            || matches!(entry.what, JournalEvent::Claimed(_));
         entry.node == last.node && (is_input || is_role(&entry.what))
     });
     let earlier = [arrival, sender_role, latest(last.node, is_role)];
@@ -137,8 +134,8 @@ fn clock_advancing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> 
     let mut clock_advancing_arrivals = BTreeMap::new();
     for (at, entry) in journal.iter().enumerate() {
         let Some(node) = entry.node else { continue };
-        match &entry.what {
-            JournalEvent::Saw(TraceEvent::Sent { to, kind, arrives }) => {
+        match entry.what.as_trace() {
+            Some(TraceEvent::Sent { to, kind, arrives }) => {
                 let message = Message {
                     arrives: *arrives,
                     send_position: at,
@@ -149,7 +146,7 @@ fn clock_advancing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> 
                     .or_default()
                     .push_back(message);
             }
-            JournalEvent::Saw(TraceEvent::Arrived { from, kind }) => {
+            Some(TraceEvent::Arrived { from, kind }) => {
                 let messages = in_flight.entry((*from, node, kind)).or_default();
                 // A paused process receives its messages later.
                 let exact = messages

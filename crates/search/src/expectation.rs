@@ -108,12 +108,12 @@ fn is_violated(trial: &Trial) -> bool {
 
 /// Whether this command expects an invariant violation or a process exit that would otherwise fail the scenario.
 fn expects_failure(command: &Command) -> bool {
-    match command {
-        Command::Judging(Assertion::Expect(condition, _)) => {
+    match command.as_assertion() {
+        Some(Assertion::Expect(condition, _)) => {
             let mut clauses = condition.clauses.iter();
             clauses.any(|clause| matches!(clause.fact.unquantified(), Fact::Exited(..)))
         }
-        other => matches!(other, Command::Judging(Assertion::Violation(_))),
+        other => matches!(other, Some(Assertion::Violation(_))),
     }
 }
 

@@ -50,6 +50,12 @@ pub struct SweepRun {
     pub text: String,
 }
 
+impl SweepRun {
+    pub fn outcome(&self) -> &SweepOutcome {
+        &self.ending
+    }
+}
+
 /// A run with one fault, continued until the cluster has recovered or cannot.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -237,10 +243,10 @@ impl<'a> Sweep<'a> {
             // Let the cluster recover before the final expectations are checked.
             let lines = self.scenario.lines.iter().rev();
             let checks = lines.take_while(|line| match line {
-                ScenarioLine::Statement(statement) => matches!(
-                    statement.command.value,
-                    Command::Judging(_) | Command::Looking(_)
-                ),
+                ScenarioLine::Statement(statement) => {
+                    let command = &statement.command.value;
+                    command.as_assertion().is_some() || command.as_inspection().is_some()
+                }
                 _ => true,
             });
             self.run_with_recovery(point, Restart::At(at + DOWNTIME), checks.count(), options)

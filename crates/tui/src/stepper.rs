@@ -233,7 +233,7 @@ impl Stepper {
             "\n"
         };
         let new_text = format!("{before}{newline}{line}\n{after}");
-        if let Command::Looking(query) = command {
+        if let Some(query) = command.as_inspection() {
             // A query is validated as part of the scenario, but not inserted.
             let new_text = if inserts_after {
                 new_text
@@ -244,7 +244,7 @@ impl Stepper {
             let run = self.replay.history.state_with_journal(self.cursor);
             return Ok(Mode::Pager {
                 title: text.trim().to_owned(),
-                lines: inspect(&run, &query),
+                lines: inspect(&run, query),
                 scroll: 0,
             });
         }
@@ -316,11 +316,11 @@ impl Stepper {
     fn run_until(&mut self, text: &str) -> Result<Mode, String> {
         let line = format!("expect {text}");
         let command = parse_command(&line).map_err(|problem| describe(&problem))?;
-        let Command::Judging(Assertion::Expect(condition, _)) = command else {
+        let Some(Assertion::Expect(condition, _)) = command.as_assertion() else {
             return Err(format!("`{text}` is not a condition"));
         };
         validate_scenario(&format!("{}\n{line}\n", self.replay.text))?;
-        match self.replay.history.next_where(&condition, self.cursor) {
+        match self.replay.history.next_where(condition, self.cursor) {
             Some(stop) => {
                 self.cursor = stop;
                 self.message = format!("`{condition}` holds now");

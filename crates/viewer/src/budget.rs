@@ -88,7 +88,7 @@ mod tests {
                 .expect("it happens")
         };
         let events = [
-            find(|event| matches!(event, JournalEvent::Saw(_message_or_io))),
+            find(|event| event.as_trace().is_some()),
             find(|event| matches!(event, JournalEvent::Appended(_))),
             find(|event| matches!(event, JournalEvent::Active(..))),
         ];

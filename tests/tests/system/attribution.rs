@@ -11,7 +11,7 @@ use kraftsim_tests::tier::sample_or_full;
 use rayon::prelude::*;
 use releases::Mutant;
 use simulator::TraceOptions;
-use simulator::observer::{JournalEntry, JournalEvent};
+use simulator::observer::JournalEntry;
 use simulator::scenario::parse;
 use simulator::scenario::run::{self as scenarios, Options};
 use simulator::search::cause_of_violation;
@@ -143,8 +143,7 @@ fn journal_with_messages(scenario: &simulator::scenario::Scenario) -> Vec<Journa
         .journal
 }
 
-/// The causal slice lists the events that led to a violation. It must include the last message that the violating node
-/// received. `JournalEvent::Saw` wraps a trace event, such as the arrival of a message.
+/// The causal slice lists the events that led to a violation. It must include the last message that the violating node received.
 #[test]
 fn the_causal_slice_has_the_triggering_event() {
     let searches = read_searches(RESULTS).unwrap();
@@ -155,7 +154,7 @@ fn the_causal_slice_has_the_triggering_event() {
         let violation = *slice.last().expect("the run has a violation");
         let is_message_arrival = |entry: &JournalEntry| {
             entry.node == journal[violation].node
-                && matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. }))
+                && matches!(entry.what.as_trace(), Some(TraceEvent::Arrived { .. }))
         };
         let trigger = journal[..violation].iter().rposition(is_message_arrival);
         (slice.len() < 2 || trigger.is_some_and(|index| !slice.contains(&index)))
@@ -167,8 +166,8 @@ fn the_causal_slice_has_the_triggering_event() {
     let journal = journal_with_messages(&parse(text).unwrap());
     let is_vote = |index: &usize| {
         matches!(
-            journal[*index].what,
-            JournalEvent::Saw(TraceEvent::Arrived {
+            journal[*index].what.as_trace(),
+            Some(TraceEvent::Arrived {
                 kind: "vote-request",
                 ..
             })

@@ -213,7 +213,7 @@ fn reports(
     sweep: &Sweep<'_>,
     groups: &[Group<'_>],
 ) -> Result<Vec<RunReport>, Diagnosis> {
-    let has_run = |group: &&Group<'_>| !matches!(group.trial.run.ending, SweepOutcome::Stuck(_));
+    let has_run = |group: &&Group<'_>| !matches!(group.trial.run.outcome(), SweepOutcome::Stuck(_));
     let reports = groups.iter().filter(has_run).map(|group| {
         let title = Declaration::Title(visible(group.description()).into_owned());
         let scenario = without_title_and_output(&group.trial.scenario.to_string());

@@ -87,6 +87,14 @@ pub enum Importance {
 }
 
 impl JournalEvent {
+    /// The message or disk operation, if this is a trace event.
+    pub fn as_trace(&self) -> Option<&TraceEvent> {
+        match self {
+            JournalEvent::Saw(event) => Some(event),
+            _ => None,
+        }
+    }
+
     /// The name of the variant in JSON.
     pub fn kind(&self) -> &'static str {
         match self {

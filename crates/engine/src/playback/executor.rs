@@ -133,8 +133,8 @@ impl<'l, 's> Executor<'l, 's> {
         let prints_log_progress = |statement: &&Statement| {
             let command = &statement.command.value;
             matches!(
-                command,
-                Command::Looking(Inspection::Callbacks(_) | Inspection::Timeline)
+                command.as_inspection(),
+                Some(Inspection::Callbacks(_) | Inspection::Timeline)
             )
         };
         run.record_trace(TraceOptions {
@@ -195,7 +195,7 @@ impl<'l, 's> Executor<'l, 's> {
             return self.execute_declaration(declaration, span);
         }
         self.in_preamble = false;
-        if let Command::Judging(Assertion::Expect(condition, _)) = command {
+        if let Some(Assertion::Expect(condition, _)) = command.as_assertion() {
             self.run.reject_model_only_exit_text(condition, span)?;
         }
         if self

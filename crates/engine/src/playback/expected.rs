@@ -14,8 +14,8 @@ impl ScenarioAgent {
     /// Marks the process exits that a satisfied condition refers to as expected, so that they do not fail the run.
     pub(super) fn expect_exits(&mut self, run: &Run, condition: &Condition) {
         for clause in &condition.clauses {
-            if let (Polarity::Holds, Fact::Exited(nodes, text)) =
-                (clause.sense, clause.fact.unquantified())
+            if let (Polarity::POSITIVE, Fact::Exited(nodes, text)) =
+                (clause.polarity(), clause.fact.unquantified())
             {
                 for id in run.select_all(nodes) {
                     if run.holds(&Fact::Exited(Nodes::single(id), text.clone()).into()) {

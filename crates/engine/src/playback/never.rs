@@ -51,7 +51,7 @@ impl NeverAssertion {
             self.unknown = (self.unknown.0 + now.since(since), why);
         }
         if self.pitfall.is_none() {
-            self.pitfall = weak_assertion(run, condition, Polarity::Holds, &self.span);
+            self.pitfall = weak_assertion(run, condition, Polarity::POSITIVE, &self.span);
         }
         self.was_known |= !matches!(truth, Truth::Unknown(_));
         (truth == Truth::True).then(|| {
@@ -94,7 +94,8 @@ fn fencing_hint(run: &Run, condition: &Condition) -> &'static str {
             .any(|broker| broker.id() == id && broker.state() < BrokerState::Running)
     };
     for clause in &condition.clauses {
-        if let (Polarity::Holds, Fact::Fenced(nodes)) = (clause.sense, clause.fact.unquantified())
+        if let (Polarity::POSITIVE, Fact::Fenced(nodes)) =
+            (clause.polarity(), clause.fact.unquantified())
             && run.select_all(nodes).into_iter().any(is_starting)
         {
             return "; a starting broker is fenced until it has caught up";

@@ -165,7 +165,7 @@ pub(super) fn weak_assertion(
         .any(|clause| clause.fact == Fact::Writable);
     let message = condition.clauses.iter().find_map(|clause| {
         trimmed_log_warning(run, &clause.fact).or_else(|| {
-            if clause.sense == forbidden {
+            if clause.polarity() == forbidden {
                 partial_group_warning(run, &clause.fact)
             } else {
                 no_quorum_warning(run, &clause.fact).filter(|_| !checks_writable)

@@ -134,7 +134,7 @@ impl Requirements {
         for clause in condition
             .clauses
             .iter()
-            .filter(|clause| clause.sense == Polarity::Holds)
+            .filter(|clause| clause.polarity() == Polarity::POSITIVE)
         {
             let expected = match clause.fact.unquantified() {
                 Fact::Response(_) => Vec::from_iter(run.last_refusal()),

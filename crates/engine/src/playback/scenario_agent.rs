@@ -172,9 +172,9 @@ impl ScenarioAgent {
         }
     }
 
-    /// Warns about a deferred assertion (`Command::Judging`) that was never evaluated, if its `try` prefix suppresses the failure.
+    /// Warns about a deferred assertion that was never evaluated, if its `try` prefix suppresses the failure.
     pub(super) fn warn_if_unevaluated(&mut self, command: &Command, span: &Span) {
-        if matches!(command, Command::Judging(_)) && self.requirements.allows_anything(span) {
+        if command.as_assertion().is_some() && self.requirements.allows_anything(span) {
             self.warnings.push(Problem::new(
                 span.clone(),
                 "this assertion was never evaluated",
@@ -327,7 +327,7 @@ impl ScenarioAgent {
     }
 
     pub(super) fn on_condition_met(&mut self, run: &mut Run, condition: &Condition, span: &Span) {
-        let pitfall = weak_assertion(run, condition, Polarity::HoldsNot, span);
+        let pitfall = weak_assertion(run, condition, Polarity::NEGATIVE, span);
         self.warnings
             .extend(pitfall.filter(|warning| !self.warnings.contains(warning)));
         self.collect_effects(run);

@@ -141,8 +141,8 @@ impl Run {
             down.is_some_and(|down| !down.is_error_exit())
         };
         let suggests_down = condition.clauses.iter().any(|clause| {
-            match (clause.sense, clause.fact.unquantified()) {
-                (Polarity::Holds, Fact::Exited(nodes, _)) => {
+            match (clause.polarity(), clause.fact.unquantified()) {
+                (Polarity::POSITIVE, Fact::Exited(nodes, _)) => {
                     self.select_all(nodes).into_iter().any(was_stopped)
                 }
                 _ => false,

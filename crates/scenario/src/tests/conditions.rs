@@ -98,7 +98,7 @@ pub(super) fn condition() -> Gen<Condition> {
         (select(PartitionState::NAMES.to_vec()), count())
             .prop_map(|((_, state), count)| Fact::Partitions(state, count)),
     ];
-    let polarity = select(vec![Polarity::Holds, Polarity::HoldsNot]);
+    let polarity = select(vec![Polarity::POSITIVE, Polarity::NEGATIVE]);
     let quantifier = option::of(select(vec![Quantifier::Any, Quantifier::All]));
     let fact =
         (quantifier, prop_oneof![facts, more_facts]).prop_map(

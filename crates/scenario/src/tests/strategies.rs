@@ -292,7 +292,7 @@ fn immediate_command() -> Gen<Command> {
         declaration().prop_map(Command::Declaration),
         action().prop_map(Command::Action),
         inspection().prop_map(Command::Looking), // the variant for inspections
-        assertion().prop_map(Command::Judging),  // the variant for assertions
+        assertion().prop_map(Command::from),
     ]
     .boxed()
 }

@@ -133,7 +133,7 @@ impl Cluster {
         // The run records a failure as a violation.
         let _ = self.run.expect(&condition, Some(invariant));
         let command = Assertion::Expect(condition, else_clause(Some(invariant)));
-        self.director.record(Command::Judging(command));
+        self.director.record(Command::from(command));
     }
 
     /// Advances time, and records that in the script.
@@ -198,7 +198,7 @@ impl Cluster {
     /// Compares all metadata with the reference model, and records that in the script.
     pub fn audit(&mut self) {
         self.run.audit();
-        self.director.record(Command::Judging(Assertion::Audit));
+        self.director.record(Command::from(Assertion::Audit));
     }
 
     /// Records that a check was skipped.

@@ -1,10 +1,9 @@
 //! Lists the deviations (injected faults) that are possible before the next instant (all events with the next timestamp), by
-//! running that instant on a copy of the cluster. Traced messages appear in its journal as [`JournalEvent::Saw`].
+//! running that instant on a copy of the cluster.
 
 use std::collections::BTreeMap;
 
 use determinism::Time;
-use engine::observer::JournalEvent;
 use engine::run::{Agent as _, Run};
 use records::NodeId;
 use scenario::Action;
@@ -162,10 +161,8 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
     let mut counts: BTreeMap<(NodeId, NodeId, MessageKind), u32> = BTreeMap::new();
     let mut messages = Vec::new();
     for entry in &run.observer().journal()[journal_position..] {
-        let (
-            Some(from),
-            JournalEvent::Saw(TraceEvent::Sent { to, kind, .. } | TraceEvent::Lost { to, kind }),
-        ) = (entry.node, &entry.what)
+        let (Some(from), Some(TraceEvent::Sent { to, kind, .. } | TraceEvent::Lost { to, kind })) =
+            (entry.node, entry.what.as_trace())
         else {
             continue;
         };
@@ -179,7 +176,7 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
             *counts.entry((from, *to, MessageKind::Any)).or_default() += 1;
         }
         // Skip the admin client's messages, because scenario commands cannot address its links.
-        if let JournalEvent::Saw(TraceEvent::Sent { arrives, .. }) = entry.what
+        if let Some(&TraceEvent::Sent { arrives, .. }) = entry.what.as_trace()
             && [from, *to]
                 .iter()
                 .all(|id| run.world().machine(*id).is_some())
@@ -212,7 +209,7 @@ fn delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
         let journal = run.observer().journal();
         let has_arrived = journal[std::mem::replace(&mut journal_position, journal.len())..]
             .iter()
-            .any(|entry| matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. })));
+            .any(|entry| matches!(entry.what.as_trace(), Some(TraceEvent::Arrived { .. })));
         let is_event = std::mem::replace(&mut events, run.world().events()) != run.world().events();
         if is_event && run.world().touched_machine().map(Machine::id) == Some(message.to) {
             let is_input = has_arrived || run.now().since(last_event_at) >= MAX_THREAD_HANDOFF;

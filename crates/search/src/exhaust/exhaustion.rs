@@ -255,8 +255,8 @@ fn split_trailing_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Co
     let last = lines.split_off(lines.len() - lines.iter().rev().take_while(is_trailing).count());
     let expectations =
         scenario::document::statements(&last).filter_map(|statement| {
-            match &statement.command.value {
-                Command::Judging(Assertion::Expect(condition, _)) => Some(Spanned {
+            match statement.command.value.as_assertion() {
+                Some(Assertion::Expect(condition, _)) => Some(Spanned {
                     value: condition.clone(),
                     span: statement.command.span.clone(),
                 }),

@@ -183,17 +183,18 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
             let partition = topics
                 .by_name(&topic)
                 .and_then(|topic| topic.partition(number));
-            let sense = if partition.is_some_and(|partition| partition.replicas.contains(&id.0)) {
-                Polarity::Holds
+            let is_replica = partition.is_some_and(|partition| partition.replicas.contains(&id.0));
+            let polarity = if is_replica {
+                Polarity::POSITIVE
             } else {
-                Polarity::HoldsNot
+                Polarity::NEGATIVE
             };
             let file = FileRef {
                 node: NodeSelector::Number(*id),
                 path: format!("{topic}-{number}/partition.metadata"),
             };
             clauses.push(Clause {
-                sense,
+                sense: polarity,
                 fact: Fact::File(Spanned::unspanned(file)),
             });
         }

@@ -48,7 +48,7 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
         if entry.what == JournalEvent::DiskChanged {
             edited_by_scenario.extend(entry.node);
         }
-        let (Some(node), JournalEvent::Saw(trace_event)) = (entry.node, &entry.what) else {
+        let (Some(node), Some(trace_event)) = (entry.node, entry.what.as_trace()) else {
             continue;
         };
         let at = entry.at;

@@ -166,7 +166,7 @@ impl Recovery {
             return Ok(());
         }
         let running = Fact::Running(Nodes::from_ids(exited)).into();
-        cluster.execute(Command::Judging(Assertion::Expect(
+        cluster.execute(Command::from(Assertion::Expect(
             running,
             Some(Stage::CaughtUp.violated_id()),
         )))

@@ -11,7 +11,7 @@ const BOOTSTRAP: &str =
 fn every_point_injects_its_fault() {
     let (scenario, files) = (parse(BOOTSTRAP).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    assert_eq!(sweep.without.ending, SweepOutcome::PASSED);
+    assert_eq!(*sweep.without.outcome(), SweepOutcome::PASSED);
     let is_crash = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
     let crashes = sweep.points.iter().filter(is_crash).count();
     assert!(
@@ -44,12 +44,12 @@ fn a_request_that_a_fault_prevents_is_a_failure() {
     let text = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 3s\nalter-config cluster set log.retention.ms 1\nrun 3s\n";
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    assert_eq!(sweep.without.ending, SweepOutcome::PASSED);
+    assert_eq!(*sweep.without.outcome(), SweepOutcome::PASSED);
     assert!(
         sweep
             .points
             .iter()
-            .any(|point| matches!(sweep.run(point).ending, SweepOutcome::Unmet(_)))
+            .any(|point| matches!(sweep.run(point).outcome(), SweepOutcome::Unmet(_)))
     );
 }
 
@@ -99,7 +99,7 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
     let fails_expectation =
-        |point: &&SweepPoint| matches!(sweep.run(point).ending, SweepOutcome::Unmet(_));
+        |point: &&SweepPoint| matches!(sweep.run(point).outcome(), SweepOutcome::Unmet(_));
     let fatal_points: Vec<String> = sweep
         .points
         .iter()

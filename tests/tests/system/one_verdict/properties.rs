@@ -202,7 +202,11 @@ fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
             judgement.policy = sweep
                 .judgement
                 .policy_with(AddedFaults::RequestsMustSucceed);
-            assert_eq!(trial.run.ending.is_failure(), !judgement.passed(), "{text}");
+            assert_eq!(
+                trial.run.outcome().is_failure(),
+                !judgement.passed(),
+                "{text}"
+            );
             assert_eq!(sweep_judgement.causes(), judgement.causes(), "{text}");
             if is_healthy {
                 assert_eq!(sweep_judgement.checks(), judgement.checks(), "{text}");
@@ -323,7 +327,7 @@ fn sweep_and_exhaust_detect_a_stalled_broker() {
             );
             let is_stalled = kraftsim::verify(&extended_text).is_err();
             assert_eq!(
-                sweep.run(point).ending.is_failure(),
+                sweep.run(point).outcome().is_failure(),
                 is_stalled,
                 "{extended_text}"
             );

@@ -29,7 +29,7 @@ pub(super) struct Group<'a> {
 
 impl Group<'_> {
     pub(super) fn has_failed(&self) -> bool {
-        self.trial.run.ending.is_failure()
+        self.trial.run.outcome().is_failure()
     }
 
     pub(super) fn description(&self) -> &str {
@@ -84,7 +84,7 @@ impl<'a> Results<'a> {
                 let Some(trial) = trial else { continue };
                 let group = results.add(point, trial);
                 let key = (
-                    group.trial.run.ending.clone(),
+                    group.trial.run.outcome().clone(),
                     group.causes.clone(),
                     group.has_exit_warning,
                 );
@@ -152,7 +152,7 @@ impl<'a> Results<'a> {
     pub(super) fn failure_without_fault(&self) -> Option<String> {
         let baseline = &self.sweep.without;
         baseline
-            .ending
+            .outcome()
             .is_failure()
             .then(|| format!("without a fault: {}", visible(&baseline.text)))
     }

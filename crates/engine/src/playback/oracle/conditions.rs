@@ -279,7 +279,7 @@ impl Watcher<'_> {
 
     fn watch(&mut self, run: &mut Run, condition: Condition) {
         let span = self.never.len()..usize::MAX;
-        let command = Command::Judging(Assertion::Never(condition.clone()));
+        let command = Command::from(Assertion::Never(condition.clone()));
         self.agent.execute(run, &command, &span).unwrap();
         self.never.push((condition, None));
     }

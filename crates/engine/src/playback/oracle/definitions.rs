@@ -84,9 +84,10 @@ pub(super) struct Reference<'a> {
 
 impl<'a> Reference<'a> {
     pub(super) fn value(&self, condition: &Condition) -> Value {
-        and(condition.clauses.iter().map(|clause| match clause.sense {
-            Polarity::Holds => self.fact(&clause.fact),
-            Polarity::HoldsNot => not(self.fact(&clause.fact)),
+        let clauses = condition.clauses.iter();
+        and(clauses.map(|clause| match clause.polarity() {
+            Polarity::POSITIVE => self.fact(&clause.fact),
+            Polarity::NEGATIVE => not(self.fact(&clause.fact)),
         }))
     }
 

@@ -139,7 +139,7 @@ fn changes_state(command: &Command) -> bool {
 }
 
 /// Why docs/scenarios.md lets the command at line `at` go unreported although the run is the same without it; `None` if it does not.
-/// `reduced` is the run without the command. `JournalEvent::Saw` holds a trace event, and `Single` is a fault of individual messages.
+/// `reduced` is the run without the command. `Single` is a fault of individual messages.
 fn exemption(
     command: &Command,
     at: usize,
@@ -151,8 +151,8 @@ fn exemption(
         reduced.journal[reduced.journal_starts[at]..]
             .iter()
             .any(|entry| {
-                matches!(entry.what, JournalEvent::Saw(TraceEvent::Lost { kind: lost, .. })
-    if kind == MessageKind::Any || lost == kind.name())
+                matches!(entry.what.as_trace(), Some(TraceEvent::Lost { kind: lost, .. })
+    if kind == MessageKind::Any || *lost == kind.name())
             })
     };
     let shadowed = Some("another fault loses the messages that it matches");

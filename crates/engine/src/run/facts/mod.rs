@@ -88,9 +88,9 @@ impl Run {
     }
 
     fn clause(&self, clause: &Clause, reason: &mut Explanation<'_>) -> Truth {
-        match clause.sense {
-            Polarity::Holds => self.fact(&clause.fact, reason),
-            Polarity::HoldsNot => !self.fact(&clause.fact, reason),
+        match clause.polarity() {
+            Polarity::POSITIVE => self.fact(&clause.fact, reason),
+            Polarity::NEGATIVE => !self.fact(&clause.fact, reason),
         }
     }
 
