@@ -16,7 +16,8 @@ use releases::{KNOWN_BUGS, KnownBug, Mutant, Release, RuleRow, Rules};
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-use self::document::{Name, releases_with};
+use self::document::{Name, Summary, releases_with};
+use self::tickets::Ticket;
 use crate::output::print_line;
 use crate::output_args::{OutputArgs, OutputFormat};
 
@@ -48,13 +49,8 @@ enum Topic {
     /// An optional introduction, and the rules that differ.
     Comparison(Option<&'static str>, compare::Comparison),
     KnownBug(&'static KnownBug),
-    /// An artificial bug that no release has.
-    Mutant(Mutant),
-    /// The name and the description of a known Kafka failure for which the model has no fix.
-    Finding(&'static str, &'static str),
-    Ticket(tickets::Ticket),
-    /// A reason for which an invariant check can be skipped.
-    Skip(Skip),
+    Summary(Summary),
+    Ticket(Ticket),
     Invariants(Vec<InvariantEntry>),
     Errors(errors::Explanation),
     Conditions(conditions::Explanation),
@@ -112,21 +108,20 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
     if let Ok(bug) = KnownBug::named(name) {
         return Ok(Topic::KnownBug(bug));
     }
+    let summary = |name, summary| Ok(Topic::Summary(Summary { name, summary }));
     if let Some(mutant) = Mutant::named(name) {
-        return Ok(Topic::Mutant(mutant));
+        return summary(Name::Mutant(mutant.name()), mutant.summary());
     }
-    if let Some((name, summary)) = findings().find(|(known, _)| known.eq_ignore_ascii_case(name)) {
-        return Ok(Topic::Finding(name, summary));
+    let is_match = |known: &str| known.eq_ignore_ascii_case(name);
+    if let Some((name, text)) = findings().find(|(known, _)| is_match(known)) {
+        return summary(Name::Finding(name), text);
     }
-    if let Some(skip) = Skip::ALL
-        .iter()
-        .find(|skip| skip.name().eq_ignore_ascii_case(name))
-    {
-        return Ok(Topic::Skip(*skip));
+    if let Some(skip) = Skip::ALL.iter().find(|skip| is_match(skip.name())) {
+        return summary(Name::Skipped(skip.name()), skip.reason());
     }
     let mut invariants = Invariants::catalogue();
     if name != "invariants" {
-        invariants.retain(|(id, ..)| id.eq_ignore_ascii_case(name));
+        invariants.retain(|(id, ..)| is_match(id));
     }
     if !invariants.is_empty() {
         return Ok(Topic::Invariants(invariants));
@@ -165,12 +160,10 @@ fn unknown_name(name: &str) -> Diagnosis {
     names.extend(findings().map(|(name, _)| name));
     names.extend(tickets::all().map(|ticket| ticket.id));
     names.append(&mut errors::names().collect::<Vec<_>>());
-    let nearest = releases::nearest(name, names.iter().copied());
+    let hint = scenario::nearest(name, names).map(|nearest| format!("did you mean `{nearest}`? "));
     Diagnosis::new("no release, rule, known bug, invariant or error has this name")
         .found(name)
-        .advice(format!(
-            "did you mean `{nearest}`? `kraftsim explain` lists all names"
-        ))
+        .advice(hint.unwrap_or_default() + "`kraftsim explain` lists all names")
 }
 
 /// An arbitrary rule set, used to list the rule names, which are the same in all releases.
@@ -188,37 +181,34 @@ fn print(topic: &Topic, console: &mut Console) -> io::Result<()> {
             rows.iter().try_for_each(|row| print_rule(row, console))
         }
         Topic::Comparison(introduction, comparison) => {
-            introduction
-                .iter()
-                .try_for_each(|text| writeln!(console.out, "{text}\n"))?;
+            if let Some(text) = introduction {
+                writeln!(console.out, "{text}\n")?;
+            }
             comparison.print(console)
         }
         Topic::KnownBug(bug) => print_known_bug(bug, console),
-        Topic::Mutant(mutant) => {
-            let (name, summary) = (console.paint(Tone::Strong, mutant.name()), mutant.summary());
-            writeln!(
-                console.out,
-                "{name}\n  {summary}\n  no release has it; --with adds it"
-            )
-        }
-        Topic::Ticket(ticket) => writeln!(console.out, "{ticket}"),
-        Topic::Skip(skip) => writeln!(
-            console.out,
-            "{}: a skipped check. {}",
-            skip.name(),
-            skip.reason()
-        ),
-        Topic::Finding(name, description) => {
-            let name = console.paint(Tone::Strong, name);
-            writeln!(
-                console.out,
-                "{name}\n  {description}\n  the model has no fix for it, so --without cannot remove it"
-            )
+        Topic::Summary(summary) => print_summary(summary, console),
+        Topic::Ticket(Ticket { id, summary, see }) => {
+            writeln!(console.out, "{id}\n  {summary}\n  see {see}")?;
+            writeln!(console.out, "  --with and --without cannot switch it")
         }
         Topic::Invariants(invariants) => print_invariants(invariants, console),
         Topic::Conditions(conditions) => conditions.print(console),
         Topic::Errors(errors) => errors.print(console),
     }
+}
+
+fn print_summary(Summary { name, summary }: &Summary, console: &mut Console) -> io::Result<()> {
+    let (name, note) = match name {
+        Name::Skipped(name) => return writeln!(console.out, "{name}: a skipped check. {summary}"),
+        Name::Mutant(name) => (name, "no release has it; --with adds it"),
+        Name::Finding(name) => (
+            name,
+            "the model has no fix for it, so --without cannot remove it",
+        ),
+    };
+    print_line(console, Tone::Strong, name)?;
+    writeln!(console.out, "  {summary}\n  {note}")
 }
 
 fn print_invariants(invariants: &[InvariantEntry], console: &mut Console) -> io::Result<()> {
@@ -270,9 +260,8 @@ fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
     )?;
     let mut component = "";
     for row in rules.rows() {
-        let row_component = row.room;
-        if row_component != component {
-            component = row_component;
+        if row.room != component {
+            component = row.room;
             writeln!(console.out, "\n{}", console.paint(Tone::Strong, component))?;
         }
         writeln!(console.out, "  {}", row.question)?;
@@ -311,11 +300,8 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
 fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
     print_line(console, Tone::Strong, bug.id)?;
     writeln!(console.out, "  {}", bug.summary)?;
-    writeln!(
-        console.out,
-        "  releases that have it: {}",
-        affected_releases(bug)
-    )?;
+    let releases = affected_releases(bug);
+    writeln!(console.out, "  releases that have it: {releases}")?;
     writeln!(console.out, "  it decides {}", bug.field)?;
     writeln!(console.out, "  source: {}", bug.source)?;
     if let Some(scenario) = bug.scenario {
@@ -353,14 +339,6 @@ fn print_json(topic: &Topic, console: &mut Console) -> Result<(), CommandError> 
         Topic::Ticket(ticket) => print(console, ticket),
         Topic::Invariants(invariants) => print(console, &document::invariants(invariants)),
         Topic::Rule(rows) | Topic::Activation(rows) => print(console, &document::rules(rows)),
-        Topic::Skip(skip) => print(
-            console,
-            &Name::Skipped(skip.name()).with_summary(skip.reason()),
-        ),
-        Topic::Finding(name, summary) => print(console, &Name::Finding(name).with_summary(summary)),
-        Topic::Mutant(mutant) => print(
-            console,
-            &Name::Mutant(mutant.name()).with_summary(mutant.summary()),
-        ),
+        Topic::Summary(summary) => print(console, summary),
     }
 }

@@ -162,17 +162,8 @@ pub(super) enum Name {
 }
 
 #[derive(Serialize)]
-struct SummaryDocument {
+pub(super) struct Summary {
     #[serde(flatten)]
-    name: Name,
-    summary: &'static str,
-}
-
-impl Name {
-    pub(super) fn with_summary(self, summary: &'static str) -> impl Serialize {
-        SummaryDocument {
-            name: self,
-            summary,
-        }
-    }
+    pub(super) name: Name,
+    pub(super) summary: &'static str,
 }

@@ -1,16 +1,14 @@
 //! Looks up the Kafka JIRA tickets that kraftsim cites but does not model as switchable bugs.
 
-use std::fmt;
-
 use serde::Serialize;
 
 #[derive(Serialize)]
 pub(super) struct Ticket {
     #[serde(rename = "ticket")]
     pub(super) id: &'static str,
-    summary: &'static str,
+    pub(super) summary: &'static str,
     /// Where to read more: the id of a known bug, or a path in the repository.
-    see: &'static str,
+    pub(super) see: &'static str,
 }
 
 pub(super) fn all() -> impl Iterator<Item = Ticket> {
@@ -32,14 +30,4 @@ pub(super) fn find(name: &str) -> Option<Ticket> {
     all().find(|ticket| {
         ticket.id.eq_ignore_ascii_case(name) || ticket.id.strip_prefix("KAFKA-") == Some(name)
     })
-}
-
-impl fmt::Display for Ticket {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Ticket { id, summary, see } = self;
-        write!(
-            f,
-            "{id}\n  {summary}\n  see {see}\n  --with and --without cannot switch it"
-        )
-    }
 }

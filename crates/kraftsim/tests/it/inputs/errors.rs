@@ -48,6 +48,8 @@ fn an_error_is_explained_by_its_name_code_exception_line_or_cause() {
         2,
         &["INCONSISTENT_CLUSTER_ID"],
     );
+    let output = case.expect("kraftsim explain zzzz", 2, &["lists all names"]);
+    assert!(!output.contains("did you mean"), "{output}");
 }
 
 #[test]
