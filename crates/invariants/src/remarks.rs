@@ -28,8 +28,8 @@ pub struct Remarks {
     pub process_exits: Vec<ProcessExit>,
     /// The error of the JVM driver of a real Kafka node, if it failed. All other results of the run are then invalid.
     pub driver_failure: Option<String>,
-    /// The start and end time of each cluster-wide precondition of a known failure.
-    periods: BTreeMap<Circumstance, (Time, Time)>,
+    /// The periods in which each cluster-wide precondition of a known failure held. An open period ends at `Time::MAX`.
+    periods: BTreeMap<Circumstance, Vec<(Time, Time)>>,
 }
 
 impl Remarks {
@@ -45,23 +45,27 @@ impl Remarks {
             .map(|recorded| recorded.circumstances.clone())
             .reduce(|common, next| &common & &next)
             .unwrap_or_default();
+        let covers = |(from, to): &(Time, Time)| (*from..=*to).contains(&at);
         let current = self
             .periods
             .iter()
-            .filter(|(_, (from, to))| (*from..=*to).contains(&at));
+            .filter(|(_, periods)| periods.iter().any(covers));
         circumstances.extend(current.map(|(circumstance, _)| *circumstance));
         circumstances
     }
 
     pub(crate) fn begin_period(&mut self, now: Time, circumstance: Circumstance) {
         self.circumstances.insert(circumstance);
-        self.periods.entry(circumstance).or_insert((now, Time::MAX));
+        let periods = self.periods.entry(circumstance).or_default();
+        if periods.last().is_none_or(|(_, to)| *to != Time::MAX) {
+            periods.push((now, Time::MAX));
+        }
     }
 
     pub(crate) fn end_period(&mut self, now: Time, circumstance: Circumstance) {
-        self.periods
-            .entry(circumstance)
-            .and_modify(|(_, to)| *to = now);
+        if let Some([.., (_, to)]) = self.periods.get_mut(&circumstance).map(Vec::as_mut_slice) {
+            *to = now.min(*to);
+        }
     }
 }
 
@@ -140,4 +144,20 @@ skips! {
         "A raft thread polls without waiting, as observers without a leader do (KAFKA-21657). Only `pedantic` fails for that.";
     DeltaBugs, "SNAP-3/without-delta-bugs", ["SNAP-3"],
         "This profile runs without the bugs of Kafka that a deletion and a restart trigger. The profile `limits` has them.";
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Circumstance::RemovedLeader, Remarks, Time};
+
+    #[test]
+    fn a_circumstance_does_not_hold_between_its_periods() {
+        let mut remarks = Remarks::default();
+        for now in [1, 3].map(Time::from_secs) {
+            remarks.begin_period(now, RemovedLeader);
+            remarks.end_period(now, RemovedLeader);
+        }
+        let count_at = |at| remarks.circumstances_at(Time::from_secs(at), None).len();
+        assert_eq!([1, 2, 3, 4].map(count_at), [1, 0, 1, 0]);
+    }
 }
