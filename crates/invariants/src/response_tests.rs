@@ -5,11 +5,11 @@ use raft::message::Errors;
 use raft_log::batch::Batch;
 use records::NodeId;
 use records::feature::METADATA_VERSION;
-use records::metadata::{ConfigRecord, FeatureLevelRecord, VersionedRecord};
+use records::metadata::{ConfigRecord, VersionedRecord};
 use releases::Release;
 
 use crate::admin_model::{Request, Response, Server};
-use crate::testing::{data, metadata_version, voters};
+use crate::testing::{data, feature_level, metadata_version, voters};
 use crate::{Invariants, Observation, Observed, Symptom};
 
 /// Feeds observations to all invariants, including the strict ones. Its methods return the symptom of the first LIN-2 violation.
@@ -58,12 +58,8 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
             is_upgrade: true,
             is_dry_run: false,
         };
-        let level = FeatureLevelRecord {
-            name: "eligible.leader.replicas.version".to_owned(),
-            feature_level: 1,
-            ..Default::default()
-        };
-        let written = [written, &[VersionedRecord::new(0, level)]].concat();
+        let level = feature_level("eligible.leader.replicas.version", 1);
+        let written = [written, &[level]].concat();
         harness.observe(
             1,
             Observed::Appended(&data(0, 1, &[metadata_version(30), before])),

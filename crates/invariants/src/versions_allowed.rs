@@ -18,8 +18,8 @@ use super::{Breach, Checker, Context, Coverage, Observed};
 pub struct VersionsAllowed {
     /// The finalized metadata.version; 0 until it is known.
     metadata_version: i16,
-    /// `metadata_version` before the open transaction, to restore on an abort.
-    previous_version: Option<i16>,
+    /// `metadata_version` and `levels` before the open transaction, to restore on an abort.
+    before_transaction: Option<(i16, BTreeMap<String, i16>)>,
     kraft_version: i16,
     /// The last committed level of each other feature.
     levels: BTreeMap<String, i16>,
@@ -150,12 +150,12 @@ impl VersionsAllowed {
         }
         match &record.record {
             MetadataRecord::BeginTransaction(_) => {
-                self.previous_version = Some(self.metadata_version);
+                self.before_transaction = Some((self.metadata_version, self.levels.clone()));
             }
-            MetadataRecord::EndTransaction(_) => self.previous_version = None,
+            MetadataRecord::EndTransaction(_) => self.before_transaction = None,
             MetadataRecord::AbortTransaction(_) => {
-                if let Some(previous_version) = self.previous_version.take() {
-                    self.metadata_version = previous_version;
+                if let Some(before) = self.before_transaction.take() {
+                    (self.metadata_version, self.levels) = before;
                 }
             }
             MetadataRecord::FeatureLevel(feature) if feature.name == "metadata.version" => {
@@ -173,8 +173,10 @@ impl VersionsAllowed {
 
 #[cfg(test)]
 mod tests {
-    use super::{Observed, VersionsAllowed};
-    use crate::testing::{Harness, begin, data, metadata_version, no_op, voters};
+    use super::{Coverage, Observed, VersionsAllowed};
+    use crate::testing::{
+        Harness, abort, begin, data, feature_level, metadata_version, no_op, voters,
+    };
 
     #[test]
     fn a_record_that_needs_a_newer_metadata_version_is_rejected() {
@@ -189,6 +191,15 @@ mod tests {
                 "transactions came with level 13: {result:?}"
             );
         }
+    }
+
+    #[test]
+    fn an_abort_reverts_the_feature_levels() {
+        let (mut checker, mut coverage) = (VersionsAllowed::default(), Coverage::default());
+        for record in [begin(), feature_level("group.version", 9), abort()] {
+            checker.check_record(0, &record, &mut coverage).unwrap();
+        }
+        assert!(checker.levels.is_empty());
     }
 
     #[test]
