@@ -223,19 +223,14 @@ pub(crate) fn handle_broker_restart(
         NewIncarnation::UncleanWithElrRecords => return Ok(()),
         NewIncarnation::ByShutdown => view.is_elr_enabled() && !was_clean_shutdown,
     };
-    let partitions = state.isr_index.partitions(broker.0);
-    if !is_unclean {
-        let transition = BrokerTransition::LeaveIsr(broker);
-        return apply_broker_transition(view, transition, &partitions, records);
-    }
-    let transition = BrokerTransition::UncleanShutdown(broker);
-    apply_broker_transition(view, transition, &partitions, records)?;
-    apply_broker_transition(
-        view,
-        transition,
-        &state.elr_index.partitions(broker.0),
-        records,
-    )
+    let mut partitions = state.isr_index.partitions(broker.0);
+    let transition = if is_unclean {
+        partitions.extend(state.elr_index.partitions(broker.0));
+        BrokerTransition::UncleanShutdown(broker)
+    } else {
+        BrokerTransition::LeaveIsr(broker)
+    };
+    apply_broker_transition(view, transition, &partitions, records)
 }
 
 pub(crate) fn handle_offline_directories(

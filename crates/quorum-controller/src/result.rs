@@ -3,10 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use records::digest_text::Text as _;
 use records::metadata::VersionedRecord;
 
 use crate::api_error::{ApiError, ErrorCode};
 use crate::config::ControllerConfig;
+use crate::periodic_task::PeriodicTask;
 use crate::request::{ControllerResponse, Execution, Outcomes, RequestError};
 
 #[doc(hidden)]
@@ -74,6 +76,17 @@ impl WriteFailure {
     pub(crate) fn causes_failover(&self) -> bool {
         matches!(self, WriteFailure::NotLeader | WriteFailure::Unexpected(_))
     }
+
+    /// Wraps every kind of failure, because a failed task must not cause a failover. Transcripts quote the text.
+    pub(crate) fn into_task_failure(self, task: PeriodicTask) -> Self {
+        let cause = match self {
+            Self::NotController | Self::NotLeader => "NotController".to_owned(),
+            Self::Refused(error) => format!("Refused({error})"),
+            Self::TaskFailed(text) => text,
+            Self::Unexpected(text) => format!("Unexpected({})", text.to_text()),
+        };
+        Self::TaskFailed(format!("{}: {cause}", task.name()))
+    }
 }
 
 /// The response or error for a request. It is sent once the records that the request wrote or read are committed.
@@ -125,4 +138,15 @@ pub(crate) fn without_duplicates<T, K: Ord + Clone>(
             .map(|(key, _)| (key.clone(), Err(error.clone())))
             .collect(),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{PeriodicTask, WriteFailure};
+
+    #[test]
+    fn an_expected_failure_of_a_task_is_wrapped_too() {
+        let failure = WriteFailure::NotLeader.into_task_failure(PeriodicTask::ElectUnclean);
+        assert!(matches!(failure, WriteFailure::TaskFailed(_)));
+    }
 }

@@ -3,7 +3,6 @@
 
 use determinism::Time;
 use determinism::java::{HashTable, hash_string};
-use records::digest_text::Text as _;
 use records::feature::{Capability, METADATA_VERSION};
 use records::metadata::{MetadataRecord, NoOpRecord, VersionedRecord};
 use releases::controller::PeriodicTasks;
@@ -70,16 +69,7 @@ impl Controller {
                 if let Some(delay) = delay {
                     self.schedule(task, now + delay);
                 }
-                // Tasks fail only with `Unexpected`. The text must not change: saved simulation failures can quote it.
-                let to_failure = |failure| match failure {
-                    WriteFailure::Unexpected(text) => WriteFailure::TaskFailed(format!(
-                        "{}: Unexpected({})",
-                        task.name(),
-                        text.to_text()
-                    )),
-                    other => other,
-                };
-                let (records, _) = outcome.map_err(to_failure)?;
+                let (records, _) = outcome.map_err(|failure| failure.into_task_failure(task))?;
                 Ok(ControllerResult::splittable(records))
             }
             PeriodicTasks::DeferredEvents => {
