@@ -21,7 +21,7 @@ pub enum Change {
     Fixed,
 }
 
-/// The attempts to reproduce one failure with different event timings. Each build runs `runs` times.
+/// The attempts to reproduce one failure under different schedules. Each build runs `runs` times.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Attempts {

@@ -1,4 +1,4 @@
-//! Reproduces one failure: runs its shrunk scenario or upgrade path with other event timings (schedules), on either build.
+//! Reproduces one failure: runs its shrunk scenario or upgrade path under other schedules, on either build.
 //! The suspected build is the build on which the failure was observed.
 
 use engine::judge::{AcceptedBugs, Judgement};
