@@ -299,8 +299,9 @@ impl Exploration {
     fn run_membership(&self, seed: u64) -> SeedOutcome {
         let shape = self.shape(seed, MEMBERSHIP_VOTER_COUNTS);
         let mut rng = Rng::from_seed(seed).fork("membership");
+        rng.next_u64(); // The runs of stored seeds depend on this draw.
         let shape = shape
-            .with_observers(rng.range(1, 2), &self.rules)
+            .with_observers(1, &self.rules)
             .with_random_snapshots(&self.rules)
             .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);

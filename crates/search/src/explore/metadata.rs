@@ -64,9 +64,10 @@ pub(super) fn register_brokers(cluster: &mut Cluster, rng: &mut Rng) -> Option<(
     cluster.await_controller()?;
     liveness::await_catch_up(cluster)?;
     for broker in SCRIPTED_BROKERS {
+        rng.next_u64(); // The runs of stored seeds depend on this draw.
         let registration = MetadataRequest::RegisterBroker {
             broker,
-            directories: rng.range(1, 2) as u32,
+            directories: 1,
             incarnation: Incarnation::AfterCrash,
         };
         send_and_wait(cluster, registration)?;

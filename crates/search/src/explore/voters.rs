@@ -23,8 +23,9 @@ const FAULT_DURATIONS_MS: [(u64, u64); 4] =
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("voters");
+    rng.next_u64(); // The runs of stored seeds depend on this draw.
     let mut shape = shape
-        .with_observers(rng.range(1, 2), rules)
+        .with_observers(1, rules)
         .with_random_chunk_sizes(rules);
     if rng.chance(1, 2) {
         shape = shape.with_settings(&[
