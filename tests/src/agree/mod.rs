@@ -29,7 +29,7 @@ pub use exceptions::ExitCounts;
 pub use kraftsim::{Invocation, Kraftsim};
 pub use phases::{parse_bootstrap_count, source_kind};
 pub use placeholder::PlaceholderValues;
-pub use table::{Differences, page};
+pub use table::page;
 
 /// The result of comparing kraftsim with a recorded case.
 #[derive(Clone, Debug, PartialEq, Eq)]

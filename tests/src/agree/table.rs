@@ -4,29 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::Verdict;
-use crate::recorded::parse_reasons;
+use crate::recorded::KnownDifferences;
 
-/// The cases that are known to differ from real Kafka, with the reasons.
-#[derive(Clone, Debug, Default)]
-pub struct Differences {
-    reasons: BTreeMap<String, String>,
-}
-
-impl Differences {
-    /// Reads tab-separated lines `case, reason`, after a header line.
-    pub fn parse(text: &str) -> Differences {
-        let reasons = parse_reasons(text);
-        Self { reasons }
-    }
-
-    /// The accepted differences in this repository.
-    pub fn known() -> Differences {
-        Differences::parse(include_str!("../../differences.tsv"))
-    }
-
-    /// The reason why case `id` differs from Kafka, or `None` if the case is not listed.
-    pub fn reason(&self, id: &str) -> Option<&str> {
-        self.reasons.get(id).map(String::as_str)
+impl KnownDifferences {
+    /// The accepted differences of the cases in `tests/golden`.
+    pub fn golden() -> Self {
+        Self::parse(include_str!("../../differences.tsv"))
     }
 
     /// Fails if an unlisted case differs from Kafka, or if a listed case does not.
@@ -97,7 +80,7 @@ impl VerdictCounts {
 }
 
 /// Renders the Markdown page from (case id, verdict) pairs.
-pub fn page(verdicts: &[(String, Verdict)], differences: &Differences) -> String {
+pub fn page(verdicts: &[(String, Verdict)], differences: &KnownDifferences) -> String {
     let mut groups: BTreeMap<&str, VerdictCounts> = BTreeMap::new();
     let mut all = VerdictCounts::default();
     for (id, verdict) in verdicts {
@@ -176,7 +159,7 @@ mod tests {
 
     #[test]
     fn exactly_the_listed_cases_may_differ() {
-        let differences = Differences::parse("case\treason\na-1\tchance\n");
+        let differences = KnownDifferences::parse("case\treason\na-1\tchance\n");
         let differ = Verdict::Differ("x".to_owned());
         assert!(differences.check_verdict("a-1", &differ).is_ok());
         assert!(differences.check_verdict("a-1", &Verdict::Agree).is_err());
@@ -193,7 +176,7 @@ mod tests {
         ];
         let page = page(
             &verdicts,
-            &Differences::parse("case\treason\na-1\tchance\n"),
+            &KnownDifferences::parse("case\treason\na-1\tchance\n"),
         );
         assert!(
             page.contains("static and standalone quorum | 2 | 1 | 1 | 0 |"),

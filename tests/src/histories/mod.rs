@@ -33,4 +33,6 @@ pub use brokers::{BrokerVerdict, compare_brokers};
 pub use judge::{ActionVerdict, HistoryVerdict, compare_against, compare_history};
 pub use log::batches_on;
 pub use recording::Recording;
-pub use table::{KnownDifferences, page};
+pub use table::page;
+
+pub use crate::recorded::KnownDifferences;

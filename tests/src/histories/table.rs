@@ -1,36 +1,18 @@
 //! Generates `docs/generated/agreement-lived.md` from the verdicts of the replayed cluster histories.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::judge::HistoryVerdict;
-use crate::recorded::parse_reasons;
-
-/// The accepted differences from real Kafka, with their reasons.
-#[derive(Clone, Debug, Default)]
-pub struct KnownDifferences {
-    reasons: BTreeMap<String, String>,
-}
+use crate::recorded::KnownDifferences;
 
 impl KnownDifferences {
-    /// Reads tab-separated lines `case, reason`, after a header line.
-    pub fn parse(text: &str) -> Self {
-        let reasons = parse_reasons(text);
-        Self { reasons }
-    }
-
-    /// The accepted differences in this repository.
-    pub fn load() -> Self {
+    /// The accepted differences of the histories in `tests/lived`.
+    pub fn lived() -> Self {
         Self::parse(include_str!("../../lived-differences.tsv"))
     }
 
-    /// The reason why case `id` differs from Kafka, or `None` if the case is not listed.
-    pub fn reason(&self, id: &str) -> Option<&str> {
-        self.reasons.get(id).map(String::as_str)
-    }
-
     /// Fails if an unlisted case differs from Kafka, or if a listed case does not.
-    pub fn check_verdict(&self, id: &str, verdict: &HistoryVerdict) -> Result<(), String> {
+    pub fn check_history(&self, id: &str, verdict: &HistoryVerdict) -> Result<(), String> {
         match (verdict.agrees(), self.reason(id)) {
             (true, None) | (false, Some(_)) => Ok(()),
             (false, None) => Err(verdict.differences().join("\n")),

@@ -51,13 +51,6 @@ pub(crate) fn replace_strings(value: &Value, lookup: &dyn Fn(&str) -> Option<Val
     }
 }
 
-/// Parses the reason for each accepted difference from Kafka, by case id. The text has a header line and two tab-separated columns.
-pub(crate) fn parse_reasons(text: &str) -> BTreeMap<String, String> {
-    let rows = text.lines().skip(1).filter_map(|row| row.split_once('\t'));
-    rows.map(|(id, reason)| (id.into(), reason.into()))
-        .collect()
-}
-
 pub fn read<T: DeserializeOwned>(path: &Path) -> Result<T, ReadError> {
     let bytes = fs::read(path).map_err(|error| ReadError::Io {
         path: path.to_path_buf(),
@@ -67,4 +60,24 @@ pub fn read<T: DeserializeOwned>(path: &Path) -> Result<T, ReadError> {
         path: path.to_path_buf(),
         error,
     })
+}
+
+/// The cases that are known to differ from real Kafka, with the reasons.
+#[derive(Clone, Debug)]
+pub struct KnownDifferences {
+    reasons: BTreeMap<String, String>,
+}
+
+impl KnownDifferences {
+    /// Reads tab-separated lines `case, reason`, after a header line.
+    pub fn parse(text: &str) -> Self {
+        let rows = text.lines().skip(1).filter_map(|row| row.split_once('\t'));
+        let reasons = rows.map(|(id, why)| (id.into(), why.into())).collect();
+        Self { reasons }
+    }
+
+    /// The reason why case `id` differs from Kafka, or `None` if the case is not listed.
+    pub fn reason(&self, id: &str) -> Option<&str> {
+        self.reasons.get(id).map(String::as_str)
+    }
 }

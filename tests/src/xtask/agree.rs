@@ -8,8 +8,8 @@ use rayon::prelude::*;
 
 use super::TaskResult;
 use crate::agree::{
-    DiagnosedOutage, Differences, ExitCounts, Invocation, Kraftsim, RecordedCase, Verdict,
-    cases_in, causes_page, compare_and_count_exits, diagnose_outages, page,
+    DiagnosedOutage, ExitCounts, Invocation, Kraftsim, RecordedCase, Verdict, cases_in,
+    causes_page, compare_and_count_exits, diagnose_outages, page,
 };
 use crate::histories::{self, HistoryVerdict, KnownDifferences, Recording};
 use crate::recorded::ReadError;
@@ -157,16 +157,16 @@ fn run_histories(args: &Args, cases: &[RecordedCase]) -> TaskResult {
     }
     // Ignore write errors, such as a closed pipe.
     let _ = report_histories(args, &verdicts);
-    let known = KnownDifferences::load();
+    let known = KnownDifferences::lived();
     let is_accepted =
-        |(id, verdict): &(String, HistoryVerdict)| known.check_verdict(id, verdict).is_ok();
+        |(id, verdict): &(String, HistoryVerdict)| known.check_history(id, verdict).is_ok();
     Ok(verdicts.iter().all(is_accepted))
 }
 
 fn report_histories(args: &Args, verdicts: &[(String, HistoryVerdict)]) -> io::Result<()> {
     let mut out = io::stdout().lock();
     if args.table {
-        return out.write_all(histories::page(verdicts, &KnownDifferences::load()).as_bytes());
+        return out.write_all(histories::page(verdicts, &KnownDifferences::lived()).as_bytes());
     }
     for (id, verdict) in verdicts {
         let (action_count, matching_action_count) =
@@ -203,7 +203,7 @@ fn report_histories(args: &Args, verdicts: &[(String, HistoryVerdict)]) -> io::R
 fn report(args: &Args, verdicts: &[(String, Verdict)], exits: ExitCounts) -> io::Result<()> {
     let mut out = io::stdout().lock();
     if args.table {
-        return out.write_all(page(verdicts, &Differences::known()).as_bytes());
+        return out.write_all(page(verdicts, &KnownDifferences::golden()).as_bytes());
     }
     for (id, verdict) in verdicts {
         match verdict {

@@ -1,6 +1,7 @@
 //! Tests that kraftsim reproduces each recorded case of real Kafka, and that `docs/generated/agreement.md` is up to date.
 
-use kraftsim_tests::agree::{Differences, Kraftsim, cases_in, compare_case, page};
+use kraftsim_tests::agree::{Kraftsim, cases_in, compare_case, page};
+use kraftsim_tests::recorded::KnownDifferences;
 use kraftsim_tests::repository::{golden, root};
 use rayon::prelude::*;
 
@@ -11,7 +12,7 @@ fn every_golden_case_matches_and_agreement_md_is_current() {
         .par_iter()
         .map(|case| (case.id(), compare_case(&Kraftsim::in_process(), case)))
         .collect();
-    let known_differences = Differences::known();
+    let known_differences = KnownDifferences::golden();
     let errors = verdicts.iter().filter_map(|(id, verdict)| {
         Some(format!(
             "{id}: {}",

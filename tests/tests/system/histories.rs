@@ -33,11 +33,11 @@ fn recording(id: &str) -> Recording {
 
 #[test]
 fn histories_agree_or_differ_for_a_known_reason() {
-    let known_differences = KnownDifferences::load();
+    let known_differences = KnownDifferences::lived();
     let errors: Vec<String> = verdicts()
         .iter()
         .filter_map(|(id, verdict)| {
-            let result = known_differences.check_verdict(id, verdict);
+            let result = known_differences.check_history(id, verdict);
             result.err().map(|reason| format!("{id}: {reason}"))
         })
         .collect();
@@ -47,7 +47,7 @@ fn histories_agree_or_differ_for_a_known_reason() {
 
 #[test]
 fn the_generated_table_is_current() {
-    let expected = page(verdicts(), &KnownDifferences::load());
+    let expected = page(verdicts(), &KnownDifferences::lived());
     let path = root().join("docs/generated/agreement-lived.md");
     let stored = fs::read_to_string(path).unwrap_or_default();
     assert!(
