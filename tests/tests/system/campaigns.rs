@@ -3,28 +3,16 @@
 use std::fs;
 
 use campaign::shard::ShardFile;
-use kraftsim_tests::cli::{CliOutput, run_cli};
 
 use crate::support::{Workdir, assert_bad_input, assert_contains};
 
 /// The command that the tests split into shards. Some of its seeds fail.
 const CAMPAIGN: &str = "explore --profile setup --with KAFKA-17868 --seeds 1..13";
 
-/// Runs a command line in which `@` stands for the path of `folder`.
-fn run(folder: &Workdir, line: &str) -> CliOutput {
-    let args = line
-        .split(' ')
-        .map(|arg| arg.replace('@', &format!("{}/", folder.path().display())));
-    run_cli(&args.collect::<Vec<_>>())
-}
-
 fn run_shards() -> Workdir {
     let folder = Workdir::new();
     for index in 1..=3 {
-        let output = run(
-            &folder,
-            &format!("{CAMPAIGN} --shard {index}/3 --out @{index}"),
-        );
+        let output = folder.run(&format!("{CAMPAIGN} --shard {index}/3 --out @{index}"));
         assert!(
             output.code < 2 && output.out.contains("4 of 4 seeds ran"),
             "{output:?}"
@@ -37,10 +25,9 @@ fn run_shards() -> Workdir {
 fn merged_shards_equal_an_unsharded_run() {
     let folder = run_shards();
     let results_of = |command: &str| {
-        let output = run(
-            &folder,
-            &format!("{command} --json --effort 1 --failures @failures --coverage @reached"),
-        );
+        let output = folder.run(&format!(
+            "{command} --json --effort 1 --failures @failures --coverage @reached"
+        ));
         let failures = fs::read_dir(folder.join("failures")).unwrap();
         let mut failures: Vec<_> = failures
             .map(|entry| fs::read(entry.unwrap().path().join("shrunk.scenario")).unwrap())
@@ -59,10 +46,9 @@ fn merged_shards_equal_an_unsharded_run() {
 #[test]
 fn missing_duplicate_and_foreign_shards_are_reported() {
     let folder = run_shards();
-    run(
-        &folder,
-        &format!("{CAMPAIGN} --kafka 4.3.1 --shard 3/3 --out @other"),
-    );
+    folder.run(&format!(
+        "{CAMPAIGN} --kafka 4.3.1 --shard 3/3 --out @other"
+    ));
     let text = fs::read_to_string(folder.join("3")).unwrap();
     folder.write("torn", &text[..text.len() / 2]);
     let mut file: serde_json::Value = serde_json::from_str(&text).unwrap();
@@ -80,7 +66,7 @@ fn missing_duplicate_and_foreign_shards_are_reported() {
         ("@1 @2 @torn", "torn"),
         ("@1 @2 @edited", "checksum"),
     ] {
-        let output = run(&folder, &format!("merge --no-failures {files}"));
+        let output = folder.run(&format!("merge --no-failures {files}"));
         assert_bad_input(&output, files);
         assert_contains(&output.err, expected);
     }
@@ -93,7 +79,7 @@ fn a_shard_never_overwrites_an_unrelated_file() {
     for name in ["1", "notes"] {
         let before = fs::read(folder.join(name)).unwrap();
         let line = format!("{CAMPAIGN} --shard 2/3 --out @{name}");
-        assert_eq!(run(&folder, &line).code, 2);
+        assert_eq!(folder.run(&line).code, 2);
         assert_eq!(fs::read(folder.join(name)).unwrap(), before);
     }
 }

@@ -3,12 +3,11 @@
 use std::fs;
 use std::path::Path;
 
-use kraftsim_tests::cli::{CliOutput, run_cli};
+use kraftsim_tests::cli::CliOutput;
 use kraftsim_tests::repository::root;
 use tar::Builder;
-use tempfile::TempDir;
 
-use crate::support::{Workdir, assert_contains};
+use crate::support::{Workdir, assert_contains, run_with_configs, split_args};
 
 /// The path of the log directory on every host.
 const HOST_LOG_DIR: &str = "var/lib/kafka/data";
@@ -21,31 +20,24 @@ fn data_dir(node: u32) -> String {
 }
 
 /// Writes the `server.properties` of three hosts, and returns the folder and the paths. `{n}` in `extra_lines` becomes the node id.
-fn write_configs(extra_lines: &str) -> (TempDir, Vec<String>) {
-    let folder = tempfile::tempdir().unwrap();
+fn write_configs(extra_lines: &str) -> (Workdir, Vec<String>) {
+    let folder = Workdir::new();
     let voters = "1@controller-1:9093,2@controller-2:9093,3@controller-3:9093";
     let paths = [1, 2, 3].map(|node| {
-        let path = folder.path().join(format!("{node}.properties"));
         let text = format!(
             "process.roles=controller\nnode.id={{n}}\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://controller-{{n}}:9093\n\
              controller.quorum.voters={voters}\nlog.dirs=/{HOST_LOG_DIR}\n{extra_lines}\n"
         );
-        fs::write(&path, text.replace("{n}", &node.to_string())).unwrap();
-        path.display().to_string()
+        let text = text.replace("{n}", &node.to_string());
+        folder.write(&format!("{node}.properties"), text)
     });
     (folder, paths.to_vec())
 }
 
 fn rehearse(configs: &[String], data: &[String]) -> CliOutput {
-    let common = "rehearse --on 3.9.2 --seeds 2 --now 2026-12-17";
-    let mut args: Vec<&str> = common.split(' ').collect();
-    for config in configs {
-        args.extend(["-c", config]);
-    }
-    for data in data {
-        args.extend(["--data", data]);
-    }
-    run_cli(&args)
+    let data: Vec<&str> = data.iter().flat_map(|data| ["--data", data]).collect();
+    let args = split_args("rehearse --on 3.9.2 --seeds 2 --now 2026-12-17", &data);
+    run_with_configs(&args, configs)
 }
 
 fn assert_metadata_kept(output: &CliOutput) {

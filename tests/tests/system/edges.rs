@@ -2,14 +2,15 @@
 
 use std::fs;
 use std::io::{self, Write};
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use kraftsim::{Console, Style};
 use kraftsim_tests::cli::{run_cli, unpack_golden};
 use serde_json::Value;
 
-use crate::support::{assert_bad_input, assert_contains, run_scenario, split_args, write_file};
+use crate::support::{
+    Workdir, assert_bad_input, assert_contains, run_scenario, split_args, write_file,
+};
 
 #[test]
 fn oversized_input_is_refused_early_with_its_limit() {
@@ -142,15 +143,14 @@ fn conflicting_release_and_bug_options_are_refused() {
         assert_bad_input(&output, options);
     }
     let conflicting_args = ["--with", "KAFKA-20839", "--without", "20839"];
-    let scenario = tmp.path().join("a.scenario");
-    write_file(&scenario, "controllers 1\n");
+    let scenario = tmp.write("a.scenario", "controllers 1\n");
     let commands: [&[&str]; 4] = [
         &["rehearse", "-c", &config, "--on", "4.4.0"],
         &split_args(
             "explore --profile bootstrap --seeds 1..3 --kafka 4.4.0",
             &[],
         ),
-        &["run", scenario.to_str().unwrap()],
+        &["run", &scenario],
         &split_args(
             "format -t a3JhZnRzaW0tb3JhY2xlMQ --kafka 4.4.0",
             &["-c", &config],
@@ -168,24 +168,23 @@ const SCRAM_SCENARIO: &str =
 
 #[test]
 fn no_output_shows_a_secret() {
-    let folder = tempfile::tempdir().unwrap();
-    let path_of = |name: &str| folder.path().join(name).display().to_string();
+    let folder = Workdir::new();
     let text = format!(
         "{SCRAM_SCENARIO}log 1\nimage 1\nfiles 1\ncallbacks 1\ntimeline\ndiff 1 1\nversions 1\n"
     );
-    write_file(path_of("a.scenario"), text);
-    let run_output = run_cli(&["run", &path_of("a.scenario"), "--keep", &path_of("keep")]);
+    let scenario = folder.write("a.scenario", text);
+    let run_output = folder.run("run @a.scenario --keep @keep");
     assert_ne!(run_output.code, 2, "{run_output:?}");
-    let data = path_of("keep/a/node-1/data");
-    let config = path_of("keep/a/node-1/server.properties");
+    let data = folder.arg("keep/a/node-1/data");
+    let config = folder.arg("keep/a/node-1/server.properties");
     let unredacted_output = run_cli(&["inspect", &data, "--json", "--show-secrets"]);
     let mut secrets = Vec::new();
     collect_secrets(&unredacted_output.json(), &mut secrets);
     assert!(secrets.len() >= 3, "a salt and two keys: {secrets:?}");
     // A second seed gives a different salt, so `--diff` reports the credential record and must redact both sides.
-    write_file(path_of("b.scenario"), format!("seed 2\n{SCRAM_SCENARIO}"));
-    run_cli(&["run", &path_of("b.scenario"), "--keep", &path_of("keep")]);
-    let other = path_of("keep/b/node-1/data");
+    folder.write("b.scenario", format!("seed 2\n{SCRAM_SCENARIO}"));
+    folder.run("run @b.scenario --keep @keep");
+    let other = folder.arg("keep/b/node-1/data");
     let unredacted_output = run_cli(&["inspect", &other, "--json", "--show-secrets"]);
     let first_count = secrets.len();
     collect_secrets(&unredacted_output.json(), &mut secrets);
@@ -199,9 +198,9 @@ fn no_output_shows_a_secret() {
         &["inspect", &data, "--brief"],
         &["inspect", &data, "--diff", &other, "--json"],
         &["inspect", &data, "--diff", &other],
-        &["run", &path_of("a.scenario")],
-        &["run", &path_of("a.scenario"), "--trace"],
-        &["run", &path_of("a.scenario"), "--trace", "--json"],
+        &["run", &scenario],
+        &["run", &scenario, "--trace"],
+        &["run", &scenario, "--trace", "--json"],
         &["rehearse", "-c", &config, "--on", "4.4.0"],
         &["rehearse", "-c", &config, "--on", "4.4.0", "--json"],
     ];
@@ -300,25 +299,24 @@ impl Write for ClosedPipe {
 
 #[test]
 fn a_closed_pipe_does_not_change_the_exit_status() {
-    let folder = tempfile::tempdir().unwrap();
-    let path_of = |name: &str| folder.path().join(name).display().to_string();
-    write_file(path_of("passed.scenario"), "controllers 1\n");
-    write_file(path_of("failed.scenario"), "controllers 1\nexpect active\n");
-    write_file(path_of("bad.scenario"), "controllers\n");
-    fs::create_dir(path_of("damaged")).unwrap();
-    write_file(Path::new(&path_of("damaged")).join("quorum-state"), "{");
+    let folder = Workdir::new();
+    folder.write("passed.scenario", "controllers 1\n");
+    folder.write("failed.scenario", "controllers 1\nexpect active\n");
+    folder.write("bad.scenario", "controllers\n");
+    fs::create_dir(folder.arg("damaged")).unwrap();
+    folder.write("damaged/quorum-state", "{");
     let explore_args = split_args(
         "explore --no-failures --profile bootstrap --kafka 4.4.0 --seeds",
         &[],
     );
     let failing_args = [&explore_args[..], &["448", "--with", "KAFKA-20839"]].concat();
     let commands: [(&[&str], u8); 7] = [
-        (&["run", &path_of("passed.scenario")], 0),
-        (&["run", &path_of("failed.scenario")], 1),
-        (&["run", &path_of("failed.scenario"), "--json"], 1),
-        (&["run", &path_of("bad.scenario")], 2),
-        (&["inspect", &path_of("damaged")], 1),
-        (&["inspect", &path_of("damaged"), "--json"], 1),
+        (&["run", &folder.arg("passed.scenario")], 0),
+        (&["run", &folder.arg("failed.scenario")], 1),
+        (&["run", &folder.arg("failed.scenario"), "--json"], 1),
+        (&["run", &folder.arg("bad.scenario")], 2),
+        (&["inspect", &folder.arg("damaged")], 1),
+        (&["inspect", &folder.arg("damaged"), "--json"], 1),
         (&failing_args, 1),
     ];
     for (command, code) in commands {
@@ -340,19 +338,17 @@ fn hash_in(text: &str) -> String {
 
 #[test]
 fn text_and_json_output_show_the_same_run_hash() {
-    let folder = tempfile::tempdir().unwrap();
-    let path_of = |name: &str| folder.path().join(name).display().to_string();
-    write_file(path_of("a.scenario"), SCRAM_SCENARIO);
-    run_cli(&["run", &path_of("a.scenario"), "--keep", &path_of("keep")]);
-    let config = path_of("keep/a/node-1/server.properties");
+    let folder = Workdir::new();
+    let scenario = folder.write("a.scenario", SCRAM_SCENARIO);
+    folder.run("run @a.scenario --keep @keep");
+    let config = folder.arg("keep/a/node-1/server.properties");
     let commands: [&[&str]; 2] = [
-        &["run", &path_of("a.scenario")],
+        &["run", &scenario],
         &["rehearse", "-c", &config, "--on", "4.4.0"],
     ];
     for command in commands {
         let text = run_cli(command).out;
-        let json = run_cli(&[command, &["--json"]].concat()).out;
-        let json: Value = serde_json::from_str(&json).unwrap();
+        let json = run_cli(&[command, &["--json"]].concat()).json();
         assert_eq!(json["hash"], hash_in(&text), "{command:?}");
         if let Some(scenario) = json["scenarios"][0].as_object() {
             assert_eq!(scenario["hash"], json["hash"], "one scenario, one hash");

@@ -3,7 +3,9 @@
 use kraftsim::Exit;
 use simulator::explore::Workload;
 
-use crate::support::{Workdir, assert_contains, assert_starts_with, run_captured, split_args};
+use crate::support::{
+    Workdir, assert_contains, assert_starts_with, files, run_captured, split_args,
+};
 
 fn explore(args: &[&str]) -> (Exit, String) {
     run_without_warnings(&[&["explore", "--no-failures"], args].concat())
@@ -115,7 +117,7 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
 /// The failure folder holds the original and the shrunk scenario. A second run must not change the folder.
 #[test]
 fn a_failure_is_written_once_and_attributed_to_its_known_bug() {
-    let folder = tempfile::tempdir().unwrap();
+    let folder = Workdir::new();
     let dir = folder.path().to_str().unwrap();
     let command_line = ["explore", "--failures", dir, "--effort", "200000", "--jobs"];
     let (exit, printed) = run_without_warnings(&[&command_line[..], &["1"], &WITH_BUG].concat());
@@ -124,11 +126,7 @@ fn a_failure_is_written_once_and_attributed_to_its_known_bug() {
         &printed,
         "BOOT-1, EXIT-1, LIVE-1, 1 seed: this is KAFKA-20839 ",
     );
-    let mut failures: Vec<_> = std::fs::read_dir(dir)
-        .unwrap()
-        .map(|entry| entry.unwrap().path())
-        .collect();
-    failures.sort();
+    let failures = files(folder.path(), "");
     let [failure] = &failures[..] else {
         panic!("the three violations share one folder: {failures:?}");
     };
@@ -189,10 +187,7 @@ fn a_table_has_a_line_for_each_fault_situation_and_cluster_setup() {
         .filter(|line| line.starts_with("4.3.1,4.4.0 5 dynamic split 2 0 "));
     assert_eq!(split.count(), 1, "{lines:#?}");
     let last = lines.last().map_or("", String::as_str);
-    assert!(
-        last.starts_with("16 cells, 32 seeds: all passed;"),
-        "{lines:#?}"
-    );
+    assert_starts_with(last, "16 cells, 32 seeds: all passed;");
 }
 
 fn error_message(args: &[&str]) -> String {
@@ -305,31 +300,20 @@ fn bench_reports_the_totals_of_its_runs() {
 }
 
 /// Runs `explore --resume` with its state in `folder`. Returns the exit status, stdout and stderr.
-fn explore_resumed(folder: &std::path::Path, seeds: &str) -> (Exit, String, String) {
-    let (failures, coverage) = (folder.join("failures"), folder.join("reached.tsv"));
-    let path = |path: &std::path::Path| path.display().to_string();
-    let (failures, coverage) = (path(&failures), path(&coverage));
-    run_captured(&split_args(
-        "explore --profile tiny --kafka 4.4.0 --resume",
-        &[
-            "--seeds",
-            seeds,
-            "--failures",
-            &failures,
-            "--coverage",
-            &coverage,
-        ],
-    ))
+fn explore_resumed(folder: &Workdir, seeds: &str) -> (Exit, String, String) {
+    let (failures, coverage) = (folder.arg("failures"), folder.arg("reached.tsv"));
+    let line = format!("explore --profile tiny --kafka 4.4.0 --resume --seeds {seeds}");
+    let paths = ["--failures", &failures, "--coverage", &coverage];
+    run_captured(&split_args(&line, &paths))
 }
 
 #[test]
 fn rule_coverage_does_not_depend_on_the_number_of_jobs() {
-    let tmp = tempfile::tempdir().expect("a temporary folder");
+    let tmp = Workdir::new();
     let coverage_tsv = ["1", "2"].map(|jobs| {
-        let file = tmp.path().join(jobs);
+        let file = tmp.arg(jobs);
         let line = "explore --profile tiny --kafka 4.4.0 --seeds 1..9 --no-failures --rules";
-        let mut command_line: Vec<&str> = line.split(' ').collect();
-        command_line.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
+        let command_line = split_args(line, &["--jobs", jobs, "--coverage", &file]);
         let (exit, printed, stderr) = run_captured(&command_line);
         assert_eq!(exit, Exit::SUCCESS, "{stderr}");
         assert_contains(&printed, "  known bug: MISSING-EPOCHS\n");
@@ -342,13 +326,12 @@ fn rule_coverage_does_not_depend_on_the_number_of_jobs() {
 
 #[test]
 fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
-    let tmp = tempfile::tempdir().expect("a temporary folder");
+    let tmp = Workdir::new();
     let folder = tmp.path().to_str().expect("UTF-8");
     let file = format!("{folder}/reached.tsv");
     let is_counted_once = ["--resume", "--resume --rules", "--rules"].map(|options| {
         let line = format!("explore --profile tiny --kafka 4.4.0 --seeds 2 {options}");
-        let mut command_line: Vec<&str> = line.split(' ').collect();
-        command_line.extend(["--failures", folder, "--coverage", &file]);
+        let command_line = split_args(&line, &["--failures", folder, "--coverage", &file]);
         let (exit, _, printed) = run_captured(&command_line);
         assert_eq!(exit, Exit::SUCCESS, "{printed}");
         let coverage_tsv = std::fs::read_to_string(&file).expect("the file was written");
@@ -362,7 +345,7 @@ fn coverage_counts_do_not_overflow() {
     let tmp = Workdir::new();
     let saturated_row = format!("{}\taction\theal\n", u64::MAX);
     let file = tmp.write("reached.tsv", &saturated_row);
-    let (exit, _, printed) = explore_resumed(tmp.path(), "1..6");
+    let (exit, _, printed) = explore_resumed(&tmp, "1..6");
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     let coverage_tsv = std::fs::read_to_string(&file).expect("the file exists");
     assert!(coverage_tsv.contains(&saturated_row), "{coverage_tsv}");
@@ -371,25 +354,25 @@ fn coverage_counts_do_not_overflow() {
 #[test]
 fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
     let tmp = Workdir::new();
-    let (exit, first, _) = explore_resumed(tmp.path(), "1..6");
+    let (exit, first, _) = explore_resumed(&tmp, "1..6");
     assert_eq!(exit, Exit::SUCCESS);
     assert_starts_with(&first, "tiny, 4.4.0: 5 seeds: all passed\n");
     assert!(first.contains("never reached: "), "{first}");
-    let (_, second, _) = explore_resumed(tmp.path(), "1..9");
+    let (_, second, _) = explore_resumed(&tmp, "1..9");
     assert_starts_with(&second, "tiny, 4.4.0: 3 seeds: all passed\n");
-    let (exit, _, printed) = explore_resumed(tmp.path(), "1..9");
+    let (exit, _, printed) = explore_resumed(&tmp, "1..9");
     assert_eq!(exit, Exit::SUCCESS);
     assert_contains(&printed, "ran all of these seeds");
     assert_contains(&tmp.read("reached.tsv"), "8\taction\theal\n");
     tmp.write("reached.tsv", "eight\n");
-    let (exit, _, printed) = explore_resumed(tmp.path(), "9..10");
+    let (exit, _, printed) = explore_resumed(&tmp, "9..10");
     assert_eq!(exit, Exit::BadInput, "{printed}");
 }
 
 #[test]
 fn a_resumed_run_keeps_earlier_failures() {
-    let tmp = tempfile::tempdir().expect("a temporary folder");
-    let failures = tmp.path().join("failures").display().to_string();
+    let tmp = Workdir::new();
+    let failures = tmp.arg("failures");
     let explore = |release: &str| {
         let seeds = split_args("explore --profile bootstrap --seeds 447..450 --resume", &[]);
         let options = ["--effort", "0", "--kafka", release, "--failures", &failures];

@@ -3,8 +3,8 @@
 
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use serde_json::{Value, json};
-use simulator::scenario::parse;
-use simulator::scenario::run::{Options, run};
+
+use crate::support::outcome_of;
 
 fn explore(line: &str) -> CliOutput {
     let line = format!("explore --no-failures --jobs 1 {line}");
@@ -145,15 +145,8 @@ fn the_default_output_fits_on_a_screen() {
 }
 
 fn violated_invariants(text: &str) -> Vec<&'static str> {
-    let outcome = run(&parse(text).unwrap(), &Options::default(), &mut |_| {
-        Err(String::new())
-    });
-    outcome
-        .unwrap()
-        .violations
-        .iter()
-        .map(|violation| violation.id)
-        .collect()
+    let violations = outcome_of(text).violations;
+    violations.iter().map(|violation| violation.id).collect()
 }
 
 #[test]

@@ -3,7 +3,6 @@
 //! compares them with the recorded cases in `tests/golden` and with the current kraftsim.
 
 use std::fs;
-use std::path::Path;
 
 use kraftsim::Exit;
 use kraftsim_tests::agree::files_below;
@@ -11,20 +10,12 @@ use kraftsim_tests::checksum::sha256;
 use kraftsim_tests::repository;
 use serde_json::{Value, json};
 
-use crate::support::{list, run_captured, text};
+use crate::support::{Workdir, json_fixtures, list, read_json, run_captured, text};
 
 const CLUSTER: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
-fn read_json(path: &Path) -> Value {
-    serde_json::from_str(&fs::read_to_string(path).unwrap()).unwrap()
-}
-
 fn fixtures() -> Vec<Value> {
-    let folder = repository::root().join("tests/fixtures/format-accepted");
-    let fixtures: Vec<Value> = files_below(&folder)
-        .into_iter()
-        .map(|(_, path)| read_json(&path))
-        .collect();
+    let fixtures = json_fixtures("format-accepted");
     assert_eq!(fixtures.len(), 10, "five releases, static and standalone");
     fixtures
 }
@@ -65,13 +56,11 @@ fn format_writes_the_same_bytes_as_kafka_storage() {
         let (release, quorum) = (text(&fixture["release"]), text(&fixture["quorum"]));
         let recorded = &fixture["same_bytes"];
         assert_eq!(recorded["equal"], true, "{quorum} {release}");
-        let folder = tempfile::tempdir().unwrap();
+        let folder = Workdir::new();
         let work_dir = folder.path().display().to_string();
-        let config = folder.path().join("server.properties");
         let lines: Vec<&str> = list(&recorded["config"]).iter().map(text).collect();
-        fs::write(&config, lines.join("\n").replace("@WORK@", &work_dir)).unwrap();
-
-        let config = config.display().to_string();
+        let properties = lines.join("\n").replace("@WORK@", &work_dir);
+        let config = folder.write("server.properties", properties);
         let mut args = vec!["format", "-c", &config, "-t", CLUSTER, "--kafka", release];
         args.extend(list(&recorded["args"]).iter().map(text));
         let (exit, _, err) = run_captured(&args);

@@ -8,7 +8,8 @@ use std::path::Path;
 
 use kraftsim_tests::agree::files_below;
 use kraftsim_tests::cli::{CliOutput, run_cli};
-use kraftsim_tests::repository;
+
+use crate::support::read_repo_file;
 
 const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
@@ -71,8 +72,7 @@ const REASONS: [(&str, &str); 18] = [
 
 #[test]
 fn every_case_matches_its_recorded_result() {
-    let table =
-        fs::read_to_string(repository::root().join("tests/facts/format_matrix.tsv")).unwrap();
+    let table = read_repo_file("tests/facts/format_matrix.tsv");
     let mut scratch = None;
     let mut differences = String::new();
     let mut count = 0;

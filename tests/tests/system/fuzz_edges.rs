@@ -6,7 +6,7 @@
 //! target for an hour. docs/validation.md#fuzzing contains the results.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kraftsim::archive;
 use kraftsim::drive::{ScheduleLine, ScheduleSession};
@@ -15,7 +15,7 @@ use kraftsim_tests::hostile::{self, Sampler};
 use kraftsim_tests::tier::sample_or_full;
 use releases::Release;
 
-use crate::support::{Workdir, split_args};
+use crate::support::{Workdir, files, split_args};
 
 /// Asserts that the exit status is at most 2, that no control characters are printed, and that bad input gives a message.
 fn assert_well_behaved(output: &CliOutput, context: &str) {
@@ -35,12 +35,8 @@ fn run_checked(args: &[&str]) -> CliOutput {
 }
 
 fn file_names(folder: &Path) -> Vec<String> {
-    let entries = fs::read_dir(folder).unwrap().flatten();
-    let mut names: Vec<String> = entries
-        .map(|entry| entry.file_name().to_string_lossy().into_owned())
-        .collect();
-    names.sort();
-    names
+    let name = |path: &PathBuf| path.file_name().unwrap().display().to_string();
+    files(folder, "").iter().map(name).collect()
 }
 
 #[test]

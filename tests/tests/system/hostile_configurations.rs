@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use kraftsim_tests::cli::{CliOutput, run_cli};
 
-use crate::support::{Workdir, split_args};
+use crate::support::{Workdir, run_format, split_args};
 
 const VALID_CONFIG: &str = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                      listeners=CONTROLLER://:9093\ncontroller.quorum.voters=1@h:9093\n";
@@ -20,8 +20,7 @@ fn rehearse(config: &str) -> CliOutput {
 }
 
 fn format(config: &str) -> CliOutput {
-    let cluster_id = "a3JhZnRzaW0tb3JhY2xlMQ";
-    run_cli(&["format", "-c", config, "-t", cluster_id, "--kafka", "4.4.0"])
+    run_format(config, "a3JhZnRzaW0tb3JhY2xlMQ", "4.4.0")
 }
 
 fn comma_list(count: usize, item: impl Fn(usize) -> String) -> String {

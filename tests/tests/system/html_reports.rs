@@ -79,10 +79,9 @@ fn a_report_contains_no_secrets() {
 
 #[test]
 fn each_matrix_cell_links_to_its_run() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("matrix.html");
-    run_cli(&["matrix", "--report", file.to_str().unwrap()]).assert_code(0);
-    let html = fs::read_to_string(file).unwrap();
+    let folder = Workdir::new();
+    folder.run("matrix --report @matrix.html").assert_code(0);
+    let html = folder.read("matrix.html");
     let (runs, grids) = (runs(&html), &summary(&html)["grids"]);
     let rows = elements(grids).flat_map(|grid| elements(&grid["rows"]));
     let cells: Vec<&Value> = rows.flat_map(|row| elements(&row["cells"])).collect();
@@ -130,12 +129,9 @@ fn a_sweep_shows_the_first_run_of_each_outcome() {
 #[test]
 fn several_seeds_show_each_distinct_failure_or_one_run() {
     let explore = |options: &str| {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("a.html");
-        let line = format!("explore --kafka 4.4.0 --no-failures {options} --report");
-        let args: Vec<&str> = line.split(' ').chain(file.to_str()).collect();
-        let code = run_cli(&args).code;
-        (code, runs(&fs::read_to_string(&file).unwrap()))
+        let folder = Workdir::new();
+        let line = format!("explore --kafka 4.4.0 --no-failures {options} --report @a.html");
+        (folder.run(&line).code, runs(&folder.read("a.html")))
     };
     for profile in ["bootstrap", "upgrade"] {
         let (code, runs) = explore(&format!("--profile {profile} --seeds 1..3"));

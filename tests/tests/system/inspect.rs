@@ -14,7 +14,7 @@ use raft_log::batch::{BatchBuilder, read_batches};
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
-use crate::support::{assert_contains, elements, run_captured, write_file};
+use crate::support::{Workdir, assert_contains, elements, run_captured, write_file};
 
 fn inspect(arguments: &[&str]) -> (Exit, String, String) {
     run_captured(&[&["inspect"], arguments].concat())
@@ -106,7 +106,7 @@ fn a_misnamed_checkpoint_is_reported() {
 #[test]
 fn damaged_archives_give_a_report_or_a_clear_error() {
     let archives = files(&golden(), &["input.tar.gz"]);
-    let folder = tempfile::tempdir().expect("a temporary folder can be made");
+    let folder = Workdir::new();
     archives
         .par_iter()
         .take(100)
@@ -117,9 +117,8 @@ fn damaged_archives_give_a_report_or_a_clear_error() {
             let mut flipped = bytes.clone();
             flipped[index] ^= 0xff;
             for (damage_kind, damaged) in [("cut", &bytes[..index]), ("flipped", &flipped[..])] {
-                let copy = folder.path().join(format!("{number}-{damage_kind}.tar.gz"));
-                write_file(&copy, damaged);
-                let (exit, out, err) = inspect(&[&copy.display().to_string(), "--brief"]);
+                let copy = folder.write(&format!("{number}-{damage_kind}.tar.gz"), damaged);
+                let (exit, out, err) = inspect(&[&copy, "--brief"]);
                 match exit {
                     // The flip may hit a gzip header byte that no checksum covers.
                     Exit::SUCCESS => {
@@ -180,10 +179,7 @@ fn diff_compares_two_directories() {
             .is_some_and(|path| path.ends_with("bootstrap.checkpoint"))
     });
     let differences = &legacy_file.expect("both have the legacy file")["differences"];
-    let level = differences
-        .as_array()
-        .into_iter()
-        .flatten()
+    let level = elements(differences)
         .find(|difference| difference["at"] == "batches[1].records[0].data.featureLevel");
     let level = level.expect("the metadata.version differs");
     assert_eq!(level["left"], 21);
@@ -192,16 +188,12 @@ fn diff_compares_two_directories() {
 
 #[test]
 fn a_locked_directory_is_read_with_a_warning() {
-    let folder = tempfile::tempdir().expect("a temporary folder can be made");
-    let write = |name: &str, content: &[u8]| {
-        write_file(folder.path().join(name), content);
-    };
-    write(".lock", b"");
-    write("meta.properties", b"version=1\ncluster.id=x\nnode.id=7\n");
-    write("quorum-state", b"{\"leaderId\":1");
-    let before = std::fs::metadata(folder.path())
-        .and_then(|m| m.modified())
-        .expect("the path exists");
+    let folder = Workdir::new();
+    folder.write(".lock", b"");
+    folder.write("meta.properties", b"version=1\ncluster.id=x\nnode.id=7\n");
+    folder.write("quorum-state", b"{\"leaderId\":1");
+    let modified_at = || fs::metadata(folder.path()).unwrap().modified().unwrap();
+    let before = modified_at();
     let (exit, out, err) = inspect(&[&folder.path().display().to_string()]);
     assert_eq!((exit, err.as_str()), (Exit::Failed, ""));
     assert_contains(&out, ".lock exists");
@@ -210,10 +202,7 @@ fn a_locked_directory_is_read_with_a_warning() {
         &out,
         "damage at byte 13: expected the rest of a JSON object",
     );
-    let after = std::fs::metadata(folder.path())
-        .and_then(|m| m.modified())
-        .expect("the path exists");
-    assert_eq!(before, after, "nothing is written");
+    assert_eq!(before, modified_at(), "nothing is written");
 }
 
 #[test]
@@ -236,12 +225,10 @@ fn unsupported_input_is_an_error() {
 
 /// Runs `--diff` on two checkpoints with the same name. Returns the exit status and the file's status in the report.
 fn diff_checkpoints(name: &str, left: &[u8], right: &[u8]) -> (Exit, String) {
-    let folder = tempfile::tempdir().expect("a temporary folder can be made");
+    let folder = Workdir::new();
     let paths = [("left", left), ("right", right)].map(|(side, content)| {
-        let path = folder.path().join(side).join(name);
-        fs::create_dir_all(path.parent().expect("it is inside a folder")).expect("it can be made");
-        write_file(&path, content);
-        path.display().to_string()
+        fs::create_dir(folder.join(side)).unwrap();
+        folder.write(&format!("{side}/{name}"), content)
     });
     let (exit, out, _) = inspect(&[&paths[0], "--diff", &paths[1], "--json"]);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
@@ -345,12 +332,8 @@ fn diff_lists_up_to_max_differences_and_counts_the_rest() {
         let batches = (0..MAX_DIFFERENCES as i64 + 50).map(|offset| batch(offset, epoch));
         batches.flat_map(|batch| batch.bytes().to_vec()).collect()
     };
-    let folder = tempfile::tempdir().expect("a temporary folder can be made");
-    let paths = [1, 2].map(|epoch| {
-        let path = folder.path().join(format!("{epoch}.log"));
-        write_file(&path, log(epoch));
-        path.display().to_string()
-    });
+    let folder = Workdir::new();
+    let paths = [1, 2].map(|epoch| folder.write(&format!("{epoch}.log"), log(epoch)));
     let (exit, out, _) = inspect(&[&paths[0], "--diff", &paths[1], "--json"]);
     assert_eq!(exit, Exit::Failed);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");

@@ -10,6 +10,8 @@ use simulator::run::{BugOverrides, ClusterSpec, Run};
 use simulator::scenario::run::{Options, attempt};
 use simulator::scenario::{Command, parse, parse_command};
 
+use crate::support::outcome_of;
+
 const SETUP: &str = "controllers 1\nstrict\nformat all\nstart all\nregister-broker 11\nregister-broker 12 directories 2\n\
     register-broker 13\nbroker-heartbeat 11\nbroker-heartbeat 12\nbroker-heartbeat 13\n";
 
@@ -120,11 +122,7 @@ fn a_run_warns_about_skipped_checks() {
         let text = format!(
             "controllers 1\n{declaration}\nformat all\nstart all\nrun 1s\nregister-broker 11\nrun 1s\n{commands}\nrun 1s\n"
         );
-        let outcome =
-            simulator::scenario::run::run(&parse(&text).unwrap(), &Options::default(), &mut |_| {
-                Err(String::new())
-            });
-        let warnings = outcome.unwrap().warnings;
+        let warnings = outcome_of(&text).warnings;
         warnings
             .iter()
             .map(|failure| failure.position(&text).line)

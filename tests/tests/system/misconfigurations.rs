@@ -1,37 +1,21 @@
 //! Tests misconfigurations that real operators have reported. kraftsim must behave like Kafka, and must explain the problem.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use kraftsim_tests::cli::{run_cli, unpack_golden, unpack_history};
-use tempfile::TempDir;
 
-use crate::support::split_args;
+use crate::support::{
+    Workdir, get_property, run_format, run_with_configs, set_property, split_args,
+};
 
 const CLUSTER: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 const OTHER_CLUSTER: &str = "BBBBBBBBBBBBBBBBBBBBBQ";
 
-struct Fixture {
-    folder: TempDir,
-}
-
-impl Fixture {
-    fn new() -> Fixture {
-        Fixture {
-            folder: tempfile::tempdir().unwrap(),
-        }
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
-    }
-
+impl Workdir {
     /// Writes a configuration, in which `@W@` means the folder. Returns its path.
     fn write_config(&self, name: &str, lines: &str) -> String {
-        let path = self.path(name);
-        let text = lines.replace("@W@", self.folder.path().to_str().unwrap());
-        fs::write(&path, text).unwrap();
-        path.to_str().unwrap().to_owned()
+        self.write(name, lines.replace("@W@", self.path().to_str().unwrap()))
     }
 
     /// Writes the configuration of a static voter, and returns its path. `listeners` holds complete property lines.
@@ -42,42 +26,28 @@ impl Fixture {
         );
         self.write_config(&format!("n{id}.properties"), &lines)
     }
-}
 
-/// Runs kraftsim. Returns the exit status, and stdout followed by stderr.
-fn kraftsim(arguments: &[&str]) -> (i32, String) {
-    let output = run_cli(arguments);
-    (output.code.into(), output.out + &output.err)
-}
-
-fn format(config: &str, release: &str, cluster: &str) {
-    let (exit, printed) = kraftsim(&["format", "-c", config, "-t", cluster, "--kafka", release]);
-    assert_eq!(exit, 0, "{printed}");
+    /// Like [`Self::voter`], for voters 1 to 3. `{id}` in `listeners` becomes the node id.
+    fn three_voters(&self, listeners: &str, voters: &str) -> [String; 3] {
+        [1, 2, 3].map(|id| self.voter(id, &listeners.replace("{id}", &id.to_string()), voters))
+    }
 }
 
 fn rehearse(configs: &[String], release: &str) -> String {
-    let mut arguments = vec!["rehearse", "--on", release];
-    for config in configs {
-        arguments.extend(["-c", config]);
-    }
-    let (exit, printed) = kraftsim(&arguments);
-    assert_eq!(exit, 0, "{printed}");
-    printed
+    let output = run_with_configs(&["rehearse", "--on", release], configs);
+    output.assert_code(0);
+    output.out + &output.err
 }
 
 const VOTERS: &str = "1@localhost:29091,2@localhost:29092,3@localhost:29093";
 
 #[test]
 fn a_node_of_another_cluster_is_reported() {
-    let fixture = Fixture::new();
-    let configs: Vec<String> = (1..=3)
-        .map(|id| {
-            let listeners = format!("listeners=CONTROLLER://localhost:2909{id}");
-            fixture.voter(id, &listeners, VOTERS)
-        })
-        .collect();
+    let fixture = Workdir::new();
+    let listeners = "listeners=CONTROLLER://localhost:2909{id}";
+    let configs = fixture.three_voters(listeners, VOTERS);
     for (config, cluster) in configs.iter().zip([CLUSTER, CLUSTER, OTHER_CLUSTER]) {
-        format(config, "4.1.2", cluster);
+        run_format(config, cluster, "4.1.2").assert_code(0);
     }
     let printed = rehearse(&configs, "4.1.2");
     let reason = "node 3 has no leader, because its cluster id differs from that of nodes 1 and 2";
@@ -87,19 +57,12 @@ fn a_node_of_another_cluster_is_reported() {
 
 #[test]
 fn an_unreachable_voter_is_reported() {
-    let fixture = Fixture::new();
+    let fixture = Workdir::new();
     let voters = "1@c1.example:9096,2@c2.example:9094,3@c3.example:9097";
-    let configs: Vec<String> = (1..=3)
-        .map(|id| {
-            fixture.voter(
-                id,
-                &format!("listeners=CONTROLLER://c{id}.example:9093"),
-                voters,
-            )
-        })
-        .collect();
+    let listeners = "listeners=CONTROLLER://c{id}.example:9093";
+    let configs = fixture.three_voters(listeners, voters);
     for config in &configs {
-        format(config, "4.0.1", CLUSTER);
+        run_format(config, CLUSTER, "4.0.1").assert_code(0);
     }
     let printed = rehearse(&configs, "4.0.1");
     let reason = "voter 2 is expected at c2.example:9094, and no configuration given has a controller listener there";
@@ -117,18 +80,12 @@ fn an_unreachable_voter_is_reported() {
 /// With Docker port mapping or a Kubernetes `NodePort`, the bound port differs from the advertised port.
 #[test]
 fn voters_with_mapped_ports_elect_a_leader() {
-    let fixture = Fixture::new();
+    let fixture = Workdir::new();
     let voters = "1@h:19091,2@h:19092,3@h:19093";
-    let configs: Vec<String> = (1..=3)
-        .map(|id| {
-            let listeners = format!(
-                "listeners=CONTROLLER://:9093\nadvertised.listeners=CONTROLLER://h:1909{id}"
-            );
-            fixture.voter(id, &listeners, voters)
-        })
-        .collect();
+    let listeners = "listeners=CONTROLLER://:9093\nadvertised.listeners=CONTROLLER://h:1909{id}";
+    let configs = fixture.three_voters(listeners, voters);
     for config in &configs {
-        format(config, "4.1.2", CLUSTER);
+        run_format(config, CLUSTER, "4.1.2").assert_code(0);
     }
     let printed = rehearse(&configs, "4.1.2");
     assert!(
@@ -140,21 +97,19 @@ fn voters_with_mapped_ports_elect_a_leader() {
 
 #[test]
 fn a_cluster_id_with_a_leading_dash_needs_an_equals_sign() {
-    let fixture = Fixture::new();
+    let fixture = Workdir::new();
     let config = fixture.voter(1, "listeners=CONTROLLER://localhost:29091", VOTERS);
     let id = "-abcdefghijklmnopqrstQ";
     for release in ["3.9.2", "4.4.0"] {
         let format_with_id =
-            |id: &[&str]| kraftsim(&[&["format", "-c", &config, "--kafka", release], id].concat());
-        let (exit, printed) = format_with_id(&["-t", id]);
-        assert_eq!(exit, 1, "{printed}");
-        assert!(printed.contains("usage: argument --cluster-id: expected one argument"));
-        assert!(!fixture.path("data-1").exists(), "nothing is formatted");
-        let (exit, printed) = format_with_id(&[&format!("-t={id}")]);
-        assert_eq!(exit, 0, "{printed}");
-        let meta = fs::read_to_string(fixture.path("data-1/meta.properties")).unwrap();
+            |id: &[&str]| run_cli(&[&["format", "-c", &config, "--kafka", release], id].concat());
+        let error = "usage: argument --cluster-id: expected one argument";
+        format_with_id(&["-t", id]).assert_err(1, error);
+        assert!(!fixture.join("data-1").exists(), "nothing is formatted");
+        format_with_id(&[&format!("-t={id}")]).assert_code(0);
+        let meta = fs::read_to_string(fixture.join("data-1/meta.properties")).unwrap();
         assert!(meta.contains(&format!("cluster.id={id}")), "{meta}");
-        fs::remove_dir_all(fixture.path("data-1")).unwrap();
+        fs::remove_dir_all(fixture.join("data-1")).unwrap();
     }
 }
 
@@ -177,37 +132,31 @@ fn config_validation_depends_on_the_release() {
         (duplicate_role, &before_4_2[..]),
     ] {
         for release in &all {
-            let fixture = Fixture::new();
+            let fixture = Workdir::new();
             let rest = "node.id=1\ncontroller.listener.names=CONTROLLER\n\
                         controller.quorum.voters=1@h:9093\n";
             let config = fixture.write_config("server.properties", &format!("{lines}{rest}"));
             let is_rejected = rejecting_releases.contains(release);
-            let format_result =
-                kraftsim(&["format", "-c", &config, "-t", CLUSTER, "--kafka", release]);
+            let output = run_format(&config, CLUSTER, release);
             assert_eq!(
-                format_result.0,
-                i32::from(is_rejected),
-                "{release}: {lines}{}",
-                format_result.1
+                output.code,
+                u8::from(is_rejected),
+                "{release}: {lines}{output:?}"
             );
-            assert_eq!(fixture.path("data").exists(), !is_rejected);
-            let rehearse_result = kraftsim(&["rehearse", "-c", &config, "--on", release]);
+            assert_eq!(fixture.join("data").exists(), !is_rejected);
+            let output = run_cli(&["rehearse", "-c", &config, "--on", release]);
             let expected = if is_rejected { 2 } else { 0 };
-            assert_eq!(
-                rehearse_result.0, expected,
-                "{release}: {lines}{}",
-                rehearse_result.1
-            );
+            assert_eq!(output.code, expected, "{release}: {lines}{output:?}");
         }
     }
 }
 
 #[test]
 fn a_misspelled_property_is_reported_and_ignored_as_in_kafka() {
-    let fixture = Fixture::new();
+    let fixture = Workdir::new();
     let listeners = "listeners=CONTROLLER://localhost:29091";
     let config = fixture.voter(1, listeners, "1@localhost:29091");
-    format(&config, "4.4.0", CLUSTER);
+    run_format(&config, CLUSTER, "4.4.0").assert_code(0);
     let lines = fs::read_to_string(&config).unwrap();
     let custom_properties = "my.reporter.url=x\nlistener.name.controller.sasl.jaas.config=x\nconfig.providers.mine.class=x\n";
     let misspelled = format!("{lines}{custom_properties}metadata.max.idle.intreval.ms=0\n");
@@ -261,29 +210,11 @@ fn a_damaged_log_violates_no_invariant() {
     }
 }
 
-fn set_property(tmp: &Path, file: &str, key: &str, value: &str) {
-    let path = tmp.join(file);
-    let text = fs::read_to_string(&path).unwrap();
-    let line = |line: &str| match line.split_once('=') {
-        Some((name, _)) if name == key => format!("{key}={value}\n"),
-        _ => format!("{line}\n"),
-    };
-    fs::write(path, text.lines().map(line).collect::<String>()).unwrap();
-}
-
-fn get_property(tmp: &Path, file: &str, key: &str) -> String {
-    let text = fs::read_to_string(tmp.join(file)).unwrap();
-    let value = text
-        .lines()
-        .find_map(|line| line.strip_prefix(&format!("{key}=")));
-    value.unwrap().to_owned()
-}
-
 fn swap_directory_ids(tmp: &Path) {
     let [first, second] = ["node-1/data/meta.properties", "node-2/data/meta.properties"];
-    let ids = [first, second].map(|file| get_property(tmp, file, "directory.id"));
-    set_property(tmp, first, "directory.id", &ids[1]);
-    set_property(tmp, second, "directory.id", &ids[0]);
+    let ids = [first, second].map(|file| get_property(tmp.join(file), "directory.id").unwrap());
+    set_property(tmp.join(first), "directory.id", &ids[1]);
+    set_property(tmp.join(second), "directory.id", &ids[0]);
 }
 
 fn remove_cluster_id(tmp: &Path) {
@@ -296,13 +227,13 @@ fn remove_cluster_id(tmp: &Path) {
 fn rotate_voter_addresses(tmp: &Path) {
     for node in 1..=3 {
         let file = format!("node-{node}/server.properties");
-        let voters = get_property(tmp, &file, "controller.quorum.voters");
+        let voters = get_property(tmp.join(&file), "controller.quorum.voters").unwrap();
         let addresses: Vec<&str> = voters
             .split(',')
             .filter_map(|voter| voter.split('@').nth(1))
             .collect();
         let voters = format!("1@{},2@{},3@{}", addresses[1], addresses[2], addresses[0]);
-        set_property(tmp, &file, "controller.quorum.voters", &voters);
+        set_property(tmp.join(&file), "controller.quorum.voters", &voters);
     }
 }
 
@@ -310,9 +241,9 @@ fn rotate_voter_addresses(tmp: &Path) {
 fn use_unknown_host(tmp: &Path) {
     for node in 1..=3 {
         let file = format!("node-{node}/server.properties");
-        let voters = get_property(tmp, &file, "controller.quorum.voters");
+        let voters = get_property(tmp.join(&file), "controller.quorum.voters").unwrap();
         let voters = voters.replace("@127.0.0.1:2", "@elsewhere.example:3");
-        set_property(tmp, &file, "controller.quorum.voters", &voters);
+        set_property(tmp.join(&file), "controller.quorum.voters", &voters);
     }
 }
 

@@ -14,7 +14,7 @@ use kraftsim_tests::repository;
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
-use crate::support::{Workdir, run_captured, text};
+use crate::support::{Workdir, json_fixtures, run_captured, text};
 
 const RERECORD_HINT: &str = "real Kafka has not seen these bytes: let it open them, which needs Java, by \
      `cargo build --release -p kraftsim && tests/opened-by-kafka/record target/release/kraftsim --write`";
@@ -24,10 +24,7 @@ fn tests_dir() -> PathBuf {
 }
 
 fn fixtures() -> Vec<Value> {
-    let fixtures: Vec<Value> = files_below(&tests_dir().join("fixtures/opened-by-kafka"))
-        .into_iter()
-        .map(|(_, path)| serde_json::from_str(&fs::read_to_string(path).unwrap()).unwrap())
-        .collect();
+    let fixtures = json_fixtures("opened-by-kafka");
     assert_eq!(fixtures.len(), 20, "four scenarios on five releases");
     fixtures
 }
@@ -47,11 +44,9 @@ fn simulated_file_hashes(
         line if line.starts_with("release ") => format!("release {release}\n"),
         line => format!("{line}\n"),
     });
-    let folder = tempfile::tempdir().unwrap();
-    let copy = folder.path().join(format!("{scenario}.scenario"));
-    fs::write(&copy, lines.collect::<String>()).unwrap();
-    let output_dir = folder.path().join("kept");
-    let (copy, output_dir) = (copy.display().to_string(), output_dir.display().to_string());
+    let folder = Workdir::new();
+    let copy = folder.write(&format!("{scenario}.scenario"), lines.collect::<String>());
+    let output_dir = folder.arg("kept");
     let (exit, out, _) = run_captured(&["run", &copy, "--kafka", release, "--keep", &output_dir]);
     assert_eq!(exit, Exit::SUCCESS, "{out}");
 

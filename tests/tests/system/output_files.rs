@@ -8,20 +8,7 @@ use std::path::Path;
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use tar::{Builder, EntryType, Header};
 
-use crate::support::Workdir;
-
-fn all_paths(folder: &Path) -> Vec<String> {
-    let mut paths = Vec::new();
-    for entry in fs::read_dir(folder).unwrap().flatten() {
-        let path = entry.path();
-        paths.push(path.display().to_string());
-        if path.is_dir() && !path.is_symlink() {
-            paths.extend(all_paths(&path));
-        }
-    }
-    paths.sort();
-    paths
-}
+use crate::support::{Workdir, all_paths};
 
 /// Writes a tar archive. The member names are set directly, because the `tar` crate rejects unsafe names.
 fn write_archive(path: &Path, members: &[(&str, EntryType, &[u8])]) {

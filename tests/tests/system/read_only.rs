@@ -6,26 +6,16 @@ use std::time::SystemTime;
 
 use kraftsim_tests::cli::{Session, run_cli, unpack_golden};
 
-use crate::support::assert_contains;
+use crate::support::{all_paths, assert_contains};
 
 /// All paths below a folder with their modification times and contents.
-fn read_tree(folder: &Path) -> Vec<(String, SystemTime, Vec<u8>)> {
-    let mut entries = Vec::new();
-    for entry in fs::read_dir(folder).unwrap().flatten() {
-        let path = entry.path();
-        let modified_at = entry.metadata().unwrap().modified().unwrap();
-        let content = if path.is_dir() {
-            Vec::new()
-        } else {
-            fs::read(&path).unwrap()
-        };
-        entries.push((path.display().to_string(), modified_at, content));
-        if path.is_dir() {
-            entries.extend(read_tree(&path));
-        }
-    }
-    entries.sort();
-    entries
+fn read_tree(folder: &Path) -> Vec<(String, SystemTime, Option<Vec<u8>>)> {
+    let read = |path: String| {
+        let metadata = fs::metadata(&path).unwrap();
+        let content = metadata.is_file().then(|| fs::read(&path).unwrap());
+        (path, metadata.modified().unwrap(), content)
+    };
+    all_paths(folder).into_iter().map(read).collect()
 }
 
 #[test]

@@ -1,14 +1,13 @@
 //! Decodes and re-encodes every record in the logs and checkpoints recorded from real Kafka. The bytes must be identical.
 
-use std::io::Read as _;
 use std::path::Path;
 
 use bytes::Bytes;
-use flate2::read::GzDecoder;
+use kraftsim_tests::kafka_files::read_archive;
+use kraftsim_tests::repository::{files, golden};
 use raft_log::batch::read_batches;
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
-use tar::Archive;
 
 /// Round-trips the records before the first damaged batch, if any (some recordings are damaged on purpose). Returns their count.
 fn round_trip_file(name: &str, bytes: &Bytes) -> u64 {
@@ -49,32 +48,15 @@ fn is_log_or_checkpoint(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "log") || name.contains(".checkpoint")
 }
 
-fn round_trip_archive(archive: &Path) -> u64 {
-    let file = std::fs::File::open(archive).expect("the archive exists");
-    let mut count = 0;
-    for entry in Archive::new(GzDecoder::new(file)).entries().expect("a tar") {
-        let mut entry = entry.expect("a complete archive");
-        let path = entry.path().expect("a readable name").into_owned();
-        if entry.header().entry_type().is_file() && is_log_or_checkpoint(&path) {
-            let mut bytes = Vec::new();
-            entry.read_to_end(&mut bytes).expect("a complete archive");
-            let name = format!("{}: {}", archive.display(), path.display());
-            count += round_trip_file(&name, &Bytes::from(bytes));
-        }
-    }
-    count
-}
-
 #[test]
 fn every_record_round_trips() {
-    let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("golden");
-    let mut case_count = 0;
-    let mut record_count = 0;
-    for case in std::fs::read_dir(golden).expect("tests/golden").flatten() {
-        let archive = case.path().join("input.tar.gz");
-        if archive.is_file() {
-            case_count += 1;
-            record_count += round_trip_archive(&archive);
+    let archives = files(&golden(), &["input.tar.gz"]);
+    let (case_count, mut record_count) = (archives.len(), 0);
+    for archive in archives {
+        for (path, bytes) in read_archive(&archive) {
+            if is_log_or_checkpoint(Path::new(&path)) {
+                record_count += round_trip_file(&format!("{}: {path}", archive.display()), &bytes);
+            }
         }
     }
     assert!(

@@ -7,42 +7,40 @@ use std::path::PathBuf;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use kraftsim_tests::cli::{CliOutput, run_cli};
+use image::feature_record;
+use kraftsim_tests::cli::CliOutput;
 use kraftsim_tests::repository::files;
 use raft_log::batch::BatchBuilder;
 use records::metadata::{
-    ConfigRecord, DelegationTokenRecord, FeatureLevelRecord, MetadataRecord, NoOpRecord,
-    UserScramCredentialRecord, VersionedRecord,
+    ConfigRecord, DelegationTokenRecord, MetadataRecord, NoOpRecord, UserScramCredentialRecord,
+    VersionedRecord,
 };
 use regex::bytes::Regex;
 use serde_json::Value;
-use tempfile::TempDir;
 
 use crate::html_reports::runs;
-use crate::support::elements;
+use crate::support::{Workdir, elements};
 
 const SEGMENT: &str = "data/__cluster_metadata-0/00000000000000000000.log";
-const REHEARSE: &str = "rehearse -c @/server.properties --seeds 1 --on 4.3.1";
+const REHEARSE: &str = "rehearse -c @server.properties --seeds 1 --on 4.3.1";
 const SECRETS_IN_DATA_FILES: [&str; 8] = [
     "COMMENT", "CONFIG", "FORMAT", "SALT", "SERVER", "STORED", "STRAY", "TOKEN",
 ];
 
-/// The files of one controller. Each secret in them is `DUMMY` followed by a name, such as `DUMMYSALT`.
-struct NodeFiles(TempDir);
-
-impl NodeFiles {
+impl Workdir {
+    /// The files of one controller. Each secret in them is `DUMMY` followed by a name, such as `DUMMYSALT`.
     fn with_no_op_records(count: usize) -> Self {
-        let node = NodeFiles(tempfile::tempdir().unwrap());
+        let node = Workdir::new();
         let config = format!(
             "process.roles=controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:9093\nlisteners=CONTROLLER://localhost:9093\n\
              controller.listener.names=CONTROLLER\nssl.keystore.password=DUMMYKEYSTORE\n\
              sasl.oauthbearer.token.endpoint.url=https://u:DUMMYSET@idp.invalid/t?secret=DUMMYSET\nlog.dirs={}\n",
-            node.path("data").display()
+            node.join("data").display()
         );
         node.append("server.properties", config);
         let salt = BASE64_STANDARD.encode("DUMMYFORMAT");
         let output = node.run(&format!(
-            "format -c @/server.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1 -S SCRAM-SHA-256=[name=alice,password=x,salt=\"{salt}\"]"
+            "format -c @server.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1 -S SCRAM-SHA-256=[name=alice,password=x,salt=\"{salt}\"]"
         ));
         output.assert_code(0);
         node.append("data/meta.properties", "# DUMMYCOMMENT\n");
@@ -66,41 +64,24 @@ impl NodeFiles {
         node
     }
 
-    fn path(&self, name: &str) -> PathBuf {
-        self.0.path().join(name)
-    }
-
     fn append(&self, name: &str, content: impl AsRef<[u8]>) {
-        let path = self.path(name);
+        let path = self.join(name);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         let before = fs::read(&path).unwrap_or_default();
         fs::write(path, [&before, content.as_ref()].concat()).unwrap();
     }
 
-    /// Runs a command line in which `@` stands for the node's folder.
-    fn run(&self, line: &str) -> CliOutput {
-        let args = line
-            .split(' ')
-            .map(|arg| arg.replace('@', self.0.path().to_str().unwrap()));
-        run_cli(&args.collect::<Vec<_>>())
-    }
-
     fn run_with_report(&self, line: &str) -> (CliOutput, String) {
-        let _ = fs::remove_file(self.path("a.html"));
-        let output = self.run(&format!("{line} --report @/a.html"));
+        let _ = fs::remove_file(self.join("a.html"));
+        let output = self.run(&format!("{line} --report @a.html"));
         assert!(output.code < 2, "{output:?}");
-        (output, fs::read_to_string(self.path("a.html")).unwrap())
+        (output, self.read("a.html"))
     }
 }
 
 fn records_with_secrets() -> [MetadataRecord; 5] {
     [
-        FeatureLevelRecord {
-            name: "metadata.version".into(),
-            feature_level: 25,
-            ..Default::default()
-        }
-        .into(),
+        feature_record("metadata.version", 25).record,
         UserScramCredentialRecord {
             name: "alice".into(),
             mechanism: 1,
@@ -170,13 +151,13 @@ fn mode(path: PathBuf) -> u32 {
 
 #[test]
 fn a_report_begins_with_the_verdict_printed_on_stdout() {
-    let node = NodeFiles::with_no_op_records(0);
+    let node = Workdir::with_no_op_records(0);
     for (release, code) in [("4.4.0", 0), ("3.9.2", 1)] {
         let (output, html) = node.run_with_report(&format!(
-            "{REHEARSE} --then {release} --require active --write @/{release}"
+            "{REHEARSE} --then {release} --require active --write @{release}"
         ));
         assert_eq!(output.code, code, "{output:?}");
-        let exported_html = fs::read_to_string(node.path(release).join("report.html")).unwrap();
+        let exported_html = fs::read_to_string(node.join(release).join("report.html")).unwrap();
         for html in [html, exported_html] {
             let (_, body) = html.split_once("<body>").unwrap();
             let (top, _) = body.split_once("</h1>").unwrap();
@@ -194,8 +175,8 @@ fn a_report_begins_with_the_verdict_printed_on_stdout() {
 
 #[test]
 fn a_report_contains_secrets_only_with_show_secrets() {
-    let node = NodeFiles::with_no_op_records(0);
-    for command in [REHEARSE, "run @/a.scenario"] {
+    let node = Workdir::with_no_op_records(0);
+    for command in [REHEARSE, "run @a.scenario"] {
         let (output, html) = node.run_with_report(command);
         assert_eq!(secrets_in(&html), [""; 0]);
         assert!(!output.err.contains("secrets"), "{output:?}");
@@ -204,20 +185,20 @@ fn a_report_contains_secrets_only_with_show_secrets() {
         secret_names.retain(|name| name != "SET"); // `DUMMYSET` is in the settings, not in a data file.
         assert_eq!(secret_names, SECRETS_IN_DATA_FILES);
         assert!(output.err.contains("can hold secrets"), "{output:?}");
-        assert_eq!(mode(node.path("a.html")), 0o600);
+        assert_eq!(mode(node.join("a.html")), 0o600);
     }
 }
 
 #[test]
 fn the_redacted_files_give_the_same_events() {
-    let node = NodeFiles::with_no_op_records(0);
-    let first = runs(&node.run_with_report("run @/a.scenario").1).remove(0);
-    fs::remove_dir_all(node.path("data")).unwrap();
+    let node = Workdir::with_no_op_records(0);
+    let first = runs(&node.run_with_report("run @a.scenario").1).remove(0);
+    fs::remove_dir_all(node.join("data")).unwrap();
     for file in first["files"]["data"].as_array().unwrap() {
         let content = BASE64_STANDARD.decode(file[1].as_str().unwrap()).unwrap();
         node.append(&format!("data/{}", file[0].as_str().unwrap()), content);
     }
-    let second = runs(&node.run_with_report("run @/a.scenario").1).remove(0);
+    let second = runs(&node.run_with_report("run @a.scenario").1).remove(0);
     assert!(elements(&first["names"]).any(|name| name == "active"));
     assert_eq!(
         (&first["events"], &first["batches"]),
@@ -227,8 +208,8 @@ fn the_redacted_files_give_the_same_events() {
 
 #[test]
 fn a_corrupt_log_leaks_no_secret() {
-    let node = NodeFiles::with_no_op_records(0);
-    let log = fs::read(node.path(SEGMENT)).unwrap();
+    let node = Workdir::with_no_op_records(0);
+    let log = fs::read(node.join(SEGMENT)).unwrap();
     // Corrupt the length of the user name, so that the name extends over the salt.
     let mut longer_name = log.clone();
     longer_name[log.windows(5).position(|bytes| bytes == b"alice").unwrap() - 1] += 11;
@@ -236,7 +217,7 @@ fn a_corrupt_log_leaks_no_secret() {
     builder.append_value(b"\x01\x7f\x00DUMMYUNKNOWN");
     let bad_type = [&log[..], builder.finish().bytes()].concat();
     for damaged in [&longer_name, &bad_type, &log[..log.len() - 9], &log[7..]] {
-        fs::write(node.path(SEGMENT), damaged).unwrap();
+        fs::write(node.join(SEGMENT), damaged).unwrap();
         let (_, html) = node.run_with_report(REHEARSE);
         assert_eq!(secrets_in(&html), [""; 0]);
         assert!(
@@ -249,26 +230,26 @@ fn a_corrupt_log_leaks_no_secret() {
 
 #[test]
 fn copied_files_with_secrets_have_mode_0600() {
-    let node = NodeFiles::with_no_op_records(0);
+    let node = Workdir::with_no_op_records(0);
     for command in [
         &format!("{REHEARSE} --keep"),
         &format!("{REHEARSE} --write"),
-        "run @/a.scenario --keep",
+        "run @a.scenario --keep",
     ] {
-        let output = node.run(&format!("{command} @/out"));
+        let output = node.run(&format!("{command} @out"));
         assert!(output.err.contains("can hold secrets"), "{output:?}");
-        let modes: BTreeSet<u32> = files(&node.path("out"), &[""])
+        let modes: BTreeSet<u32> = files(&node.join("out"), &[""])
             .into_iter()
             .map(mode)
             .collect();
         assert_eq!(modes, [0o600].into(), "{command}");
-        fs::remove_dir_all(node.path("out")).unwrap();
+        fs::remove_dir_all(node.join("out")).unwrap();
     }
 }
 
 #[test]
 fn a_report_does_not_grow_with_the_log() {
-    let (_, html) = NodeFiles::with_no_op_records(40_000).run_with_report(REHEARSE);
+    let (_, html) = Workdir::with_no_op_records(40_000).run_with_report(REHEARSE);
     let run = runs(&html).remove(0);
     assert!(run.to_string().len() < 300_000, "{}", run.to_string().len());
     for omission in ["too large to embed", "listed by size only"] {
@@ -280,7 +261,7 @@ fn a_report_does_not_grow_with_the_log() {
 #[test]
 fn a_run_that_cannot_be_exported_is_omitted() {
     for (password, is_exportable) in [("DUMMYRIGHT", true), ("DUMMYWRONG", false)] {
-        let node = NodeFiles(tempfile::tempdir().unwrap());
+        let node = Workdir::new();
         for id in 1..=2 {
             let config = format!(
                 "process.roles=controller\nnode.id={id}\ncontroller.quorum.voters=1@c1:9093,2@c2:9093\nlisteners=C://c{id}:9093\n\
@@ -288,15 +269,15 @@ fn a_run_that_cannot_be_exported_is_omitted() {
                  sasl.enabled.mechanisms=PLAIN\nsasl.mechanism.controller.protocol=PLAIN\n\
                  listener.name.c.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
                  username=\"a\" password=\"{password}\" user_a=\"DUMMYRIGHT\";\n",
-                node.path(&id.to_string()).display()
+                node.join(&id.to_string()).display()
             );
             node.append(&format!("{id}.properties"), config);
             node.run(&format!(
-                "format -c @/{id}.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1"
+                "format -c @{id}.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1"
             ));
         }
-        let (output, html) = node
-            .run_with_report("rehearse -c @/1.properties -c @/2.properties --seeds 1 --on 4.3.1");
+        let (output, html) =
+            node.run_with_report("rehearse -c @1.properties -c @2.properties --seeds 1 --on 4.3.1");
         assert_eq!(runs(&html).len(), usize::from(is_exportable), "{output:?}");
         for text in ["✗ Failed", "cannot be shown as a scenario"] {
             assert_eq!(html.contains(text), !is_exportable, "{text}: {output:?}");
@@ -307,9 +288,9 @@ fn a_run_that_cannot_be_exported_is_omitted() {
 
 #[test]
 fn a_rehearsal_of_an_unformatted_node_exports_as_a_scenario() {
-    let node = NodeFiles::with_no_op_records(0);
-    fs::remove_dir_all(node.path("data")).unwrap();
-    let output = node.run(&format!("{REHEARSE} --unformatted 1 --write @/out"));
+    let node = Workdir::with_no_op_records(0);
+    fs::remove_dir_all(node.join("data")).unwrap();
+    let output = node.run(&format!("{REHEARSE} --unformatted 1 --write @out"));
     assert!(output.code < 2, "{output:?}");
-    assert_eq!(node.run("run @/out").code, 0, "{output:?}");
+    assert_eq!(node.run("run @out").code, 0, "{output:?}");
 }

@@ -5,10 +5,8 @@ use kraftsim_tests::bug_search::{Bug, Hit};
 use kraftsim_tests::cli::{run_cli, run_line};
 use releases::Release;
 use simulator::invariants::Symptom;
-use simulator::scenario::parse;
-use simulator::scenario::run::{Options, run};
 
-use crate::support::Workdir;
+use crate::support::{Workdir, outcome_of};
 
 #[test]
 fn each_invariant_detects_an_injected_bug() {
@@ -48,9 +46,7 @@ fn each_invariant_detects_an_injected_bug() {
 }
 
 fn violations(text: &str) -> Vec<(&'static str, Symptom)> {
-    let scenario = parse(text).expect("the scenario parses");
-    let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
-    let violations = outcome.expect("the scenario runs").violations;
+    let violations = outcome_of(text).violations;
     violations
         .iter()
         .map(|violation| (violation.id, violation.breach.symptom()))
@@ -152,9 +148,7 @@ fn a_busy_loop_is_paused_and_reported() {
         let text = format!(
             "controllers 1 2 3\nstrict\nset {setting}\nset controller.quorum.retry.backoff.ms 0\nformat all\n{start}\nrun 1min\n"
         );
-        let scenario = parse(&text).expect("the scenario parses");
-        let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
-        let violations = outcome.expect("the scenario runs").violations.into_iter();
+        let violations = outcome_of(&text).violations.into_iter();
         violations
             .map(|violation| (violation.id, violation.node.map(|node| node.0)))
             .collect::<Vec<_>>()

@@ -8,38 +8,21 @@ use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::repository::root;
 use serde_json::Value;
+use simulator::scenario::parse;
+use simulator::scenario::run::{Options, ScenarioOutcome, run};
 use snapbox::{Data, assert_data_eq};
-use tempfile::TempDir;
 
-/// A temporary folder, which is deleted on drop.
-pub(crate) struct Workdir(TempDir);
+#[path = "../../../crates/kraftsim/tests/it/common.rs"]
+mod common;
+
+pub(crate) use common::{Workdir, assert_contains, list, strings_at};
 
 impl Workdir {
-    pub(crate) fn new() -> Self {
-        Workdir(TempDir::new().unwrap())
-    }
-
-    pub(crate) fn path(&self) -> &Path {
-        self.0.path()
-    }
-
-    pub(crate) fn join(&self, name: &str) -> PathBuf {
-        self.path().join(name)
-    }
-
-    /// The path of `name` as a command-line argument.
-    pub(crate) fn arg(&self, name: &str) -> String {
-        self.join(name).display().to_string()
-    }
-
-    /// Writes a file, and returns its path as a command-line argument.
-    pub(crate) fn write(&self, name: &str, content: impl AsRef<[u8]>) -> String {
-        write_file(self.join(name), content);
-        self.arg(name)
-    }
-
-    pub(crate) fn read(&self, name: &str) -> String {
-        fs::read_to_string(self.join(name)).expect(name)
+    /// Runs a command line in which `@name` stands for the path of `name` in this folder.
+    pub(crate) fn run(&self, line: &str) -> CliOutput {
+        let prefix = format!("{}/", self.path().display());
+        let args = line.split(' ').map(|arg| arg.replace('@', &prefix));
+        run_cli(&args.collect::<Vec<_>>())
     }
 }
 
@@ -69,11 +52,6 @@ pub(crate) fn assert_snapshot(name: &str, printed: String) {
 }
 
 #[track_caller]
-pub(crate) fn assert_contains(text: &str, expected: &str) {
-    assert!(text.contains(expected), "no `{expected}` in:\n{text}");
-}
-
-#[track_caller]
 pub(crate) fn assert_starts_with(text: &str, prefix: &str) {
     assert!(text.starts_with(prefix), "no leading `{prefix}`:\n{text}");
 }
@@ -96,12 +74,6 @@ pub(crate) fn assert_bad_input(output: &CliOutput, context: impl std::fmt::Debug
 #[track_caller]
 pub(crate) fn elements(value: &Value) -> std::slice::Iter<'_, Value> {
     list(value).iter()
-}
-
-/// The elements of a JSON array. Panics if `value` is not an array.
-#[track_caller]
-pub(crate) fn list(value: &Value) -> &[Value] {
-    value.as_array().expect("the value is an array")
 }
 
 #[track_caller]
@@ -128,4 +100,73 @@ pub(crate) fn split_args<'a>(line: &'a str, extra_args: &[&'a str]) -> Vec<&'a s
 pub(crate) fn assert_exit(line: &str, code: u8) {
     let output = run_line(line);
     assert_eq!(output.code, code, "{line}: {output:?}");
+}
+
+pub(crate) fn get_property(file: impl AsRef<Path>, key: &str) -> Option<String> {
+    let text = fs::read_to_string(file).ok()?;
+    text.lines()
+        .find_map(|line| Some(line.strip_prefix(key)?.strip_prefix('=')?.to_owned()))
+}
+
+pub(crate) fn set_property(file: impl AsRef<Path>, key: &str, value: &str) {
+    let text = fs::read_to_string(&file).unwrap();
+    let other_lines: Vec<&str> = text
+        .lines()
+        .filter(|line| !line.starts_with(&format!("{key}=")))
+        .collect();
+    fs::write(file, format!("{}\n{key}={value}\n", other_lines.join("\n"))).unwrap();
+}
+
+/// The entries of `folder` whose names end in `suffix`, sorted. A missing folder has none.
+pub(crate) fn files(folder: &Path, suffix: &str) -> Vec<PathBuf> {
+    let all = fs::read_dir(folder)
+        .into_iter()
+        .flatten()
+        .map(|entry| entry.unwrap().path());
+    let mut files: Vec<PathBuf> = all
+        .filter(|path| path.to_str().unwrap().ends_with(suffix))
+        .collect();
+    files.sort();
+    files
+}
+
+/// All files and folders below `folder`, sorted. Links are not followed.
+pub(crate) fn all_paths(folder: &Path) -> Vec<String> {
+    let mut paths = Vec::new();
+    for entry in fs::read_dir(folder).unwrap().flatten() {
+        let path = entry.path();
+        paths.push(path.display().to_string());
+        if path.is_dir() && !path.is_symlink() {
+            paths.extend(all_paths(&path));
+        }
+    }
+    paths.sort();
+    paths
+}
+
+pub(crate) fn read_json(path: &Path) -> Value {
+    serde_json::from_str(&fs::read_to_string(path).unwrap()).unwrap()
+}
+
+/// The JSON documents in `tests/fixtures/<folder>`.
+pub(crate) fn json_fixtures(folder: &str) -> Vec<Value> {
+    let paths = files(&root().join("tests/fixtures").join(folder), "");
+    paths.iter().map(|path| read_json(path)).collect()
+}
+
+/// Runs kraftsim with `-c` for each of `configs` after `args`.
+pub(crate) fn run_with_configs(args: &[&str], configs: &[String]) -> CliOutput {
+    let mut args = args.to_vec();
+    args.extend(configs.iter().flat_map(|config| ["-c", config]));
+    run_cli(&args)
+}
+
+/// Runs a scenario that loads no files through the library, with the default options.
+pub(crate) fn outcome_of(text: &str) -> ScenarioOutcome {
+    let scenario = parse(text).expect("the scenario parses");
+    run(&scenario, &Options::default(), &mut |_| Err(String::new())).expect("the scenario runs")
+}
+
+pub(crate) fn run_format(config: &str, cluster_id: &str, release: &str) -> CliOutput {
+    run_cli(&["format", "-c", config, "-t", cluster_id, "--kafka", release])
 }

@@ -11,8 +11,8 @@ use kraftsim_tests::tier::sample_or_full;
 use serde::Deserialize;
 use serde_json::Value;
 use simulator::observer::EventData;
-use simulator::scenario::parse;
-use simulator::scenario::run::{Options, run};
+
+use crate::support::{outcome_of, read_repo_file};
 
 /// Repeated starts of a real controller on the directory `phase-2/node-1` of the recording `g-zero-scram-4.0.2`. The metadata
 /// loader finds a log without metadata.version, and the process exits.
@@ -96,8 +96,7 @@ struct RecordedExits {
 /// A follower survives if the leader exits before sending the new high watermark.
 #[test]
 fn two_or_three_controllers_exit_on_a_record_that_is_fatal_for_all() {
-    let recorded = fs::read_to_string(root().join("tests/fixtures/chance/fatal-record.json"))
-        .expect("the fixture exists");
+    let recorded = read_repo_file("tests/fixtures/chance/fatal-record.json");
     for RecordedExits {
         release,
         level,
@@ -110,8 +109,7 @@ fn two_or_three_controllers_exit_on_a_record_that_is_fatal_for_all() {
                  run until registered 1 2 3 within 20s\nupgrade-feature metadata.version {level}\nrun 1500ms\ncrash all\n\
                  set unstable.feature.versions.enable false\nstart all on {release}\nrun 30s\n"
             );
-            let outcome = run(&parse(&text).expect("the scenario parses"), &Options::default(), &mut |_| Err(String::new()));
-            let journal = outcome.expect("the scenario runs").journal;
+            let journal = outcome_of(&text).journal;
             journal.iter().filter(|entry| matches!(entry.data, EventData::Exit(Some(_)))).count()
         });
         assert_eq!(

@@ -6,7 +6,10 @@ use std::path::Path;
 use kraftsim_tests::cli::{CliOutput, run_cli, unpack_history};
 use tempfile::TempDir;
 
-use crate::support::{assert_bad_input, assert_contains, assert_starts_with, write_file};
+use crate::support::{
+    Workdir, assert_bad_input, assert_contains, assert_starts_with, files, run_format,
+    run_with_configs, write_file,
+};
 
 /// Unpacks three controllers of a recorded 3.9.2 cluster that also had a broker. Returns the folder and the config paths.
 fn three_controllers() -> (TempDir, Vec<String>) {
@@ -14,12 +17,7 @@ fn three_controllers() -> (TempDir, Vec<String>) {
 }
 
 fn rehearse(configs: &[String], options: &[&str]) -> CliOutput {
-    let mut args = vec!["rehearse"];
-    for config in configs {
-        args.extend(["-c", config]);
-    }
-    args.extend(options);
-    run_cli(&args)
+    run_with_configs(&[&["rehearse"], options].concat(), configs)
 }
 
 fn rehearse_line(configs: &[String], options: &str) -> CliOutput {
@@ -113,33 +111,25 @@ fn each_restart_order_is_simulated_separately() {
 }
 
 /// Expands a static quorum from one voter to three, so only node 1 has a log. Returns the folder and the config paths.
-fn expanded_quorum() -> (TempDir, Vec<String>) {
-    let tmp = tempfile::tempdir().unwrap();
+fn expanded_quorum() -> (Workdir, Vec<String>) {
+    let tmp = Workdir::new();
     let config = |id: u8, voters: &str| {
         let text = format!(
             "process.roles=controller\nnode.id={id}\ncontroller.listener.names=CONTROLLER\n\
              listeners=CONTROLLER://localhost:2909{id}\ncontroller.quorum.voters={voters}\nlog.dirs={}/data-{id}\n",
             tmp.path().display()
         );
-        let path = tmp.path().join(format!("n{id}.properties"));
-        write_file(&path, text);
-        path.to_str().unwrap().to_owned()
+        tmp.write(&format!("n{id}.properties"), text)
     };
     let cluster = "c2NlbmFyaW8tY2x1c3Rlcg";
-    let format = |config: &str| {
-        run_cli(&["format", "-c", config, "-t", cluster, "--kafka", "3.9.2"]).assert_code(0);
-    };
+    let format = |config: &str| run_format(config, cluster, "3.9.2").assert_code(0);
     let standalone = config(1, "1@localhost:29091");
     format(&standalone);
-    let output_dir = tmp.path().join("kept");
-    let keep = output_dir.to_str().unwrap();
-    let options = ["--on", "3.9.2", "--seeds", "1", "--keep", keep];
+    let keep = tmp.arg("kept");
+    let options = ["--on", "3.9.2", "--seeds", "1", "--keep", &keep];
     rehearse(&[standalone], &options).assert_code(0);
-    let entries = fs::read_dir(output_dir.join("ending-1/node-1")).unwrap();
-    let data = entries
-        .map(|entry| entry.unwrap().path())
-        .find(|path| path.is_dir())
-        .unwrap();
+    let entries = files(&tmp.join("kept/ending-1/node-1"), "");
+    let data = entries.iter().find(|path| path.is_dir()).unwrap();
     fs::remove_dir_all(tmp.path().join("data-1")).unwrap();
     fs::rename(data, tmp.path().join("data-1")).unwrap();
     let all_voters = "1@localhost:29091,2@localhost:29092,3@localhost:29093";

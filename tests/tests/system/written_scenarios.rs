@@ -2,12 +2,10 @@
 //! not overwrite existing files.
 
 use std::fs;
-use std::path::Path;
 
 use kraftsim_tests::cli::{CliOutput, run_cli};
-use tempfile::TempDir;
 
-use crate::support::{assert_contains, split_args, write_file};
+use crate::support::{Workdir, assert_contains, read_repo_file, split_args};
 
 /// A scenario that loads a directory that 3.9.2 formatted. `sweep` reruns it with a crash at each possible point. After
 /// some crashes, the restarted controller has no bootstrap records to write, so the last expectation fails.
@@ -22,15 +20,13 @@ run 2s
 expect source legacy-file
 ";
 
-fn create_fixture() -> TempDir {
-    let tmp = tempfile::tempdir().unwrap();
-    let root = tmp.path();
-    let setup_scenario = root.join("make.scenario");
-    write_file(
-        &setup_scenario,
+fn create_fixture() -> Workdir {
+    let root = Workdir::new();
+    root.write(
+        "make.scenario",
         "controllers 1\nquorum dynamic\nformat 1 with 3.9.2 standalone\n",
     );
-    let setup_output = run_in(root, &["run", "make.scenario", "--keep", "some data"]);
+    let setup_output = run_in(&root, &["run", "make.scenario", "--keep", "some data"]);
     assert!(
         root.join("some data/make/node-1").is_dir(),
         "{setup_output:?}"
@@ -38,15 +34,15 @@ fn create_fixture() -> TempDir {
     for folder in ["one", "other/deep"] {
         fs::create_dir_all(root.join(folder)).unwrap();
     }
-    write_file(root.join("one/loads.scenario"), LOAD_SCENARIO);
-    tmp
+    root.write("one/loads.scenario", LOAD_SCENARIO);
+    root
 }
 
 /// Runs a command line. An argument with a slash, a dot or a space is resolved as a path relative to `root`.
-fn run_in(root: &Path, line: &[&str]) -> CliOutput {
+fn run_in(root: &Workdir, line: &[&str]) -> CliOutput {
     let arg = |arg: &&str| {
         if arg.contains('/') || arg.contains('.') || arg.contains(' ') {
-            root.join(arg).display().to_string()
+            root.arg(arg)
         } else {
             (*arg).to_owned()
         }
@@ -56,22 +52,21 @@ fn run_in(root: &Path, line: &[&str]) -> CliOutput {
 
 #[test]
 fn an_exported_scenario_has_adjusted_relative_paths() {
-    let tmp = create_fixture();
-    let root = tmp.path();
+    let root = create_fixture();
     let sweep_output = run_in(
-        root,
+        &root,
         &split_args(
             "sweep one/loads.scenario --only crashes --write other/deep/swept",
             &[],
         ),
     );
     sweep_output.assert_code(1);
-    let text = fs::read_to_string(root.join("other/deep/swept/1.scenario")).unwrap();
+    let text = root.read("other/deep/swept/1.scenario");
     assert_contains(
         &text,
         "load 1 from \"../../../one/../some data/make/node-1/data\"",
     );
-    let rerun = run_in(root, &["run", "other/deep/swept/1.scenario"]);
+    let rerun = run_in(&root, &["run", "other/deep/swept/1.scenario"]);
     rerun.assert_code(1);
     let first = sweep_output.out.lines().nth(2).unwrap();
     let outcome = first.trim_start().split_once("  ").unwrap().1;
@@ -81,49 +76,46 @@ fn an_exported_scenario_has_adjusted_relative_paths() {
 /// `sweep` and `shrink` would reject this scenario too. The error must name the output path, which is checked first.
 #[test]
 fn an_existing_target_is_refused_before_the_run() {
-    let tmp = tempfile::tempdir().unwrap();
-    let root = tmp.path();
-    write_file(root.join("idle.scenario"), "controllers 1\nrun 1s\n");
-    write_file(root.join("kept.txt"), "kept");
+    let root = Workdir::new();
+    root.write("idle.scenario", "controllers 1\nrun 1s\n");
+    root.write("kept.txt", "kept");
     for (command, option) in [
         ("sweep", "--write"),
         ("shrink", "--write"),
         ("run", "--report"),
     ] {
-        let output = run_in(root, &[command, "idle.scenario", option, "kept.txt"]);
+        let output = run_in(&root, &[command, "idle.scenario", option, "kept.txt"]);
         assert_eq!((output.code, output.out.as_str()), (2, ""), "{output:?}");
         assert_contains(&output.err, "kept.txt");
         assert_contains(&output.err, "hint:");
     }
     let missing_folder = run_in(
-        root,
+        &root,
         &["run", "idle.scenario", "--report", "no/such/page.html"],
     );
     assert_contains(&missing_folder.err, "create the folder first");
-    assert_eq!(fs::read_to_string(root.join("kept.txt")).unwrap(), "kept");
+    assert_eq!(root.read("kept.txt"), "kept");
 }
 
 #[test]
 fn a_recording_of_another_scenario_is_refused() {
-    let tmp = tempfile::tempdir().unwrap();
-    let root = tmp.path();
+    let root = Workdir::new();
     let text = "controllers 1\nformat 1\nstart 1\nrun 2s\n";
-    write_file(root.join("one.scenario"), text);
-    write_file(root.join("same.scenario"), format!("# The same.\n{text}"));
-    write_file(root.join("other.scenario"), text.replace("2s", "3s"));
-    let run_output = run_in(root, &["run", "--trace", "--json", "one.scenario"]);
-    write_file(root.join("run.json"), run_output.out);
-    let replay = |file| run_in(root, &["replay", file, "--recorded", "run.json"]);
+    root.write("one.scenario", text);
+    root.write("same.scenario", format!("# The same.\n{text}"));
+    root.write("other.scenario", text.replace("2s", "3s"));
+    let run_output = run_in(&root, &["run", "--trace", "--json", "one.scenario"]);
+    root.write("run.json", run_output.out);
+    let replay = |file| run_in(&root, &["replay", file, "--recorded", "run.json"]);
     assert_eq!(replay("same.scenario").code, 0);
     replay("other.scenario").assert_err(2, "another scenario");
 }
 
 #[test]
 fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
-    let tmp = tempfile::tempdir().unwrap();
-    let root = tmp.path();
+    let root = Workdir::new();
     let text = "release 4.3.0\ncontrollers 1 2\nformat all\nstart all\nrun 2s\n";
-    write_file(root.join("one.scenario"), text);
+    root.write("one.scenario", text);
     let mut counts = Vec::new();
     for trace in [
         "--trace",
@@ -131,9 +123,9 @@ fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
         "--trace=disk",
         "--trace=messages,disk",
     ] {
-        let run_output = run_in(root, &["run", trace, "--json", "one.scenario"]);
-        write_file(root.join("run.json"), run_output.out);
-        let replay_output = run_in(root, &["replay", "one.scenario", "--recorded", "run.json"]);
+        let run_output = run_in(&root, &["run", trace, "--json", "one.scenario"]);
+        root.write("run.json", run_output.out);
+        let replay_output = run_in(&root, &["replay", "one.scenario", "--recorded", "run.json"]);
         assert_eq!(replay_output.code, 0, "{trace}: {replay_output:?}");
         let count = replay_output.out.strip_prefix("identical: ").unwrap();
         let count: u64 = count.split(' ').next().unwrap().parse().unwrap();
@@ -143,7 +135,7 @@ fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
         panic!("{counts:?}");
     };
     assert!(messages > default_count && disk > default_count && both > messages.max(disk));
-    let file = root.join("one.scenario").display().to_string();
+    let file = root.arg("one.scenario");
     let other = run_cli(&["replay", &file, "--kafka", "4.3.1"]);
     other.assert_code(0);
     let releases = "only the releases differ: 4.3.0 in the first run, 4.3.1 in the second\n";
@@ -152,12 +144,10 @@ fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
 
 #[test]
 fn shrink_with_a_zero_budget_leaves_a_scenario_unchanged() {
-    let tmp = tempfile::tempdir().unwrap();
-    let root = tmp.path();
-    let known_bugs_dir = kraftsim_tests::repository::root().join("simulations/museum");
-    let text = fs::read_to_string(known_bugs_dir.join("KAFKA-20839.scenario")).unwrap();
-    write_file(root.join("input.scenario"), &text);
-    let shrunk = run_in(root, &["shrink", "input.scenario", "--effort", "0"]);
+    let root = Workdir::new();
+    let text = read_repo_file("simulations/museum/KAFKA-20839.scenario");
+    root.write("input.scenario", &text);
+    let shrunk = run_in(&root, &["shrink", "input.scenario", "--effort", "0"]);
     assert_eq!((shrunk.code, &shrunk.out), (0, &text), "{shrunk:?}");
     assert_contains(&shrunk.err, "a larger --effort tries more");
 }

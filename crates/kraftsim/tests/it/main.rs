@@ -3,6 +3,7 @@
 
 mod broker_upgrades;
 mod campaigns;
+mod common;
 mod compat;
 mod custom_paths;
 mod driver_failure;

@@ -9,6 +9,8 @@ use kraftsim_tests::cli::run_cli;
 use serde_json::Value;
 use simulator::scenario::{Command, Scenario, ScenarioLine, parse};
 
+use crate::support::Workdir;
+
 /// Maps each invariant id to the name of its check result and the known causes of its violations.
 pub(super) type Results = BTreeMap<String, (String, BTreeSet<Vec<String>>)>;
 
@@ -78,18 +80,15 @@ pub(super) fn command(line: &str) -> (u8, Value) {
 
 /// A scenario in a temporary folder.
 pub(super) struct ScenarioFile {
-    pub(super) folder: tempfile::TempDir,
+    pub(super) folder: Workdir,
     pub(super) text: String,
 }
 
 impl ScenarioFile {
     pub(super) fn new(text: &str) -> Self {
-        let file = ScenarioFile {
-            folder: tempfile::tempdir().unwrap(),
-            text: text.to_owned(),
-        };
-        std::fs::write(file.path(), text).unwrap();
-        file
+        let (folder, text) = (Workdir::new(), text.to_owned());
+        folder.write("input.scenario", &text);
+        ScenarioFile { folder, text }
     }
 
     fn path(&self) -> PathBuf {

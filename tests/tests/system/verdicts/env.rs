@@ -9,7 +9,7 @@ use kraftsim_tests::repository::root;
 use serde_json::Value;
 use tempfile::TempDir;
 
-pub(super) use crate::support::list;
+pub(super) use crate::support::{files, get_property, list, set_property, strings_at};
 
 pub(super) const METADATA_LOG_DIR: &str = "__cluster_metadata-0";
 pub(super) const VOTERS_KEY: &str = "controller.quorum.voters";
@@ -18,33 +18,6 @@ pub(super) const VOTERS_KEY: &str = "controller.quorum.voters";
 pub(super) struct TestEnv {
     folder: TempDir,
     pub configs: Vec<String>,
-}
-
-pub(super) fn files(folder: &Path, suffix: &str) -> Vec<PathBuf> {
-    let all = fs::read_dir(folder)
-        .into_iter()
-        .flatten()
-        .map(|entry| entry.unwrap().path());
-    let mut files: Vec<PathBuf> = all
-        .filter(|path| path.to_str().unwrap().ends_with(suffix))
-        .collect();
-    files.sort();
-    files
-}
-
-pub(super) fn get_property(file: impl AsRef<Path>, key: &str) -> Option<String> {
-    let text = fs::read_to_string(file).ok()?;
-    text.lines()
-        .find_map(|line| Some(line.strip_prefix(key)?.strip_prefix('=')?.to_owned()))
-}
-
-pub(super) fn set_property(file: impl AsRef<Path>, key: &str, value: &str) {
-    let text = fs::read_to_string(&file).unwrap();
-    let other_lines: Vec<&str> = text
-        .lines()
-        .filter(|line| !line.starts_with(&format!("{key}=")))
-        .collect();
-    fs::write(file, format!("{}\n{key}={value}\n", other_lines.join("\n"))).unwrap();
 }
 
 pub(super) fn metadata_dir(config: impl AsRef<Path>) -> PathBuf {
@@ -57,14 +30,6 @@ pub(super) fn edit_file(file: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
     let mut bytes = fs::read(file).unwrap();
     edit(&mut bytes);
     fs::write(file, bytes).unwrap();
-}
-
-/// The string value of `key` in each object of a JSON array.
-pub(super) fn strings_at<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
-    list(value)
-        .iter()
-        .filter_map(|entry| entry[key].as_str())
-        .collect()
 }
 
 /// Asserts the exit status, and that stdout contains `parts` in order.

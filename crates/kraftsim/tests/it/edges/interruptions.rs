@@ -172,7 +172,7 @@ mod signals {
         let dir = Workdir::new();
         let start = "controllers 1 2 3\nformat all\nstart all\nrun until active within 10s\n";
         dir.write("a.scenario", start);
-        dir.write("flaky.scenario", &format!("{start}expect leader 1\n"));
+        dir.write("flaky.scenario", format!("{start}expect leader 1\n"));
         dir.run_ok("run a.scenario --bless");
         dir.run("run flaky.scenario --bless");
         let has_banner = |report_file: &str, class: &str| {
@@ -231,7 +231,7 @@ mod signals {
         let start = "controllers 1 2 3\nformat all\nstart all\nrun until active within 10s\n";
         dir.write("short.scenario", start);
         dir.run_ok("run short.scenario --bless");
-        dir.write("long.scenario", &format!("{start}run 15h\n"));
+        dir.write("long.scenario", format!("{start}run 15h\n"));
         for command in ["sweep", "shrink", "exhaust --crashes 1"] {
             assert_eq!(
                 run_and_interrupt(&dir, &format!("{command} long.scenario")),

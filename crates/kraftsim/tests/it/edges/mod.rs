@@ -24,7 +24,7 @@ impl Workdir {
 
     /// Formats one controller's storage, with `lines` appended to its `server.properties` and `options` to the command line.
     fn format(&self, lines: &str, options: &str) -> Output {
-        self.write("server.properties", &format!("{CONTROLLER}{lines}"));
+        self.write("server.properties", format!("{CONTROLLER}{lines}"));
         self.run_ok(&format!(
             "format --kafka 4.4.0 -c server.properties -t {CLUSTER_ID}{options}"
         ))

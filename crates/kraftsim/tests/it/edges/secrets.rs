@@ -124,7 +124,7 @@ fn scenario_commands_are_redacted() {
     let late_request = format!("at 1h alter-config broker 11 set ssl.key.password \"{MARKER}\"\n");
     dir.write(
         "a.scenario",
-        &format!(
+        format!(
             "controllers 1\nbrokers 11\n{settings}{start}{requests}{late_request}log 1\nimage 1\n"
         ),
     );
@@ -173,14 +173,14 @@ fn sweep_and_shrink_redact_scenarios() {
     let settings = format!("set ssl.key.password \"{MARKER}\"\n");
     dir.write(
         "a.scenario",
-        &format!("controllers 1\n{settings}format 1\nstart 1\nrun until active within 10s\n"),
+        format!("controllers 1\n{settings}format 1\nstart 1\nrun until active within 10s\n"),
     );
     assert_needs_show_secrets(&dir, "sweep a.scenario --report page.html");
     let data_loss = "format all\nisolate 3\nstart 1 2 4\nrun until committed at-least 10 on 2 within 10s\n\
                 crash all\nheal\nwipe 1 2\nformat 1 2\nstart all\nrun 10s\n";
     dir.write(
         "b.scenario",
-        &format!("controllers 1 2 3 4\n{settings}{data_loss}"),
+        format!("controllers 1 2 3 4\n{settings}{data_loss}"),
     );
     assert_needs_show_secrets(&dir, "shrink b.scenario --effort 1");
 }
@@ -279,7 +279,7 @@ fn mistyped_lines_are_redacted() {
     cases.extend(property_lines.map(|line| ("a.properties", &properties, line)));
     cases.extend(env_lines.map(|line| ("a.env", &variables, line)));
     for (file, valid_config, line) in cases {
-        dir.write(file, &format!("{valid_config}{line}\n"));
+        dir.write(file, format!("{valid_config}{line}\n"));
         let rehearse = "rehearse --kafka 4.4.0 --seeds 1";
         for command in [
             &format!("{rehearse} -v -c"),
@@ -318,7 +318,7 @@ fn a_password_inside_another_scenario_setting_is_redacted() {
     let set = "set num.io.threads \"8 ssl.key.password=ZQXJ\"";
     dir.write(
         "a.scenario",
-        &format!("controllers 1\n{set}\nformat 1\nstart 1\n"),
+        format!("controllers 1\n{set}\nformat 1\nstart 1\n"),
     );
     let output = dir.run("run a.scenario");
     assert_eq!(output.status.code(), Some(2));

@@ -1,6 +1,7 @@
 //! Tests that output files are written despite stale temporary files and unusual configuration values.
 
 use super::Workdir;
+use crate::workdir::assert_contains;
 
 #[test]
 fn a_shard_is_saved_despite_a_stale_temp_file_with_the_same_pid() {
@@ -33,9 +34,6 @@ fn an_exported_scenario_escapes_a_line_break_in_a_config_value() {
         .find(|file| file.extension() == Some("scenario".as_ref()))
         .unwrap();
     let text = std::fs::read_to_string(scenario).unwrap();
-    assert!(
-        text.contains(r#"$"RULE:^CN=(.*?)$/$1/,\nDEFAULT""#),
-        "{text}"
-    );
+    assert_contains(&text, r#"$"RULE:^CN=(.*?)$/$1/,\nDEFAULT""#);
     dir.run_ok("run out");
 }

@@ -17,6 +17,7 @@ use std::process::{Command, Output};
 
 use serde_json::Value;
 
+use crate::common::strings_at;
 use crate::workdir::{Workdir, list, repo_root};
 
 /// Reads the recorded result of real Kafka for an incident, or returns `None` if the incident has none.
@@ -39,14 +40,6 @@ fn incidents_with(file: &str) -> Vec<String> {
         .map(Result::unwrap)
         .filter(|folder| folder.path().join(file).exists())
         .map(|folder| folder.file_name().into_string().unwrap())
-        .collect()
-}
-
-/// Returns the string at `key` of each object in a JSON array.
-fn strings_at<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
-    list(value)
-        .iter()
-        .filter_map(|entry| entry[key].as_str())
         .collect()
 }
 
