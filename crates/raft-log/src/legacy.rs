@@ -147,21 +147,9 @@ pub fn write(disk: &mut dyn Disk, dir: &str, content: &Bytes) -> Result<(), Disk
 #[cfg(test)]
 mod tests {
     use disk::MemDisk;
-    use records::metadata::FeatureLevelRecord;
 
     use super::*;
-
-    fn feature(level: i16) -> VersionedRecord {
-        let name = "metadata.version".to_owned();
-        VersionedRecord::new(
-            0,
-            FeatureLevelRecord {
-                name,
-                feature_level: level,
-                ..Default::default()
-            },
-        )
-    }
+    use crate::checkpoint::tests::metadata_version;
 
     fn sample_file() -> Bytes {
         let mut now = 0;
@@ -169,7 +157,7 @@ mod tests {
             now += 1;
             now
         };
-        to_bytes(&[feature(21)], clock).unwrap()
+        to_bytes(&[metadata_version(21)], clock).unwrap()
     }
 
     #[test]
@@ -177,7 +165,7 @@ mod tests {
         let bytes = sample_file();
         assert_eq!(bytes.len(), 249);
         let file = LegacyFile::parse("bootstrap.checkpoint", &bytes).unwrap();
-        assert_eq!(file.records().collect::<Vec<_>>(), [&feature(21)]);
+        assert_eq!(file.records().collect::<Vec<_>>(), [&metadata_version(21)]);
         assert_eq!(file.control_records().count(), 2);
         assert_eq!(file.torn, None);
     }
@@ -188,7 +176,10 @@ mod tests {
         let index = bytes.windows(2).position(|pair| pair == [0, 21]).unwrap();
         bytes[index] = 0xff;
         let file = LegacyFile::parse("f", &Bytes::from(bytes)).unwrap();
-        assert_eq!(file.records().collect::<Vec<_>>(), [&feature(-235)]);
+        assert_eq!(
+            file.records().collect::<Vec<_>>(),
+            [&metadata_version(-235)]
+        );
     }
 
     #[test]

@@ -144,20 +144,13 @@ fn describe_text(content: &Bytes) -> String {
 
 #[cfg(test)]
 mod tests {
-    use raft_log::batch::BatchBuilder;
-    use records::metadata::{FeatureLevelRecord, VersionedRecord};
-
     use super::*;
+    use raft_log::batch::BatchBuilder;
 
     fn encoded_metadata_version(feature_level: i16) -> Vec<u8> {
-        let name = "metadata.version".to_owned();
-        let record = FeatureLevelRecord {
-            name,
-            feature_level,
-            ..Default::default()
-        };
+        let record = image::feature_record("metadata.version", feature_level);
         let mut value = Vec::new();
-        VersionedRecord::new(0, record).encode(&mut value).unwrap();
+        record.encode(&mut value).unwrap();
         value
     }
 

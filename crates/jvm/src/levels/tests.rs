@@ -14,7 +14,7 @@ use raft::{Address, Draws, RaftConfig, Replica};
 use raft_log::batch::{Batch, BatchBuilder};
 use records::build::{Build, Schemas};
 use records::feature::{METADATA_VERSION, MetadataVersion, ReleaseLine};
-use records::metadata::{FeatureLevelRecord, RegisterControllerRecord, VersionedRecord};
+use records::metadata::{RegisterControllerRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 use releases::Release;
 
@@ -55,13 +55,9 @@ fn decode(bytes: &[u8]) -> Option<VersionedRecord> {
 }
 
 fn feature_record(name: &str, feature_level: i16) -> Vec<u8> {
-    let (name, mut bytes) = (name.to_owned(), Vec::new());
-    let record = FeatureLevelRecord {
-        name,
-        feature_level,
-        ..Default::default()
-    };
-    VersionedRecord::new(0, record).encode(&mut bytes).unwrap();
+    let mut bytes = Vec::new();
+    let record = image::feature_record(name, feature_level);
+    record.encode(&mut bytes).unwrap();
     bytes
 }
 

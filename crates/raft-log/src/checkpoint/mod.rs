@@ -19,4 +19,4 @@ pub use writer::{BufferStep, CheckpointWriter, KRaftRecords, WriteError};
 pub const BOOTSTRAP_SNAPSHOT_ID: OffsetAndEpoch = OffsetAndEpoch::new(0, 0);
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -8,8 +8,8 @@ use super::*;
 use crate::Damage;
 use crate::batch::{Batch, BatchBuilder, MAX_BATCH_SIZE_BYTES};
 
-fn feature(name: &str, level: i16) -> VersionedRecord {
-    let name = name.to_owned();
+pub(crate) fn metadata_version(level: i16) -> VersionedRecord {
+    let name = "metadata.version".to_owned();
     VersionedRecord::new(
         0,
         FeatureLevelRecord {
@@ -23,9 +23,7 @@ fn feature(name: &str, level: i16) -> VersionedRecord {
 /// A checkpoint with one data record. Without `KRaft` records, it has 249 bytes, and its batches begin at bytes 0, 83 and 174.
 fn sample_checkpoint(kraft_records: KRaftRecords) -> Checkpoint {
     let mut writer = CheckpointWriter::new(BOOTSTRAP_SNAPSHOT_ID, 5, kraft_records, 6).unwrap();
-    let mut batches = writer
-        .append(&[feature("metadata.version", 21)], 7)
-        .unwrap();
+    let mut batches = writer.append(&[metadata_version(21)], 7).unwrap();
     batches.extend(writer.finish(8).unwrap());
     let bytes: Vec<u8> = batches
         .iter()
@@ -104,10 +102,7 @@ fn a_checkpoint_is_read_back() {
         .map(|(at, batch)| (*at, batch.base_offset(), batch.base_timestamp()))
         .collect();
     assert_eq!(layout, [(0, 0, 6), (83, 1, 7), (174, 2, 8)]);
-    assert_eq!(
-        batches[1].1.data_records().unwrap(),
-        [feature("metadata.version", 21)]
-    );
+    assert_eq!(batches[1].1.data_records().unwrap(), [metadata_version(21)]);
     let control = checkpoint.control_records().unwrap();
     assert!(matches!(
         control[..],
@@ -206,7 +201,7 @@ fn a_part_file_is_frozen_or_abandoned() {
     assert_eq!(disk.size(partial), Ok(Some(0)));
     let mut writer = SnapshotWriter::new(raw, 1, KRaftRecords::Absent, 2).unwrap();
     writer
-        .append(&mut disk, &[feature("metadata.version", 21)], 3)
+        .append(&mut disk, &[metadata_version(21)], 3)
         .unwrap();
     let path = writer.freeze(&mut disk, 4).unwrap().path;
     assert_eq!(path, "d/00000000000000000009-0000000002.checkpoint");

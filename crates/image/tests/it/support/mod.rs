@@ -87,9 +87,7 @@ pub(crate) fn abort() -> VersionedRecord {
 pub(crate) fn batch(base_offset: i64, records: &[VersionedRecord]) -> Batch {
     let mut builder = BatchBuilder::data(base_offset, 1, 1000 + base_offset);
     for record in records {
-        let mut value = Vec::new();
-        record.encode(&mut value).unwrap();
-        builder.append_value(&value);
+        builder.append_data(record).unwrap();
     }
     builder.finish()
 }

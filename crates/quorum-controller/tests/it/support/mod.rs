@@ -114,9 +114,7 @@ pub(crate) fn records_of(batch: &Batch) -> Vec<(i64, VersionedRecord)> {
 pub(crate) fn data_batch(base_offset: i64, epoch: i32, records: &[VersionedRecord]) -> Batch {
     let mut builder = BatchBuilder::data(base_offset, epoch, 0);
     for record in records {
-        let mut value = Vec::new();
-        record.encode(&mut value).unwrap();
-        builder.append_value(&value);
+        builder.append_data(record).unwrap();
     }
     builder.finish()
 }
