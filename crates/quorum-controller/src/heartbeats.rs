@@ -169,12 +169,8 @@ impl Heartbeats {
     }
 
     pub(crate) fn remove(&mut self, id: NodeId) {
-        if let Some(broker) = self.brokers.remove(&id) {
-            self.active.remove(&(broker.metadata_offset, id));
-            if let Sessions::Unfenced(list) = &mut self.sessions {
-                list.remove(id);
-            }
-        }
+        self.fence(id);
+        self.brokers.remove(&id);
     }
 
     /// Begins the shutdown of a broker. It can stop when all active brokers have read the log up to `offset`.

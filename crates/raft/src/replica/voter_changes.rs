@@ -182,10 +182,7 @@ impl Leader {
         let (key, error) = (addition.voter_key, response.error_code);
         if error != Errors::NONE {
             let message = format!("{key} answered API_VERSIONS with {error}");
-            self.finish_add_voter(
-                shared,
-                ErrorResponse::with_message(Errors::REQUEST_TIMED_OUT, message),
-            );
+            self.abort_add_voter(shared, Errors::REQUEST_TIMED_OUT, message);
             return Ok(ResponseOutcome::Failed);
         }
         let Some(range) = response
@@ -193,18 +190,12 @@ impl Leader {
             .filter(|range| range.contains(kraft_version))
         else {
             let message = format!("{key} does not support kraft.version {kraft_version}");
-            self.finish_add_voter(
-                shared,
-                ErrorResponse::with_message(Errors::INVALID_REQUEST, message),
-            );
+            self.abort_add_voter(shared, Errors::INVALID_REQUEST, message);
             return Ok(ResponseOutcome::Handled);
         };
         if !self.is_replica_caught_up(key, cx.now_ms) {
             let message = format!("{key} is not caught up");
-            self.finish_add_voter(
-                shared,
-                ErrorResponse::with_message(Errors::REQUEST_TIMED_OUT, message),
-            );
+            self.abort_add_voter(shared, Errors::REQUEST_TIMED_OUT, message);
             return Ok(ResponseOutcome::Handled);
         }
         let node = VoterNode {
@@ -262,6 +253,10 @@ impl Leader {
             self.finish_remove_voter(shared, success());
         }
         Ok(())
+    }
+
+    fn abort_add_voter(&mut self, shared: &mut Shared, error: Errors, message: String) {
+        self.finish_add_voter(shared, ErrorResponse::with_message(error, message));
     }
 
     fn finish_add_voter(&mut self, shared: &mut Shared, response: VoterChangeResponse) {
