@@ -96,13 +96,6 @@ impl UpgradePathBuilder {
         self
     }
 
-    /// Formats the nodes at an older metadata.version, such as `3.6-IV2`.
-    pub fn formatted_at(self, metadata_version: &str) -> Self {
-        self.with_level(METADATA_VERSION, metadata_version, |path, parsed| {
-            path.setup.metadata_version = parsed.level;
-        })
-    }
-
     /// Adds any step.
     pub fn step(mut self, step: Step) -> Self {
         self.path.push(step);
