@@ -17,9 +17,10 @@ impl Cluster {
         for broker in BROKERS {
             let image = self.run.leading_process()?.image();
             if image.cluster().broker(broker).is_none() {
+                rng.next_u64(); // The runs of stored seeds depend on this draw.
                 self.request(ClientAction::Metadata(MetadataRequest::RegisterBroker {
                     broker,
-                    directories: rng.range(1, 2) as u32,
+                    directories: 1,
                     incarnation: Incarnation::AfterCrash,
                 }))?;
             }

@@ -250,8 +250,8 @@ impl<'a> MetadataRequests<'a> {
             assignments: if is_auto_assigned {
                 Vec::new()
             } else {
-                let partitions = self.rng.range(1, 2);
-                (0..partitions).map(|_| self.brokers(factor)).collect()
+                self.rng.next_u64(); // The runs of stored seeds depend on this draw.
+                vec![self.brokers(factor)]
             },
             configs: (0..self.pick(&[0, 0, 1, 2]))
                 .map(|_| self.config(&TOPIC_CONFIGS))
