@@ -110,7 +110,7 @@ fn a_periodically_checked_violation_is_ordered_by_earliest_onset() {
         let node = records::NodeId(1);
         run.report(Time::from_secs(5), node, property, breach);
         let policy = engine::judge::Policy::for_random_runs(AcceptedBugs::Standard);
-        let judgement = Judgement::of(run.violations(), run.remarks(), policy);
+        let judgement = Judgement::of(run.violations(), run.check_summary(), policy);
         assert_eq!(distinct_violations(&judgement)[0].id, first);
     }
 }

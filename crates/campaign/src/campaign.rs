@@ -210,7 +210,7 @@ impl Campaign {
     fn judge(&self, exploration: &Exploration, outcome: &SeedOutcome) -> Judgement {
         let mut judgement = Judgement::of(
             &outcome.violations,
-            outcome.remarks.clone(),
+            outcome.check_summary().clone(),
             self.policy.clone(),
         );
         // A random run expects no violations, so `causes` returns one entry for each failed violation, in the same order.
@@ -240,6 +240,7 @@ impl Campaign {
                 violations.push(ViolationRecord::of(violation, to_strings(causes)));
             }
         }
+        let skipped = &outcome.check_summary().skipped;
         let mut result = SeedResult {
             seed,
             hash: outcome.hash,
@@ -247,7 +248,7 @@ impl Campaign {
             description: format!("{label}{}", outcome.drawn),
             has_hidden,
             excused: to_strings(excused),
-            skipped: to_strings(outcome.remarks.skipped.iter().map(|skip| skip.name())),
+            skipped: to_strings(skipped.iter().map(|skip| skip.name())),
             checks: StoredChecks::of(&judgement.checks()),
             reached: outcome
                 .reached
@@ -315,7 +316,7 @@ impl Campaign {
             writeln!(description, "  {line}").expect("writing to a string cannot fail");
         }
         // The default scenario reports only the violations that the hash covers, which excludes most process exits.
-        let has_unhashed_failure = !outcome.remarks.exits.is_empty()
+        let has_unhashed_failure = !outcome.check_summary().exits.is_empty()
             && self
                 .judge(exploration, &outcome)
                 .failures()

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use engine::judge::{CheckResult, Checks, Status};
 use invariants::known_failures::findings;
-use invariants::{Invariants, Remarks, Skip};
+use invariants::{CheckSummary, Invariants, Skip};
 use releases::KNOWN_BUGS;
 use serde::{Deserialize, Serialize};
 
@@ -68,7 +68,7 @@ impl StoredChecks {
             .chain(findings().map(|(name, _)| name));
         let names: BTreeSet<&'static str> = invariants.chain(causes).collect();
         let intern = |name: &String| names.get(name.as_str()).copied();
-        let mut check_details = Remarks::default();
+        let mut check_details = CheckSummary::default();
         check_details.is_strict = self.is_strict;
         check_details
             .checked

@@ -26,6 +26,7 @@ pub use crate::run::{ActionOutput as Said, BugOverrides as Quirks};
 #[doc(hidden)]
 impl Run {
     deprecated_aliases! {
+        remarks => check_summary(&self) -> invariants::CheckSummary;
         setting => spec(&self) -> &ClusterSpec;
         found => explain(&self, condition: &Condition) -> String;
         stay => run_while(&mut self, condition: &Condition, length: Time, invariant: Option<&str>, agent: &mut (impl Agent + ?Sized)) -> Result<Result<(), String>, Problem>;

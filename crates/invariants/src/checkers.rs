@@ -7,20 +7,20 @@ use records::NodeId;
 use records::build::Build;
 
 use super::breach::Breach;
+use super::check_summary::{CheckSummary, Skip};
 use super::checker_groups::{Checkers, StrictCheckers, TrackedChecker, definition};
 use super::coverage::{Comparison, Coverage};
 use super::history::History;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::known_failures::{
-    Circumstance, clears_elr_after_deletion, disables_elr, is_ineffective_kraft_upgrade,
+    Precondition, clears_elr_after_deletion, disables_elr, is_ineffective_kraft_upgrade,
 };
 use super::liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
 use super::pedantic::PedanticChecks;
 use super::process_exit::ProcessExit;
-use super::remarks::{Remarks, Skip};
 use super::reports::Reports;
 use super::shared_batches::SharedBatches;
 use super::strict_property::StrictProperty;
@@ -136,7 +136,7 @@ impl Invariants {
         }
         if let Some(pedantic) = &mut self.pedantic {
             pedantic.inspect(node, event, |invariant, result| match result {
-                Ok(()) => _ = self.reports.remarks.checked.insert(invariant.0),
+                Ok(()) => _ = self.reports.summary.checked.insert(invariant.0),
                 Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach),
             });
         } else if matches!(event, Inspection::Event { node, .. } if node.is_spinning() && node.role() != raft::Role::Leader)
@@ -156,10 +156,10 @@ impl Invariants {
 
     /// Every spontaneous exit and every refused start so far, in order, even if the run is not strict.
     pub fn process_exits(&self) -> &[ProcessExit] {
-        &self.reports.remarks.process_exits
+        &self.reports.summary.process_exits
     }
 
-    /// The nodes whose exit, disk and snapshot violations are excluded from the run hash and recorded in [`Remarks::exits`].
+    /// The nodes whose exit, disk and snapshot violations are excluded from the run hash and recorded in [`CheckSummary::exits`].
     #[doc(hidden)]
     pub fn unhashed_nodes_mut(&mut self) -> &mut BTreeSet<NodeId> {
         &mut self.reports.unhashed_nodes
@@ -167,14 +167,14 @@ impl Invariants {
 
     /// Records that a cluster-wide precondition of a known failure holds from `now` on.
     #[doc(hidden)]
-    pub fn begin_circumstance(&mut self, now: Time, circumstance: Circumstance) {
-        self.reports.remarks.begin_period(now, circumstance);
+    pub fn begin_precondition(&mut self, now: Time, precondition: Precondition) {
+        self.reports.summary.begin_period(now, precondition);
     }
 
     /// Records that a cluster-wide precondition of a known failure no longer holds.
     #[doc(hidden)]
-    pub fn end_circumstance(&mut self, now: Time, circumstance: Circumstance) {
-        self.reports.remarks.end_period(now, circumstance);
+    pub fn end_precondition(&mut self, now: Time, precondition: Precondition) {
+        self.reports.summary.end_period(now, precondition);
     }
 
     /// Exempts the metadata images before `offset` from the comparison with a replay of the log (SNAP-3 and BOOT-2).
@@ -185,30 +185,30 @@ impl Invariants {
 
     /// Records that a check does not apply to part of the run.
     pub fn skip(&mut self, skip: Skip) {
-        self.reports.remarks.skipped.insert(skip);
+        self.reports.summary.skipped.insert(skip);
     }
 
     /// Whether [`Self::skip`] has recorded `skip`.
     pub fn has_skipped(&self, skip: Skip) -> bool {
-        self.reports.remarks.skipped.contains(&skip)
+        self.reports.summary.skipped.contains(&skip)
     }
 
     /// The check results besides [`Self::violations`]: which checks ran or were skipped, and which processes exited.
-    pub fn remarks(&self) -> Remarks {
+    pub fn check_summary(&self) -> CheckSummary {
         let (checked, sent) = self.effect_check_counts();
-        let mut remarks = self.reports.remarks.clone();
-        remarks.checked = self.checked_ids();
-        remarks.is_strict = self.strict.is_some();
+        let mut summary = self.reports.summary.clone();
+        summary.checked = self.checked_ids();
+        summary.is_strict = self.strict.is_some();
         if !self.logs.is_complete() {
-            remarks.skipped.insert(Skip::Replay);
+            summary.skipped.insert(Skip::Replay);
         }
         if checked < sent {
-            remarks.skipped.insert(Skip::ExactEffect);
+            summary.skipped.insert(Skip::ExactEffect);
         }
         if self.checkers.partitions.checker.tolerated_states > 0 {
-            remarks.skipped.insert(Skip::FencedLeader);
+            summary.skipped.insert(Skip::FencedLeader);
         }
-        remarks
+        summary
     }
 
     fn checked_ids(&self) -> BTreeSet<&'static str> {
@@ -225,7 +225,7 @@ impl Invariants {
             .chain(custom)
             .filter_map(|(id, coverage)| coverage.is_marked().then_some(id))
             .chain(history_properties.map(|property| property.definition().0))
-            .chain(self.reports.remarks.checked.iter().copied())
+            .chain(self.reports.summary.checked.iter().copied())
             .collect()
     }
 
@@ -248,7 +248,7 @@ impl Invariants {
     pub fn record_liveness_check(&mut self, id: &str) {
         let mut ids = LIVENESS_PROPERTIES.iter().map(|property| property.id);
         self.reports
-            .remarks
+            .summary
             .checked
             .extend(ids.find(|other_id| *other_id == id));
     }
@@ -271,9 +271,9 @@ impl Invariants {
             .find_map(|(other_id, input)| (other_id == id).then_some(input))
     }
 
-    /// Returns [`Self::violations`], followed by the [violations that the run hash excludes](Remarks::exits).
+    /// Returns [`Self::violations`], followed by the [violations that the run hash excludes](CheckSummary::exits).
     pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
-        self.violations().iter().chain(&self.reports.remarks.exits)
+        self.violations().iter().chain(&self.reports.summary.exits)
     }
 
     /// The number of controller requests whose effect was compared with the model (LIN-3), and the number sent; 0 unless strict.
@@ -325,16 +325,16 @@ impl Invariants {
             let skips = committed
                 .chain([observation.what])
                 .flat_map(crate::unknown_records::skips);
-            self.reports.remarks.skipped.extend(skips);
+            self.reports.summary.skipped.extend(skips);
         }
         if new_batches.iter().any(disables_elr) {
-            self.begin_circumstance(now, Circumstance::DisabledElr);
+            self.begin_precondition(now, Precondition::DisabledElr);
         }
         if clears_elr_after_deletion(self.logs.committed(), first_new) {
-            self.begin_circumstance(now, Circumstance::ClearedElrAfterDeletion);
+            self.begin_precondition(now, Precondition::ClearedElrAfterDeletion);
         }
         if has_ineffective_upgrade {
-            self.begin_circumstance(now, Circumstance::KRaftVersionTooEarly);
+            self.begin_precondition(now, Precondition::KRaftVersionTooEarly);
         }
         self.reports.violations.len() - before
     }
@@ -401,7 +401,7 @@ impl Invariants {
                 if !self.started_nodes.is_empty()
                     && self.started_nodes.is_subset(&self.replaced_disks)
                 {
-                    self.reports.remarks.checked = self.checked_ids();
+                    self.reports.summary.checked = self.checked_ids();
                     if !self.logs.committed().is_empty() {
                         self.skip(Skip::NewCluster);
                     }

@@ -4,16 +4,18 @@ use crate::controller_model::{Exchange, Sessions, Verdict};
 use crate::logs::Logs;
 use crate::observation::AdminOutcome;
 use crate::replica_log::ReplicaLog;
-use crate::{Breach, Invariants};
+use crate::{Breach, CheckSummary, Invariants};
 use determinism::{Time, deprecated_aliases};
 use protocol::controller::ControllerRequest;
 use raft::message::Errors;
 use records::NodeId;
 use std::collections::BTreeSet;
 
+pub use crate::CheckSummary as Remarks;
 pub use crate::CustomInvariant as OwnInvariant;
 pub use crate::image_ladder::ImageChecker as ImageLadder;
-use crate::known_failures::Circumstance;
+use crate::known_failures::Precondition;
+pub use crate::known_failures::Precondition as Circumstance;
 pub use crate::logs::{StoredBatch as Held, batch_hash as identity};
 
 pub mod answers_are_true {
@@ -39,11 +41,15 @@ impl Invariants {
         judge => report_no_progress(&mut self, now: Time, id: &str, unmet: String) -> bool;
         judge_as => report_liveness(&mut self, now: Time, id: &str, breach: Breach) -> bool;
         named => resolve_id(id: &str) -> Vec<&'static str>;
+        remarks => check_summary(&self) -> CheckSummary;
     }
 
     #[deprecated = "each exit has its own circumstances: see `process_exits`"]
-    pub fn exit_in(&mut self, circumstances: BTreeSet<Circumstance>) {
-        self.reports.remarks.circumstances.extend(circumstances);
+    pub fn exit_in(&mut self, preconditions: BTreeSet<Precondition>) {
+        self.reports
+            .summary
+            .preconditions_mut()
+            .extend(preconditions);
     }
 }
 

@@ -14,7 +14,7 @@ use releases::Rules;
 
 use crate::controller_model::ControllerState;
 use crate::format_model::FormatOptions;
-use crate::known_failures::Circumstance;
+use crate::known_failures::Precondition;
 use crate::observation::ObservedImage;
 
 /// An inspection of one node. Except for the `Audited*` variants, inspections occur only in strict runs.
@@ -97,7 +97,7 @@ pub struct Exit {
     pub has_too_new_level: bool,
     /// Whether the quorum was unavailable so recently that the process had no time to retry.
     pub had_outage: bool,
-    pub circumstances: BTreeSet<Circumstance>,
+    pub preconditions: BTreeSet<Precondition>,
 }
 
 /// A fault or an external change that has affected the disk of a node.

@@ -10,15 +10,17 @@ use raft::Assertion;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
 #[allow(clippy::enum_glob_use, reason = "the table names most of them")]
-use {self::Circumstance::*, crate::breach::Symptom::*};
+use {self::Precondition::*, crate::breach::Symptom::*};
 
 use crate::breach::Symptom;
+#[doc(hidden)]
+pub use crate::compat::Circumstance;
 use crate::content::{CommittedBatch, sets_metadata_version};
 
 /// A precondition of a known failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
-pub enum Circumstance {
+pub enum Precondition {
     /// A process has started again after a crash.
     Restart,
     /// A node runs a release without pre-vote.
@@ -74,11 +76,11 @@ pub struct KnownFailure {
     /// The known bugs that cause the failure. The model can run without each of them.
     pub bugs: &'static [&'static str],
     /// The preconditions, all of which must hold.
-    pub needs: &'static [Circumstance],
+    pub needs: &'static [Precondition],
     symptoms: &'static [&'static [Symptom]],
     exits: &'static [ExitReason],
     /// Sets of preconditions. If any set holds, run hashes and scenarios of format version 1 ignore the exit, for compatibility.
-    unhashed_if: &'static [&'static [Circumstance]],
+    unhashed_if: &'static [&'static [Precondition]],
 }
 
 /// Replicas disagree about the metadata.
@@ -257,7 +259,7 @@ impl KnownFailure {
         KnownFailure { exits, ..self }
     }
 
-    const fn needs(self, needs: &'static [Circumstance]) -> Self {
+    const fn needs(self, needs: &'static [Precondition]) -> Self {
         KnownFailure { needs, ..self }
     }
 
@@ -265,7 +267,7 @@ impl KnownFailure {
         KnownFailure { bugs, ..self }
     }
 
-    const fn unhashed_if(self, unhashed_if: &'static [&'static [Circumstance]]) -> Self {
+    const fn unhashed_if(self, unhashed_if: &'static [&'static [Precondition]]) -> Self {
         KnownFailure {
             unhashed_if,
             ..self
@@ -294,8 +296,8 @@ pub fn findings() -> impl Iterator<Item = (&'static str, &'static str)> {
     KNOWN_FAILURES.iter().filter_map(|row| row.finding)
 }
 
-/// Whether run hashes and the verdicts of version 1 scenarios omit an exit for this reason in these circumstances.
-pub(crate) fn is_unhashed_exit(reason: ExitReason, circumstances: &BTreeSet<Circumstance>) -> bool {
+/// Whether run hashes and the verdicts of version 1 scenarios omit an exit for this reason under these preconditions.
+pub(crate) fn is_unhashed_exit(reason: ExitReason, preconditions: &BTreeSet<Precondition>) -> bool {
     let rows = KNOWN_FAILURES
         .iter()
         .filter(|row| row.exits.contains(&reason));
@@ -303,7 +305,7 @@ pub(crate) fn is_unhashed_exit(reason: ExitReason, circumstances: &BTreeSet<Circ
     groups.any(|group| {
         group
             .iter()
-            .all(|precondition| circumstances.contains(precondition))
+            .all(|precondition| preconditions.contains(precondition))
     })
 }
 
@@ -354,7 +356,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_name_has_one_row_and_each_row_needs_a_fix_or_a_circumstance() {
+    fn each_name_has_one_row_and_each_row_needs_a_fix_or_a_precondition() {
         for row in KNOWN_FAILURES {
             let matches_nothing = row.symptoms.is_empty() && row.exits.is_empty();
             assert!(

@@ -52,6 +52,7 @@ mod breach;
 mod brokers;
 pub mod callback_contract;
 pub mod check_quorum;
+mod check_summary;
 mod checker_groups;
 mod checkers;
 pub mod checkpoint_voters;
@@ -90,7 +91,6 @@ mod plain_entries;
 mod plain_state;
 mod process_exit;
 mod record_difference;
-mod remarks;
 mod replica_log;
 pub mod reported_features;
 mod reports;
@@ -109,10 +109,11 @@ pub mod versions_allowed;
 mod violation;
 
 pub use breach::{Breach, Symptom};
+pub use check_summary::{CheckSummary, Skip};
 pub use checkers::Invariants;
 #[doc(hidden)]
 pub use compat::{
-    OwnInvariant, answers_are_true, formatted_as_asked, leader_is_heard, standard_wording,
+    OwnInvariant, Remarks, answers_are_true, formatted_as_asked, leader_is_heard, standard_wording,
     told_features,
 };
 pub use content::{CommittedBatch, is_no_op, records, sets_metadata_version};
@@ -126,7 +127,6 @@ pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
 pub use process_exit::{ExitJustification, ProcessExit};
 pub use raft_log::SourceKind;
-pub use remarks::{Remarks, Skip};
 pub use shared_batches::SharedBatches;
 pub use signature::signature;
 pub use strict_property::StrictProperty;

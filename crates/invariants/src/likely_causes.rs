@@ -5,8 +5,8 @@ use raft::Assertion;
 use releases::{KnownBug, Release};
 
 use crate::breach::Symptom;
-use crate::known_failures::{Circumstance, KNOWN_FAILURES, KnownFailure};
-use crate::remarks::Remarks;
+use crate::check_summary::CheckSummary;
+use crate::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
 use crate::signature::signature;
 use crate::violation::Violation;
 
@@ -77,12 +77,12 @@ const INITIAL_SIGNATURES: &[(&str, &[&str])] = &[
 
 /// Rows of signature prefix, required precondition and bug. The first matching row applies.
 #[rustfmt::skip]
-const CONDITIONAL_SIGNATURES: &[(&str, Circumstance, &str)] = &[
-    ("LIVE-3/node-behind", Circumstance::RemovedLeader, "TIMED-OUT-REMOVAL"),
-    ("LIVE-3/node-behind", Circumstance::UnregisteredController, "KAFKA-20247"),
-    ("EXIT-1/process-exits/replay", Circumstance::ClearedElrAfterDeletion, "KAFKA-19497"),
-    ("SNAP-3/snapshot-differs/Partition-Partition", Circumstance::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
-    ("SNAP-3/image-differs/PartitionRecord-PartitionRecord", Circumstance::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
+const CONDITIONAL_SIGNATURES: &[(&str, Precondition, &str)] = &[
+    ("LIVE-3/node-behind", Precondition::RemovedLeader, "TIMED-OUT-REMOVAL"),
+    ("LIVE-3/node-behind", Precondition::UnregisteredController, "KAFKA-20247"),
+    ("EXIT-1/process-exits/replay", Precondition::ClearedElrAfterDeletion, "KAFKA-19497"),
+    ("SNAP-3/snapshot-differs/Partition-Partition", Precondition::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
+    ("SNAP-3/image-differs/PartitionRecord-PartitionRecord", Precondition::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
 ];
 
 /// Bugs that affect one kind of metadata: the bug's name, the signature suffix of its first violation, and a substring of later ones.
@@ -130,7 +130,7 @@ pub fn is_known_consequence(cause: &str, violation: &Violation) -> bool {
 /// The known bugs and findings that probably cause a violation in a run of these releases.
 pub fn likely_causes(
     violation: &Violation,
-    remarks: &Remarks,
+    summary: &CheckSummary,
     releases: &[Release],
 ) -> Vec<&'static str> {
     let is_in_tested_release = |name: &&str| {
@@ -152,14 +152,14 @@ pub fn likely_causes(
         return vec![name];
     }
     let exit = violation.breach.exit_reason();
-    let circumstances = remarks.circumstances_at(violation.at, exit);
+    let preconditions = summary.preconditions_at(violation.at, exit);
     // No modelled release has KAFKA-20247, so `is_in_tested_release` does not apply. Its precondition already checks the release.
     if let Some((.., name)) = CONDITIONAL_SIGNATURES
         .iter()
         .find(|(pattern, precondition, name)| {
             actual_signature.starts_with(pattern)
-                && circumstances.contains(precondition)
-                && (*precondition == Circumstance::UnregisteredController
+                && preconditions.contains(precondition)
+                && (*precondition == Precondition::UnregisteredController
                     || is_in_tested_release(name))
         })
     {
@@ -173,7 +173,7 @@ pub fn likely_causes(
         .or(exit);
     // Kafka throws from the same method whether a level is too old or too new.
     let is_too_old = exit == Some(ExitReason::LevelTooNew)
-        && circumstances.contains(&Circumstance::OldFirstLevel);
+        && preconditions.contains(&Precondition::OldFirstLevel);
     let exit = if is_too_old {
         Some(ExitReason::LevelTooOld)
     } else {
@@ -182,7 +182,7 @@ pub fn likely_causes(
     let is_match = |row: &&KnownFailure| {
         row.matches(violation.breach.symptom(), exit)
             && (row.finding.is_some() || !row.needs.is_empty())
-            && row.needs.iter().all(|need| circumstances.contains(need))
+            && row.needs.iter().all(|need| preconditions.contains(need))
     };
     let names = KNOWN_FAILURES.iter().filter(is_match).flat_map(|row| {
         let finding = row.finding.filter(|_| row.bugs.is_empty());
@@ -212,7 +212,7 @@ mod tests {
                 difference,
             };
             let violation = Violation::new(Time::ZERO, None, ("SNAP-3", "", ""), breach);
-            likely_causes(&violation, &Remarks::default(), &[Release::V4_4_0])
+            likely_causes(&violation, &CheckSummary::default(), &[Release::V4_4_0])
         };
         assert_eq!(
             causes("ConfigRecord"),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::known_failures::Circumstance;
+use crate::known_failures::Precondition;
 use crate::violation::Violation;
 
 /// A process exit that the scenario did not request, or a failed startup. Every run records these.
@@ -15,7 +15,7 @@ pub struct ProcessExit {
     /// The fault that justifies the exit; `None` if the exit is unexpected.
     pub justification: Option<ExitJustification>,
     /// The preconditions of known Kafka bugs that held for this process when it exited.
-    pub circumstances: BTreeSet<Circumstance>,
+    pub preconditions: BTreeSet<Precondition>,
 }
 
 /// Why an exit does not violate EXIT-1.

@@ -1,5 +1,5 @@
 //! [`Reports`] collects and deduplicates the violations of a run. The run hash identifies a deterministic run. To keep stored hashes
-//! valid, it omits some violations: these are called unhashed, and go to `remarks.exits` with the other supplementary results.
+//! valid, it omits some violations: these are called unhashed, and go to `summary.exits` with the other supplementary results.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -9,9 +9,9 @@ use node::ExitReason;
 use records::NodeId;
 
 use crate::breach::{Breach, Symptom};
+use crate::check_summary::{CheckSummary, Skip};
 use crate::inspection::{Damage, Exit};
-use crate::known_failures::{Circumstance, is_unhashed_exit};
-use crate::remarks::{Remarks, Skip};
+use crate::known_failures::{Precondition, is_unhashed_exit};
 use crate::signature::signature;
 use crate::strict::exits::justification;
 use crate::violation::{Definition, Violation};
@@ -21,7 +21,7 @@ use crate::{ExitJustification, ProcessExit, StrictProperty};
 pub(crate) struct Reports {
     /// The first violation of each invariant. Run hashes cover these.
     pub(crate) violations: Vec<Violation>,
-    pub(crate) remarks: Remarks,
+    pub(crate) summary: CheckSummary,
     symptoms: BTreeSet<(&'static str, Symptom, Option<ExitReason>)>,
     /// The nodes whose violations are unhashed if a disk fault can cause them (see [`Skip::DiskFault`]).
     pub(crate) unhashed_nodes: BTreeSet<NodeId>,
@@ -32,8 +32,8 @@ impl fmt::Debug for Reports {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Reports")
             .field("violations", &self.violations)
-            .field("exits", &self.remarks.exits)
-            .field("skipped", &self.remarks.skipped)
+            .field("exits", &self.summary.exits)
+            .field("skipped", &self.summary.skipped)
             .finish_non_exhaustive()
     }
 }
@@ -48,23 +48,23 @@ impl Reports {
         breach: Breach,
     ) -> bool {
         let id = definition.0;
-        self.remarks.checked.insert(id);
+        self.summary.checked.insert(id);
         if self
             .symptoms
             .insert((id, breach.symptom(), breach.exit_reason()))
         {
-            self.remarks.last_symptom.insert(id, at);
+            self.summary.last_symptom.insert(id, at);
         }
         let has_id = |list: &[Violation]| list.iter().any(|other| other.id == id);
         if has_id(&self.violations) {
             // With real Kafka nodes, keep one violation per signature, so that an accepted failure cannot hide a different one.
-            if self.remarks.skipped.contains(&Skip::RealNode) {
+            if self.summary.skipped.contains(&Skip::RealNode) {
                 let new_violation = Violation::new(at, node, definition, breach);
-                let mut reported = self.violations.iter().chain(&self.remarks.exits);
+                let mut reported = self.violations.iter().chain(&self.summary.exits);
                 if reported
                     .all(|other| other.id != id || signature(other) != signature(&new_violation))
                 {
-                    self.remarks.exits.push(new_violation);
+                    self.summary.exits.push(new_violation);
                 }
             }
             return false;
@@ -74,35 +74,35 @@ impl Reports {
         if !is_unhashed {
             self.violations
                 .push(Violation::new(at, node, definition, breach));
-        } else if !has_id(&self.remarks.exits) {
-            self.remarks
+        } else if !has_id(&self.summary.exits) {
+            self.summary
                 .exits
                 .push(Violation::new(at, node, definition, breach));
         }
         !is_unhashed
     }
 
-    /// Adds an exit to `remarks.process_exits`. Only [`Self::report_exit`] turns it into a reported violation.
+    /// Adds an exit to `summary.process_exits`. Only [`Self::report_exit`] turns it into a reported violation.
     pub(crate) fn record_exit(&mut self, at: Time, node: NodeId, exit: &Exit) {
         let breach = Breach::ProcessExits {
             reason: exit.reason,
             unmet: format!("it exits without an injected cause: {}", exit.description),
         };
-        self.remarks.circumstances.extend(&exit.circumstances);
-        self.remarks.process_exits.push(ProcessExit {
+        self.summary.preconditions_mut().extend(&exit.preconditions);
+        self.summary.process_exits.push(ProcessExit {
             violation: Violation::new(at, Some(node), StrictProperty::NoExit.definition(), breach),
             is_refused_start: exit.is_refused_start,
             justification: justification(exit),
-            circumstances: exit.circumstances.clone(),
+            preconditions: exit.preconditions.clone(),
         });
     }
 
     /// Reports the last recorded exit, and returns it if it belongs in the journal, the run's event log. To keep stored outputs valid,
     /// the journal has only the exit that the run hash covers, and the first unhashed exit for each reason.
     pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
-        let (last, earlier) = self.remarks.process_exits.split_last()?;
+        let (last, earlier) = self.summary.process_exits.split_last()?;
         if let Some(cause) = last.justification {
-            self.remarks.skipped.extend(match cause {
+            self.summary.skipped.extend(match cause {
                 ExitJustification::DiskFault | ExitJustification::OtherCluster => {
                     Some(Skip::DiskFault)
                 }
@@ -117,7 +117,7 @@ impl Reports {
             other.justification.is_none()
                 && other.violation.node == violation.node
                 && has_reason(&other.violation)
-                && without_restart(&other.circumstances).eq(without_restart(&last.circumstances))
+                && without_restart(&other.preconditions).eq(without_restart(&last.preconditions))
         });
         let can_be_hashed = !self.unhashed_nodes.contains(&node) && !is_unhashed(exit);
         let is_journaled =
@@ -127,29 +127,29 @@ impl Reports {
             } else if is_repeated {
                 return None;
             } else {
-                let is_first = !self.remarks.exits.iter().any(has_reason);
-                self.remarks.exits.push(violation.clone());
+                let is_first = !self.summary.exits.iter().any(has_reason);
+                self.summary.exits.push(violation.clone());
                 is_first && !can_be_hashed
             };
-        self.remarks.last_symptom.insert(violation.id, violation.at);
+        self.summary.last_symptom.insert(violation.id, violation.at);
         is_journaled.then(|| violation.clone())
     }
 }
 
 /// Whether run hashes omit such an exit.
 fn is_unhashed(exit: &Exit) -> bool {
-    is_unhashed_exit(exit.reason, &exit.circumstances)
+    is_unhashed_exit(exit.reason, &exit.preconditions)
         // Exits after `Election` or `Content` damage are hashed: outside `unhashed_nodes`, only an ignored fsync causes it.
         || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
         || exit.reason == ExitReason::BrokerRegistration
         || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)
 }
 
-/// Drops the restart from the circumstances, so that all exits of a crash loop count as one failure.
-fn without_restart(circumstances: &BTreeSet<Circumstance>) -> impl Iterator<Item = &Circumstance> {
-    circumstances
+/// Drops the restart from the preconditions, so that all exits of a crash loop count as one failure.
+fn without_restart(preconditions: &BTreeSet<Precondition>) -> impl Iterator<Item = &Precondition> {
+    preconditions
         .iter()
-        .filter(|item| **item != Circumstance::Restart)
+        .filter(|item| **item != Precondition::Restart)
 }
 
 #[cfg(test)]
@@ -159,7 +159,7 @@ mod tests {
     #[test]
     fn with_real_nodes_each_signature_is_reported_once() {
         let mut reports = Reports::default();
-        reports.remarks.skipped.insert(Skip::RealNode);
+        reports.summary.skipped.insert(Skip::RealNode);
         for request in [
             "add voter 1",
             "add voter 2",
@@ -171,7 +171,7 @@ mod tests {
             reports.add(Time::ZERO, None, ("LIN-2", "", ""), breach);
         }
         assert_eq!(
-            (reports.violations.len(), reports.remarks.exits.len()),
+            (reports.violations.len(), reports.summary.exits.len()),
             (1, 1)
         );
     }

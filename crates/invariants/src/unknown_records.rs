@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use records::NodeId;
 use records::build::Schemas;
 
+use crate::check_summary::Skip;
 use crate::content::{CommittedBatch, introducing_builds};
 use crate::image_replays::{ImageReplays, ReplayResult};
 use crate::observation::{Observation, Observed};
-use crate::remarks::Skip;
 
 /// The checks that must be skipped because an event has records of an unknown type or version.
 pub(crate) fn skips(event: Observed<'_>) -> impl Iterator<Item = Skip> {

@@ -35,7 +35,7 @@ pub struct Rehearsal {
     /// How many records the metadata log has gained. The cost of a run grows with it.
     pub written_records: u64,
     /// What the invariant checks recorded besides violations, such as process exits and skipped checks.
-    pub remarks: invariants::Remarks,
+    pub check_summary: invariants::CheckSummary,
 }
 
 /// The result of the first start or of one step.

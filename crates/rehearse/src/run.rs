@@ -97,7 +97,7 @@ fn run_phases(
         crash: plan.crash,
         phases,
         violations: run.observer().invariants().violations().to_vec(),
-        remarks: run.remarks(),
+        check_summary: run.check_summary(),
         hash: run.hash(),
         written_records: (log_end(&runner) - initial_end).max(0).unsigned_abs(),
         script: runner.cluster.into_script().0,

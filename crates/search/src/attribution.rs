@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use invariants::StrictProperty;
-use invariants::known_failures::{Circumstance, KNOWN_FAILURES, KnownFailure};
+use invariants::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
 use releases::{KNOWN_BUGS, KnownBug};
 
 use super::failure::Failure;
@@ -60,16 +60,16 @@ pub trait Rerunnable {
 
     /// The preconditions of known failures that held at any time in the run.
     #[doc(hidden)]
-    fn circumstances(&self) -> BTreeSet<Circumstance> {
+    fn circumstances(&self) -> BTreeSet<Precondition> {
         let tail = self
             .loses_unsynced_tail()
-            .then_some(Circumstance::LostUnsyncedTail);
+            .then_some(Precondition::LostUnsyncedTail);
         tail.into_iter().collect()
     }
 
     /// The preconditions that held for the failure at this time.
     #[doc(hidden)]
-    fn circumstances_of(&self, _failure: &Failure, _at: Time) -> BTreeSet<Circumstance> {
+    fn preconditions_of(&self, _failure: &Failure, _at: Time) -> BTreeSet<Precondition> {
         self.circumstances()
     }
 
@@ -194,13 +194,13 @@ impl<'a> Attribution<'a> {
     fn matches_row(&self, row: &KnownFailure, failure: &Failure, at: Time) -> bool {
         let holds = |needed| {
             self.simulation
-                .circumstances_of(failure, at)
+                .preconditions_of(failure, at)
                 .contains(needed)
         };
         failure.matches_known(row) && row.needs.iter().all(holds)
     }
 
-    fn preconditions(bug: &KnownBug) -> &'static [Circumstance] {
+    fn preconditions(bug: &KnownBug) -> &'static [Precondition] {
         KnownFailure::named(bug.id).map_or(&[], |row| row.needs)
     }
 
@@ -216,11 +216,11 @@ impl<'a> Attribution<'a> {
         if !is_independent_of_mutants(self.simulation, failure) {
             return Vec::new();
         }
-        let circumstances = self.simulation.circumstances_of(failure, at);
+        let preconditions = self.simulation.preconditions_of(failure, at);
         let mut suspects = self.present_bugs.clone();
         suspects.retain(|bug| match Self::preconditions(bug) {
             [] => !changes_most_runs(bug) && !bug.is_pedantic(),
-            needs => needs.iter().all(|needed| circumstances.contains(needed)),
+            needs => needs.iter().all(|needed| preconditions.contains(needed)),
         });
         let earlier = original
             .failures

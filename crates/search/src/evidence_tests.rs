@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use determinism::Time;
 use engine::playback::{Options, attempt};
 use engine::run::Run;
-use invariants::known_failures::{Circumstance, KnownFailure};
-use invariants::{ExitJustification, Invariants, Remarks, Skip};
+use invariants::known_failures::{KnownFailure, Precondition};
+use invariants::{CheckSummary, ExitJustification, Invariants, Skip};
 use records::NodeId;
 use releases::Release;
 use scenario::Scenario;
@@ -37,11 +37,11 @@ fn run_of(scenario: &Scenario) -> Run {
 }
 
 /// Runs the commands, and returns the results other than violations: checked invariants, skipped checks and process exits.
-fn report_of(commands: &str) -> Remarks {
-    run_of(&parse_semicolon_separated(commands)).remarks()
+fn report_of(commands: &str) -> CheckSummary {
+    run_of(&parse_semicolon_separated(commands)).check_summary()
 }
 
-fn justifications(report: &Remarks) -> Vec<Option<ExitJustification>> {
+fn justifications(report: &CheckSummary) -> Vec<Option<ExitJustification>> {
     report
         .process_exits
         .iter()
@@ -49,11 +49,11 @@ fn justifications(report: &Remarks) -> Vec<Option<ExitJustification>> {
         .collect()
 }
 
-fn preconditions_hold(finding: &str, circumstances: &BTreeSet<Circumstance>) -> bool {
+fn preconditions_hold(finding: &str, preconditions: &BTreeSet<Precondition>) -> bool {
     let row = KnownFailure::named(finding).expect("the finding exists");
     row.needs
         .iter()
-        .all(|needed| circumstances.contains(needed))
+        .all(|needed| preconditions.contains(needed))
 }
 
 #[test]
@@ -84,16 +84,16 @@ fn seeds_cover_every_invariant_and_their_scenarios_agree() {
         let exploration = Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default())
             .expect("no bug is named");
         let outcome = exploration.run_seed(seed);
-        let checked = &outcome.remarks.checked;
+        let checked = &outcome.check_summary().checked;
         assert!(
             outcome
                 .all_violations()
                 .all(|violation| checked.contains(violation.id))
         );
-        let replay = run_of(&outcome.scenario_with_all_violations()).remarks();
+        let replay = run_of(&outcome.scenario_with_all_violations()).check_summary();
         assert_eq!(
             (&replay.checked, &replay.process_exits),
-            (checked, &outcome.remarks.process_exits),
+            (checked, &outcome.check_summary().process_exits),
             "{profile:?} {seed}"
         );
         unchecked = &unchecked - checked;
@@ -132,8 +132,8 @@ fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
     ] {
         let scenario = scenario::parse(&text.replace("version 3\n", "version 2\n")).expect(name);
         let run = run_of(&scenario);
-        assert!(!run.remarks().is_strict);
-        let exit = [run.remarks().process_exits.remove(0).violation];
+        assert!(!run.check_summary().is_strict);
+        let exit = [run.check_summary().process_exits.remove(0).violation];
         let causes = named_causes(
             &scenario,
             &Options::default(),
@@ -149,16 +149,16 @@ fn a_finding_requires_all_its_preconditions() {
     let report = report_of(&format!(
         "release 3.9.2; {DYNAMIC}; restart all; run 20s; remove-voter follower; run 6s; fail leader at append of *.log; run 2s"
     ));
-    let circumstances = &report.process_exits[0].circumstances;
-    assert!(circumstances.contains(&Circumstance::DynamicVoters));
-    assert!(circumstances.contains(&Circumstance::Restart));
-    assert!(circumstances.contains(&Circumstance::NoPreVote));
+    let preconditions = &report.process_exits[0].preconditions;
+    assert!(preconditions.contains(&Precondition::DynamicVoters));
+    assert!(preconditions.contains(&Precondition::Restart));
+    assert!(preconditions.contains(&Precondition::NoPreVote));
     for finding in [
         "leader-outside-the-voter-set",
         "removed-voter-answers",
         "vote-left-by-4.x",
     ] {
-        assert!(!preconditions_hold(finding, circumstances), "{finding}");
+        assert!(!preconditions_hold(finding, preconditions), "{finding}");
     }
 }
 
@@ -173,7 +173,7 @@ fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter
         );
         preconditions_hold(
             "voter-of-a-lost-directory",
-            &report_of(&commands).circumstances_at(at, None),
+            &report_of(&commands).preconditions_at(at, None),
         )
     };
     assert!(explains(&[reformat, upgrade], Time::MAX));
@@ -264,7 +264,7 @@ fn the_reference_model_accepts_what_kafka_does() {
             "{WITH_BROKER}; start 11; run 3s; create-topic b; run 1s; {commands}; run 1s"
         )));
         assert_eq!(run.observer().invariants().violations(), [], "{commands}");
-        assert!(run.remarks().checked.contains("LIN-2"));
+        assert!(run.check_summary().checked.contains("LIN-2"));
     }
 }
 

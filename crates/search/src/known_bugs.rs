@@ -7,8 +7,8 @@ use determinism::Time;
 use engine::observer::JournalEvent;
 use engine::playback::{Options, attempt};
 use engine::run::Run;
-use invariants::known_failures::Circumstance;
-use invariants::{Remarks, Violation};
+use invariants::known_failures::Precondition;
+use invariants::{CheckSummary, Violation};
 use releases::{KnownBug, Mutant, Release, Rules};
 use scenario::action::Declaration;
 use scenario::{Command, Scenario};
@@ -24,7 +24,7 @@ struct RerunnableScenario<'a> {
     options: &'a Options,
     files: &'a InputFiles,
     /// The process exits and other observations of the original run, computed lazily by repeating it.
-    remarks: OnceCell<Remarks>,
+    check_summary: OnceCell<CheckSummary>,
     /// The justified process exits (after a disk fault, for example) whose causes the caller wants. Reruns ignore other justified exits.
     justified_exits: Vec<Failure>,
 }
@@ -171,8 +171,8 @@ impl Rerunnable for RerunnableScenario<'_> {
         })
     }
 
-    fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
-        self.remarks().circumstances_at(at, failure.exit)
+    fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {
+        self.check_summary().preconditions_at(at, failure.exit)
     }
 
     fn additions(&self) -> Vec<&'static str> {
@@ -202,22 +202,22 @@ impl<'a> RerunnableScenario<'a> {
             scenario,
             options,
             files,
-            remarks: OnceCell::new(),
+            check_summary: OnceCell::new(),
             justified_exits: Vec::new(),
         }
     }
 
-    fn remarks(&self) -> &Remarks {
-        self.remarks.get_or_init(|| {
+    fn check_summary(&self) -> &CheckSummary {
+        self.check_summary.get_or_init(|| {
             self.run_without(&[], None)
-                .map(|(run, _)| run.remarks())
+                .map(|(run, _)| run.check_summary())
                 .unwrap_or_default()
         })
     }
 
     fn is_justified_exit(&self, violation: &Violation) -> bool {
         violation.breach.exit_reason().is_some()
-            && self.remarks().process_exits.iter().any(|exit| {
+            && self.check_summary().process_exits.iter().any(|exit| {
                 exit.justification.is_some()
                     && (exit.violation.node, exit.violation.at) == (violation.node, violation.at)
             })

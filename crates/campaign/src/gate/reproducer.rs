@@ -99,7 +99,7 @@ impl<'a> Reproducer<'a> {
                 let outcome = explorations[build].run_with_schedule(*seed, schedule);
                 Some(Judgement::of(
                     &outcome.violations,
-                    outcome.remarks,
+                    outcome.check_summary().clone(),
                     engine::judge::Policy::for_random_runs(AcceptedBugs::Standard),
                 ))
             }

@@ -108,25 +108,26 @@ pub(crate) fn print_gaps(console: &mut Console, checks: &Checks) -> io::Result<(
 
 #[cfg(test)]
 mod tests {
-    use invariants::{Invariants, Remarks, Skip};
+    use invariants::{CheckSummary, Invariants, Skip};
 
     use super::*;
 
     #[test]
     fn unchecked_invariants_are_reported_by_category() {
-        let describe_gaps = |check_log: &Remarks| gaps(&Checks::of(check_log), "--json").join("; ");
-        let mut check_log = Remarks::default();
-        check_log.checked = Invariants::catalogue().iter().map(|(id, ..)| *id).collect();
-        assert_eq!(describe_gaps(&check_log), "");
-        for id in &check_log.checked {
-            let mut incomplete = check_log.clone();
+        let describe_gaps =
+            |summary: &CheckSummary| gaps(&Checks::of(summary), "--json").join("; ");
+        let mut summary = CheckSummary::default();
+        summary.checked = Invariants::catalogue().iter().map(|(id, ..)| *id).collect();
+        assert_eq!(describe_gaps(&summary), "");
+        for id in &summary.checked {
+            let mut incomplete = summary.clone();
             incomplete.checked.remove(id);
             assert!(describe_gaps(&incomplete).contains("checked: "), "{id}");
         }
-        check_log.checked.remove("Q-1");
-        check_log.skipped.insert(Skip::ExactEffect);
+        summary.checked.remove("Q-1");
+        summary.skipped.insert(Skip::ExactEffect);
         assert_eq!(
-            describe_gaps(&check_log),
+            describe_gaps(&summary),
             "not checked: voter changes; partly checked: admin requests (see --json)"
         );
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use invariants::{Invariants, Remarks, Skip, StrictProperty};
+use invariants::{CheckSummary, Invariants, Skip, StrictProperty};
 
 use super::policy::Status;
 
@@ -59,12 +59,12 @@ impl fmt::Display for NotChecked {
 }
 
 impl Checks {
-    /// Copies the checked and skipped invariants from a run's check summary, `remarks`. Add violations with [`Self::add_violated`].
-    pub fn of(remarks: &Remarks) -> Self {
+    /// Copies the checked and skipped invariants from a run's check summary. Add violations with [`Self::add_violated`].
+    pub fn of(summary: &CheckSummary) -> Self {
         Checks {
-            checked: remarks.checked.clone(),
-            skipped: remarks.skipped.clone(),
-            is_strict: remarks.is_strict,
+            checked: summary.checked.clone(),
+            skipped: summary.skipped.clone(),
+            is_strict: summary.is_strict,
             violated: BTreeMap::new(),
         }
     }

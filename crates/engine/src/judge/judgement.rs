@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use invariants::{ProcessExit, Remarks, Violation};
+use invariants::{CheckSummary, ProcessExit, Violation};
 use scenario::Problem;
 
 use super::checks::Checks;
@@ -37,7 +37,7 @@ impl JudgedViolation {
 pub struct Judgement {
     pub policy: Policy,
     violations: Vec<JudgedViolation>,
-    remarks: Remarks,
+    summary: CheckSummary,
     expected: ExpectedFailures,
     /// The ids of the bugs that were injected into the run.
     injected: Vec<String>,
@@ -48,9 +48,9 @@ pub struct Judgement {
 }
 
 impl Judgement {
-    /// Judges a run that has no scenario, from its violations and `remarks`, the summary of its checks and process exits.
-    pub fn of(violations: &[Violation], remarks: Remarks, policy: Policy) -> Self {
-        Self::with_expected_failures(violations, remarks, policy, ExpectedFailures::default())
+    /// Judges a run that has no scenario, from its violations and the summary of its checks and process exits.
+    pub fn of(violations: &[Violation], summary: CheckSummary, policy: Policy) -> Self {
+        Self::with_expected_failures(violations, summary, policy, ExpectedFailures::default())
     }
 
     /// The known bugs and findings that a violation resembles on these releases. On Kafka's jars, no rerun can confirm them.
@@ -59,18 +59,18 @@ impl Judgement {
         violation: &Violation,
         releases: &[releases::Release],
     ) -> Vec<&'static str> {
-        invariants::likely_causes(violation, &self.remarks, releases)
+        invariants::likely_causes(violation, &self.summary, releases)
     }
 
     pub(crate) fn with_expected_failures(
         violations: &[Violation],
-        remarks: Remarks,
+        summary: CheckSummary,
         policy: Policy,
         expected: ExpectedFailures,
     ) -> Self {
         // A process that a supervisor restarts can exit many times for the same reason.
         let mut seen_exits = BTreeSet::new();
-        let violations = candidates(violations, remarks.exits.iter(), &remarks.process_exits)
+        let violations = candidates(violations, summary.exits.iter(), &summary.process_exits)
             .filter(|(violation, origin)| {
                 seen_exits.insert((exit_of(violation), expected.has_exit(violation)))
                     || *origin != Origin::OtherExit
@@ -90,7 +90,7 @@ impl Judgement {
         Judgement {
             policy,
             violations,
-            remarks,
+            summary,
             expected,
             ..Judgement::default()
         }
@@ -112,7 +112,7 @@ impl Judgement {
 
     /// The error that prevented running Kafka's jars, if any. Such a run does not pass, and its violations are meaningless.
     pub fn driver_failure(&self) -> Option<&str> {
-        self.remarks.driver_failure.as_deref()
+        self.summary.driver_failure.as_deref()
     }
 
     pub fn has_denied_warnings(&self) -> bool {
@@ -198,7 +198,7 @@ impl Judgement {
 
     /// Every exit that a process initiated itself, and every startup failure, in order.
     pub fn exits(&self) -> &[ProcessExit] {
-        &self.remarks.process_exits
+        &self.summary.process_exits
     }
 
     /// The known causes of the failures and of the exits that are warnings. Empty if any failure has no known cause.
@@ -216,7 +216,7 @@ impl Judgement {
     }
 
     pub fn checks(&self) -> Checks {
-        let mut checks = Checks::of(&self.remarks);
+        let mut checks = Checks::of(&self.summary);
         for entry in &self.violations {
             // An exit that EXIT-1 has not reported says nothing about that invariant, unless it fails the run.
             let status = self.status(entry);

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use invariants::inspection::{Damage, Exit};
-use invariants::known_failures::Circumstance;
+use invariants::known_failures::Precondition;
 use invariants::logs::Logs;
 use node::ExitReason;
 use raft::Role;
@@ -98,7 +98,7 @@ impl Results {
                 .rules()
                 .is_some_and(|rules| has_unsupported_level(&levels, rules)),
             had_outage: self.had_recent_outage(now, broker.id()),
-            circumstances: BTreeSet::new(),
+            preconditions: BTreeSet::new(),
         }
     }
 }
@@ -152,7 +152,7 @@ impl MachineObserver<'_> {
                 .iter()
                 .any(|levels| has_unsupported_level(levels, rules)),
             had_outage: self.results.had_recent_outage(self.now, self.id),
-            circumstances: self.circumstances(state, &levels),
+            preconditions: self.preconditions(state, &levels),
         };
         self.results.record_exit(self.now, self.id, &exit);
     }
@@ -172,7 +172,7 @@ impl MachineObserver<'_> {
     }
 
     /// The preconditions of known Kafka process-exit bugs that currently hold for this process.
-    fn circumstances(&self, state: &mut MachineState, levels: &[Levels]) -> BTreeSet<Circumstance> {
+    fn preconditions(&self, state: &mut MachineState, levels: &[Levels]) -> BTreeSet<Precondition> {
         let (machine, history) = (self.machine, &self.results.history);
         let (replica, rules) = (machine.last_process(), machine.started_rules());
         let is_restart = machine.starts() > 1;
@@ -212,39 +212,39 @@ impl MachineObserver<'_> {
         };
         let segment_bytes = machine.started_config().server().metadata_log.segment_bytes;
         let preconditions = [
-            (Circumstance::Restart, is_restart),
+            (Precondition::Restart, is_restart),
             (
-                Circumstance::NoPreVote,
+                Precondition::NoPreVote,
                 rules.raft.pre_vote == PreVote::Absent,
             ),
             (
-                Circumstance::OldVote,
+                Precondition::OldVote,
                 is_restart && is_candidate_in_last_epoch,
             ),
             (
-                Circumstance::Reformat,
+                Precondition::Reformat,
                 self.results.reformatted.contains(&self.id),
             ),
-            (Circumstance::Removal, has_removed_responder),
-            (Circumstance::VoterSetInLog, has_voter_set),
-            (Circumstance::DynamicVoters, is_dynamic),
-            (Circumstance::LeaderOutsideVoters, has_non_voter_leader),
+            (Precondition::Removal, has_removed_responder),
+            (Precondition::VoterSetInLog, has_voter_set),
+            (Precondition::DynamicVoters, is_dynamic),
+            (Precondition::LeaderOutsideVoters, has_non_voter_leader),
             (
-                Circumstance::SmallSegments,
+                Precondition::SmallSegments,
                 segment_bytes < MAX_BATCH_SIZE_BYTES as i32,
             ),
             (
-                Circumstance::OldFirstLevel,
+                Precondition::OldFirstLevel,
                 levels.iter().flatten().any(is_too_old),
             ),
             (
-                Circumstance::Downgrade,
+                Precondition::Downgrade,
                 levels.iter().any(|levels| was_downgraded(levels, rules)),
             ),
         ];
         preconditions
             .into_iter()
-            .filter_map(|(circumstance, holds)| holds.then_some(circumstance))
+            .filter_map(|(precondition, holds)| holds.then_some(precondition))
             .collect()
     }
 
@@ -252,11 +252,11 @@ impl MachineObserver<'_> {
     pub(super) fn track_start(&mut self) {
         let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
         if self.machine.has_lost_unsynced_tail() {
-            invariants.begin_circumstance(self.now, Circumstance::LostUnsyncedTail);
+            invariants.begin_precondition(self.now, Precondition::LostUnsyncedTail);
         }
         let line = self.machine.started_rules().features.line;
         if *history.first_line.get_or_insert(line) != line {
-            invariants.begin_circumstance(self.now, Circumstance::MixedReleases);
+            invariants.begin_precondition(self.now, Precondition::MixedReleases);
         }
     }
 
@@ -273,7 +273,7 @@ impl MachineObserver<'_> {
         } = self.results;
         history.voters_appended(batch.base_offset(), &voters, directories);
         if !history.lost_voters.is_empty() {
-            invariants.begin_circumstance(self.now, Circumstance::KRaftVersionUpgrade);
+            invariants.begin_precondition(self.now, Precondition::KRaftVersionUpgrade);
         }
     }
 
@@ -285,7 +285,7 @@ impl MachineObserver<'_> {
         {
             history.lost_voters.retain(|key| voters.contains(key));
             if history.lost_voters.is_empty() {
-                invariants.end_circumstance(self.now, Circumstance::KRaftVersionUpgrade);
+                invariants.end_precondition(self.now, Precondition::KRaftVersionUpgrade);
             }
         }
     }

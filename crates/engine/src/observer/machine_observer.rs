@@ -2,7 +2,7 @@
 
 use determinism::Time;
 use disk::path;
-use invariants::known_failures::Circumstance;
+use invariants::known_failures::Precondition;
 use invariants::{Comparison, Observed};
 use node::{Callback, Listener, NodeView, Thread};
 use raft_log::quorum_state::{self, QuorumStateFile};
@@ -199,7 +199,7 @@ impl MachineObserver<'_> {
             {
                 self.results
                     .invariants
-                    .begin_circumstance(self.now, Circumstance::OlderThanTool);
+                    .begin_precondition(self.now, Precondition::OlderThanTool);
             }
             let orders = &mut self.results.callback_orders;
             orders.record(&mut state.last_callbacks, *listener, *callback);

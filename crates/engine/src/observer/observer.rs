@@ -69,15 +69,15 @@ impl Observer {
     }
 
     /// Records that a precondition of a known Kafka failure holds at the instant `now`, rather than over an interval.
-    pub(crate) fn record_circumstance(
+    pub(crate) fn record_precondition(
         &mut self,
         now: Time,
-        circumstance: invariants::known_failures::Circumstance,
+        precondition: invariants::known_failures::Precondition,
     ) {
         self.results
             .invariants
-            .begin_circumstance(now, circumstance);
-        self.results.invariants.end_circumstance(now, circumstance);
+            .begin_precondition(now, precondition);
+        self.results.invariants.end_precondition(now, precondition);
     }
 
     /// Records that the quorum is unavailable to a broker.

@@ -55,7 +55,7 @@ impl ScenarioAgent {
         let violations = run.observer().invariants().violations();
         let mut judgement = Judgement::with_expected_failures(
             violations,
-            run.remarks(),
+            run.check_summary(),
             self.policy.clone(),
             self.expected.clone(),
         );

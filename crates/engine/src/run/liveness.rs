@@ -2,7 +2,7 @@
 
 use determinism::Time;
 use invariants::Breach;
-use invariants::known_failures::Circumstance;
+use invariants::known_failures::Precondition;
 use node::ExitReason;
 use records::NodeId;
 use records::metadata::MetadataRecord;
@@ -89,8 +89,8 @@ impl Run {
                 let breach = Breach::LeaderDeposed {
                     unmet: unmet.clone(),
                 };
-                for circumstance in self.circumstances_of_processes() {
-                    self.observer.record_circumstance(now, circumstance);
+                for precondition in self.preconditions_of_processes() {
+                    self.observer.record_precondition(now, precondition);
                 }
                 self.observer.report_liveness_violation(now, id, breach);
                 Ok(Err(unmet))
@@ -167,11 +167,11 @@ impl Run {
             for clause in &condition.clauses {
                 if self.is_blocked_by_retired_controller(&clause.fact) {
                     self.observer
-                        .record_circumstance(now, Circumstance::RetiredController);
+                        .record_precondition(now, Precondition::RetiredController);
                 }
                 if matches!(clause.fact, Fact::Partitions(..)) && self.has_cleared_elr() {
                     self.observer
-                        .record_circumstance(now, Circumstance::ClearedElr);
+                        .record_precondition(now, Precondition::ClearedElr);
                 }
             }
             self.observer.report_liveness_violation(now, id, breach);
@@ -180,20 +180,20 @@ impl Run {
     }
 
     /// The preconditions of known bugs that currently hold for the controller processes.
-    fn circumstances_of_processes(&self) -> Vec<Circumstance> {
+    fn preconditions_of_processes(&self) -> Vec<Precondition> {
         let processes = self.processes();
-        let circumstances = processes
+        let preconditions = processes
             .filter(|node| node.has_controller())
             .filter_map(|node| {
                 let id = node.id();
                 if node.leader()? == id && node.voters().voter_keys().all(|voter| voter.id != id) {
-                    return Some(Circumstance::RemovedLeader);
+                    return Some(Precondition::RemovedLeader);
                 }
                 let is_unregistered = node.registration_state() == node::RegistrationState::Pending;
                 (is_unregistered && !node.rules().release.retries_registration())
-                    .then_some(Circumstance::UnregisteredController)
+                    .then_some(Precondition::UnregisteredController)
             });
-        circumstances.collect()
+        preconditions.collect()
     }
 
     fn has_cleared_elr(&self) -> bool {

@@ -2,8 +2,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use determinism::{Digest, Fingerprint, Time};
-use invariants::known_failures::Circumstance;
-use invariants::{CustomInvariant, Remarks};
+use invariants::known_failures::Precondition;
+use invariants::{CheckSummary, CustomInvariant};
 use records::NodeId;
 use releases::{Release, Rules};
 use scenario::action::{Action, Declaration};
@@ -338,14 +338,14 @@ impl Run {
     }
 
     /// What the invariant checks recorded besides violations, such as process exits and skipped checks.
-    pub fn remarks(&self) -> Remarks {
-        let mut remarks = self.observer.invariants().remarks();
+    pub fn check_summary(&self) -> CheckSummary {
+        let mut summary = self.observer.invariants().check_summary();
         let has_lost_tail = self.world.has_lost_unsynced_tail();
-        remarks
-            .circumstances
-            .extend(has_lost_tail.then_some(Circumstance::LostUnsyncedTail));
-        remarks.driver_failure = self.driver_failure().map(|error| error.to_string());
-        remarks
+        summary
+            .preconditions_mut()
+            .extend(has_lost_tail.then_some(Precondition::LostUnsyncedTail));
+        summary.driver_failure = self.driver_failure().map(|error| error.to_string());
+        summary
     }
 
     pub fn into_journal(self) -> Vec<JournalEntry> {

@@ -61,7 +61,7 @@ fn every_invariant_has_a_unique_id_a_description_and_a_source() {
 #[test]
 fn an_invariant_counts_as_checked_only_after_a_comparison() {
     let mut invariants = Invariants::strict();
-    assert_eq!(invariants.remarks().checked, [].into());
+    assert_eq!(invariants.check_summary().checked, [].into());
     let log_start = |start| {
         Observed::LogBegins(crate::observation::LogStartState {
             start,
@@ -69,17 +69,18 @@ fn an_invariant_counts_as_checked_only_after_a_comparison() {
         })
     };
     observe(&mut invariants, 1, log_start(0));
-    assert_eq!(invariants.remarks().checked, [].into());
+    assert_eq!(invariants.check_summary().checked, [].into());
     let debug_output = format!("{invariants:?}");
     observe(&mut invariants, 1, log_start(5));
     invariants.record_liveness_check("LIVE-1");
-    assert_eq!(invariants.remarks().checked, ["LIVE-1", "SNAP-2"].into());
+    let checked = invariants.check_summary().checked;
+    assert_eq!(checked, ["LIVE-1", "SNAP-2"].into());
     assert_eq!(format!("{invariants:?}"), debug_output);
     // A new cluster resets the checkers, but keeps the set of checked ids.
     observe(&mut invariants, 1, Observed::Started);
     observe(&mut invariants, 1, Observed::DiskReplaced);
     assert_eq!(
-        invariants.remarks().checked,
+        invariants.check_summary().checked,
         ["EXIT-1", "LIVE-1", "SNAP-2"].into()
     );
 }

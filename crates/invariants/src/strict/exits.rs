@@ -112,7 +112,7 @@ mod tests {
 
     use super::*;
     use crate::Invariants;
-    use crate::known_failures::Circumstance;
+    use crate::known_failures::Precondition;
 
     fn exit(reason: ExitReason) -> Exit {
         Exit {
@@ -122,7 +122,7 @@ mod tests {
             damage: [].into(),
             has_too_new_level: false,
             had_outage: false,
-            circumstances: [].into(),
+            preconditions: [].into(),
         }
     }
 
@@ -176,10 +176,10 @@ mod tests {
     }
 
     #[test]
-    fn exits_are_deduplicated_by_node_reason_and_circumstances() {
+    fn exits_are_deduplicated_by_node_reason_and_preconditions() {
         let raft_exit = exit(ExitReason::Raft);
         let reformatted = Exit {
-            circumstances: [Circumstance::Reformat].into(),
+            preconditions: [Precondition::Reformat].into(),
             ..raft_exit.clone()
         };
         let justified_exit = Exit {
@@ -210,14 +210,14 @@ mod tests {
             ),
             (1, 6)
         );
-        let circumstances_at = |at| {
+        let preconditions_at = |at| {
             invariants
-                .remarks()
-                .circumstances_at(Time::from_millis(at), Some(ExitReason::Raft))
+                .check_summary()
+                .preconditions_at(Time::from_millis(at), Some(ExitReason::Raft))
         };
         assert_eq!(
-            [circumstances_at(1), circumstances_at(3)],
-            [reformatted.circumstances, [].into()]
+            [preconditions_at(1), preconditions_at(3)],
+            [reformatted.preconditions, [].into()]
         );
     }
 }

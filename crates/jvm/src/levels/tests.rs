@@ -291,7 +291,7 @@ fn image_checks_resume_once_an_active_controller_shows_that_an_unknown_record_ha
         }
         assert_eq!(violates(&invariants, "SNAP-3"), is_checked);
         assert_eq!(
-            invariants.remarks().skipped.contains(&Skip::Replay),
+            invariants.check_summary().skipped.contains(&Skip::Replay),
             !is_checked
         );
     }

@@ -6,7 +6,7 @@ use std::iter::zip;
 use determinism::Time;
 use engine::observer::ResponseCode;
 use invariants::Symptom;
-use invariants::known_failures::{Circumstance, FORMATTED_IN_OUTAGE};
+use invariants::known_failures::{FORMATTED_IN_OUTAGE, Precondition};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::{KnownBug, Mutant, Rules};
 use search::{Evidence, Failure, Rerunnable, bugs_that_exit_first, causes};
@@ -257,12 +257,13 @@ impl Rerunnable for Outcome {
         Some(self.rerun_without(fixed_bugs, seed).evidence())
     }
 
-    fn circumstances(&self) -> BTreeSet<Circumstance> {
-        self.rehearsal.remarks.circumstances.clone()
+    fn circumstances(&self) -> BTreeSet<Precondition> {
+        self.rehearsal.check_summary.preconditions().clone()
     }
 
-    fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
-        self.rehearsal.remarks.circumstances_at(at, failure.exit)
+    fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {
+        let summary = &self.rehearsal.check_summary;
+        summary.preconditions_at(at, failure.exit)
     }
 
     fn additions(&self) -> Vec<&'static str> {

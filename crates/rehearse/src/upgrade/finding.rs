@@ -55,12 +55,12 @@ pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
         if failures.iter().any(|(known, _)| *known == failure) {
             continue;
         }
-        // Keep the first exit for each set of circumstances (preconditions of known failures), because each needs its own explanation.
+        // Keep the first exit for each set of preconditions of known failures, because each needs its own explanation.
         let mut times = BTreeMap::new();
-        for exit in &rehearsal.remarks.process_exits {
+        for exit in &rehearsal.check_summary.process_exits {
             if exit.violation.breach.exit_reason() == Some(reason) {
                 times
-                    .entry(&exit.circumstances)
+                    .entry(&exit.preconditions)
                     .or_insert(exit.violation.at);
             }
         }

@@ -36,11 +36,11 @@ impl JudgedOutcome {
             result.causes = decisive.causes();
         }
         let last_run = result.audited.as_ref().unwrap_or(&result.outcome);
-        let mut remarks = last_run.rehearsal.remarks.clone();
+        let mut summary = last_run.rehearsal.check_summary.clone();
         // An unsupported step can excuse process exits. `is_expected` has judged them already, so they must not count again.
-        remarks.exits.clear();
-        remarks.process_exits.clear();
-        result.judgement = Judgement::of(&violations, remarks, checker.policy());
+        summary.exits.clear();
+        summary.process_exits.clear();
+        result.judgement = Judgement::of(&violations, summary, checker.policy());
         result
             .judgement
             .attribute(Status::Failed, &result.outcome.quirks.with, |failed| {

@@ -115,7 +115,7 @@ pub(super) fn collect(
 /// The checks that are skipped on nodes that run real Kafka jars; `None` without such a node.
 pub(super) fn on_real_nodes(results: &RunResults) -> Option<Unchecked> {
     let mut runs = results.groups().iter().map(|group| &group.example);
-    runs.any(|run| run.remarks.skipped.contains(&Skip::RealNode))
+    runs.any(|run| run.check_summary.skipped.contains(&Skip::RealNode))
         .then(|| Unchecked {
             name: "real-nodes",
             description: format!(

@@ -33,7 +33,7 @@ struct MockRun {
     recurs: bool,
     /// Whether bug `A` first violates another invariant.
     has_earlier_failure: bool,
-    circumstances: BTreeSet<Circumstance>,
+    preconditions: BTreeSet<Precondition>,
     without_injected_bugs: Option<Evidence>,
 }
 
@@ -47,7 +47,7 @@ impl MockRun {
             other_schedule_symptom: None,
             recurs: false,
             has_earlier_failure: false,
-            circumstances: BTreeSet::new(),
+            preconditions: BTreeSet::new(),
             without_injected_bugs: None,
         }
     }
@@ -92,8 +92,8 @@ impl Rerunnable for MockRun {
         Some(evidence)
     }
 
-    fn circumstances(&self) -> BTreeSet<Circumstance> {
-        self.circumstances.clone()
+    fn circumstances(&self) -> BTreeSet<Precondition> {
+        self.preconditions.clone()
     }
 
     fn as_released(&self) -> Option<Evidence> {
@@ -174,7 +174,7 @@ fn a_failure_is_new_unless_all_attribution_criteria_hold() {
 fn a_finding_is_the_cause_only_if_its_preconditions_hold_without_injected_bugs() {
     let mut simulation = MockRun::new(&[], |_| Some(ProcessExits));
     assert!(simulation.causes().is_empty());
-    simulation.circumstances.insert(Circumstance::SmallSegments);
+    simulation.preconditions.insert(Precondition::SmallSegments);
     assert_eq!(simulation.causes(), ["batch-larger-than-a-segment"].into());
     simulation.without_injected_bugs = Some(run(&[], 9));
     assert!(simulation.causes().is_empty());
@@ -205,8 +205,8 @@ impl Rerunnable for ExitingRun {
         Some(run)
     }
 
-    fn circumstances(&self) -> BTreeSet<Circumstance> {
-        [Circumstance::OldFirstLevel].into()
+    fn circumstances(&self) -> BTreeSet<Precondition> {
+        [Precondition::OldFirstLevel].into()
     }
 }
 

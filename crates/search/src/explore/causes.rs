@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use invariants::known_failures::Circumstance;
+use invariants::known_failures::Precondition;
 use releases::{KnownBug, Mutant, Rules};
 
 use super::exploration::Exploration;
@@ -68,7 +68,7 @@ impl SeedRun<'_> {
         if timed_out || self.injected_bugs().next().is_some() || without.iter().any(is_disruptive) {
             return Time::MAX;
         }
-        let last_symptom = self.outcome.remarks.last_symptom.values().max();
+        let last_symptom = self.outcome.check_summary().last_symptom.values().max();
         last_symptom.map_or(Time::MAX, |time| *time + RERUN_MARGIN)
     }
 }
@@ -98,9 +98,9 @@ impl Rerunnable for SeedRun<'_> {
 
     fn loses_unsynced_tail(&self) -> bool {
         self.outcome
-            .remarks
-            .circumstances
-            .contains(&Circumstance::LostUnsyncedTail)
+            .check_summary()
+            .preconditions()
+            .contains(&Precondition::LostUnsyncedTail)
     }
 
     fn mutants(&self) -> Vec<&'static str> {
@@ -124,8 +124,9 @@ impl Rerunnable for SeedRun<'_> {
         Some(result)
     }
 
-    fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
-        self.outcome.remarks.circumstances_at(at, failure.exit)
+    fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {
+        let summary = self.outcome.check_summary();
+        summary.preconditions_at(at, failure.exit)
     }
 
     fn additions(&self) -> Vec<&'static str> {

@@ -140,7 +140,7 @@ impl Exploration {
                 .script
                 .retain(|command| !delta_bugs::is_removal(command));
         } else if !self.removed_delta_bugs().is_empty() {
-            outcome.remarks.skipped.insert(invariants::Skip::DeltaBugs);
+            outcome.skip(invariants::Skip::DeltaBugs);
         }
         outcome
     }

@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use invariants::{Remarks, Violation};
+use invariants::{CheckSummary, Skip, Violation};
 use scenario::Command;
 use scenario::document::Scenario;
 
@@ -30,13 +30,22 @@ pub struct SeedOutcome {
     pub messages: u64,
     pub simulated: Time,
     /// Check results that `hash` does not cover: the skipped checks, and further violations, which are mostly process exits.
-    pub remarks: Remarks,
+    pub remarks: CheckSummary,
     /// The commands after `script`, which wait until the nodes have caught up. The hash does not cover them.
     #[doc(hidden)]
     pub tail: Vec<Command>,
 }
 
 impl SeedOutcome {
+    /// The check results that the run hash does not cover.
+    pub fn check_summary(&self) -> &CheckSummary {
+        &self.remarks
+    }
+
+    pub(super) fn skip(&mut self, skip: Skip) {
+        self.remarks.skipped.insert(skip);
+    }
+
     pub(super) fn of(
         cluster: Cluster,
         seed: u64,
@@ -46,7 +55,7 @@ impl SeedOutcome {
         let (run, world) = (&cluster.run, cluster.run.world());
         let violations = run.observer().invariants().violations().to_vec();
         let (hash, events, messages) = (run.hash(), world.events(), world.messages_sent());
-        let (simulated, remarks) = (world.now(), run.remarks());
+        let (simulated, check_summary) = (world.now(), run.check_summary());
         let reached = coverage::points_of(&cluster);
         let (script, faults) = cluster.into_script();
         SeedOutcome {
@@ -61,7 +70,7 @@ impl SeedOutcome {
             events,
             messages,
             simulated,
-            remarks,
+            remarks: check_summary,
             tail: Vec::new(),
         }
     }
@@ -71,9 +80,9 @@ impl SeedOutcome {
         Scenario::from_commands(&self.drawn, &self.script)
     }
 
-    /// Iterates over [`Self::violations`], followed by the process exits in [`Self::remarks`].
+    /// Iterates over [`Self::violations`], followed by the process exits in [`Self::check_summary`].
     pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
-        self.violations.iter().chain(&self.remarks.exits)
+        self.violations.iter().chain(&self.check_summary().exits)
     }
 
     /// A scenario that reports [`Self::all_violations`]. It can run for longer than [`Self::scenario`].

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use determinism::Time;
 use engine::judge::{Judgement, Policy};
 use engine::run::BugOverrides;
-use invariants::known_failures::Circumstance;
-use invariants::{CustomInvariant, Remarks};
+use invariants::known_failures::Precondition;
+use invariants::{CheckSummary, CustomInvariant};
 use releases::{KnownBug, Rules};
 
 use super::expected::ExpectedState;
@@ -29,7 +29,7 @@ pub(super) struct Execution<'a> {
     /// The end time and the fault of each step that was begun.
     pub(super) executed: Vec<(Time, Option<InjectedFault>)>,
     pub(super) cluster: Cluster,
-    remarks: Remarks,
+    summary: CheckSummary,
 }
 
 impl<'a> Execution<'a> {
@@ -76,14 +76,14 @@ impl<'a> Execution<'a> {
             bugs,
             states,
             executed,
-            remarks: cluster.run.remarks(),
+            summary: cluster.run.check_summary(),
             cluster,
         }
     }
 
     /// Evaluates the run, without attributing its violations to known bugs.
     pub(super) fn judge(&self, policy: Policy) -> Judgement {
-        Judgement::of(self.cluster.violations(), self.remarks.clone(), policy)
+        Judgement::of(self.cluster.violations(), self.summary.clone(), policy)
     }
 
     pub(super) fn events(&self) -> u64 {
@@ -178,8 +178,8 @@ impl Rerunnable for Execution<'_> {
         Some(Execution::run_steps(self.executed.len(), &path, &bugs, &[]).evidence())
     }
 
-    fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
-        self.remarks.circumstances_at(at, failure.exit)
+    fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {
+        self.summary.preconditions_at(at, failure.exit)
     }
 
     fn additions(&self) -> Vec<&'static str> {

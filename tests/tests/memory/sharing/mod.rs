@@ -38,8 +38,8 @@ fn voters_with(history: &History) -> [PlannedNode; 3] {
 /// Formats a rehearsal for comparison. File contents are replaced by their checksums.
 fn describe(mut rehearsal: Rehearsal) -> String {
     // The lists of performed and skipped checks differ, because shared batches are not replayed one by one.
-    rehearsal.remarks.skipped.clear();
-    rehearsal.remarks.checked.clear();
+    rehearsal.check_summary.skipped.clear();
+    rehearsal.check_summary.checked.clear();
     let nodes = rehearsal
         .phases
         .iter_mut()

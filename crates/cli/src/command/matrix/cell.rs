@@ -64,9 +64,9 @@ impl CellOutcome {
         let id = fixture.config.node_id();
         let mut run = rehearse(&Plan::new(vec![node]));
         // Kafka is expected to reject some disks, so a process exit does not count as a violation.
-        run.remarks.exits.clear();
-        run.remarks.process_exits.clear();
-        let judgement = Judgement::of(&run.violations, run.remarks, Policy::default());
+        run.check_summary.exits.clear();
+        run.check_summary.process_exits.clear();
+        let judgement = Judgement::of(&run.violations, run.check_summary, Policy::default());
         let mut phase = run.phases.pop().expect("a rehearsal has a phase");
         let mut node = phase.nodes.remove(&id).expect("the node was started");
         let activation = node.deciding_activation();

@@ -1,22 +1,22 @@
-//! [`Remarks`]: the supplementary results of a run's checks, such as process exits and skipped checks.
+//! [`CheckSummary`]: the supplementary results of a run's checks, such as process exits and skipped checks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use node::ExitReason;
 
-use crate::known_failures::Circumstance;
+use crate::known_failures::Precondition;
 use crate::process_exit::ProcessExit;
 use crate::violation::Violation;
 
 /// The check results that are excluded from the run hash, the digest that identifies a deterministic run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Remarks {
+pub struct CheckSummary {
     /// The violations, mostly process exits, that run hashes and version 1 scenarios ignore for backward compatibility.
     pub exits: Vec<Violation>,
-    /// The preconditions of known Kafka bugs that held at any time. See also [`Self::circumstances_at`].
-    pub circumstances: BTreeSet<Circumstance>,
+    /// The preconditions of known Kafka bugs that held at any time. See also [`Self::preconditions_at`].
+    pub circumstances: BTreeSet<Precondition>,
     pub skipped: BTreeSet<Skip>,
     /// For each violated invariant, the last time at which it was violated in a new way.
     pub last_symptom: BTreeMap<&'static str, Time>,
@@ -29,20 +29,29 @@ pub struct Remarks {
     /// The error of the JVM driver of a real Kafka node, if it failed. All other results of the run are then invalid.
     pub driver_failure: Option<String>,
     /// The periods in which each cluster-wide precondition of a known failure held. An open period ends at `Time::MAX`.
-    periods: BTreeMap<Circumstance, Vec<(Time, Time)>>,
+    periods: BTreeMap<Precondition, Vec<(Time, Time)>>,
 }
 
-impl Remarks {
+impl CheckSummary {
+    /// The preconditions of known Kafka bugs that held at any time.
+    pub fn preconditions(&self) -> &BTreeSet<Precondition> {
+        &self.circumstances
+    }
+
+    pub fn preconditions_mut(&mut self) -> &mut BTreeSet<Precondition> {
+        &mut self.circumstances
+    }
+
     /// Returns the preconditions that held at time `at` for the cluster, and for the process that last exited with reason `exit`. If
     /// several processes exited simultaneously, only their common preconditions are included.
-    pub fn circumstances_at(&self, at: Time, exit: Option<ExitReason>) -> BTreeSet<Circumstance> {
+    pub fn preconditions_at(&self, at: Time, exit: Option<ExitReason>) -> BTreeSet<Precondition> {
         let exits = self.process_exits.iter().rev().filter(|recorded| {
             recorded.violation.at <= at && recorded.violation.breach.exit_reason() == exit
         });
         let last = exits.clone().next().map(|recorded| recorded.violation.at);
-        let mut circumstances = exits
+        let mut preconditions = exits
             .take_while(|recorded| Some(recorded.violation.at) == last)
-            .map(|recorded| recorded.circumstances.clone())
+            .map(|recorded| recorded.preconditions.clone())
             .reduce(|common, next| &common & &next)
             .unwrap_or_default();
         let covers = |(from, to): &(Time, Time)| (*from..=*to).contains(&at);
@@ -50,20 +59,20 @@ impl Remarks {
             .periods
             .iter()
             .filter(|(_, periods)| periods.iter().any(covers));
-        circumstances.extend(current.map(|(circumstance, _)| *circumstance));
-        circumstances
+        preconditions.extend(current.map(|(precondition, _)| *precondition));
+        preconditions
     }
 
-    pub(crate) fn begin_period(&mut self, now: Time, circumstance: Circumstance) {
-        self.circumstances.insert(circumstance);
-        let periods = self.periods.entry(circumstance).or_default();
+    pub(crate) fn begin_period(&mut self, now: Time, precondition: Precondition) {
+        self.preconditions_mut().insert(precondition);
+        let periods = self.periods.entry(precondition).or_default();
         if periods.last().is_none_or(|(_, to)| *to != Time::MAX) {
             periods.push((now, Time::MAX));
         }
     }
 
-    pub(crate) fn end_period(&mut self, now: Time, circumstance: Circumstance) {
-        if let Some([.., (_, to)]) = self.periods.get_mut(&circumstance).map(Vec::as_mut_slice) {
+    pub(crate) fn end_period(&mut self, now: Time, precondition: Precondition) {
+        if let Some([.., (_, to)]) = self.periods.get_mut(&precondition).map(Vec::as_mut_slice) {
             *to = now.min(*to);
         }
     }
@@ -148,16 +157,16 @@ skips! {
 
 #[cfg(test)]
 mod tests {
-    use super::{Circumstance::RemovedLeader, Remarks, Time};
+    use super::{CheckSummary, Precondition::RemovedLeader, Time};
 
     #[test]
-    fn a_circumstance_does_not_hold_between_its_periods() {
-        let mut remarks = Remarks::default();
+    fn a_precondition_does_not_hold_between_its_periods() {
+        let mut summary = CheckSummary::default();
         for now in [1, 3].map(Time::from_secs) {
-            remarks.begin_period(now, RemovedLeader);
-            remarks.end_period(now, RemovedLeader);
+            summary.begin_period(now, RemovedLeader);
+            summary.end_period(now, RemovedLeader);
         }
-        let count_at = |at| remarks.circumstances_at(Time::from_secs(at), None).len();
+        let count_at = |at| summary.preconditions_at(Time::from_secs(at), None).len();
         assert_eq!([1, 2, 3, 4].map(count_at), [1, 0, 1, 0]);
     }
 }
