@@ -93,7 +93,7 @@ impl ProfilePaths {
         }
     }
 
-    /// Runs a seed. The hash, the ending and the transitions come from the unaudited run, even if only the audited run fails.
+    /// Runs a seed. The hash, the classification and the transitions come from the unaudited run, even if only the audited run fails.
     pub(crate) fn result(&self, seed: u64, accepted: &AcceptedBugs) -> SeedResult {
         let judged = self.judge(&self.path(seed), seed, accepted);
         let JudgedOutcome {
@@ -144,7 +144,7 @@ impl ProfilePaths {
                 new_failure: (end == PathOutcome::Unknown)
                     .then(|| PathFailure::of(judged.deciding_outcome())),
                 causes: to_strings(causes.iter().copied()),
-                ending: (unsupported_step.is_none() || has_no_violation)
+                classification: (unsupported_step.is_none() || has_no_violation)
                     .then(|| (unsupported_step, outcome.kind().name().to_owned())),
                 transitions,
                 outcome: judged.deciding_outcome().to_string(),

@@ -171,10 +171,10 @@ impl ViolationRecord {
                 }
                 _ => violation.what.clone(),
             },
-            statement: violation.sentence.to_owned(),
+            statement: violation.statement().to_owned(),
             known_bugs,
             exit: failure.exit.map(ExitReason::stored_name),
-            normalized_message: failure.place,
+            normalized_message: failure.label().to_owned(),
             ..Self::default()
         }
     }
@@ -259,7 +259,8 @@ pub struct PathResult {
     pub new_failure: Option<PathFailure>,
     /// The names of the path's unsupported step, if any, and of its [`OutcomeKind`]. `None` outside the `upgrade` profile, and if a path
     /// with an unsupported step had a violation.
-    pub ending: Option<(Option<String>, String)>,
+    #[serde(rename = "ending")]
+    pub classification: Option<(Option<String>, String)>,
     pub transitions: Vec<Transition>,
     /// A description of the whole outcome.
     pub outcome: String,
@@ -299,7 +300,8 @@ pub struct PathFailure {
     pub invariant: Option<String>,
     pub symptom: Option<String>,
     exit: Option<String>,
-    ending: String,
+    #[serde(rename = "ending")]
+    outcome_kind: String,
     /// With real Kafka jars: the signature of the first violation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<String>,
@@ -309,7 +311,7 @@ pub struct PathFailure {
 
 impl PathFailure {
     pub(crate) fn of(outcome: &Outcome) -> Self {
-        Self::new(outcome.violations().first(), outcome.ending)
+        Self::new(outcome.violations().first(), outcome.kind())
     }
 
     pub(crate) fn of_violation(violation: &Violation) -> Self {
@@ -321,23 +323,20 @@ impl PathFailure {
             invariant: Some(record.id.clone()),
             symptom: Some(record.symptom.clone()),
             exit: record.exit.clone(),
-            ending: OutcomeKind::Violated.name().to_owned(),
+            outcome_kind: OutcomeKind::Violated.name().to_owned(),
             signature: Some(record.signature.clone()),
             likely_causes: record.likely_causes.clone(),
         }
     }
 
-    fn new(violation: Option<&Violation>, ending: OutcomeKind) -> Self {
-        let first = violation.map(Failure::of);
+    fn new(violation: Option<&Violation>, kind: OutcomeKind) -> Self {
+        let breach = violation.map(|violation| &violation.breach);
+        let exit = breach.and_then(invariants::Breach::exit_reason);
         PathFailure {
-            invariant: first.as_ref().map(|failure| failure.id.to_owned()),
-            symptom: first
-                .as_ref()
-                .map(|failure| failure.symptom.name().to_owned()),
-            exit: first
-                .and_then(|failure| failure.exit)
-                .map(ExitReason::stored_name),
-            ending: ending.name().to_owned(),
+            invariant: violation.map(|violation| violation.id.to_owned()),
+            symptom: breach.map(|breach| breach.symptom().name().to_owned()),
+            exit: exit.map(ExitReason::stored_name),
+            outcome_kind: kind.name().to_owned(),
             signature: None,
             likely_causes: Vec::new(),
         }

@@ -40,10 +40,11 @@ pub struct Summary {
     pub simulated_us: u64,
     /// The longest recovery in µs, and its seed.
     pub slowest: Option<(u64, u64)>,
-    /// The upgrade paths by outcome. `causes`, `endings` and `transitions` count those [`PathResult`](crate::PathResult) fields.
+    /// The upgrade paths by outcome. `causes`, `classifications` and `transitions` count those [`PathResult`](crate::PathResult) fields.
     pub ends: Counts<PathOutcome>,
     pub causes: Counts<String>,
-    pub endings: Counts<(Option<String>, String)>,
+    #[serde(rename = "endings")]
+    pub classifications: Counts<(Option<String>, String)>,
     pub transitions: Counts<Transition>,
     /// The number of upgrade paths with each new failure.
     #[serde(default)]
@@ -191,7 +192,7 @@ impl Summary {
             slowest: result.recovery_us.map(|duration| (duration, seed)),
             ends: Counts::of(seed, path.map(|path| path.end)),
             causes: Counts::of(seed, path.iter().flat_map(|path| path.causes.clone())),
-            endings: Counts::of(seed, path.and_then(|path| path.ending.clone())),
+            classifications: Counts::of(seed, path.and_then(|path| path.classification.clone())),
             transitions: Counts::of(seed, path.iter().flat_map(|path| path.transitions.clone())),
             new_paths: Counts::of(seed, path.and_then(|path| path.new_failure.clone())),
             path_events: Counts::of(seed, path.iter().flat_map(|path| path.events.clone())),
@@ -248,7 +249,7 @@ impl Summary {
             .max_by_key(|(duration, seed)| (*duration, Reverse(*seed)));
         self.ends.merge(other.ends);
         self.causes.merge(other.causes);
-        self.endings.merge(other.endings);
+        self.classifications.merge(other.classifications);
         self.transitions.merge(other.transitions);
         self.new_paths.merge(other.new_paths);
         self.path_events.merge(other.path_events);

@@ -92,7 +92,7 @@ impl Upgrades {
                     .filter(|_| end == PathOutcome::Unknown)
                     .map(|entry| PathFailure::of_violation(&entry.violation)),
                 causes,
-                ending: None,
+                classification: None,
                 transitions: Vec::new(),
                 outcome: format!("{verdict}\n"),
                 events: self.events(&verdict),

@@ -119,8 +119,7 @@ impl OverrideArgs {
         }
         Ok(Options {
             release,
-            quirks: args.overrides()?,
-            ..Options::default()
+            ..Options::default().with_bug_overrides(args.overrides()?)
         })
     }
 }

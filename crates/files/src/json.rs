@@ -172,7 +172,7 @@ fn violation_json(violation: &Violation, known_bugs: Option<&[&str]>) -> Value {
         at_us: violation.at.as_micros(),
         symptom: violation.breach.symptom().name(),
         details: &violation.what,
-        invariant: violation.sentence,
+        invariant: violation.statement(),
         known_bugs,
     })
 }

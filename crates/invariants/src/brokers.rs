@@ -124,10 +124,7 @@ mod tests {
     fn a_broker_must_not_act_on_uncommitted_records() {
         let (image, rules) = (&image::MetadataImage::empty(), &Release::V4_4_0.rules());
         let mut harness = Harness::<BrokerImage>::default();
-        let voters = Voters {
-            count: 1,
-            at_home: &[],
-        };
+        let voters = Voters::new(1, &[]);
         harness.accept(1, Observed::Commits { offset: 5, voters });
         let view = |offset| {
             Observed::BrokerImage(ObservedImage {

@@ -33,7 +33,6 @@ pub struct CheckSummary {
 }
 
 impl CheckSummary {
-    /// The preconditions of known Kafka bugs that held at any time.
     pub fn preconditions(&self) -> &BTreeSet<Precondition> {
         &self.circumstances
     }

@@ -247,10 +247,8 @@ impl Invariants {
     #[doc(hidden)]
     pub fn record_liveness_check(&mut self, id: &str) {
         let mut ids = LIVENESS_PROPERTIES.iter().map(|property| property.id);
-        self.reports
-            .summary
-            .checked
-            .extend(ids.find(|other_id| *other_id == id));
+        let known_id = ids.find(|other_id| *other_id == id);
+        self.reports.summary.checked.extend(known_id);
     }
 
     /// The input that the check `id` needs, such as "a snapshot"; `None` if the check is not built in. A [`StrictProperty`] also needs

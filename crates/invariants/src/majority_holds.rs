@@ -29,9 +29,7 @@ impl Checker for MajorityHolds {
                 .replica(**id)
                 .is_some_and(|log| log.end_offset() >= offset)
         };
-        // `at_home` lists the voters whose disks still have the directory id from the voter set.
-        let intact_voters = voters.at_home;
-        let replica_count = intact_voters.iter().filter(has_offset).count();
+        let replica_count = voters.intact().iter().filter(has_offset).count();
         if replica_count > voters.count / 2 {
             return Ok(());
         }
@@ -99,9 +97,9 @@ mod tests {
         let mut harness = Harness::<MajorityHolds>::default();
         let batch = data(0, 1, &[no_op()]);
         let ids = [NodeId(1), NodeId(2), NodeId(3)];
-        let commits = |offset, at_home| Observed::Commits {
+        let commits = |offset, intact| Observed::Commits {
             offset,
-            voters: Voters { count: 3, at_home },
+            voters: Voters::new(3, intact),
         };
         harness.append(1, &batch);
         harness.reject(1, commits(1, &ids));

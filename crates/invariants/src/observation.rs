@@ -141,6 +141,21 @@ pub enum Observed<'a> {
     Contract(ContractViolation),
 }
 
+impl<'a> Observed<'a> {
+    /// An administrator requested `change`. `number` pairs the request with its response.
+    pub fn change_requested(number: u32, change: &'a AdminChange) -> Self {
+        Self::Asked {
+            number,
+            wish: change,
+        }
+    }
+
+    /// A client received the finalized features from a node.
+    pub fn features_reported(epoch: Option<i64>, levels: &'a BTreeMap<String, i16>) -> Self {
+        Self::ToldFeatures { epoch, levels }
+    }
+}
+
 /// The election state of a replica, and the end of its log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ElectionState {
@@ -249,6 +264,20 @@ pub struct Voters<'a> {
     pub count: usize,
     /// The intact voters: those whose disks still have the directory id from the voter set. In a static quorum, these are all voters.
     pub at_home: &'a [NodeId],
+}
+
+impl<'a> Voters<'a> {
+    /// `count` voters, of which the `intact` ones still have the directory id from the voter set.
+    pub fn new(count: usize, intact: &'a [NodeId]) -> Self {
+        Self {
+            count,
+            at_home: intact,
+        }
+    }
+
+    pub fn intact(self) -> &'a [NodeId] {
+        self.at_home
+    }
 }
 
 /// The start of a log, and its latest snapshot.

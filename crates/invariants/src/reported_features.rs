@@ -116,7 +116,7 @@ mod tests {
         harness.observe(1, Observed::HighWatermark(4))?;
         let levels = level.map(|level| ("metadata.version".to_owned(), level));
         let levels = &BTreeMap::from_iter(levels);
-        harness.observe(1, Observed::ToldFeatures { epoch, levels })
+        harness.observe(1, Observed::features_reported(epoch, levels))
     }
 
     #[test]

@@ -75,9 +75,8 @@ impl Reports {
             self.violations
                 .push(Violation::new(at, node, definition, breach));
         } else if !has_id(&self.summary.exits) {
-            self.summary
-                .exits
-                .push(Violation::new(at, node, definition, breach));
+            let violation = Violation::new(at, node, definition, breach);
+            self.summary.exits.push(violation);
         }
         !is_unhashed
     }

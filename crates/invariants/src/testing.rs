@@ -94,11 +94,7 @@ pub(super) struct Harness<C> {
 impl<C: Checker> Harness<C> {
     /// Observes an admin request for `change` on node 1. `number` pairs it with its response.
     pub(super) fn request(&mut self, number: u32, change: &AdminChange) {
-        let event = Observed::Asked {
-            number,
-            wish: change,
-        };
-        self.accept(1, event);
+        self.accept(1, Observed::change_requested(number, change));
     }
 
     /// Appends a batch to a node's log, and asserts that the checker accepts it.

@@ -26,6 +26,11 @@ pub struct Violation {
 }
 
 impl Violation {
+    /// The rule that was violated, in one sentence.
+    pub fn statement(&self) -> &'static str {
+        self.sentence
+    }
+
     pub(crate) fn new(
         at: Time,
         node: Option<NodeId>,

@@ -110,6 +110,11 @@ pub enum Payload {
 }
 
 impl Payload {
+    /// The request with which a client reads the finalized features.
+    pub fn api_versions_request(number: u32) -> Self {
+        Self::AskForFeatures { number }
+    }
+
     /// The id of this request; `None` for a response.
     pub fn request_id(&self) -> Option<RequestId> {
         match self {

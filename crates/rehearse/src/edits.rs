@@ -46,7 +46,8 @@ impl Plan {
         if lines == node.server().lines {
             return Some(node.config.clone());
         }
-        let server = ServerConfig::parse(&self.quirks.rules(node.release).ok()?, lines).ok()?;
+        let rules = self.bug_overrides().rules(node.release).ok()?;
+        let server = ServerConfig::parse(&rules, lines).ok()?;
         Some(NodeConfig::new(server).with_advertised(AdvertisedRouting::AlsoMapped))
     }
 

@@ -137,6 +137,13 @@ pub struct Rollback {
     pub barred_by: Option<String>,
 }
 
+impl Rollback {
+    /// Why the rollback is impossible, if it is.
+    pub fn obstacle(&self) -> Option<&str> {
+        self.barred_by.as_deref()
+    }
+}
+
 impl Rehearsal {
     pub fn has_losses(&self) -> bool {
         self.phases.iter().any(PhaseOutcome::has_losses)

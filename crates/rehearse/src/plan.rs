@@ -218,6 +218,22 @@ impl PlannedNode {
 }
 
 impl Plan {
+    pub fn faults(&self) -> &BTreeMap<usize, PhaseFault> {
+        &self.troubles
+    }
+
+    pub fn faults_mut(&mut self) -> &mut BTreeMap<usize, PhaseFault> {
+        &mut self.troubles
+    }
+
+    pub fn bug_overrides(&self) -> &BugOverrides {
+        &self.quirks
+    }
+
+    pub fn bug_overrides_mut(&mut self) -> &mut BugOverrides {
+        &mut self.quirks
+    }
+
     pub(crate) fn node_ids(&self) -> impl Iterator<Item = NodeId> {
         self.nodes.iter().map(PlannedNode::id)
     }

@@ -148,7 +148,7 @@ fn run_phase(
         logs: runner.logs(),
         journal_len: runner.run().observer().journal().len(),
     };
-    let fault = runner.plan.troubles.get(&phase);
+    let fault = runner.plan.faults().get(&phase);
     let step = phase.checked_sub(1).map(|step| &runner.plan.steps[step]);
     if let Some((audit, step)) = runner.audit.as_ref().zip(step) {
         audit.before_step(&mut runner.cluster, step);

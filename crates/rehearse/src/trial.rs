@@ -29,6 +29,10 @@ pub struct Trial {
 }
 
 impl Trial {
+    pub fn unhealthy_nodes(&self) -> &BTreeSet<NodeId> {
+        &self.left_out
+    }
+
     /// Summarizes the runs of one plan.
     pub fn of(results: &RunResults) -> Self {
         let runs = || results.groups().iter().map(|group| &group.example.phases);
@@ -67,7 +71,7 @@ impl Trial {
     pub fn is_healthy(&self) -> bool {
         self.always_has_leader()
             && self.without_version == 0
-            && self.left_out.is_empty()
+            && self.unhealthy_nodes().is_empty()
             && !self.has_losses()
     }
 
@@ -75,7 +79,7 @@ impl Trial {
     pub fn improves_on(&self, before: &Trial) -> bool {
         let has_improved = !before.always_has_leader()
             || before.without_version > 0
-            || self.left_out.len() < before.left_out.len()
+            || self.unhealthy_nodes().len() < before.unhealthy_nodes().len()
             || self.missing.len() < before.missing.len()
             || (before.has_losses() && !self.has_losses());
         self.always_has_leader() && self.without_version == 0 && has_improved

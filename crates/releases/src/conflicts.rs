@@ -104,10 +104,10 @@ impl Rules {
             {
                 let mut choices: Vec<String> =
                     prerequisites.iter().map(ToString::to_string).collect();
-                // `room` is the rule's component.
                 choices.push(format!(
                     "another behaviour of {}.{}",
-                    unmet.room, unmet.name
+                    unmet.component(),
+                    unmet.name
                 ));
                 return Err(RuleError::Conflict {
                     change: *change,

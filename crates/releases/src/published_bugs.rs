@@ -88,7 +88,7 @@ pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
                   maximum. The candidates then start their next elections together and split the votes again.",
         source: "3.9.1, 4.0.0:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         scenario: Some("simulations/museum/KAFKA-18345.scenario"),
-        apply: |rules| rules.raft.election_backoff = ElectionBackoff::SoonTheSame,
+        apply: |rules| rules.raft.election_backoff = ElectionBackoff::WITHOUT_JITTER,
     },
     KnownBug {
         id: "KAFKA-18979",

@@ -458,3 +458,14 @@ rules! {
             "3.7:raft/src/main/java/org/apache/kafka/raft/RaftUtil.java";
     }
 }
+
+impl RaftRules {
+    pub fn high_watermark_propagation(&self) -> HighWatermarkPropagation {
+        self.high_watermark_news
+    }
+}
+
+impl ElectionBackoff {
+    /// The preferred alias for [`Self::SoonTheSame`].
+    pub const WITHOUT_JITTER: Self = Self::SoonTheSame;
+}

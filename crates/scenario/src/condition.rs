@@ -202,6 +202,11 @@ impl Fact {
     pub const READY: Self = Self::Working;
     /// The preferred alias for [`Self::Answered`].
     pub const REQUESTS_COMPLETED: Self = Self::Answered;
+
+    /// One of `nodes` is active, and its high watermark is above `offset`.
+    pub fn advanced(nodes: Nodes, offset: i64) -> Self {
+        Self::MovedOn(nodes, offset)
+    }
 }
 
 /// For how many nodes of a group a fact must hold.

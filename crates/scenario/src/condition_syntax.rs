@@ -123,7 +123,7 @@ fn role_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
             ["advanced", "moved-on"],
             (nodes, after("beyond", number("an offset"))),
         )
-        .map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
+        .map(|(nodes, offset)| Fact::advanced(nodes, offset)),
         after("voter", (node_number, opt(after("port", number("a port"))))).map(|(id, port)| {
             match port {
                 Some(port) => Fact::VoterAt(id, port),

@@ -18,6 +18,21 @@ pub struct Failure {
 }
 
 impl Failure {
+    /// A failure that no violation describes, and that therefore has no label.
+    pub fn unlabelled(id: &'static str, symptom: Symptom, exit: Option<ExitReason>) -> Self {
+        Failure {
+            id,
+            symptom,
+            exit,
+            place: String::new(),
+        }
+    }
+
+    /// The violation's message without its numbers, for reports.
+    pub fn label(&self) -> &str {
+        &self.place
+    }
+
     /// The failure that a violation is an instance of.
     pub fn of(violation: &Violation) -> Self {
         // A violation without a node is about liveness. Keep the awaited condition, and drop the cluster state that follows it.

@@ -76,7 +76,7 @@ impl<'a> ScenarioInputs<'a> {
             _ => None,
         });
         let injected: Vec<String> = declared_bugs
-            .chain(&self.options.quirks.with)
+            .chain(&self.options.bug_overrides().with)
             .cloned()
             .collect();
         judgement.attribute(status, &injected, |violations| {

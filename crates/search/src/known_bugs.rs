@@ -141,7 +141,7 @@ impl Rerunnable for RerunnableScenario<'_> {
     fn may_reach(&self, bug: &KnownBug) -> bool {
         let is_removed = |id: &String| Rules::known_bug(id) == Ok(bug.id);
         (!bug.affects.is_empty() || self.injected_bugs().any(|id| id == bug.id))
-            && !self.options.quirks.without.iter().any(is_removed)
+            && !self.options.bug_overrides().without.iter().any(is_removed)
     }
 
     fn loses_unsynced_tail(&self) -> bool {
@@ -232,7 +232,7 @@ impl<'a> RerunnableScenario<'a> {
                     Command::Declaration(Declaration::With(name)) => Some(&name.value),
                     _ => None,
                 });
-        let names = self.options.quirks.with.iter().chain(declared);
+        let names = self.options.bug_overrides().with.iter().chain(declared);
         names.filter_map(|name| Rules::known_bug(name).ok())
     }
 
@@ -240,15 +240,12 @@ impl<'a> RerunnableScenario<'a> {
     fn run_without(&self, without: &[&str], schedule: Option<u64>) -> Option<(Run, bool)> {
         let mut options = Options {
             release: self.options.release,
-            quirks: self.options.quirks.clone(),
             variation: self.options.variation.clone(),
             wire: self.options.wire,
-            ..Options::default()
+            ..Options::default().with_bug_overrides(self.options.bug_overrides().clone())
         };
-        options
-            .quirks
-            .without
-            .extend(without.iter().map(|id| (*id).to_owned()));
+        let fixed = &mut options.bug_overrides_mut().without;
+        fixed.extend(without.iter().map(|id| (*id).to_owned()));
         let rescheduled = schedule.map(|seed| self.scenario.with_schedule(seed));
         let scenario = rescheduled.as_ref().unwrap_or(self.scenario);
         attempt(scenario, &options, &mut file_loader(self.files))

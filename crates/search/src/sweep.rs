@@ -51,6 +51,10 @@ pub struct SweepRun {
 }
 
 impl SweepRun {
+    fn new(ending: SweepOutcome, text: String) -> Self {
+        Self { ending, text }
+    }
+
     pub fn outcome(&self) -> &SweepOutcome {
         &self.ending
     }
@@ -291,9 +295,9 @@ impl<'a> Sweep<'a> {
         let (run, outcome, recovery) = match result {
             Ok((outcome, recovery)) => (classify(&outcome.judgement), Some(outcome), recovery),
             Err(problem) => {
-                let ending = SweepOutcome::Stuck(without_numbers(&problem.message));
+                let stuck = SweepOutcome::Stuck(without_numbers(&problem.message));
                 let text = format!("cannot continue: {}", problem.message);
-                (SweepRun { ending, text }, None, Vec::new())
+                (SweepRun::new(stuck, text), None, Vec::new())
             }
         };
         let added = recovery
@@ -316,22 +320,15 @@ impl<'a> Sweep<'a> {
 
 fn classify(judgement: &Judgement) -> SweepRun {
     if let Some(violation) = judgement.first_failure().map(|entry| &entry.violation) {
-        return SweepRun {
-            ending: SweepOutcome::Violated(Failure::of(violation)),
-            text: violation.to_string(),
-        };
+        let violated = SweepOutcome::Violated(Failure::of(violation));
+        return SweepRun::new(violated, violation.to_string());
     }
     let Some(failure) = judgement.failed_lines().next() else {
-        return SweepRun {
-            ending: SweepOutcome::Held,
-            text: "held".to_owned(),
-        };
+        return SweepRun::new(SweepOutcome::PASSED, "held".to_owned());
     };
     let message = without_time(&failure.message);
-    SweepRun {
-        ending: SweepOutcome::Unmet(without_numbers(message)),
-        text: message.to_owned(),
-    }
+    let unmet = SweepOutcome::Unmet(without_numbers(message));
+    SweepRun::new(unmet, message.to_owned())
 }
 
 impl SweepOutcome {

@@ -149,8 +149,8 @@ impl Serialize for ReportRun<'_> {
         map.serialize_entry("saved", &download)?;
         let run_options = RunOptions {
             release: options.release.map(Release::name),
-            with: &options.quirks.with,
-            without: &options.quirks.without,
+            with: &options.bug_overrides().with,
+            without: &options.bug_overrides().without,
         };
         map.serialize_entry("choices", &run_options)?;
         map.serialize_entry("held", &self.passed)?;
@@ -242,7 +242,7 @@ impl ReportRun<'_> {
 /// Writes the ids of all nodes, of broker-only nodes, and of unobserved nodes: the peers of a node that `kraftsim live` runs.
 fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Result<(), M::Error> {
     let ids = |predicate: fn(&FinalNodeState) -> bool| -> Vec<i32> {
-        let final_states = &outcome.left;
+        let final_states = outcome.final_states();
         let states = final_states.iter().filter(|state| predicate(state));
         states.map(|state| state.node.0).collect()
     };
@@ -279,7 +279,7 @@ fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
             at: violation.at.as_micros(),
             node: violation.node.map(|node| node.0),
             message: violation.message(),
-            rule: violation.sentence,
+            rule: violation.statement(),
             source: violation.source,
             expected: judgement.status(entry) == judge::Status::Expected,
         }

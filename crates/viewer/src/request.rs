@@ -61,15 +61,15 @@ fn run_request(request: &Request) -> Result<String, Problem> {
     let release = release
         .transpose()
         .map_err(|error| Problem::new(0..0, error.to_string()))?;
+    let overrides = BugOverrides {
+        with: request.with.clone(),
+        without: request.without.clone(),
+    };
     let options = Options {
         release,
-        quirks: BugOverrides {
-            with: request.with.clone(),
-            without: request.without.clone(),
-        },
-        ..crate::options()
+        ..crate::options().with_bug_overrides(overrides)
     };
-    let bug_id_check = options.quirks.rules(Release::ALL[0]);
+    let bug_id_check = options.bug_overrides().rules(Release::ALL[0]);
     bug_id_check.map_err(|error| Problem::new(0..0, error.to_string()))?;
     let mut loaded = BTreeMap::new();
     let mut run_text = |text: &str| {

@@ -106,8 +106,9 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     let mut lines = scenario.lines.clone();
     override_lines(&mut lines, options);
     let id = |id: &String| Spanned::unspanned(id.clone());
-    let with = options.quirks.with.iter().map(id).map(Declaration::With);
-    let without = options.quirks.without.iter().map(id);
+    let overrides = options.bug_overrides();
+    let with = overrides.with.iter().map(id).map(Declaration::With);
+    let without = overrides.without.iter().map(id);
     let declarations = with
         .chain(without.map(Declaration::Without))
         .chain(options.wire.map(Declaration::Wire))
@@ -126,7 +127,7 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     }
     lines.splice(end..end, declarations);
     if scenario.has_default(VersionDefault::IgnoredSettingsFail)
-        && (options.release.is_some() || !options.quirks.is_empty())
+        && (options.release.is_some() || !options.bug_overrides().is_empty())
     {
         allow_redundant_bug_lines(&mut lines);
     }
@@ -150,7 +151,8 @@ fn allow_redundant_bug_lines(lines: &mut [ScenarioLine]) {
 }
 
 fn override_lines(lines: &mut Vec<ScenarioLine>, options: &Options) {
-    let overridden_bugs = || options.quirks.with.iter().chain(&options.quirks.without);
+    let overrides = options.bug_overrides();
+    let overridden_bugs = || overrides.with.iter().chain(&overrides.without);
     lines.retain_mut(|line| {
         let ScenarioLine::Statement(statement) = line else {
             return true;

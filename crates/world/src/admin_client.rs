@@ -36,7 +36,7 @@ impl World {
                 request,
             },
             AdminRequest::UpdateFeatures(update) => Payload::UpdateFeatures { number, update },
-            AdminRequest::Features => Payload::AskForFeatures { number },
+            AdminRequest::Features => Payload::api_versions_request(number),
             AdminRequest::Controller(request) => Payload::Controller {
                 number,
                 request: Box::new(request),

@@ -40,6 +40,17 @@ pub struct ScannedDirectory {
     pub reading: Result<TreeContents, DiskError>,
 }
 
+impl ScannedDirectory {
+    /// The directory `dir` of the configuration, as it was read from `source`.
+    pub fn new(dir: String, source: String, contents: Result<TreeContents, DiskError>) -> Self {
+        Self {
+            dir,
+            place: source,
+            reading: contents,
+        }
+    }
+}
+
 /// Decides whether to read an entry, given the configured path of its directory.
 pub type EntryFilter<'a> = dyn FnMut(&str, &Candidate) -> ReadPolicy + 'a;
 

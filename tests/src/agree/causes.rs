@@ -39,7 +39,8 @@ pub struct Diagnosis {
 #[derive(Clone, Debug, Deserialize)]
 pub struct Finding {
     pub cause: String,
-    pub sentence: String,
+    #[serde(rename = "sentence")]
+    pub description: String,
 }
 
 /// A recovery procedure that was verified on copies of the log directories.

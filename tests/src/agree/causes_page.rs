@@ -79,7 +79,7 @@ fn write_section(page: &mut String, title: &str, group: &[&DiagnosedOutage]) {
     let mut rows: Vec<(Vec<String>, String)> = Vec::new();
     for outage in group {
         let finding = outage.diagnosis.findings.first();
-        let explanation = finding.map_or("", |finding| finding.sentence.as_str());
+        let explanation = finding.map_or("", |finding| finding.description.as_str());
         let procedure = outage.diagnosis.procedures.first();
         let procedure = procedure.map_or_else(String::new, |procedure| match &procedure.only_if {
             Some(condition) => format!("only if {condition}: {}", procedure.description),

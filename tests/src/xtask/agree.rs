@@ -120,7 +120,7 @@ fn report_causes(args: &Args, outages: &[DiagnosedOutage]) -> io::Result<()> {
             outage.case_id, outage.stage, outage.outcome
         )?;
         for finding in &outage.diagnosis.findings {
-            writeln!(out, "  why: {} ({})", finding.sentence, finding.cause)?;
+            writeln!(out, "  why: {} ({})", finding.description, finding.cause)?;
         }
         for procedure in procedures {
             writeln!(out, "  helps: {}", procedure.description)?;

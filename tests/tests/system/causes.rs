@@ -88,7 +88,7 @@ fn procedures_that_recovered_real_kafka_are_offered_and_work() {
                 && after_recovery
                     .findings
                     .iter()
-                    .all(|finding| finding.sentence.contains("100.snapshot shows")),
+                    .all(|finding| finding.description.contains("100.snapshot shows")),
             "{}: {:?}",
             case.id(),
             after_recovery.findings

@@ -261,7 +261,6 @@ fn each_known_bug_changes_one_rule_and_its_scenario_exists() {
                 bug.id
             );
         }
-        // A rule's full name is `<component>.<name>`. The component is in the field `room`.
         let all_rules = Release::V4_4_0.rules().rows();
         let is_rule = all_rules.iter().any(|row| bug.field == row.full_name());
         assert!(

@@ -257,7 +257,8 @@ fn write_scenario(
     options: &Options,
     inputs: &search::InputFiles,
 ) -> Result<(), Diagnosis> {
-    let has_changed_rules = !outcomes::changed_rules(options.release, &options.quirks).is_empty();
+    let has_changed_rules =
+        !outcomes::changed_rules(options.release, options.bug_overrides()).is_empty();
     let text = match scenario::parse(text) {
         Ok(parsed) if has_changed_rules => {
             let changed = viewer::with_options(&parsed, options);

@@ -260,16 +260,13 @@ fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
     )?;
     let mut component = "";
     for row in rules.rows() {
-        if row.room != component {
-            component = row.room;
+        if row.component() != component {
+            component = row.component();
             writeln!(console.out, "\n{}", console.paint(Tone::Strong, component))?;
         }
         writeln!(console.out, "  {}", row.question)?;
-        writeln!(
-            console.out,
-            "    {} ({}={})",
-            row.behaviour.sentence, row.name, row.behaviour.name
-        )?;
+        let (description, behaviour) = (row.behaviour.description(), row.behaviour.name);
+        writeln!(console.out, "    {description} ({}={behaviour})", row.name)?;
     }
     let bugs: Vec<&KnownBug> = rules.active_bugs().collect();
     if !bugs.is_empty() {
@@ -288,7 +285,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
     for behaviour in row.behaviours {
         let release_names = join_releases(&releases_with(row, behaviour));
         writeln!(console.out, "  {} ({release_names})", behaviour.name)?;
-        writeln!(console.out, "    {}", behaviour.sentence)?;
+        writeln!(console.out, "    {}", behaviour.description())?;
     }
     for bug in KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name()) {
         let releases = affected_releases(bug);

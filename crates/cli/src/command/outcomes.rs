@@ -141,8 +141,8 @@ pub(crate) fn flags(options: &Options) -> String {
         let state = if wire == world::Wire::On { "on" } else { "off" };
         format!("--wire {state}")
     });
-    let overrides =
-        crate::release_args::override_flags(&options.quirks.with, &options.quirks.without);
+    let bugs = options.bug_overrides();
+    let overrides = crate::release_args::override_flags(&bugs.with, &bugs.without);
     release
         .into_iter()
         .chain(overrides)
@@ -198,7 +198,7 @@ pub(crate) fn changed_rules(
 pub(crate) fn scenario_rule_changes(text: &str, options: &Options) -> Vec<RuleChange> {
     [
         scenario::rule_file::rule_changes(text),
-        changed_rules(options.release, &options.quirks),
+        changed_rules(options.release, options.bug_overrides()),
     ]
     .concat()
 }
@@ -222,7 +222,7 @@ pub(crate) fn unused_rules(
 
 pub(crate) fn revert_rule(options: &Options, id: &str) -> Options {
     let mut options = options.clone();
-    options.quirks.without.push(id.to_owned());
+    options.bug_overrides_mut().without.push(id.to_owned());
     options
 }
 

@@ -74,7 +74,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         .map(|rules| rules.release);
     let unused_rules = runs.unused_rules(
         &cluster.inputs,
-        outcomes::changed_rules(releases, &cluster.inputs.plans()[0].quirks),
+        outcomes::changed_rules(releases, cluster.inputs.plans()[0].bug_overrides()),
     );
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
     let plans = cluster.inputs.plans();

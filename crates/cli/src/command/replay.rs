@@ -118,10 +118,10 @@ pub(crate) fn run_with(
         detail,
         ..Options::default()
     };
+    let overrides = args.quirks.overrides()?;
     let changed = Options {
         release: args.kafka,
-        quirks: args.quirks.overrides()?,
-        ..original.clone()
+        ..original.clone().with_bug_overrides(overrides)
     };
     scenarios::find_one(&args.scenario)?;
     if args.recorded.is_none() && changed == original {

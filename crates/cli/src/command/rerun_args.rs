@@ -23,7 +23,7 @@ pub(crate) struct RerunArgs {
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
     kafka: Option<Release>,
     #[command(flatten)]
-    quirks: OverrideArgs,
+    overrides: OverrideArgs,
     /// Turn the wire encoding of messages on or off
     #[arg(long, value_name = "on|off", value_parser = parse_wire)]
     wire: Option<Wire>,
@@ -55,7 +55,7 @@ impl RerunArgs {
         }
         let options = Options {
             wire: self.wire,
-            ..self.quirks.options(self.kafka)?
+            ..self.overrides.options(self.kafka)?
         };
         let is_changed =
             self.schedule.is_some() || self.insert.is_some() || options != Options::default();

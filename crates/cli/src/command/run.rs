@@ -282,13 +282,11 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
         Some(_) => viewer::options(),
         None => Options::default(),
     };
-    let overrides = args.quirks.options(args.kafka)?;
     Ok(Options {
-        release: overrides.release,
-        quirks: overrides.quirks,
         wire: args.wire,
         detail: args.trace.detail().union(defaults.detail),
-        ..defaults
+        states: defaults.states,
+        ..args.quirks.options(args.kafka)?
     })
 }
 
@@ -314,7 +312,7 @@ fn save_html(
         || args.schedule.is_some()
         || args.insert.is_some()
         || options.wire.is_some()
-        || options.quirks != engine::run::BugOverrides::default();
+        || !options.bug_overrides().is_empty();
     let command_line = is_changed.then(|| console.typed.clone());
     let failures = reports.iter().flat_map(|report| {
         let failed = report

@@ -427,7 +427,7 @@ fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
         "# {}.\n# {}: {}\n{scenario}",
         visible(&violation.to_string()),
         violation.id,
-        violation.sentence
+        violation.statement()
     )
 }
 

@@ -223,8 +223,7 @@ fn reports(
         );
         let options = Options {
             release: sweep.options().release,
-            quirks: sweep.options().quirks.clone(),
-            ..viewer::options()
+            ..viewer::options().with_bug_overrides(sweep.options().bug_overrides().clone())
         };
         let loader = Loader::for_scenario(&source.path);
         let report = run::report_on(with_text(source, &text), jar_releases, &options, loader);

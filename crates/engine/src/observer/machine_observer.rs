@@ -351,11 +351,12 @@ impl MachineObserver<'_> {
                 JournalEvent::Active(activation.epoch, text.clone()),
                 EventData::Activation(Box::new(decision)),
             );
+            let log_rule = node.rules().controller.empty_log_test.behaviour();
             self.results.activations.push(ActivationRow {
                 node: self.id,
                 release: node.rules().release,
                 epoch: activation.epoch,
-                log_rule: node.rules().controller.empty_log_test.behaviour().sentence,
+                log_rule: log_rule.description(),
                 source,
                 bootstrap_records: activation.bootstrap_records,
                 text,

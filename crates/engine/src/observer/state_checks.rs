@@ -245,10 +245,7 @@ impl MachineObserver<'_> {
             .collect();
         self.check(Observed::Commits {
             offset,
-            voters: Voters {
-                count: voters.len(),
-                at_home: &intact_voters,
-            },
+            voters: Voters::new(voters.len(), &intact_voters),
         });
         if self.results.is_strict
             && self.machine.rules().raft.commit_epoch == CommitEpoch::OwnEpochFirst

@@ -97,7 +97,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Checks that the finalized features that the node advertises to clients (`Observed::ToldFeatures`) match its loader's image.
+    /// Checks that the finalized features that the node advertises to clients match its loader's image.
     fn check_advertised_features(&mut self, node: NodeView<'_>) {
         // For a node on Kafka's jars, only the features in its responses are checked.
         let Some(node) = node.model() else { return };
@@ -124,7 +124,7 @@ impl MachineObserver<'_> {
             .eq(expected)
         {
             let epoch = Some(loader.provenance().last_contained_offset);
-            self.check(Observed::ToldFeatures { epoch, levels });
+            self.check(Observed::features_reported(epoch, levels));
         }
     }
 }

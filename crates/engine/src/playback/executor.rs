@@ -24,7 +24,7 @@ use crate::run::{BugOverrides, ClusterSpec, Echo, Files, Run};
 /// Loads the files for `load`: a directory or a tar archive. The error is a description for the user.
 pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;
 
-/// Options that change a run. If `release`, `quirks` or `variation` is set, the output is not compared with the transcript.
+/// Options that change a run. If the release, a bug or a rule is overridden, the output is not compared with the transcript.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Options {
     /// A release for every process, which overrides the scenario.
@@ -49,6 +49,21 @@ pub enum States {
 }
 
 impl Options {
+    pub fn bug_overrides(&self) -> &BugOverrides {
+        &self.quirks
+    }
+
+    pub fn bug_overrides_mut(&mut self) -> &mut BugOverrides {
+        &mut self.quirks
+    }
+
+    /// Replaces the known bugs that are injected or fixed.
+    #[must_use]
+    pub fn with_bug_overrides(mut self, overrides: BugOverrides) -> Self {
+        self.quirks = overrides;
+        self
+    }
+
     pub(super) fn has_no_overrides(&self) -> bool {
         self.release.is_none() && self.quirks.is_empty() && self.variation.varied.is_empty()
     }
@@ -287,7 +302,7 @@ fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
     if let Some(release) = options.release {
         spec.force_release(release);
     }
-    spec.override_bugs(&options.quirks);
+    spec.override_bugs(options.bug_overrides());
     spec.variation = options.variation.clone();
     spec
 }

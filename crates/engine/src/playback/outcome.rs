@@ -89,6 +89,10 @@ impl Verdict {
 }
 
 impl ScenarioOutcome {
+    pub fn final_states(&self) -> &[FinalNodeState] {
+        &self.left
+    }
+
     /// The violations that the scenario does not expect.
     pub fn unexpected_violations(&self) -> impl Iterator<Item = &Violation> {
         self.judgement.failures().map(|entry| &entry.violation)
@@ -109,7 +113,7 @@ impl ScenarioOutcome {
     pub fn verdict(&self) -> Verdict {
         let passed = self.expectations_hold() && self.mismatches.is_empty();
         if passed {
-            Verdict::Held
+            Verdict::PASSED
         } else {
             Verdict::Failed
         }

@@ -152,7 +152,7 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
 }
 
 /// Warns if a passing assertion checks less than it appears to. `forbidden` is the polarity of the clauses whose fact must be false:
-/// `Holds` for `never`, and `HoldsNot` for `expect` and for waits.
+/// positive for `never`, and negative for `expect` and for waits.
 pub(super) fn weak_assertion(
     run: &Run,
     condition: &Condition,

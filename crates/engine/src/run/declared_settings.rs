@@ -149,7 +149,7 @@ fn differs_for_process(before: &Rules, after: &Rules) -> bool {
     before.mutants != after.mutants || before.rows() != after.rows()
 }
 
-/// Whether a rule that the storage tool uses differs. `room` is the component that implements a rule.
+/// Whether a rule that the storage tool uses differs.
 fn differs_for_storage_tool(before: &Rules, after: &Rules) -> bool {
     let mut rows = before.rows().into_iter().zip(after.rows());
     before.mutants != after.mutants

@@ -76,11 +76,8 @@ impl Run {
             )
         });
         for (change, known_outcome) in possible.chain(single) {
-            let change_requested = Observed::Asked {
-                number,
-                wish: change,
-            };
-            self.observer.check(now, node, change_requested);
+            self.observer
+                .check(now, node, Observed::change_requested(number, change));
             if let Some(answer) = known_outcome {
                 self.observer
                     .check(now, node, Observed::Answered { number, answer });
@@ -178,7 +175,7 @@ impl Run {
         if let AdminResponse::Told(features) = admin_response {
             let (epoch, levels) = (features.epoch, &features.levels);
             self.observer
-                .check(now, node, Observed::ToldFeatures { epoch, levels });
+                .check(now, node, Observed::features_reported(epoch, levels));
             return;
         }
         let mut answer = classify_response(admin_response);

@@ -341,9 +341,8 @@ impl Run {
     pub fn check_summary(&self) -> CheckSummary {
         let mut summary = self.observer.invariants().check_summary();
         let has_lost_tail = self.world.has_lost_unsynced_tail();
-        summary
-            .preconditions_mut()
-            .extend(has_lost_tail.then_some(Precondition::LostUnsyncedTail));
+        let lost_tail = has_lost_tail.then_some(Precondition::LostUnsyncedTail);
+        summary.preconditions_mut().extend(lost_tail);
         summary.driver_failure = self.driver_failure().map(|error| error.to_string());
         summary
     }

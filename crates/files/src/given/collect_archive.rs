@@ -225,11 +225,8 @@ impl CollectArchive {
             .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir));
         let tree = entry
             .map(|(directory, content)| content.read(directory, &mut |entry| select(dir, entry)));
-        ScannedDirectory {
-            dir: dir.to_owned(),
-            place: dir.to_owned(),
-            reading: tree.ok_or_else(|| missing_directory(dir)),
-        }
+        let contents = tree.ok_or_else(|| missing_directory(dir));
+        ScannedDirectory::new(dir.to_owned(), dir.to_owned(), contents)
     }
 }
 

@@ -179,11 +179,7 @@ impl Directories {
                 ),
                 _ => (dir, Err(missing_directory(dir))),
             };
-            ScannedDirectory {
-                dir: dir.clone(),
-                place: host_path.clone(),
-                reading: tree,
-            }
+            ScannedDirectory::new(dir.clone(), host_path.clone(), tree)
         });
         results.collect()
     }

@@ -258,14 +258,11 @@ impl HostCopy {
                 .trim_end_matches('/')
                 .to_owned();
             let missing = missing_directory(&location);
-            ScannedDirectory {
-                dir: directory.dir.clone(),
-                place: location,
-                reading: match directory.dir_kind {
-                    DirKind::Missing => Err(missing),
-                    DirKind::Directory | DirKind::LogDirectory => tree,
-                },
-            }
+            let contents = match directory.dir_kind {
+                DirKind::Missing => Err(missing),
+                DirKind::Directory | DirKind::LogDirectory => tree,
+            };
+            ScannedDirectory::new(directory.dir.clone(), location, contents)
         });
         results.collect()
     }

@@ -51,8 +51,8 @@ fn the_invariants_are_reset_only_when_all_disks_are_replaced() {
 #[test]
 fn every_invariant_has_a_unique_id_a_description_and_a_source() {
     let catalogue = Invariants::catalogue();
-    assert!(catalogue.iter().all(|(id, sentence, source)| {
-        id.contains('-') && sentence.ends_with('.') && !source.is_empty()
+    assert!(catalogue.iter().all(|(id, statement, source)| {
+        id.contains('-') && statement.ends_with('.') && !source.is_empty()
     }));
     let ids: std::collections::BTreeSet<_> = catalogue.iter().map(|(id, ..)| id).collect();
     assert_eq!(ids.len(), catalogue.len());

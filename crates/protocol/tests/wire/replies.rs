@@ -367,7 +367,7 @@ pub(crate) fn decode_api_versions_reply(
     let mut bytes = 99_i32.to_be_bytes().to_vec();
     body.write_fields(Layout::for_version(version, 3), &mut bytes)
         .unwrap();
-    let request = Payload::AskForFeatures { number: 2 }; // An ApiVersions request.
+    let request = Payload::api_versions_request(2);
     decode_reply(&request, ApiKey::ApiVersions.into(), version, &bytes.into())
 }
 

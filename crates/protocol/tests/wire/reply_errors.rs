@@ -304,7 +304,7 @@ fn the_response_of_another_api_is_rejected() {
             correlation_id: 1,
             request: Request::DescribeQuorum,
         },
-        Payload::AskForFeatures { number: 1 }, // An ApiVersions request.
+        Payload::api_versions_request(1),
     ] {
         assert_fault(
             decode_reply(&request, Api::Raft(ApiKey::Vote), 0, &vote),

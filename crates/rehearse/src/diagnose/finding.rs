@@ -32,6 +32,10 @@ pub struct Finding {
 impl Finding {
     pub(super) const DAMAGED_REPLICA: &str = "damaged-replica";
 
+    pub fn description(&self) -> &str {
+        &self.sentence
+    }
+
     pub(crate) fn new(cause: Cause, description: impl Into<String>) -> Self {
         Finding {
             cause,
@@ -119,7 +123,7 @@ fn shorten_nul_runs(mut text: String) -> String {
 
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.sentence)
+        f.write_str(self.description())
     }
 }
 

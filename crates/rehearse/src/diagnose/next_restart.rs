@@ -49,7 +49,7 @@ fn releases(plans: &[Plan], is_selected: impl Fn(NodeId) -> bool) -> BTreeSet<Re
 
 /// The hazards on one release, where a topic that a step creates counts as existing. `None` if the log cannot be replayed.
 fn hazards(plans: &[Plan], replay: &Replay<'_>, release: Release) -> Option<ReplayHazards> {
-    let mut hazards = replay.hazards(&plans[0].quirks.rules(release).ok()?)?;
+    let mut hazards = replay.hazards(&plans[0].bug_overrides().rules(release).ok()?)?;
     let recreated = hazards.orphaned.extract_if(.., |(topic, _)| {
         steps(plans).any(|step| matches!(step, Step::CreateTopic(name, _) if name == topic))
     });

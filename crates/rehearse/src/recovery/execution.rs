@@ -101,9 +101,8 @@ impl Execution<'_, '_> {
         for (original_id, release) in releases {
             let (id, lines) = (self.plan.renumbered(*original_id), &self.lines[original_id]);
             if self.runner.cluster.machine(id).config().server().lines != *lines {
-                let server =
-                    ServerConfig::parse(&self.plan.quirks.rules(*release).ok()?, lines.clone())
-                        .ok()?;
+                let rules = self.plan.bug_overrides().rules(*release).ok()?;
+                let server = ServerConfig::parse(&rules, lines.clone()).ok()?;
                 self.runner.configure(
                     id,
                     &NodeConfig::new(server).with_advertised(AdvertisedRouting::AlsoMapped),

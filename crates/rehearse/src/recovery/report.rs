@@ -99,8 +99,8 @@ impl Diagnosis<'_> {
     fn report(&self) -> Report<'_> {
         let findings = self.findings.iter().map(|finding| FindingReport {
             cause: finding.cause.name(),
-            sentence: &finding.sentence,
-            description: &finding.sentence,
+            sentence: finding.description(),
+            description: finding.description(),
             evidence: finding.evidence.as_ref().map(ToString::to_string),
         });
         Report {
@@ -157,7 +157,7 @@ fn trial_report(trial: &Trial) -> TrialReport {
             .iter()
             .map(|(id, count)| (id.to_string(), *count))
             .collect(),
-        unhealthy_nodes: raw_ids(&trial.left_out),
+        unhealthy_nodes: raw_ids(trial.unhealthy_nodes()),
         without_metadata_version: trial.without_version,
         missing: trial.missing.iter().map(EntityReport::of).collect(),
         losses: losses.collect(),

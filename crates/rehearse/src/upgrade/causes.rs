@@ -89,12 +89,7 @@ impl Outcome {
                 Some(_) => Symptom::FeatureChangePending,
                 None => Symptom::NoProgress,
             };
-            let failure = Failure {
-                id: UNEXPECTED_OUTCOME,
-                symptom,
-                exit: None,
-                place: String::new(),
-            };
+            let failure = Failure::unlabelled(UNEXPECTED_OUTCOME, symptom, None);
             failures.push((failure, Time::MAX));
         }
         failures
@@ -144,7 +139,7 @@ impl Outcome {
         })?;
         let mut path = self.path.clone();
         path.steps_mut().truncate(reformat_index);
-        let before = run_in(&path, self.topology, self.rehearsal.seed, &self.quirks, &[]);
+        let before = self.rerun_in(&path, self.topology);
         let mut causes = before.find_causes(remaining_depth.checked_sub(1)?)?;
         causes.push(FORMATTED_IN_OUTAGE);
         self.as_released()
@@ -214,17 +209,16 @@ impl Outcome {
 
     /// The same path without the injected bugs; `None` if there are none.
     fn without_injected_bugs(&self) -> Option<Outcome> {
-        let mut overrides = self.quirks.clone();
+        let mut overrides = self.bug_overrides().clone();
         overrides.with.drain(..).next()?;
         let seed = self.rehearsal.seed;
         Some(run_in(&self.path, self.topology, seed, &overrides, &[]))
     }
 
     fn rerun_without(&self, bugs: &[&str], seed: u64) -> Outcome {
-        let mut overrides = self.quirks.clone();
-        overrides
-            .without
-            .extend(bugs.iter().map(|id| (*id).to_owned()));
+        let mut overrides = self.bug_overrides().clone();
+        let fixed = bugs.iter().map(|id| (*id).to_owned());
+        overrides.without.extend(fixed);
         run_in(&self.path, self.topology, seed, &overrides, &[])
     }
 }
@@ -233,9 +227,9 @@ impl Rerunnable for Outcome {
     fn may_reach(&self, bug: &KnownBug) -> bool {
         let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
         let releases = self.path.releases();
-        let is_present =
-            lists_bug(&self.quirks.with) || releases.iter().any(|release| bug.is_in(*release));
-        is_present && !lists_bug(&self.quirks.without)
+        let is_present = lists_bug(&self.bug_overrides().with)
+            || releases.iter().any(|release| bug.is_in(*release));
+        is_present && !lists_bug(&self.bug_overrides().without)
     }
 
     /// Always `false`, because upgrade paths inject no power loss.
@@ -244,12 +238,9 @@ impl Rerunnable for Outcome {
     }
 
     fn mutants(&self) -> Vec<&'static str> {
-        self.quirks
-            .with
-            .iter()
-            .filter_map(|id| Mutant::named(id))
-            .map(Mutant::name)
-            .collect()
+        let added = self.bug_overrides().with.iter();
+        let mutants = added.filter_map(|id| Mutant::named(id));
+        mutants.map(Mutant::name).collect()
     }
 
     fn rerun(&self, fixed_bugs: &[&str], schedule: Option<u64>) -> Option<Evidence> {
@@ -267,16 +258,10 @@ impl Rerunnable for Outcome {
     }
 
     fn additions(&self) -> Vec<&'static str> {
-        let added = self
-            .quirks
-            .with
-            .iter()
-            .filter_map(|id| Rules::known_bug(id).ok());
-        let changes = self
-            .path
-            .releases()
-            .into_iter()
-            .flat_map(releases::Release::changes);
+        let ids = self.bug_overrides().with.iter();
+        let added = ids.filter_map(|id| Rules::known_bug(id).ok());
+        let path_releases = self.path.releases().into_iter();
+        let changes = path_releases.flat_map(releases::Release::changes);
         added.chain(changes.map(|change| change.id())).collect()
     }
 

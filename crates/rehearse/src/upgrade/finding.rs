@@ -46,12 +46,7 @@ pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
         .iter()
         .flat_map(|phase| phase.nodes.values());
     for reason in nodes.filter_map(|node| node.exit) {
-        let failure = Failure {
-            id: "exit",
-            symptom: Symptom::ProcessExits,
-            exit: Some(reason),
-            place: String::new(),
-        };
+        let failure = Failure::unlabelled("exit", Symptom::ProcessExits, Some(reason));
         if failures.iter().any(|(known, _)| *known == failure) {
             continue;
         }

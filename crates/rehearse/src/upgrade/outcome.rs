@@ -247,6 +247,10 @@ pub(super) fn run_in(
 }
 
 impl Outcome {
+    pub fn bug_overrides(&self) -> &BugOverrides {
+        &self.quirks
+    }
+
     /// The state of the cluster at the end of the path.
     pub fn kind(&self) -> OutcomeKind {
         self.ending
@@ -270,7 +274,13 @@ impl Outcome {
             ..self.topology
         };
         (self.unsupported_operation().is_none() && self.is_as_requested())
-            .then(|| run_in(&self.path, topology, self.rehearsal.seed, &self.quirks, &[]))
+            .then(|| self.rerun_in(&self.path, topology))
+    }
+
+    /// Runs `path` with the seed and the bug overrides of this run.
+    pub(super) fn rerun_in(&self, path: &Path, topology: Topology) -> Outcome {
+        let seed = self.rehearsal.seed;
+        run_in(path, topology, seed, self.bug_overrides(), &[])
     }
 
     /// The violated invariants, each at most once.

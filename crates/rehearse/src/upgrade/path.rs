@@ -112,13 +112,13 @@ impl Path {
     pub(super) fn plan(&self, seed: u64, bugs: &BugOverrides) -> Plan {
         let mut plan = Plan::new(Vec::new());
         plan.seed = seed;
-        plan.quirks = bugs.clone();
+        plan.bug_overrides_mut().clone_from(bugs);
         plan.phase_limit = PHASE_LIMIT;
         plan.attempts = MAX_REQUEST_ATTEMPTS;
         let steps = self.steps().iter().map(|entry| entry.step.clone());
         plan.steps = steps.collect();
         let faults = self.faults().map(|(phase, fault)| (phase, fault.clone()));
-        plan.troubles = faults.collect();
+        plan.faults_mut().extend(faults);
         plan
     }
 

@@ -41,11 +41,10 @@ impl JudgedOutcome {
         summary.exits.clear();
         summary.process_exits.clear();
         result.judgement = Judgement::of(&violations, summary, checker.policy());
-        result
-            .judgement
-            .attribute(Status::Failed, &result.outcome.quirks.with, |failed| {
-                vec![result.causes.clone(); failed.len()]
-            });
+        let added = &result.outcome.bug_overrides().with;
+        result.judgement.attribute(Status::Failed, added, |failed| {
+            vec![result.causes.clone(); failed.len()]
+        });
         result
     }
 

@@ -293,7 +293,7 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind>
     let blocked = phase
         .rollbacks()
         .iter()
-        .filter(|rollback| rollback.barred_by.is_some());
+        .filter(|rollback| rollback.obstacle().is_some());
     kinds.extend(blocked.map(|rollback| ProblemKind::NoRollback(rollback.release)));
     kinds
 }

@@ -141,7 +141,8 @@ impl Inputs {
             let runs_on_jars = |node| plan.starts(node).any(|(_, release)| release.runs_on_jars());
             if !plan.nodes.iter().any(runs_on_jars) {
                 let bugs = next_restart.reported_bugs.iter();
-                plan.quirks.without.extend(bugs.map(|id| (*id).to_owned()));
+                let fixed = &mut plan.bug_overrides_mut().without;
+                fixed.extend(bugs.map(|id| (*id).to_owned()));
             }
         }
         let mut inputs = Inputs {

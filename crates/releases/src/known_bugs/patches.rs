@@ -55,7 +55,6 @@ mod tests {
     fn a_patch_changes_its_rule_and_survives_changes_of_known_bugs() {
         for patch in PATCHES {
             let row = |rules: &Rules| {
-                // `room` is the rule's component.
                 let mut rows = rules.rows().into_iter();
                 rows.find(|row| patch.field.split_once('.') == Some((row.component(), row.name)))
                     .unwrap()

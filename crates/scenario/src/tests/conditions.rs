@@ -81,7 +81,7 @@ pub(super) fn condition() -> Gen<Condition> {
     let more_facts = prop_oneof![
         (id(), any::<i32>()).prop_map(|(id, epoch)| Fact::Leads(id, epoch)),
         Just(Fact::READY),
-        (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)), // high watermark > `offset`
+        (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::advanced(nodes, offset)),
         Just(Fact::CONVERGED),
         Just(Fact::Writable),
         Just(Fact::LeaderUnchanged),

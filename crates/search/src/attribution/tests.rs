@@ -4,11 +4,9 @@ use node::ExitReason;
 use super::*;
 
 fn run(symptoms: &[Symptom], events: u64) -> Evidence {
-    let failure = |symptom: &Symptom| Failure {
-        id: "X-1",
-        symptom: *symptom,
-        exit: (*symptom == ProcessExits).then_some(ExitReason::BatchTooLarge),
-        place: String::new(),
+    let failure = |symptom: &Symptom| {
+        let exit = (*symptom == ProcessExits).then_some(ExitReason::BatchTooLarge);
+        Failure::unlabelled("X-1", *symptom, exit)
     };
     Evidence {
         failures: symptoms

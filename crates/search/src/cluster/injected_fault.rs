@@ -251,7 +251,7 @@ impl FaultParams {
         let (id, other) = (self.id, self.other?);
         let (dropped, delayed) = (MessageFault::Dropped, MessageFault::Delayed(self.length));
         let count = 1 + self.magnitude as u32 % 3;
-        let (fate, kind, count) = match kind {
+        let (fault, kind, count) = match kind {
             FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.magnitude as u32 % 8),
             FaultKind::OvertakenRequests => {
                 let kind = rng.pick(&TARGETED_KINDS).copied()?;
@@ -259,8 +259,8 @@ impl FaultParams {
             }
             _ => {
                 let kind = rng.pick(&TARGETED_KINDS).copied()?;
-                let fate = if rng.chance(1, 2) { dropped } else { delayed };
-                (fate, kind, count)
+                let fault = if rng.chance(1, 2) { dropped } else { delayed };
+                (fault, kind, count)
             }
         };
         let direction = if self.coin_flip {
@@ -269,7 +269,7 @@ impl FaultParams {
             link(id, other)
         };
         Some(NetworkAction::Single {
-            fate,
+            fate: fault,
             kind,
             link: Some(direction),
             which: MessageRange::Next {

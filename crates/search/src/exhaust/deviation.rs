@@ -42,14 +42,14 @@ struct SentMessage {
 }
 
 impl SentMessage {
-    fn action(self, fate: MessageFault) -> Action {
+    fn action(self, fault: MessageFault) -> Action {
         let [from, to] = [self.from, self.to].map(selector);
         let which = MessageRange::Next {
             count: 1,
             after: self.earlier_count,
         };
         NetworkAction::Single {
-            fate,
+            fate: fault,
             kind: self.kind,
             link: Some(LinkEnds { from, to }),
             which,

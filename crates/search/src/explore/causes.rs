@@ -97,10 +97,8 @@ impl Rerunnable for SeedRun<'_> {
     }
 
     fn loses_unsynced_tail(&self) -> bool {
-        self.outcome
-            .check_summary()
-            .preconditions()
-            .contains(&Precondition::LostUnsyncedTail)
+        let preconditions = self.outcome.check_summary().preconditions();
+        preconditions.contains(&Precondition::LostUnsyncedTail)
     }
 
     fn mutants(&self) -> Vec<&'static str> {

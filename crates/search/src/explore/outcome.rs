@@ -37,7 +37,6 @@ pub struct SeedOutcome {
 }
 
 impl SeedOutcome {
-    /// The check results that the run hash does not cover.
     pub fn check_summary(&self) -> &CheckSummary {
         &self.remarks
     }

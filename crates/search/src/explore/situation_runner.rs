@@ -129,7 +129,7 @@ fn split(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
 /// Waits until one of these nodes is the active controller and commits a new record.
 fn await_progress(cluster: &mut Cluster, nodes: &[NodeId]) -> Option<Time> {
     let nodes = Nodes::from_ids(nodes.iter().copied());
-    let has_progress = Fact::MovedOn(nodes, cluster.run.high_watermark());
+    let has_progress = Fact::advanced(nodes, cluster.run.high_watermark());
     cluster.eventually(has_progress, CLUSTER_RECOVERS)
 }
 

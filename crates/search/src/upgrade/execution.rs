@@ -194,7 +194,7 @@ impl Rerunnable for Execution<'_> {
             original
                 .failures
                 .iter()
-                .any(|(other, _)| other == failure && other.place == failure.place)
+                .any(|(other, _)| other == failure && other.label() == failure.label())
         });
         Some(released)
     }

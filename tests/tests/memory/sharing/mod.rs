@@ -173,7 +173,7 @@ fn mutants_are_found_after_a_correct_run_on_the_same_files() {
         ("MUTANT-LOADER-SKIPS-A-RECORD", "SNAP-3"),
         ("MUTANT-OLD-REGISTRATION-STAYS", "BOOT-2"),
     ] {
-        plan.quirks.with = vec![mutant.to_owned()]; // Injects the bug.
+        plan.bug_overrides_mut().with = vec![mutant.to_owned()];
         assert!(
             violation_ids(&assert_sharing_is_neutral(mutant, &plan)).contains(&invariant),
             "{mutant}"

@@ -79,7 +79,7 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
 fn causes(diagnosis: &Diagnosis, verbose: bool) -> Vec<SummaryLine> {
     let mut lines = Vec::new();
     for finding in &diagnosis.findings {
-        let reason = format!("why: {}", visible(&finding.sentence));
+        let reason = format!("why: {}", visible(finding.description()));
         lines.push(line(Tone::Strong, reason));
         if verbose && let Some(location) = &finding.evidence {
             let reference = format!("     see {}", visible(&location.to_string()));

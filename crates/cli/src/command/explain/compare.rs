@@ -10,7 +10,7 @@ use terminal::console::Tone;
 
 use crate::output::join;
 
-/// The rules that affect controller activation, in addition to those of the `bootstrap` component (see `RuleRow::room`).
+/// The rules that affect controller activation, in addition to those of the `bootstrap` component.
 const ACTIVATION_RULES: [&str; 8] = [
     "storage.bootstrap_file",
     "listener.zero_checkpoint",
@@ -133,7 +133,7 @@ impl Comparison {
                 let releases = join(group.iter().map(|(name, _)| name), ", ");
                 let (_, behaviour) = group[0];
                 writeln!(console.out, "  {} ({releases})", behaviour.name)?;
-                writeln!(console.out, "    {}", behaviour.sentence)?;
+                writeln!(console.out, "    {}", behaviour.description())?;
             }
         }
         for (label, values) in &self.other_diffs {

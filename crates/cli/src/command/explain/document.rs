@@ -59,7 +59,7 @@ pub(super) fn release(release: Release) -> impl Serialize {
         rule: row.full_name(),
         question: row.question,
         behaviour: row.behaviour.name,
-        sentence: row.behaviour.sentence,
+        sentence: row.behaviour.description(),
         source: row.source,
     });
     ReleaseDocument {
@@ -129,7 +129,7 @@ pub(super) fn rules(rows: &[RuleRow]) -> impl Serialize {
     let rules = rows.iter().map(|row| {
         let behaviours = row.behaviours.iter().map(|behaviour| BehaviourDocument {
             name: behaviour.name,
-            sentence: behaviour.sentence,
+            sentence: behaviour.description(),
             releases: releases_with(row, behaviour),
         });
         RuleDocument {

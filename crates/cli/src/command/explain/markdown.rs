@@ -112,11 +112,8 @@ fn write_rule(page: &mut String, row: &RuleRow, active_behaviours: &[&str]) -> f
             .map(|bug| bug.id)
             .collect();
         let lines_and_bugs = [release_lines, bug_ids].concat().join(", ");
-        writeln!(
-            page,
-            "| {} | {lines_and_bugs} | {} |",
-            behaviour.name, behaviour.sentence
-        )?;
+        let (name, description) = (behaviour.name, behaviour.description());
+        writeln!(page, "| {name} | {lines_and_bugs} | {description} |")?;
     }
     for bug in KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name()) {
         if !bug.affects.is_empty() {

@@ -204,6 +204,16 @@ pub struct ExploreArgs {
 }
 
 impl ExploreArgs {
+    pub(super) fn override_args(&self) -> &OverrideArgs {
+        &self.quirks
+    }
+
+    /// Fixes the bug, even if it was injected.
+    pub(super) fn fix_bug(&mut self, id: &'static str) {
+        self.quirks.mended.push(id);
+        self.quirks.planted.retain(|injected| *injected != id);
+    }
+
     /// The shrinking budget, in simulated events. `is_reduced` lowers the default, but never an explicit `--effort`.
     pub(super) fn shrink_budget(&self, is_reduced: bool) -> u64 {
         const REDUCED_BUDGET: u64 = 200_000;
@@ -264,7 +274,7 @@ impl ExploreArgs {
         let mut args = self.clone();
         if let Some((_, mut to)) = self.upgrade.sources_and_targets() {
             for release in to.0.iter_mut().filter(|release| !release.runs_on_jars()) {
-                *release = self.quirks.apply_rules(*release)?;
+                *release = self.override_args().apply_rules(*release)?;
             }
             (args.profile, args.upgrade.to) = (ProfileKind::UpgradePath, Some(to));
             args.quirks.rules.clear();
@@ -292,7 +302,7 @@ impl ExploreArgs {
                 *release = jars.bind(jars.base().with_jars(number));
                 continue;
             }
-            *release = self.quirks.apply_rules(*release)?;
+            *release = self.override_args().apply_rules(*release)?;
             args.quirks.rules.clear();
         }
         Ok(args)
@@ -384,8 +394,8 @@ impl ExploreArgs {
         parts.extend(self.brokers.then(|| "--brokers".to_owned()));
         parts.extend(self.beyond.then(|| unsupported_flag.to_owned()));
         parts.extend(crate::release_args::override_flags(
-            &self.quirks.added_ids(),
-            self.quirks.fixed_bugs(),
+            &self.override_args().added_ids(),
+            self.override_args().fixed_bugs(),
         ));
         parts.join(" ")
     }

@@ -22,7 +22,7 @@ impl ExploreArgs {
         if let Some(bug) = self
             .accept
             .iter()
-            .find(|cause| self.quirks.injected_bugs().contains(cause))
+            .find(|cause| self.override_args().injected_bugs().contains(cause))
         {
             let message = format!("--with injects {bug}, and an injected bug is never accepted");
             return Err(Diagnosis::new(message).advice("remove it from --with or from --accept"));
@@ -38,7 +38,7 @@ impl ExploreArgs {
             return Vec::new();
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
-        let injected = self.quirks.injected_bugs().iter().copied();
+        let injected = self.override_args().injected_bugs().iter().copied();
         // Elsewhere, the bugs in `DELTA_BUGS` are disabled by default, so `--with` does have an effect.
         let enables_delta_bugs =
             self.runs_upgrade_paths() || self.profile == ProfileKind::Faults(Profile::Limits);
@@ -140,9 +140,9 @@ impl ExploreArgs {
 
     fn bug_overrides(&self, releases: &[Release]) -> Result<BugOverrides, Diagnosis> {
         for release in releases {
-            self.quirks.rules_of(*release)?;
+            self.override_args().rules_of(*release)?;
         }
-        let mut overrides = self.quirks.overrides()?;
+        let mut overrides = self.override_args().overrides()?;
         if self.new_only {
             overrides = overrides.without_known_bugs(releases);
             if self.profile == ProfileKind::Faults(Profile::Limits) {

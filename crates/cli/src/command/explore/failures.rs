@@ -104,7 +104,7 @@ fn shrinker_for<'a>(
         |deadline: Instant| now + deadline.saturating_duration_since(now) / remaining as u32;
     // An injected bug gets the full budget, because users inject a bug to get its shortest reproducer.
     let causes = &failure.violation.known_bugs;
-    let injected_bugs = args.quirks.injected_bugs();
+    let injected_bugs = args.override_args().injected_bugs();
     let is_injected = causes.iter().any(|id| injected_bugs.contains(&id.as_str()));
     let budget = args.shrink_budget(args.has_jars() || !causes.is_empty() && !is_injected);
     // A hang is not shrunk, because every attempt would wait for the JVM watchdog.

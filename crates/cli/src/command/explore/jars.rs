@@ -73,8 +73,8 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         }
         return Ok(());
     }
-    if args.new_only || !args.quirks.added_ids().is_empty() || !args.quirks.fixed_bugs().is_empty()
-    {
+    let overrides = args.override_args();
+    if args.new_only || !overrides.added_ids().is_empty() || !overrides.fixed_bugs().is_empty() {
         let message = "known bugs and rules cannot be switched in jars";
         return Err(Diagnosis::new(message).advice(
             "leave out --new-only, --with, --without and --rule, and compare with --baseline DIR",

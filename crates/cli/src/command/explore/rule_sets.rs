@@ -33,13 +33,12 @@ pub(super) fn report(
         )?;
     }
     let releases = args.kafka_releases();
-    let changes = outcomes::changed_rules(releases.iter().copied(), &args.quirks.overrides()?);
+    let changes =
+        outcomes::changed_rules(releases.iter().copied(), &args.override_args().overrides()?);
     let seed_count = summary.seed_count().min(MAX_COMPARED_SEEDS);
     let ids = outcomes::unused_rules(changes, |id| {
         let mut reverted = args.clone();
-        let (fixed_ids, injected_ids) = (&mut reverted.quirks.mended, &mut reverted.quirks.planted);
-        fixed_ids.push(id);
-        injected_ids.retain(|injected| *injected != id);
+        reverted.fix_bug(id);
         reverted
             .campaign(&releases, &args.selection())
             .ok()

@@ -35,7 +35,7 @@ fn outcome_table(summary: &Summary) -> Table {
                 unsupported.map(|step| step.name().to_owned()),
                 kind.name().to_owned(),
             );
-            (unsupported, kind, summary.endings.times(&key))
+            (unsupported, kind, summary.classifications.times(&key))
         })
     });
     cells.filter(|(_, _, count)| *count > 0).collect()
@@ -327,8 +327,8 @@ pub(super) fn document<'a>(
     Document {
         profile: args.profile.name(),
         allows_unsupported: is_upgrade_profile.then_some(args.beyond),
-        with: args.quirks.injected_bugs(),
-        without: args.quirks.fixed_bugs(),
+        with: args.override_args().injected_bugs(),
+        without: args.override_args().fixed_bugs(),
         seeds: args.seeds,
         ran: summary.seed_count(),
         interrupted: stop_reason == StopReason::Interrupted,

@@ -60,3 +60,9 @@ pub struct LiveArgs {
     #[arg(long, value_name = "LEVEL")]
     pub log_level: Option<LevelFilter>,
 }
+
+impl LiveArgs {
+    pub(super) fn override_args(&self) -> &OverrideArgs {
+        &self.quirks
+    }
+}

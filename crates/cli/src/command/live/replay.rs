@@ -50,7 +50,7 @@ pub(super) fn run(
         .file;
     let (start, mut reader) = Reader::open(BufReader::new(file)).map_err(corruption_error)?;
     let files = start.files().map_err(corruption_error)?;
-    let node = node_start(args, &args.quirks.overrides()?, &start).map_err(read_error)?;
+    let node = node_start(args, &args.override_args().overrides()?, &start).map_err(read_error)?;
     let (id, release) = (node.config.node_id(), node.rules.release);
     let mut run = ExternalRun::start(node, &files);
     let result = replay(&mut run, start.server(), &mut reader, args.report.is_some())

@@ -64,6 +64,12 @@ pub struct CopiesArgs {
     pub jobs: Option<u16>,
 }
 
+impl CopiesArgs {
+    pub(super) fn override_args(&self) -> &OverrideArgs {
+        &self.quirks
+    }
+}
+
 /// Arguments of `kraftsim rehearse`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]

@@ -172,6 +172,6 @@ pub(super) fn release_rules(
         .map(|entry| entry.release);
     releases
         .chain(steps.iter().filter_map(StepArg::release))
-        .map(|release| copies.quirks.rules_of(release))
+        .map(|release| copies.override_args().rules_of(release))
         .collect()
 }

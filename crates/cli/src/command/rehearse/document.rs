@@ -254,7 +254,7 @@ struct RollbackDocument {
 fn rollback(rollback: &Rollback) -> RollbackDocument {
     RollbackDocument {
         release: rollback.release.name(),
-        barred_by: rollback.barred_by.clone(),
+        barred_by: rollback.obstacle().map(str::to_owned),
     }
 }
 

@@ -42,7 +42,7 @@ pub(super) fn plans(
     let mut plan = Plan::new(planned_nodes(args, sources, &nodes)?);
     plan.seed = args.seed;
     plan.clock_ms = args.nodes.clock_ms();
-    plan.quirks = args.quirks.overrides()?;
+    *plan.bug_overrides_mut() = args.override_args().overrides()?;
     let mut builder = StepBuilder {
         initial_plan: &plan,
         releases_before_roll: None,

@@ -57,7 +57,7 @@ impl Runs {
         crate::command::outcomes::unused_rules(changes, |id| {
             runs.clone().any(|mut plan| {
                 let original = fingerprint(&plan);
-                plan.quirks.without.push(id.to_owned());
+                plan.bug_overrides_mut().without.push(id.to_owned());
                 fingerprint(&plan) != original
             })
         })

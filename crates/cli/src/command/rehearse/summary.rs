@@ -73,7 +73,7 @@ pub(in crate::command) fn drop_repeated(lines: &mut Vec<SummaryLine>, above: &[S
 
 impl Summary {
     pub(super) fn new(cluster: &LoadedCluster, verdict: &Verdict, runs: &Runs) -> Self {
-        // `timings` holds the results of all runs, and its `endings` groups them by outcome.
+        // `timings` holds the results of all runs.
         let results = verdict.timings;
         let phases = (0..results.active.len()).map(|index| PhaseSummary::new(verdict, runs, index));
         let mut details = details(verdict);
@@ -335,7 +335,7 @@ fn phase_problems(phase: &PhaseOutcome) -> Vec<SummaryLine> {
         lines.push(line(Tone::Bad, text));
     }
     for finding in deduplicate(&phase.findings) {
-        let text = format!("why: {}", visible(&finding.sentence));
+        let text = format!("why: {}", visible(finding.description()));
         lines.push(line(Tone::Warning, text));
     }
     lines
@@ -346,7 +346,7 @@ fn rollbacks(phase: &PhaseOutcome) -> Vec<SummaryLine> {
     let possible = phase
         .rollbacks()
         .iter()
-        .filter(|rollback| rollback.barred_by.is_none());
+        .filter(|rollback| rollback.obstacle().is_none());
     let possible: Vec<&str> = possible.map(|rollback| rollback.release.name()).collect();
     let mut lines = Vec::new();
     if !possible.is_empty() {
@@ -354,7 +354,7 @@ fn rollbacks(phase: &PhaseOutcome) -> Vec<SummaryLine> {
         lines.push(line(Tone::Faint, text));
     }
     for rollback in phase.rollbacks() {
-        if let Some(reason) = &rollback.barred_by {
+        if let Some(reason) = rollback.obstacle() {
             let text = format!(
                 "cannot roll back to {}: {}",
                 rollback.release,

@@ -109,7 +109,7 @@ fn print_phase(
         }
     }
     for finding in deduplicate(&phase.findings) {
-        writeln!(console.out, "  why: {}", visible(&finding.sentence))?;
+        writeln!(console.out, "  why: {}", visible(finding.description()))?;
     }
     logs::print(console, sources, before, phase)?;
     tool_outputs::print(console, &phase.tools)

@@ -311,7 +311,7 @@ fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Resul
         let violation = &failure.violation;
         let line = format!("{name}: {violation} (after {})", violation.at);
         print_line(console, Tone::Bad, &visible(&line))?;
-        writeln!(console.out, "  {}: {}", violation.id, violation.sentence)?;
+        writeln!(console.out, "  {}: {}", violation.id, violation.statement())?;
         if let Some(causes) = &failure.causes {
             writeln!(console.out, "  {}", describe_causes(causes))?;
             for later in failures.extract_if(.., |later| {

@@ -102,9 +102,8 @@ pub(super) fn rerun(
 ) -> Result<ScenarioOutcome, Problem> {
     let options = Options {
         release: options.release,
-        quirks: options.quirks.clone(),
         wire: options.wire,
-        ..Options::default()
+        ..Options::default().with_bug_overrides(options.bug_overrides().clone())
     };
     let mut load = |path: &str| {
         report

@@ -207,8 +207,8 @@ impl IncidentInput {
 fn lost_data(trial: &Trial) -> BTreeSet<String> {
     let losses = trial.messages.losses.iter();
     let losses = losses.filter(|loss| !loss.held_by.is_empty());
-    // A node that does not start (`left_out`) keeps its partition folders.
-    let is_untouched = |entity: &Entity| matches!(entity, Entity::PartitionFolder { node, .. } if trial.left_out.contains(node));
+    // A node that does not start keeps its partition folders.
+    let is_untouched = |entity: &Entity| matches!(entity, Entity::PartitionFolder { node, .. } if trial.unhealthy_nodes().contains(node));
     let entities = trial
         .missing
         .iter()
