@@ -101,7 +101,7 @@ impl Cluster {
     pub(crate) fn try_wait(&mut self, condition: impl Into<Condition>, timeout: Time) -> bool {
         let (condition, start) = (condition.into(), self.run.now());
         let result = self.run.wait(&condition, timeout, None, &mut self.director);
-        let is_met = matches!(result, Ok(Ok(_)));
+        let is_met = matches!(result, Ok(Ok(())));
         let command = if is_met {
             Timing::RunUntil(condition, timeout, None)
         } else {
