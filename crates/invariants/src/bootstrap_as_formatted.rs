@@ -112,7 +112,7 @@ impl BootstrapAsFormatted {
         offset: i64,
         records: &[VersionedRecord],
     ) -> Result<(), Breach> {
-        let written = self.atomic_count(epoch);
+        let written = self.atomic_record_count(epoch);
         match written.filter(|_| {
             self.open_transaction.is_none() && records.iter().any(sets_metadata_version)
         }) {
@@ -176,7 +176,7 @@ impl BootstrapAsFormatted {
         }
         // Without a transaction, the batch must belong to an activation that wrote its records in one atomic batch.
         let is_atomic = self.open_transaction.is_none() && sets_metadata_version(record);
-        if is_atomic && self.atomic_count(epoch).is_some() {
+        if is_atomic && self.atomic_record_count(epoch).is_some() {
             self.atomic_writes
                 .retain(|(write_epoch, _)| *write_epoch != epoch);
             return self.mark_bootstrapped(offset);
@@ -185,7 +185,7 @@ impl BootstrapAsFormatted {
     }
 
     /// The number of bootstrap records that the activation of `epoch` wrote without a transaction.
-    fn atomic_count(&self, epoch: i32) -> Option<usize> {
+    fn atomic_record_count(&self, epoch: i32) -> Option<usize> {
         let entry = self.atomic_writes.iter().find(|(other, _)| *other == epoch);
         entry.map(|(_, count)| *count)
     }

@@ -322,7 +322,7 @@ impl Invariants {
             let committed = new_batches.iter().map(Observed::Committed);
             let skips = committed
                 .chain([observation.what])
-                .flat_map(crate::unknown_records::skips);
+                .flat_map(crate::unknown_records::checks_to_skip);
             self.reports.summary.skipped.extend(skips);
         }
         if new_batches.iter().any(disables_elr) {

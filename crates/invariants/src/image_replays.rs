@@ -246,7 +246,7 @@ impl ImageReplay {
 
     fn apply_batch(&mut self, batch: &CommittedBatch, dialect: &Dialect) {
         if batch.is_control() {
-            self.record_hash(batch.last_offset());
+            self.store_image_hash(batch.last_offset());
             return;
         }
         for (offset, record) in batch.with_offsets() {
@@ -270,11 +270,11 @@ impl ImageReplay {
                     let _ = self.image.apply(record, dialect, &mut Delta::default());
                 }
             }
-            self.record_hash(offset);
+            self.store_image_hash(offset);
         }
     }
 
-    fn record_hash(&mut self, offset: i64) {
+    fn store_image_hash(&mut self, offset: i64) {
         if self.pre_transaction.is_none() {
             self.hashes
                 .push(offset..offset.saturating_add(1), self.image.hash());

@@ -158,7 +158,7 @@ impl Logs {
                     if let Some(new_range) =
                         batches_within(&range.batches, self.committed_end..offset)
                     {
-                        self.committed.extend(new_range.significant());
+                        self.committed.extend(new_range.batches_to_check());
                         self.committed[first_new..].sort_by_key(|batch| batch.base_offset());
                         self.committed_ranges.push(new_range);
                     }

@@ -27,9 +27,8 @@ struct Summary {
     sums: Vec<u64>,
     without_no_ops: Vec<usize>,
     quorum_changes: Vec<usize>,
-    /// The batches that are checked individually; see [`SharedBatches::significant`].
-    significant: Vec<usize>,
-    /// The records of the `significant` batches.
+    to_check: Vec<usize>,
+    /// The records of the `to_check` batches.
     decoded: Vec<OnceLock<CommittedBatch>>,
 }
 
@@ -78,7 +77,7 @@ impl Summary {
                 }
             }
             if !is_routine || record_shapes.len() > shape_count {
-                summary.significant.push(index);
+                summary.to_check.push(index);
                 summary.decoded.push(OnceLock::new());
             }
             if records.iter().any(affects_later_checks) {
@@ -189,15 +188,15 @@ impl SharedBatches {
     ///
     /// A routine batch has only no-op records and partition changes. It is omitted if an earlier batch had the same epoch, record types
     /// and versions, and no feature or transaction record lies between the two.
-    pub(super) fn significant(&self) -> Vec<CommittedBatch> {
-        let (significant, decoded) = (&self.summary.significant, &self.summary.decoded);
+    pub(super) fn batches_to_check(&self) -> Vec<CommittedBatch> {
+        let (to_check, decoded) = (&self.summary.to_check, &self.summary.decoded);
         let decode = |batch: &Batch| CommittedBatch::new(batch.clone(), None);
         let cached = |at: usize| {
             decoded[at]
-                .get_or_init(|| decode(self.file.batch(significant[at])))
+                .get_or_init(|| decode(self.file.batch(to_check[at])))
                 .clone()
         };
-        let mut batches: Vec<_> = self.positions_in(significant, 0).map(cached).collect();
+        let mut batches: Vec<_> = self.positions_in(to_check, 0).map(cached).collect();
         if batches.first().map(|batch| batch.base_offset()) != Some(self.first().base_offset()) {
             batches.insert(0, decode(self.first()));
         }

@@ -11,7 +11,7 @@ use crate::image_replays::{ImageReplays, ReplayResult};
 use crate::observation::{Observation, Observed};
 
 /// The checks that must be skipped because an event has records of an unknown type or version.
-pub(crate) fn skips(event: Observed<'_>) -> impl Iterator<Item = Skip> {
+pub(crate) fn checks_to_skip(event: Observed<'_>) -> impl Iterator<Item = Skip> {
     let records = match event {
         Observed::Committed(batch) => batch.metadata(),
         Observed::CheckpointContent { records, .. } => records,

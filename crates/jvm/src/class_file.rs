@@ -32,7 +32,7 @@ impl ClassFile {
         let name_index = u16::from_be_bytes(parser.constants.get(this_class)?.1.try_into().ok()?);
         let name =
             String::from_utf8_lossy(parser.constants.get(usize::from(name_index))?.1).into_owned();
-        parser.reference()?; // super_class
+        parser.constant_ref()?; // super_class
         parser.list(Parser::reference)?; // interfaces
         parser.list(Parser::member)?; // fields
         parser.list(Parser::member)?; // methods
@@ -118,7 +118,7 @@ impl<'a> Parser<'a> {
             .try_for_each(|mut index| self.constant(index.get_u16().into(), depth.checked_sub(1)?))
     }
 
-    fn reference(&mut self) -> Option<()> {
+    fn constant_ref(&mut self) -> Option<()> {
         let index = self.read_u16()?;
         self.constant(index, MAX_DEPTH)
     }
@@ -126,8 +126,8 @@ impl<'a> Parser<'a> {
     /// Hashes a field or a method.
     fn member(&mut self) -> Option<()> {
         self.hash_bytes(2)?;
-        self.reference()?;
-        self.reference()?;
+        self.constant_ref()?;
+        self.constant_ref()?;
         self.attributes()
     }
 
@@ -136,9 +136,9 @@ impl<'a> Parser<'a> {
             let (index, content) = (self.read_u16()?, self.length_prefixed()?);
             self.within(content, |parser| match parser.constants.get(index)?.1 {
                 b"Code" => parser.code(),
-                b"ConstantValue" => parser.reference(),
+                b"ConstantValue" => parser.constant_ref(),
                 b"BootstrapMethods" => {
-                    parser.list(|method| method.reference().and(method.list(Self::reference)))
+                    parser.list(|method| method.constant_ref().and(method.list(Self::constant_ref)))
                 }
                 b"RuntimeVisibleAnnotations" => {
                     parser.list(|annotation| annotation.annotation(MAX_DEPTH))
@@ -150,8 +150,8 @@ impl<'a> Parser<'a> {
     }
 
     fn annotation(&mut self, depth: u8) -> Option<()> {
-        self.reference()?;
-        self.list(|pair| pair.reference().and(pair.element(depth)))
+        self.constant_ref()?;
+        self.list(|pair| pair.constant_ref().and(pair.element(depth)))
     }
 
     fn element(&mut self, depth: u8) -> Option<()> {
@@ -159,8 +159,8 @@ impl<'a> Parser<'a> {
         match self.hash_bytes(1)?[0] {
             b'@' => self.annotation(depth),
             b'[' => self.list(|array| array.element(depth)),
-            b'e' => self.reference().and(self.reference()),
-            _ => self.reference(),
+            b'e' => self.constant_ref().and(self.constant_ref()),
+            _ => self.constant_ref(),
         }
     }
 
@@ -174,7 +174,7 @@ impl<'a> Parser<'a> {
             }
             Some(())
         })?;
-        self.list(|handler| handler.hash_bytes(6).and(handler.reference()))
+        self.list(|handler| handler.hash_bytes(6).and(handler.constant_ref()))
     }
 
     fn instruction(&mut self, offset: usize) -> Option<()> {
@@ -190,7 +190,7 @@ impl<'a> Parser<'a> {
                 self.constant(index.into(), MAX_DEPTH)?;
             }
             // These opcodes refer to a constant, a field, a method or a class.
-            19 | 20 | 178..=187 | 189 | 192 | 193 | 197 => self.reference()?,
+            19 | 20 | 178..=187 | 189 | 192 | 193 | 197 => self.constant_ref()?,
             // Consume the switch instruction's alignment padding and its default jump offset.
             TABLE_SWITCH | LOOKUP_SWITCH => _ = self.hash_bytes(7 - offset % 4)?,
             _ => {}

@@ -37,7 +37,7 @@ pub fn releases_to_fetch(class_path: &Path) -> Vec<String> {
     let parts = split_parts(class_path);
     let versions = parts.iter().filter_map(|part| maven::as_version(part));
     versions
-        .filter(|version| maven::would_fetch(version))
+        .filter(|version| maven::needs_download(version))
         .map(str::to_owned)
         .collect()
 }
@@ -50,7 +50,7 @@ fn version_of<'a>(jar: &'a Path, module: &str) -> Option<&'a str> {
 }
 
 /// Reads the jars in a directory, sorted by name, except source, javadoc and test jars.
-fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
+fn read_jars(directory: &Path) -> Result<Vec<Entry>, DriverError> {
     let children = std::fs::read_dir(directory)
         .and_then(|children| children.map(|child| Ok(child?.path())).collect());
     let mut jars: Vec<PathBuf> = children.map_err(|error| read_error(directory, &error))?;
@@ -76,7 +76,7 @@ fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
 }
 
 /// Reads a directory of classes or resources. Rejects a wrong layout, in which Java would silently miss the user's classes.
-fn classes_in(directory: &Path) -> Result<Entry, DriverError> {
+fn read_class_directory(directory: &Path) -> Result<Entry, DriverError> {
     let names = list_files_recursively(directory).map_err(|error| read_error(directory, &error))?;
     let contains = |extension: &str| names.iter().any(|name| has_extension(name, extension));
     if !contains("class")
@@ -116,22 +116,22 @@ fn expand(part: &Path) -> Result<Vec<Entry>, DriverError> {
         _ => std::path::absolute(part).map_err(|error| read_error(part, &error))?,
     };
     if matches!(name_of(&path), "*" | "*.jar") {
-        let jars = Some(jars_in(&path.with_file_name(""))?).filter(|jars| !jars.is_empty());
+        let jars = Some(read_jars(&path.with_file_name(""))?).filter(|jars| !jars.is_empty());
         return jars.ok_or_else(|| DriverError(format!("no jar matches {}", part.display())));
     }
     if path.is_file() {
         return Ok(vec![Entry::jar(&path)?]);
     }
-    let mut entries = jars_in(&path)?;
+    let mut entries = read_jars(&path)?;
     if entries.is_empty() && path.join("libs").is_dir() {
-        entries = jars_in(&path.join("libs"))?;
+        entries = read_jars(&path.join("libs"))?;
     }
     if entries.is_empty()
         || PACKAGES
             .iter()
             .any(|package| has_classes(&path.join(package)))
     {
-        entries.insert(0, classes_in(&path)?);
+        entries.insert(0, read_class_directory(&path)?);
     }
     Ok(entries)
 }
@@ -178,7 +178,7 @@ impl ClassPath {
         let mut entries = Vec::new();
         for part in split_parts(class_path) {
             entries.extend(match maven::as_version(&part) {
-                Some(version) => jars_in(&maven::fetch_release(version)?)?,
+                Some(version) => read_jars(&maven::fetch_release(version)?)?,
                 None => expand(&part).map_err(|error| DriverError(format!("{error}; {ADVICE}")))?,
             });
         }

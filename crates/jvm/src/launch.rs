@@ -169,7 +169,7 @@ impl Launcher {
             let mut debugger_lease = lock(&DEBUGGER_LEASE);
             let lease = debugger_lease.get_or_insert_default();
             if Arc::strong_count(lease) > 1 {
-                arguments = arguments.into_iter().map(options::on_free_port).collect();
+                arguments = arguments.into_iter().map(options::with_free_port).collect();
             }
             leases.push(lease.clone());
         }

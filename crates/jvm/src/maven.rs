@@ -20,7 +20,7 @@ fn folder_name(version: &str) -> String {
 }
 
 /// Whether [`fetch_release`] would run Maven.
-pub(crate) fn would_fetch(version: &str) -> bool {
+pub(crate) fn needs_download(version: &str) -> bool {
     version::base_release(version).is_ok() && cache::find(&folder_name(version)).is_none()
 }
 
@@ -89,6 +89,6 @@ mod tests {
         ] {
             assert_eq!(as_version(Path::new(other)), None, "{other}");
         }
-        assert!(!would_fetch("3.8.1"));
+        assert!(!needs_download("3.8.1"));
     }
 }

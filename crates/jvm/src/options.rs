@@ -96,7 +96,7 @@ impl Options {
 }
 
 /// Rewrites a debugger option to listen on a free port, for use when another JVM holds the configured one. Other options are unchanged.
-pub(crate) fn on_free_port(option: &str) -> &str {
+pub(crate) fn with_free_port(option: &str) -> &str {
     if is_debugger(option) && option.contains("server=y") {
         "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0"
     } else {

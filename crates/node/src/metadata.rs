@@ -92,7 +92,7 @@ impl Metadata {
     }
 
     /// Runs one event of the loader, and passes its publications to the subscribers.
-    pub(crate) fn load(&mut self, now: Time, replica: &mut Replica) -> Result<(), LoadingFault> {
+    pub(crate) fn poll(&mut self, now: Time, replica: &mut Replica) -> Result<(), LoadingFault> {
         self.loader.poll_event(now, replica)?;
         if let (Some(broker), Some(fault)) = (&mut self.broker, self.loader.faults().first()) {
             broker.loader_failed(fault);

@@ -184,7 +184,7 @@ impl Node {
                 })
             }
             (Thread::Controller, _) => self.run_controller(now, observer),
-            (Thread::Loader, Some(metadata)) => match metadata.load(now, &mut self.replica) {
+            (Thread::Loader, Some(metadata)) => match metadata.poll(now, &mut self.replica) {
                 Ok(()) => metadata
                     .deletion
                     .poll(&self.rules, &metadata.loader, self.config.server(), disk)

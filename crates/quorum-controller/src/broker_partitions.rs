@@ -110,7 +110,7 @@ impl BrokerPartitions {
             for (tp, flagged_partition) in entries {
                 index.add(broker, tp, flagged_partition);
             }
-            index.forget(&index.clone());
+            index.prune_history(&index.clone());
         }
         index
     }
@@ -163,8 +163,8 @@ impl BrokerPartitions {
     }
 
     /// Removes data that is needed only for a revert to a state before `earliest`.
-    pub(crate) fn forget(&mut self, earliest: &Self) {
-        self.by_broker.forget(&earliest.by_broker);
+    pub(crate) fn prune_history(&mut self, earliest: &Self) {
+        self.by_broker.prune_history(&earliest.by_broker);
     }
 
     fn add(&mut self, broker: i32, tp: TopicPartition, flagged_partition: i32) {

@@ -375,13 +375,14 @@ impl Revert for ControlState {
     }
 
     fn forget(&mut self, earliest: &Self) {
-        self.isr_index.forget(&earliest.isr_index);
-        self.elr_index.forget(&earliest.elr_index);
-        self.configured_nodes.forget(&earliest.configured_nodes);
-        self.acl_ids.forget(&earliest.acl_ids);
+        self.isr_index.prune_history(&earliest.isr_index);
+        self.elr_index.prune_history(&earliest.elr_index);
+        self.configured_nodes
+            .prune_history(&earliest.configured_nodes);
+        self.acl_ids.prune_history(&earliest.acl_ids);
         self.imbalanced_partitions
-            .forget(&earliest.imbalanced_partitions);
-        self.by_directory.forget(&earliest.by_directory);
+            .prune_history(&earliest.imbalanced_partitions);
+        self.by_directory.prune_history(&earliest.by_directory);
     }
 }
 

@@ -84,8 +84,8 @@ impl Heartbeats {
             }
             SessionTracking::HeartbeatTimes => {
                 let hash: fn(BrokerIdAndEpoch) -> i32 = match rules.session_hash {
-                    KeyHash::ObjectsHash => BrokerIdAndEpoch::objects_hash,
-                    KeyHash::RecordHash => BrokerIdAndEpoch::record_hash,
+                    KeyHash::ObjectsHash => BrokerIdAndEpoch::java_objects_hash,
+                    KeyHash::RecordHash => BrokerIdAndEpoch::java_record_hash,
                 };
                 Sessions::Heartbeats(HeartbeatTimes::new(session_timeout, hash))
             }

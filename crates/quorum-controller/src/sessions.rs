@@ -12,12 +12,12 @@ pub(crate) struct BrokerIdAndEpoch {
 
 impl BrokerIdAndEpoch {
     /// The result of Java's `Objects.hash(id, epoch)`.
-    pub(crate) fn objects_hash(self) -> i32 {
+    pub(crate) fn java_objects_hash(self) -> i32 {
         hash_all([self.id.0, hash_long(self.epoch)])
     }
 
     /// The `hashCode()` of a Java `record` class with the components `id` and `epoch`.
-    pub(crate) fn record_hash(self) -> i32 {
+    pub(crate) fn java_record_hash(self) -> i32 {
         let id = self.id.0.wrapping_mul(31);
         id.wrapping_add(hash_long(self.epoch))
     }
@@ -119,7 +119,7 @@ mod tests {
     #[test]
     fn a_session_expires_only_after_the_timeout() {
         let timeout = Time::from_millis(9);
-        let mut times = HeartbeatTimes::new(timeout, BrokerIdAndEpoch::record_hash);
+        let mut times = HeartbeatTimes::new(timeout, BrokerIdAndEpoch::java_record_hash);
         times.update_contact_time(Time::from_millis(1), broker(11, 5));
         assert!(times.has_valid_session(Time::from_millis(10), broker(11, 5)));
         assert!(!times.has_valid_session(Time::from_millis(10), broker(11, 6)));
@@ -142,8 +142,8 @@ mod tests {
     /// The results of `Objects.hash(11, 5L)` and `new Pair(11, 5L).hashCode()` in Java 17.
     #[test]
     fn hash_codes_match_java() {
-        assert_eq!(broker(11, 5).objects_hash(), 31 * (31 + 11) + 5);
-        assert_eq!(broker(11, 5).record_hash(), 31 * 11 + 5);
-        assert_eq!(broker(0, -1).record_hash(), 0);
+        assert_eq!(broker(11, 5).java_objects_hash(), 31 * (31 + 11) + 5);
+        assert_eq!(broker(11, 5).java_record_hash(), 31 * 11 + 5);
+        assert_eq!(broker(0, -1).java_record_hash(), 0);
     }
 }

@@ -153,7 +153,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     }
 
     /// Removes data that is needed only for a revert to a state before `earliest`.
-    pub(crate) fn forget(&mut self, earliest: &Self) {
+    pub(crate) fn prune_history(&mut self, earliest: &Self) {
         if self.has_removals() {
             let removals = self
                 .removals

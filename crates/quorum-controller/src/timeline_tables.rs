@@ -97,7 +97,7 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
     }
 
     /// Removes data that is needed only for a revert to a state before `earliest`.
-    pub(crate) fn forget(&mut self, earliest: &Self) {
+    pub(crate) fn prune_history(&mut self, earliest: &Self) {
         if !self.removals.is_empty() {
             let removals = self
                 .removals
@@ -117,7 +117,7 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
             if let (Some(live), Some(previous)) = (self.tables.get_mut(&key), previous)
                 && live.insert_seq == previous.insert_seq
             {
-                live.table.forget(&previous.table);
+                live.table.prune_history(&previous.table);
             }
         }
     }
@@ -168,10 +168,10 @@ mod tests {
         tables.get_or_insert('b', empty_table).insert(1, 'y');
         tables.remove(&'a');
         let earliest = tables.clone();
-        tables.forget(&earliest);
+        tables.prune_history(&earliest);
         assert!(tables.removals.is_empty());
         tables.remove(&'b');
-        tables.forget(&earliest);
+        tables.prune_history(&earliest);
         assert_eq!(tables.removals.len(), 1, "the earliest state contains b");
     }
 }

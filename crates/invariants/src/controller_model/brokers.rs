@@ -173,7 +173,7 @@ impl<'a> RequestHandler<'a> {
     }
 
     /// Whether all active brokers have read the records that began a controlled shutdown, the last of which is in `shutdown_offsets`.
-    fn may_stop(&self, shutdown_offsets: &Range<i64>) -> bool {
+    fn can_complete_shutdown(&self, shutdown_offsets: &Range<i64>) -> bool {
         let is_active = |(id, session): &(&i32, &Session)| {
             session.shutdown.is_none()
                 && self
@@ -195,7 +195,7 @@ impl<'a> RequestHandler<'a> {
     }
 
     /// The broker's states before and after a heartbeat.
-    fn transition(&self, request: &BrokerHeartbeat, broker: &Broker) -> (State, State) {
+    fn heartbeat_transition(&self, request: &BrokerHeartbeat, broker: &Broker) -> (State, State) {
         let id = request.broker_id.0;
         let is_leader = self
             .before
@@ -207,7 +207,7 @@ impl<'a> RequestHandler<'a> {
             .get(&id)
             .and_then(|session| session.shutdown.as_ref())
         {
-            let can_stop = !is_leader && self.may_stop(shutdown_offsets);
+            let can_stop = !is_leader && self.can_complete_shutdown(shutdown_offsets);
             let current = State::ControlledShutdown;
             return (current, if can_stop { State::Stopped } else { current });
         }
@@ -237,7 +237,7 @@ impl<'a> RequestHandler<'a> {
         let id = request.broker_id.0;
         let registration = self.registration(id, request.broker_epoch)?;
         let mut broker = registration.clone();
-        let (current, next) = self.transition(request, &broker);
+        let (current, next) = self.heartbeat_transition(request, &broker);
         let removal = ChangeOptions::removing(id);
         match next {
             _ if next == current => {}

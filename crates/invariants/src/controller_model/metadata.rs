@@ -353,7 +353,7 @@ impl Metadata {
         }
     }
 
-    pub(super) fn is_in_service(&self, broker: i32) -> bool {
+    pub(super) fn is_active(&self, broker: i32) -> bool {
         self.brokers
             .get(&broker)
             .is_some_and(|broker| !broker.is_fenced && !broker.in_controlled_shutdown)

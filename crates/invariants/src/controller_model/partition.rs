@@ -179,9 +179,9 @@ impl RequestHandler<'_> {
         options: ChangeOptions,
         has_elr: bool,
     ) -> (i32, bool) {
-        let is_alive = |id: &i32| {
+        let can_lead = |id: &i32| {
             Some(*id) != options.broker_to_remove
-                && (Some(*id) == options.broker_to_add || self.before.is_in_service(*id))
+                && (Some(*id) == options.broker_to_add || self.before.is_active(*id))
                 && old
                     .directories
                     .get(id)
@@ -203,7 +203,7 @@ impl RequestHandler<'_> {
             .chain([&old.leader])
             .chain(&new.replicas)
             .copied();
-        if let Some(leader) = clean_candidates.find(|id| is_clean_candidate(id) && is_alive(id)) {
+        if let Some(leader) = clean_candidates.find(|id| is_clean_candidate(id) && can_lead(id)) {
             return (leader, false);
         }
         let last_known = old
@@ -214,7 +214,7 @@ impl RequestHandler<'_> {
             .chain(new.replicas.iter().filter(|_| options.may_be_unclean))
             .copied();
         unclean_candidates
-            .find(is_alive)
+            .find(can_lead)
             .map_or((NO_LEADER, false), |leader| (leader, true))
     }
 }

@@ -35,7 +35,7 @@ impl<'a> RequestHandler<'a> {
             .ok_or(ErrorCode::UnknownTopicId.into())
     }
 
-    fn store(&mut self, topic: &str, index: i32, partition: Partition) -> Response {
+    fn set_partition(&mut self, topic: &str, index: i32, partition: Partition) -> Response {
         self.after
             .partitions
             .insert((topic.to_owned(), index), partition);
@@ -82,7 +82,7 @@ impl<'a> RequestHandler<'a> {
         };
         let new = self.resolve_change(topic, old, old.clone(), options)?;
         require(new != *old, unavailable_error)?;
-        Ok(self.store(topic, indexes[0], new))
+        Ok(self.set_partition(topic, indexes[0], new))
     }
 
     pub(super) fn reassign(&mut self, request: &Reassign) -> Outcome {
@@ -138,7 +138,7 @@ impl<'a> RequestHandler<'a> {
             new.removing.clear();
         }
         let new = self.resolve_change(topic, old, new, options)?;
-        Ok(self.store(topic, *index, new))
+        Ok(self.set_partition(topic, *index, new))
     }
 
     fn check_isr(&self, sender: i32, old: &Partition, proposal: &IsrChange) -> Outcome<()> {
@@ -164,7 +164,7 @@ impl<'a> RequestHandler<'a> {
             ErrorCode::InvalidRequest,
         )?;
         let is_eligible = |&(id, epoch): &(i32, i64)| {
-            self.before.is_in_service(id) && (epoch == -1 || self.registration(id, epoch).is_ok())
+            self.before.is_active(id) && (epoch == -1 || self.registration(id, epoch).is_ok())
         };
         require(
             proposal.isr.iter().all(is_eligible),
@@ -193,7 +193,7 @@ impl<'a> RequestHandler<'a> {
             recovery_state: new.is_recovering.into(),
             partition_epoch: new.epoch,
         };
-        self.store(name, proposal.partition, new);
+        self.set_partition(name, proposal.partition, new);
         require(state.leader == old.leader, ErrorCode::NewLeaderElected)?;
         Ok(Response::Partition(state))
     }
@@ -235,6 +235,6 @@ impl<'a> RequestHandler<'a> {
             (new.directories, new.epoch) =
                 (proposal.directories, new.epoch.wrapping_add(record_count));
         }
-        Ok(self.store(name, index, new))
+        Ok(self.set_partition(name, index, new))
     }
 }

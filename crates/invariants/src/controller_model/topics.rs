@@ -59,7 +59,7 @@ impl RequestHandler<'_> {
     }
 
     /// The controller's placement of the new partitions `indexes`, validated; a placeholder after a dry run or an error.
-    fn placement(
+    fn validated_placement(
         &self,
         topic: &str,
         indexes: std::ops::Range<i32>,
@@ -92,7 +92,7 @@ impl RequestHandler<'_> {
         )?;
         // A new controller does not know which brokers are shutting down, so it may choose a broker that cannot lead.
         require(
-            !has_racks && unfenced.iter().all(|id| self.before.is_in_service(*id)),
+            !has_racks && unfenced.iter().all(|id| self.before.is_active(*id)),
             NotModelled,
         )?;
         if self.is_dry_run() || self.actual_response.is_err() {
@@ -121,7 +121,7 @@ impl RequestHandler<'_> {
     fn check_assignments(&self, assignments: &[Vec<i32>], factor: usize) -> Outcome<()> {
         assignments.iter().try_for_each(|replicas| {
             self.check_replicas(replicas)?;
-            let can_lead = replicas.iter().any(|id| self.before.is_in_service(*id));
+            let can_lead = replicas.iter().any(|id| self.before.is_active(*id));
             require(
                 replicas.len() == factor && can_lead,
                 ErrorCode::InvalidReplicaAssignment,
@@ -132,7 +132,7 @@ impl RequestHandler<'_> {
     fn add_partitions(&mut self, topic: &str, first: i32, assignments: Assignments) {
         for (index, replicas) in (first..).zip(assignments) {
             let mut isr = replicas.clone();
-            isr.retain(|id| self.before.is_in_service(*id));
+            isr.retain(|id| self.before.is_active(*id));
             let directories = replicas
                 .iter()
                 .map(|id| (*id, self.initial_directory(*id)))
@@ -164,7 +164,7 @@ impl RequestHandler<'_> {
                 factor
             };
             require(factor > 0, NotModelled)?;
-            self.placement(name, 0..count, factor.unsigned_abs() as usize)?
+            self.validated_placement(name, 0..count, factor.unsigned_abs() as usize)?
         } else {
             require(
                 (request.topic.partitions, factor) == (-1, -1),
@@ -242,7 +242,7 @@ impl RequestHandler<'_> {
             Some(requested) => self
                 .check_assignments(requested, factor)
                 .map(|()| requested.clone())?,
-            None => self.placement(&request.topic, indexes.clone(), factor)?,
+            None => self.validated_placement(&request.topic, indexes.clone(), factor)?,
         };
         self.add_partitions(&request.topic, indexes.start, assignments);
         Ok(Response::Done)
