@@ -7,7 +7,7 @@ use std::{fs, io};
 use super::case::{UnpackedCase, files_below, node_folders, relocate_config};
 use super::kraftsim::Kraftsim;
 use super::placeholder::{PlaceholderValues, uuid_bytes};
-use super::{CheckResult, Verdict, differ};
+use super::{CheckResult, Verdict, fail};
 use crate::recorded::golden::FormatInvocation;
 
 /// Formats new log directories with the recorded options, and compares them with those that `kafka-storage format` wrote.
@@ -21,7 +21,7 @@ pub(super) fn check(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()>
         case.work_dir().join("fresh"),
     );
     let placeholders = PlaceholderValues::collect(&case.outcome.placeholders, &recorded_dir);
-    create_node_folders(&recorded_dir, &actual_dir).or_else(|error| differ(error.to_string()))?;
+    create_node_folders(&recorded_dir, &actual_dir).or_else(|error| fail(error.to_string()))?;
     let step_per_format = steps.iter().flat_map(|step| {
         let node_count = step.nodes.as_ref().map_or(case.spec.nodes, Vec::len);
         std::iter::repeat_n(step, node_count)
@@ -78,7 +78,7 @@ fn replay_format(
     if output.exit == Some(expected) {
         return Ok(());
     }
-    differ(format!(
+    fail(format!(
         "format node {node} with {release} {:?}: exit {expected}, got {:?}: {}",
         &args[7..],
         output.exit,
@@ -98,7 +98,7 @@ fn compare_node_files(id: &str, recorded_dir: &Path, actual_dir: &Path) -> Check
     let [expected_names, actual_names]: [Vec<_>; 2] =
         [&expected, &actual].map(|files| files.iter().map(|(name, _)| name).collect());
     if expected_names != actual_names {
-        return differ(format!(
+        return fail(format!(
             "node-{id}: files {expected_names:?}, got {actual_names:?}"
         ));
     }
@@ -110,14 +110,14 @@ fn compare_node_files(id: &str, recorded_dir: &Path, actual_dir: &Path) -> Check
             continue;
         }
         if expected.len() != actual.len() && !name.ends_with(".properties") {
-            return differ(format!(
+            return fail(format!(
                 "node-{id}/{name}: {} bytes, got {}",
                 expected.len(),
                 actual.len()
             ));
         }
         if without_timestamps(name, expected) != without_timestamps(name, actual) {
-            return differ(format!("node-{id}/{name}: content differs"));
+            return fail(format!("node-{id}/{name}: content differs"));
         }
     }
     Ok(())

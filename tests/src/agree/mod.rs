@@ -61,7 +61,7 @@ pub fn compare_case(kraftsim: &Kraftsim, case: &RecordedCase) -> Verdict {
 pub fn compare_and_count_exits(kraftsim: &Kraftsim, case: &RecordedCase) -> (Verdict, ExitCounts) {
     let mut exits = ExitCounts::default();
     let result = match case.unpack() {
-        Err(error) => differ(error.to_string()),
+        Err(error) => fail(error.to_string()),
         Ok(case) if case.outcome.phases.is_empty() => formatting::check(kraftsim, &case),
         Ok(case) => phases::check(kraftsim, &case, 0, &mut exits),
     };
@@ -80,6 +80,6 @@ pub fn compare_last_phase(kraftsim: &Kraftsim, case: &UnpackedCase) -> Verdict {
 /// The result of one check. An error holds the final verdict of the case, so that `?` skips the remaining checks.
 type CheckResult<T> = Result<T, Verdict>;
 
-fn differ<T>(difference: impl Into<String>) -> CheckResult<T> {
+fn fail<T>(difference: impl Into<String>) -> CheckResult<T> {
     Err(Verdict::Differ(difference.into()))
 }

@@ -16,7 +16,7 @@ use super::equivalence::CaseEquivalence;
 use super::exceptions::ExitCounts;
 use super::kraftsim::Kraftsim;
 use super::placeholder::PlaceholderValues;
-use super::{CheckResult, differ};
+use super::{CheckResult, fail};
 use crate::recorded::Batch;
 use crate::recorded::golden::{Phase, PhaseSpec, Segment, Server};
 use crate::recorded::json_diff::first_mismatch;
@@ -40,7 +40,7 @@ pub(super) fn check(
         // Scan the files as they were recorded, before `rehearse` replaces the `@WORK@` placeholder in them.
         let placeholders = PlaceholderValues::collect(&case.outcome.placeholders, &base);
         let actual = rehearse(kraftsim, &base, expected, spec)
-            .or_else(|error| differ(format!("phase {number}: {error}")))?;
+            .or_else(|error| fail(format!("phase {number}: {error}")))?;
         let comparison = Comparison {
             number,
             expected,
@@ -49,7 +49,7 @@ pub(super) fn check(
         comparison.compare()?;
         exits
             .compare_phase(&base, expected, spec)
-            .or_else(|difference| differ(format!("phase {number} {difference}")))?;
+            .or_else(|difference| fail(format!("phase {number} {difference}")))?;
         if number == phases.len() {
             comparison.compare_logs(&case.outcome.log, &placeholders)?;
         }
@@ -175,7 +175,7 @@ impl Comparison<'_> {
             has_multiple_nodes && expected.leader.is_some() && expected.leader != actual.leader;
         for (id, node) in &expected.nodes {
             let Some(simulated) = actual.nodes.get(id) else {
-                return differ(format!("phase {number} node {id}: missing"));
+                return fail(format!("phase {number} node {id}: missing"));
             };
             self.compare_exit(id, node, simulated)?;
             if !leader_differs {
@@ -187,13 +187,13 @@ impl Comparison<'_> {
         }
         let outcome = outcome(expected);
         if actual.outcome != outcome {
-            return differ(format!(
+            return fail(format!(
                 "phase {number}: outcome {outcome}, got {}",
                 actual.outcome
             ));
         }
         if !has_multiple_nodes && expected.leader != actual.leader {
-            return differ(format!(
+            return fail(format!(
                 "phase {number}: leader {:?}, got {:?}",
                 expected.leader, actual.leader
             ));
@@ -204,7 +204,7 @@ impl Comparison<'_> {
     fn compare_exit(&self, id: &str, node: &Server, simulated: &RehearsedNode) -> CheckResult<()> {
         if simulated.exited != node.exited {
             let fatal = node.fatal.as_ref().map(|fatal| &fatal.message);
-            return differ(format!(
+            return fail(format!(
                 "phase {} node {id}: exited {} ({fatal:?}), got {} ({})",
                 self.number, node.exited, simulated.exited, simulated.exit_reason
             ));
@@ -225,14 +225,14 @@ impl Comparison<'_> {
             return Ok(());
         }
         if simulated.bootstrap_source != source {
-            return differ(format!(
+            return fail(format!(
                 "phase {number} node {id}: source {source}, got {}",
                 simulated.bootstrap_source
             ));
         }
         let mut lines = node.activation.iter().rev();
         match lines.find_map(|line| parse_bootstrap_count(line)) {
-            Some(count) if simulated.bootstrap_record_count != count => differ(format!(
+            Some(count) if simulated.bootstrap_record_count != count => fail(format!(
                 "phase {number} node {id}: {count} bootstrap records, got {}",
                 simulated.bootstrap_record_count
             )),
@@ -254,7 +254,7 @@ impl Comparison<'_> {
         if recorded_sources == simulated {
             return Ok(());
         }
-        differ(format!(
+        fail(format!(
             "phase {}: sources {recorded_sources:?}, got {simulated:?}",
             self.number
         ))
@@ -304,7 +304,7 @@ impl Comparison<'_> {
             if let Some(mismatch) =
                 first_mismatch(&CaseEquivalence, &path, &json!(expected), &json!(actual))
             {
-                return differ(mismatch.to_string());
+                return fail(mismatch.to_string());
             }
         }
         Ok(())

@@ -2,7 +2,7 @@
 
 use records::NodeId;
 
-use super::header::{Quorum, ids, quorum_setting, quoted};
+use super::header::{Quorum, join_ids, quorum_setting, quoted};
 use super::log::PARTITION;
 use super::player::{Player, StepResult, has_active_controller, leader};
 use super::recording::{LogEffect, log_effects};
@@ -23,7 +23,7 @@ impl Player<'_, '_, '_> {
                 let verb = action.scenario_verb();
                 let nodes = self.nodes(&action.signal);
                 if !nodes.is_empty() {
-                    self.execute(&format!("{verb} {}", ids(&nodes)))?;
+                    self.execute(&format!("{verb} {}", join_ids(&nodes)))?;
                 }
             }
             Operation::Wipe(action) => self.wipe(action)?,
@@ -113,7 +113,7 @@ impl Player<'_, '_, '_> {
             .quorum
             .as_ref()
             .unwrap_or(&self.recording.spec.quorum);
-        let mut arguments = vec![format!("format {}", ids(nodes))];
+        let mut arguments = vec![format!("format {}", join_ids(nodes))];
         if let Some(version) = &action.version {
             arguments.push(format!("with {version}"));
         }
@@ -182,8 +182,8 @@ impl Player<'_, '_, '_> {
             return Ok(());
         }
         let command = match &action.version {
-            Some(version) => format!("start {} on {version}", ids(&stopped_nodes)),
-            None => format!("start {}", ids(&stopped_nodes)),
+            Some(version) => format!("start {} on {version}", join_ids(&stopped_nodes)),
+            None => format!("start {}", join_ids(&stopped_nodes)),
         };
         self.execute(&command)?;
         for id in &stopped_nodes {
@@ -240,7 +240,7 @@ impl Player<'_, '_, '_> {
             self.favour_candidate(NodeId(-1))?;
         }
         let verb = action.scenario_verb();
-        self.execute(&format!("{verb} {}", ids(&stopped)))?;
+        self.execute(&format!("{verb} {}", join_ids(&stopped)))?;
         self.last_stopped.clone_from(&stopped);
         for id in &stopped {
             self.cancel_registration_delay(*id);

@@ -15,7 +15,7 @@ use serde_json::Value;
 use simulator::run::Run;
 use simulator::scenario::run::Session;
 
-use super::header::{Quorum, header, ids, quorum_setting, quoted};
+use super::header::{Quorum, header, join_ids, quorum_setting, quoted};
 use super::player::StepResult;
 use super::recording::Recording;
 use super::snapshot_model::apply_record;
@@ -29,9 +29,9 @@ const STATE_TIMEOUT: Time = Time::from_secs(20);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BrokerVerdict {
     /// Number of matching actions before the first difference.
-    pub actions: usize,
+    pub match_count: usize,
     /// Number of recorded broker and partition records that were not injected, and that the simulation had to generate.
-    pub generated: usize,
+    pub generated_count: usize,
     /// The first difference, or `None` if all actions match. The replay ends there, because later states depend on it.
     pub difference: Option<String>,
 }
@@ -116,14 +116,14 @@ pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
         replay.run(&mut verdict)
     });
     verdict.difference = replay_result
-        .unwrap_or_else(|problem| Some(format!("action {}: {problem}", verdict.actions + 1)));
+        .unwrap_or_else(|problem| Some(format!("action {}: {problem}", verdict.match_count + 1)));
     Some(verdict)
 }
 
 /// The scenario lines that declare and configure the controllers and brokers.
 fn declarations(recording: &Recording) -> String {
     let brokers = recording.brokers();
-    let mut lines = vec![header(recording), format!("brokers {}", ids(&brokers))];
+    let mut lines = vec![header(recording), format!("brokers {}", join_ids(&brokers))];
     // From `BASE_CONFIG` in `oracle/kafka_oracle/livedcluster.py`.
     lines.push("set broker.session.timeout.ms 6000".to_owned());
     lines.push("set broker.heartbeat.interval.ms 1000".to_owned());
@@ -193,7 +193,7 @@ impl Replay<'_, '_, '_> {
                 }
             }
             self.patch_broker_epochs(entry);
-            let mut difference = self.replay_action(entry, &mut verdict.generated)?;
+            let mut difference = self.replay_action(entry, &mut verdict.generated_count)?;
             let expected = summarize(&recorded, &before, &self.reconfigured_brokers);
             // Skip the comparison while a paused broker is not yet fenced: a simulated leader would still add it to an ISR.
             if difference.is_none() && entry.leader.is_some() && !has_paused_node {
@@ -206,7 +206,7 @@ impl Replay<'_, '_, '_> {
                     entry.number, entry.action.description
                 )));
             }
-            verdict.actions += 1;
+            verdict.match_count += 1;
         }
         Ok(None)
     }
@@ -316,21 +316,21 @@ impl Replay<'_, '_, '_> {
             Operation::Format(action) => self.format(action)?,
             Operation::Start(action) => self.execute(&format!(
                 "start {}{}",
-                ids(&self.nodes(&action.start)),
+                join_ids(&self.nodes(&action.start)),
                 option_suffix("on", action.version.as_deref())
             ))?,
             Operation::Stop(action) => {
                 self.last_stopped = action.stopped.iter().copied().map(NodeId).collect();
                 let verb = action.scenario_verb();
-                self.execute(&format!("{verb} {}", ids(&self.last_stopped)))?;
+                self.execute(&format!("{verb} {}", join_ids(&self.last_stopped)))?;
             }
             Operation::Signal(action) => {
                 let verb = action.scenario_verb();
-                self.execute(&format!("{verb} {}", ids(&self.nodes(&action.signal))))?;
+                self.execute(&format!("{verb} {}", join_ids(&self.nodes(&action.signal))))?;
             }
             Operation::Wipe(action) => self.execute(&format!(
                 "remove {}:__cluster_metadata-0",
-                ids(&self.nodes(&action.wipe))
+                join_ids(&self.nodes(&action.wipe))
             ))?,
             Operation::Configure(action) => {
                 for id in self.nodes(&action.configure) {
@@ -379,7 +379,7 @@ impl Replay<'_, '_, '_> {
         let version = option_suffix("metadata-version", action.release_version.as_deref());
         self.execute(&format!(
             "format {}{tool_suffix} {quorum}{version}",
-            ids(&nodes)
+            join_ids(&nodes)
         ))?;
         for id in self.recording.brokers() {
             let machine = self.session.world().machine(id).expect("it is declared");

@@ -4,7 +4,7 @@ use records::NodeId;
 use simulator::observer::JournalEvent;
 
 use super::actions::is_registration_of;
-use super::header::ids;
+use super::header::join_ids;
 use super::player::{Player, StepResult, has_active_controller};
 use super::recording::{LogEffect, log_effects};
 use crate::recorded::histories::{KillDuring, RecordedAction};
@@ -105,7 +105,7 @@ impl Player<'_, '_, '_> {
         let election_count = elections.count();
         self.execute("drop data-fetch-response")?;
         let voters = self.recording.voters();
-        self.execute(&format!("start {}", ids(&voters)))?;
+        self.execute(&format!("start {}", join_ids(&voters)))?;
         for id in &voters {
             self.register_directory_id(*id);
         }

@@ -36,10 +36,10 @@ pub(crate) fn header(recording: &Recording) -> String {
         recording.spec.title,
         recording.id()
     );
-    let _ = writeln!(text, "controllers {}", ids(&recording.voters()));
+    let _ = writeln!(text, "controllers {}", join_ids(&recording.voters()));
     let observers = recording.extra_controllers();
     if !observers.is_empty() {
-        let _ = writeln!(text, "observers {}", ids(&observers));
+        let _ = writeln!(text, "observers {}", join_ids(&observers));
     }
     let quorum = Quorum::from_name(&recording.spec.quorum);
     let name = match quorum {
@@ -112,8 +112,7 @@ pub(crate) fn quorum_setting(recording: &Recording, id: NodeId, quorum: Quorum) 
     }
 }
 
-/// Formats node ids as a space-separated list.
-pub(crate) fn ids(nodes: &[NodeId]) -> String {
+pub(crate) fn join_ids(nodes: &[NodeId]) -> String {
     let ids = nodes.iter().map(ToString::to_string);
     ids.collect::<Vec<_>>().join(" ")
 }

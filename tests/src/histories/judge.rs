@@ -31,10 +31,9 @@ pub struct HistoryVerdict {
     pub actions: Vec<ActionVerdict>,
     /// Differences that belong to no single action: checkpoints, directories, and process exits.
     pub global_differences: Vec<String>,
-    /// Number of records from the recording that were injected into the simulated cluster.
-    pub injected: usize,
+    pub injected_count: usize,
     /// Number of records that the simulated cluster generated, including controller registrations.
-    pub generated: usize,
+    pub generated_count: usize,
     /// The numbers of recorded checkpoints that the simulation reproduced: (exactly, or only at a different offset).
     pub checkpoints: (usize, usize),
     pub exits: ExitCounts,
@@ -167,8 +166,8 @@ pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdi
         actions: verdicts,
         exits: player.exceptions.compare(other, &mut global_differences),
         global_differences,
-        injected,
-        generated: (player.simulated.entries.len() + registrations).saturating_sub(injected),
+        injected_count: injected,
+        generated_count: (player.simulated.entries.len() + registrations).saturating_sub(injected),
         checkpoints: (checkpoints.equal_count, checkpoints.shifted_count),
         brokers: None,
         scenario: player.session.text().to_owned(),

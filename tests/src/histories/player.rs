@@ -10,7 +10,7 @@ use simulator::scenario::run::Session;
 use simulator::{Machine, World};
 
 use super::checkpoints::Checkpoints;
-use super::header::ids;
+use super::header::join_ids;
 use super::id_placeholders::IdPlaceholders;
 use super::log::{Log, batches_on, shared_placeholders, simulated_batch};
 use super::processes::Exceptions;
@@ -26,11 +26,10 @@ pub(super) struct Player<'r, 'l, 's> {
     pub recorded: Log,
     /// The records that the simulated cluster has committed so far.
     pub simulated: Log,
-    pub(super) ends: EndOffsets,
+    pub(super) end_offsets: EndOffsets,
     pub checkpoints: Checkpoints,
     /// Controllers whose registrations are delayed, because they came later in the recording.
     delayed_nodes: BTreeSet<NodeId>,
-    /// The nodes that were stopped or killed most recently.
     pub(super) last_stopped: Vec<NodeId>,
     pub(super) exceptions: Exceptions,
     /// The differences in the current action.
@@ -55,7 +54,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
             id_placeholders: IdPlaceholders::default(),
             recorded: Log::default(),
             simulated: Log::default(),
-            ends: EndOffsets::default(),
+            end_offsets: EndOffsets::default(),
             checkpoints: Checkpoints::default(),
             delayed_nodes: BTreeSet::new(),
             last_stopped: Vec::new(),
@@ -182,11 +181,11 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
             return Ok(());
         }
         let all_registered =
-            self.run_until(&format!("registered {}", ids(&running)), 30, |world| {
+            self.run_until(&format!("registered {}", join_ids(&running)), 30, |world| {
                 running.iter().all(|id| is_registered(world, *id))
             })?;
         if !all_registered {
-            self.report_difference(format!("controllers {} do not register", ids(nodes)));
+            self.report_difference(format!("controllers {} do not register", join_ids(nodes)));
         }
         Ok(())
     }
@@ -210,7 +209,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
 
     /// Waits until the simulation has committed as many records as the recording had at `recorded_end`. Returns `false` on a timeout.
     pub(super) fn await_commit(&mut self, recorded_end: i64) -> StepResult<bool> {
-        let end = recorded_end - self.ends.recorded + self.ends.simulated;
+        let end = recorded_end - self.end_offsets.recorded + self.end_offsets.simulated;
         self.run_until(&format!("committed at-least {end}"), 40, move |world| {
             leader(world).and_then(|id| world.machine(id)?.node()?.replica().high_watermark())
                 >= Some(end)
@@ -221,10 +220,10 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     pub(super) fn collect_committed(&mut self, batches: &[Batch]) {
         let placeholders = shared_placeholders(self.recording);
         for batch in batches {
-            if batch.offset < self.ends.recorded {
+            if batch.offset < self.end_offsets.recorded {
                 continue;
             }
-            self.ends.recorded = batch.end();
+            self.end_offsets.recorded = batch.end();
             self.recorded.push(&placeholders.resolve_batch(batch));
         }
         let Some((machine, end)) = self.committed_log() else {
@@ -233,11 +232,11 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         let new_batches: Vec<_> = batches_on(machine.disk())
             .into_iter()
             .filter(|batch| {
-                batch.base_offset() >= self.ends.simulated && batch.next_offset() <= end
+                batch.base_offset() >= self.end_offsets.simulated && batch.next_offset() <= end
             })
             .collect();
         for batch in new_batches {
-            self.ends.simulated = batch.next_offset();
+            self.end_offsets.simulated = batch.next_offset();
             self.simulated
                 .push(&simulated_batch(&self.id_placeholders, &batch));
         }

@@ -7,7 +7,7 @@ use crate::recorded::KnownDifferences;
 
 impl KnownDifferences {
     /// The accepted differences of the histories in `tests/lived`.
-    pub fn lived() -> Self {
+    pub fn histories() -> Self {
         Self::parse(include_str!("../../lived-differences.tsv"))
     }
 
@@ -37,8 +37,8 @@ pub fn page(verdicts: &[(String, HistoryVerdict)], known: &KnownDifferences) -> 
             verdict.title,
             verdict.actions.len(),
             verdict.matching_action_count(),
-            verdict.generated,
-            verdict.injected,
+            verdict.generated_count,
+            verdict.injected_count,
         );
     }
     let total = |count: fn(&HistoryVerdict) -> usize| -> usize {
@@ -51,8 +51,8 @@ pub fn page(verdicts: &[(String, HistoryVerdict)], known: &KnownDifferences) -> 
         total(|verdict| usize::from(verdict.agrees())),
         total(|verdict| verdict.actions.len()),
         total(HistoryVerdict::matching_action_count),
-        total(|verdict| verdict.generated),
-        total(|verdict| verdict.injected),
+        total(|verdict| verdict.generated_count),
+        total(|verdict| verdict.injected_count),
         total(|verdict| verdict.checkpoints.0),
         total(|verdict| verdict.checkpoints.1),
         total(|verdict| verdict.differences().len())
@@ -70,8 +70,8 @@ fn write_broker_table(text: &mut String, verdicts: &[(String, HistoryVerdict)]) 
                 text,
                 "| {id} | {} | {} | {} |",
                 verdict.actions.len(),
-                brokers.actions,
-                brokers.generated
+                brokers.match_count,
+                brokers.generated_count
             );
         }
     }

@@ -200,7 +200,7 @@ impl Player<'_, '_, '_> {
             .map(|state| state.log_end_offset)
             .min();
         let lag = end - min_end.unwrap_or(end);
-        let offset_delta = self.ends.recorded - self.ends.simulated;
+        let offset_delta = self.end_offsets.recorded - self.end_offsets.simulated;
         // A voter that has never fetched has offset -1 in both clusters, so its lag includes the difference between the log ends.
         let lag = lag + if min_end == Some(-1) { offset_delta } else { 0 };
         for (name, simulated) in [
@@ -258,7 +258,7 @@ impl Player<'_, '_, '_> {
             return;
         };
         let controllers = self.recording.controllers();
-        let offset_delta = self.ends.recorded - self.ends.simulated;
+        let offset_delta = self.end_offsets.recorded - self.end_offsets.simulated;
         let replicas = simulated.current_voters.iter().chain(&simulated.observers);
         let leader_end = replicas
             .filter(|state| state.replica.id.0 == simulated.leader_id)

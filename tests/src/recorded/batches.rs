@@ -58,14 +58,15 @@ impl Batch {
     /// The leader whose epoch begins with this batch, or `None` unless the first record is a `LeaderChange`.
     pub fn leader(&self) -> Option<NodeId> {
         let first = self.records.first()?;
-        first.id("leaderId").filter(|_| first.is_leader_change())
+        let leader = first.node_id("leaderId");
+        leader.filter(|_| first.is_leader_change())
     }
 
     pub fn registered_controllers(&self) -> Vec<NodeId> {
         self.records
             .iter()
             .filter(|record| record.is_controller_registration())
-            .filter_map(|record| record.id("controllerId"))
+            .filter_map(|record| record.node_id("controllerId"))
             .collect()
     }
 }
@@ -84,9 +85,8 @@ impl Record {
         self.data.get(name).unwrap_or(&Value::Null)
     }
 
-    /// The value of a field that contains a node id.
-    pub fn id(&self, name: &str) -> Option<NodeId> {
-        let id = i32::try_from(self.field(name).as_i64()?).ok()?;
+    pub fn node_id(&self, field: &str) -> Option<NodeId> {
+        let id = i32::try_from(self.field(field).as_i64()?).ok()?;
         Some(NodeId(id))
     }
 }

@@ -102,7 +102,7 @@ impl Generator {
                 ),
                 _ => {
                     // A reassignment gives the partitions of one topic different replication factors.
-                    let command = self.reassignment();
+                    let command = self.reassignment_request();
                     self.send_to_controller(node, command);
                     continue;
                 }

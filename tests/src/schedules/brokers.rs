@@ -17,16 +17,16 @@ impl Generator {
             return;
         };
         let command = match self.rng.below(100) {
-            0..12 => self.registration(),
-            12..53 => self.heartbeat(),
+            0..12 => self.registration_request(),
+            12..53 => self.heartbeat_request(),
             53..63 => self.new_topic(),
             63..71 => self.config_change(),
             71..74 => json!({ "op": "unregisterBroker", "id": self.random_broker() }),
             74..76 => self.feature_update(),
             76..78 => self.producer_id_allocation(),
-            78..83 => self.election(),
-            83..89 => self.alter_partition(),
-            89..95 => self.reassignment(),
+            78..83 => self.election_request(),
+            83..89 => self.alter_partition_request(),
+            89..95 => self.reassignment_request(),
             95..98 => self.directory_assignment(),
             _ => {
                 let all = self.profile.all_nodes();
@@ -40,7 +40,7 @@ impl Generator {
         self.one_of(&BROKERS)
     }
 
-    fn registration(&mut self) -> Value {
+    fn registration_request(&mut self) -> Value {
         let broker = self.random_broker();
         let mut command = json!({ "op": "registerBroker", "id": broker });
         if self.rng.chance(1, 3) {
@@ -57,7 +57,7 @@ impl Generator {
         }
     }
 
-    fn heartbeat(&mut self) -> Value {
+    fn heartbeat_request(&mut self) -> Value {
         let broker_ids: Vec<i32> = self.view.broker_epochs.keys().copied().collect();
         let broker = self
             .pick(&broker_ids)
@@ -147,7 +147,7 @@ impl Generator {
             .collect()
     }
 
-    fn election(&mut self) -> Value {
+    fn election_request(&mut self) -> Value {
         let election_type = self.pick(&[0, 0, 1]);
         let topic = self.random_topic_name();
         let partitions = self.random_partitions();
@@ -177,7 +177,7 @@ impl Generator {
         replicas
     }
 
-    fn alter_partition(&mut self) -> Value {
+    fn alter_partition_request(&mut self) -> Value {
         let broker = self.random_broker();
         let epoch = self.pick_broker_epoch(broker);
         let mut isr = self.random_replicas();
@@ -198,7 +198,7 @@ impl Generator {
         })
     }
 
-    pub(super) fn reassignment(&mut self) -> Value {
+    pub(super) fn reassignment_request(&mut self) -> Value {
         let replicas = if self.rng.chance(1, 4) {
             Value::Null
         } else {

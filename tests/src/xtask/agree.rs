@@ -157,7 +157,7 @@ fn run_histories(args: &Args, cases: &[RecordedCase]) -> TaskResult {
     }
     // Ignore write errors, such as a closed pipe.
     let _ = report_histories(args, &verdicts);
-    let known = KnownDifferences::lived();
+    let known = KnownDifferences::histories();
     let is_accepted =
         |(id, verdict): &(String, HistoryVerdict)| known.check_history(id, verdict).is_ok();
     Ok(verdicts.iter().all(is_accepted))
@@ -166,7 +166,7 @@ fn run_histories(args: &Args, cases: &[RecordedCase]) -> TaskResult {
 fn report_histories(args: &Args, verdicts: &[(String, HistoryVerdict)]) -> io::Result<()> {
     let mut out = io::stdout().lock();
     if args.table {
-        return out.write_all(histories::page(verdicts, &KnownDifferences::lived()).as_bytes());
+        return out.write_all(histories::page(verdicts, &KnownDifferences::histories()).as_bytes());
     }
     for (id, verdict) in verdicts {
         let (action_count, matching_action_count) =

@@ -156,7 +156,7 @@ fn passing_seeds_exit_with_zero() {
 }
 
 /// Runs `explore --table`. Returns the exit status and the output lines without wall-clock durations.
-fn table(args: &[&str]) -> (Exit, Vec<String>) {
+fn explore_table(args: &[&str]) -> (Exit, Vec<String>) {
     let common = ["--profile", "quorum", "--table", "--seeds", "1..3"];
     let (exit, printed) = explore(&[&common, args].concat());
     let lines_without_durations = printed.lines().map(|line| {
@@ -177,8 +177,8 @@ fn a_table_has_a_line_for_each_fault_situation_and_cluster_setup() {
         "--kafka",
         "4.3.1,4.4.0",
     ];
-    let serial = table(&[&selection[..], &["--jobs", "1"]].concat());
-    let parallel = table(&[&selection[..], &["--jobs", "2"]].concat());
+    let serial = explore_table(&[&selection[..], &["--jobs", "1"]].concat());
+    let parallel = explore_table(&[&selection[..], &["--jobs", "2"]].concat());
     assert_eq!(serial, parallel);
     let (exit, lines) = serial;
     assert_eq!(exit, Exit::SUCCESS, "{lines:#?}");

@@ -91,7 +91,7 @@ fn compare(case: &UnpackedCase, folder: &Path, id: &str, node: &Path) -> Result<
     let rules = release.rules();
     let config =
         ServerConfig::parse(&rules, properties.iter()).map_err(|error| error.to_string())?;
-    let request = request(
+    let request = parse_format_request(
         case,
         format,
         &PlaceholderValues::collect(&case.outcome.placeholders, folder),
@@ -181,7 +181,7 @@ fn read_tree(disk: &mut MemDisk, dir: &str, collected_files: &mut Vec<(String, B
 }
 
 /// Parses the recorded kafka-storage arguments, with their placeholders replaced by `recorded_ids`.
-fn request(
+fn parse_format_request(
     case: &UnpackedCase,
     format: &FormatInvocation,
     recorded_ids: &PlaceholderValues,

@@ -126,7 +126,7 @@ fn check(case: &Case, folder: &Path) -> Result<(), String> {
         ));
     }
     if case.files != "-" || case.outcome == "ok" {
-        check_equal("files", case.files, &files(case, folder))?;
+        check_equal("files", case.files, &describe_files(case, folder))?;
     }
     if case.outcome == "ok" && case.metadata_version != "-" {
         check_equal(
@@ -223,7 +223,7 @@ fn server_properties(case: &Case, folder: &Path) -> String {
 
 /// Lists the written files as `name=size;…`, like the table. In the SCRAM case, the random salt varies in length, so a size within
 /// two bytes of the recorded size is replaced by the recorded size.
-fn files(case: &Case, folder: &Path) -> String {
+fn describe_files(case: &Case, folder: &Path) -> String {
     let mut file_sizes = BTreeMap::new();
     for (name, path) in files_below(folder) {
         let Some((directory, file)) = name.split_once('/') else {

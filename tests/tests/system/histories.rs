@@ -33,7 +33,7 @@ fn recording(id: &str) -> Recording {
 
 #[test]
 fn histories_agree_or_differ_for_a_known_reason() {
-    let known_differences = KnownDifferences::lived();
+    let known_differences = KnownDifferences::histories();
     let errors: Vec<String> = verdicts()
         .iter()
         .filter_map(|(id, verdict)| {
@@ -47,7 +47,7 @@ fn histories_agree_or_differ_for_a_known_reason() {
 
 #[test]
 fn the_generated_table_is_current() {
-    let expected = page(verdicts(), &KnownDifferences::lived());
+    let expected = page(verdicts(), &KnownDifferences::histories());
     let path = root().join("docs/generated/agreement-lived.md");
     let stored = fs::read_to_string(path).unwrap_or_default();
     assert!(

@@ -19,7 +19,7 @@ impl Workdir {
     }
 
     /// Writes the configuration of a static voter, and returns its path. `listeners` holds complete property lines.
-    fn voter(&self, id: u8, listeners: &str, voters: &str) -> String {
+    fn write_voter_config(&self, id: u8, listeners: &str, voters: &str) -> String {
         let lines = format!(
             "process.roles=controller\nnode.id={id}\ncontroller.listener.names=CONTROLLER\n{listeners}\n\
              controller.quorum.voters={voters}\nlog.dirs=@W@/data-{id}\n"
@@ -27,9 +27,10 @@ impl Workdir {
         self.write_config(&format!("n{id}.properties"), &lines)
     }
 
-    /// Like [`Self::voter`], for voters 1 to 3. `{id}` in `listeners` becomes the node id.
-    fn three_voters(&self, listeners: &str, voters: &str) -> [String; 3] {
-        [1, 2, 3].map(|id| self.voter(id, &listeners.replace("{id}", &id.to_string()), voters))
+    /// Like [`Self::write_voter_config`], for voters 1 to 3. `{id}` in `listeners` becomes the node id.
+    fn write_voter_configs(&self, listeners: &str, voters: &str) -> [String; 3] {
+        let listeners_of = |id: u8| listeners.replace("{id}", &id.to_string());
+        [1, 2, 3].map(|id| self.write_voter_config(id, &listeners_of(id), voters))
     }
 }
 
@@ -45,7 +46,7 @@ const VOTERS: &str = "1@localhost:29091,2@localhost:29092,3@localhost:29093";
 fn a_node_of_another_cluster_is_reported() {
     let fixture = Workdir::new();
     let listeners = "listeners=CONTROLLER://localhost:2909{id}";
-    let configs = fixture.three_voters(listeners, VOTERS);
+    let configs = fixture.write_voter_configs(listeners, VOTERS);
     for (config, cluster) in configs.iter().zip([CLUSTER, CLUSTER, OTHER_CLUSTER]) {
         run_format(config, cluster, "4.1.2").assert_code(0);
     }
@@ -60,14 +61,14 @@ fn an_unreachable_voter_is_reported() {
     let fixture = Workdir::new();
     let voters = "1@c1.example:9096,2@c2.example:9094,3@c3.example:9097";
     let listeners = "listeners=CONTROLLER://c{id}.example:9093";
-    let configs = fixture.three_voters(listeners, voters);
+    let configs = fixture.write_voter_configs(listeners, voters);
     for config in &configs {
         run_format(config, CLUSTER, "4.0.1").assert_code(0);
     }
     let printed = rehearse(&configs, "4.0.1");
     let reason = "voter 2 is expected at c2.example:9094, and no configuration given has a controller listener there";
     assert!(printed.contains(reason), "{printed}");
-    let sole_config = fixture.voter(
+    let sole_config = fixture.write_voter_config(
         1,
         "listeners=CONTROLLER://c1.example:9093",
         "1@c1.example:9093,2@c2.example:9093,3@c3.example:9093",
@@ -83,7 +84,7 @@ fn voters_with_mapped_ports_elect_a_leader() {
     let fixture = Workdir::new();
     let voters = "1@h:19091,2@h:19092,3@h:19093";
     let listeners = "listeners=CONTROLLER://:9093\nadvertised.listeners=CONTROLLER://h:1909{id}";
-    let configs = fixture.three_voters(listeners, voters);
+    let configs = fixture.write_voter_configs(listeners, voters);
     for config in &configs {
         run_format(config, CLUSTER, "4.1.2").assert_code(0);
     }
@@ -98,7 +99,7 @@ fn voters_with_mapped_ports_elect_a_leader() {
 #[test]
 fn a_cluster_id_with_a_leading_dash_needs_an_equals_sign() {
     let fixture = Workdir::new();
-    let config = fixture.voter(1, "listeners=CONTROLLER://localhost:29091", VOTERS);
+    let config = fixture.write_voter_config(1, "listeners=CONTROLLER://localhost:29091", VOTERS);
     let id = "-abcdefghijklmnopqrstQ";
     for release in ["3.9.2", "4.4.0"] {
         let format_with_id =
@@ -155,7 +156,7 @@ fn config_validation_depends_on_the_release() {
 fn a_misspelled_property_is_reported_and_ignored_as_in_kafka() {
     let fixture = Workdir::new();
     let listeners = "listeners=CONTROLLER://localhost:29091";
-    let config = fixture.voter(1, listeners, "1@localhost:29091");
+    let config = fixture.write_voter_config(1, listeners, "1@localhost:29091");
     run_format(&config, CLUSTER, "4.4.0").assert_code(0);
     let lines = fs::read_to_string(&config).unwrap();
     let custom_properties = "my.reporter.url=x\nlistener.name.controller.sasl.jaas.config=x\nconfig.providers.mine.class=x\n";

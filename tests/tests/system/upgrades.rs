@@ -65,7 +65,7 @@ fn requirements_set_the_exit_status() {
         exit_code(&["--require", "active", "--require", "no-loss"]),
         0
     );
-    assert_eq!(exit_code(&["--require", "way-back"]), 1); // Requires that a rollback stays possible.
+    assert_eq!(exit_code(&["--require", "rollback"]), 1);
 }
 
 #[test]

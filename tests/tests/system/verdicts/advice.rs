@@ -20,7 +20,7 @@ fn assert_repaired_by(env: &TestEnv, kind: &str) {
 
 #[test]
 fn the_only_log_is_copied_to_an_empty_majority_with_another_cluster_id() {
-    let env = TestEnv::from_case("way-out-kills-nodes");
+    let env = TestEnv::from_case("procedure-crashes-nodes");
     for file in ["data-2/meta.properties", "data-3/meta.properties"] {
         set_property(env.path(file), "cluster.id", "BBBBBBBBBBBBBBBBBBBBBQ");
     }
@@ -63,7 +63,7 @@ fn a_renamed_log_directory_is_moved_back() {
 #[test]
 fn trailing_garbage_in_one_log_is_damage_without_loss() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
-    edit_file(&files(&env.log(2), ".log")[0], |bytes| {
+    edit_file(&files(&env.log_path(2), ".log")[0], |bytes| {
         bytes.extend([7; 100]);
     });
     env.check(DIAGNOSE, 1, &["DAMAGE"]);

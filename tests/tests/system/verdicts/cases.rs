@@ -24,7 +24,7 @@ fn a_moved_metadata_dir_has_two_working_repairs() {
             ["stop", "backup"]
         );
         let env = assert_repairs("moved-metadata-dir", "3.9.2", index);
-        assert!(env.log(0).starts_with(env.path(dir)));
+        assert!(env.log_path(0).starts_with(env.path(dir)));
         assert_eq!(env.json("diagnose --on 3.9.2")["nodes"][0]["log_end"], 14);
     }
 }
@@ -54,7 +54,7 @@ fn a_property_over_several_lines_is_replaced_whole() {
 
 #[test]
 fn a_damaged_log_is_reported_as_loss() {
-    let env = TestEnv::from_case("damaged-log-is-green");
+    let env = TestEnv::from_case("damaged-log");
     for command in ["rehearse", "diagnose"] {
         let output = env.run(&format!("{command} --on 3.9.2"));
         assert_output(
@@ -145,7 +145,7 @@ fn two_voters_lose_the_quorum_during_a_restart() {
 
 #[test]
 fn a_procedure_must_not_crash_nodes() {
-    let env = TestEnv::from_case("way-out-kills-nodes");
+    let env = TestEnv::from_case("procedure-crashes-nodes");
     let output = env.run("diagnose --on 3.9.1 --verbose --seeds 32");
     assert_output(&output, 1, &["copy __cluster_metadata-0 of node 1"]);
     for unexpected_text in ["are missing", "with --verbose"] {
@@ -163,7 +163,7 @@ fn a_procedure_must_not_crash_nodes() {
     let copy_index = strings_at(procedures, "kind")
         .iter()
         .position(|kind| *kind == "copy-log");
-    assert_repairs("way-out-kills-nodes", "3.9.1", copy_index.unwrap());
+    assert_repairs("procedure-crashes-nodes", "3.9.1", copy_index.unwrap());
 }
 
 #[test]

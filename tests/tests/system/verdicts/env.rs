@@ -124,7 +124,7 @@ impl TestEnv {
     }
 
     /// The metadata log directory of the node whose configuration is `configs[index]`.
-    pub(super) fn log(&self, index: usize) -> PathBuf {
+    pub(super) fn log_path(&self, index: usize) -> PathBuf {
         metadata_dir(&self.configs[index]).join(METADATA_LOG_DIR)
     }
 

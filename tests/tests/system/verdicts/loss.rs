@@ -7,7 +7,7 @@ use raft_log::batch::read_batches;
 use super::env::{TestEnv, VOTERS_KEY, assert_output, edit_file, files, set_property, strings_at};
 
 fn append_torn_batch(env: &TestEnv, node_index: usize) {
-    let segment = &files(&env.log(node_index), ".log")[0];
+    let segment = &files(&env.log_path(node_index), ".log")[0];
     edit_file(segment, |bytes| bytes.extend_from_within(..70));
 }
 
@@ -50,7 +50,7 @@ fn emptied_logs_are_not_mistaken_for_a_new_cluster() {
 fn every_entity_kind_after_a_corrupt_batch_is_reported_missing() {
     let env = TestEnv::from_history("l1-rich-4.4.0", "final");
     env.shell("rm node-1/data/*/*-0000000001.checkpoint");
-    edit_file(&files(&env.log(0), ".log")[0], |bytes| bytes[100] ^= 1);
+    edit_file(&files(&env.log_path(0), ".log")[0], |bytes| bytes[100] ^= 1);
     let document = env.json("rehearse --on 4.4.0 --seeds 1");
     let kinds = strings_at(&document["verdict"]["missing"], "kind");
     for kind in [
@@ -72,7 +72,7 @@ fn a_bit_flip_is_never_mistaken_for_a_torn_write() {
     for field_offset in [7, 10, 15, 16, 18, 62] {
         let env = TestEnv::combined();
         env.shell("rm data-1/__cluster_metadata-0/*.snapshot");
-        edit_file(&files(&env.log(0), ".log")[0], |bytes| {
+        edit_file(&files(&env.log_path(0), ".log")[0], |bytes| {
             let last = read_batches("", &bytes.clone().into(), 0)
                 .last()
                 .unwrap()
@@ -98,7 +98,8 @@ fn a_torn_append_is_a_warning() {
 #[test]
 fn damage_that_the_leader_repairs_still_fails() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
-    edit_file(&files(&env.log(1), ".log")[0], |bytes| bytes[1_000] ^= 1);
+    let segment = &files(&env.log_path(1), ".log")[0];
+    edit_file(segment, |bytes| bytes[1_000] ^= 1);
     env.check(
         "diagnose --on 3.9.2",
         1,
@@ -116,10 +117,10 @@ fn a_deleted_segment_is_loss() {
 #[test]
 fn a_partition_folder_without_its_topic_or_broker_is_a_loss() {
     let wiped = TestEnv::combined();
-    fs::remove_dir_all(wiped.log(0)).unwrap();
+    fs::remove_dir_all(wiped.log_path(0)).unwrap();
     let renumbered = TestEnv::from_case("changed-node-id");
     set_property(renumbered.path("data-1/meta.properties"), "node.id", "2");
-    fs::remove_file(renumbered.log(0).join("quorum-state")).unwrap();
+    fs::remove_file(renumbered.log_path(0).join("quorum-state")).unwrap();
     // The broker now has id 2, but its directory id is still registered to broker 1.
     for (env, final_message) in [
         (wiped, "starts as a new cluster"),
@@ -155,7 +156,7 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
 
 #[test]
 fn possible_data_loss_is_reported_even_if_the_up_to_date_node_is_elected() {
-    let env = TestEnv::from_case("way-out-kills-nodes");
+    let env = TestEnv::from_case("procedure-crashes-nodes");
     let line = "rehearse --on 3.9.1 --seeds 1 --leader 1 --require no-loss";
     env.check(line, 1, &["loss is possible: nodes 2 and 3"]);
     env.check(
@@ -306,7 +307,7 @@ fn every_verdict_reports_that_all_logs_are_torn() {
     }
     assert_output(&run("rehearse --live-copies --require healthy"), 0, &[]);
 
-    fs::write(env.log(2).join("quorum-state"), "garbage").unwrap();
+    fs::write(env.log_path(2).join("quorum-state"), "garbage").unwrap();
     let diagnosis = env.json("diagnose --on 3.9.2 --seeds 2");
     assert_eq!(diagnosis["procedures"][0]["lossless"], false, "{diagnosis}");
 }
@@ -314,7 +315,7 @@ fn every_verdict_reports_that_all_logs_are_torn() {
 #[test]
 fn an_emptied_log_has_no_epoch() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
-    for segment in (0..3).flat_map(|node| files(&env.log(node), ".log")) {
+    for segment in (0..3).flat_map(|node| files(&env.log_path(node), ".log")) {
         edit_file(&segment, Vec::clear);
     }
     let output = env.run("rehearse --on 3.9.2 --seeds 1");
@@ -350,7 +351,8 @@ fn messages_are_unchecked_if_a_registered_broker_is_missing_from_the_input() {
 #[test]
 fn a_wrong_epoch_checkpoint_fails_whichever_node_leads() {
     let env = TestEnv::from_history("l5-failover-4.4.0", "final");
-    fs::write(env.log(1).join("leader-epoch-checkpoint"), "0\n1\n99 0\n").unwrap();
+    let checkpoint = env.log_path(1).join("leader-epoch-checkpoint");
+    fs::write(checkpoint, "0\n1\n99 0\n").unwrap();
     let health_check = "rehearse --on 4.4.0 --seeds 1 --leader 1 --require healthy";
     env.check(health_check, 1, &[]);
     let diagnosis = env.json("diagnose --on 4.4.0 --seeds 2");
@@ -363,7 +365,7 @@ fn a_wrong_epoch_checkpoint_fails_whichever_node_leads() {
 fn the_empty_log_of_a_former_leader_is_a_loss() {
     let env = TestEnv::from_history("l5-failover-4.4.0", "final");
     for index in 0..env.configs.len() {
-        let log = env.log(index).display().to_string();
+        let log = env.log_path(index).display().to_string();
         env.shell(&format!(
             "find '{log}' -type f ! -name quorum-state -delete"
         ));

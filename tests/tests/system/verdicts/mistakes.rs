@@ -189,7 +189,7 @@ fn check_seed(seed: u64) -> Vec<String> {
         ),
         _ => (TestEnv::from_history("l4-upgrade-static", "final"), "4.4.0"),
     };
-    let (expected, mut rng) = (entities(&env.log(0)), Rng::from_seed(seed));
+    let (expected, mut rng) = (entities(&env.log_path(0)), Rng::from_seed(seed));
     assert!(!expected.is_empty());
     let second_mistake = rng.chance(1, 3).then(|| rng.below(MISTAKE_KIND_COUNT));
     for kind in std::iter::once(seed % MISTAKE_KIND_COUNT).chain(second_mistake) {

@@ -6,7 +6,7 @@ use crate::support::assert_starts_with;
 #[test]
 fn all_formats_and_the_exit_status_agree() {
     let three_voters = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
-    let damaged = TestEnv::from_case("damaged-log-is-green");
+    let damaged = TestEnv::from_case("damaged-log");
     let refused_upgrade = "--upgrade-feature metadata.version=4.4-IV2";
     let irreversible_upgrade = "--roll 4.0.2 --upgrade-feature metadata.version=4.0-IV3";
     for (env, steps, status, code) in [
@@ -21,7 +21,7 @@ fn all_formats_and_the_exit_status_agree() {
         ),
         (
             &three_voters,
-            &format!("{irreversible_upgrade} --require way-back"),
+            &format!("{irreversible_upgrade} --require rollback"),
             "failed",
             1,
         ),
@@ -52,7 +52,7 @@ fn all_formats_and_the_exit_status_agree() {
 #[test]
 fn without_a_leader_no_requirement_is_met() {
     let env = TestEnv::from_case("moved-metadata-dir");
-    for requirement in ["active", "no-loss", "way-back", "healthy"] {
+    for requirement in ["active", "no-loss", "rollback", "healthy"] {
         env.check(
             &format!("rehearse --on 3.9.2 --require {requirement}"),
             1,
@@ -64,7 +64,7 @@ fn without_a_leader_no_requirement_is_met() {
 #[test]
 fn a_follower_that_exits_is_reported_in_the_first_line() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
-    std::fs::write(env.log(2).join("quorum-state"), "garbage").unwrap();
+    std::fs::write(env.log_path(2).join("quorum-state"), "garbage").unwrap();
     assert_starts_with(&env.run("rehearse --on 3.9.2").out, "node 3 is down");
 }
 
@@ -80,7 +80,7 @@ fn all_roll_orders_share_one_junit_document() {
 
 #[test]
 fn output_does_not_depend_on_the_number_of_jobs() {
-    let env = TestEnv::from_case("way-out-kills-nodes");
+    let env = TestEnv::from_case("procedure-crashes-nodes");
     let run_with_jobs = |jobs: u8| {
         env.run(&format!(
             "rehearse --on 4.0.2 --seeds 8 --json --jobs {jobs}"
@@ -106,7 +106,7 @@ fn an_unmet_requirement_is_reported_once() {
 #[test]
 fn quoted_file_content_is_truncated() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
-    std::fs::write(env.log(0).join("leader-epoch-checkpoint"), [0; 200]).unwrap();
+    std::fs::write(env.log_path(0).join("leader-epoch-checkpoint"), [0; 200]).unwrap();
     env.check(
         "diagnose --on 3.9.2 --seeds 1",
         1,

@@ -2,8 +2,8 @@
 #![cfg(feature = "cli")]
 
 mod interruptions;
+mod output_files;
 mod secrets;
-mod writing;
 
 use std::process::{Command, Output};
 

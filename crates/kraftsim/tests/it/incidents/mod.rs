@@ -8,7 +8,7 @@ mod evidence;
 mod identical_damage;
 mod incomplete_input;
 mod library;
-mod named;
+mod pitfalls;
 mod recorded;
 mod replicas;
 

@@ -22,8 +22,7 @@ fn single_node(script: &str) -> Incident {
     incident
 }
 
-/// Rehearses the incident, and returns the part of the verdict about topic messages.
-fn messages(incident: &Incident, options: &str) -> Value {
+fn message_verdict(incident: &Incident, options: &str) -> Value {
     incident.json(&format!("rehearse {OPTIONS_4_4}{options}"))["verdict"]["messages"].take()
 }
 
@@ -34,14 +33,14 @@ fn reasons(messages: &Value) -> BTreeSet<&str> {
         .collect()
 }
 
-fn lost_orders(last_offset: i64, held_by: &[i32]) -> Value {
-    json!([{ "partition": "orders-0", "held_by": held_by, "first_offset": 0, "last_offset": last_offset, "certain": true }])
+fn lost_orders(last_offset: i64, surviving_replicas: &[i32]) -> Value {
+    json!([{ "partition": "orders-0", "held_by": surviving_replicas, "first_offset": 0, "last_offset": last_offset, "certain": true }])
 }
 
 #[test]
 fn messages_are_unchecked_until_replicas_are_compared() {
     assert_eq!(Messages::default().state(), MessageState::Unchecked);
-    assert_eq!(messages(&single_node("true"), "")["state"], "kept");
+    assert_eq!(message_verdict(&single_node("true"), "")["state"], "kept");
 }
 
 #[test]
@@ -74,7 +73,7 @@ fn an_unknown_replica_is_reported_with_a_reason() {
         ),
     ] {
         let incident = single_node(script);
-        let report = messages(&incident, "");
+        let report = message_verdict(&incident, "");
         assert_eq!(report["state"], "unchecked", "{script}");
         assert_eq!(
             report["unknown"],
@@ -99,12 +98,12 @@ fn a_wrong_log_start_is_a_warning() {
 #[test]
 fn only_a_tiered_topic_on_a_tiered_broker_may_lack_its_first_segments() {
     assert_eq!(
-        messages(&single_node("rm orders-0/*[012]0.*"), "")["losses"],
+        message_verdict(&single_node("rm orders-0/*[012]0.*"), "")["losses"],
         lost_orders(29, &[])
     );
     let incident = single_node("grep -v remote ../1.properties > ../new.conf");
     assert_eq!(
-        messages(&incident, " --then-config 1=new.conf --roll 4.4.0")["unknown"],
+        message_verdict(&incident, " --then-config 1=new.conf --roll 4.4.0")["unknown"],
         json!([{ "partition": "archive-0", "node": 1, "reason": "remote-storage-disabled" }])
     );
 }
@@ -112,17 +111,18 @@ fn only_a_tiered_topic_on_a_tiered_broker_may_lack_its_first_segments() {
 #[test]
 fn a_stray_folder_with_the_only_copy_is_renamed_back() {
     let incident = single_node(&format!("mv orders-0 {STRAY_FOLDER}"));
-    assert_eq!(messages(&incident, "")["losses"], lost_orders(39, &[1]));
+    let verdict = message_verdict(&incident, "");
+    assert_eq!(verdict["losses"], lost_orders(39, &[1]));
     incident.shell(&incident.text(&format!("diagnose {OPTIONS_4_4} --procedure 1")));
-    assert_eq!(messages(&incident, "")["state"], "kept");
+    assert_eq!(message_verdict(&incident, "")["state"], "kept");
 }
 
 #[test]
 fn a_missing_folder_is_no_loss_if_a_shutdown_recorded_it_as_empty() {
     let incident = single_node("rm -r orders-0; sed -i 's/orders 0 40/orders 0 0/' *-checkpoint");
-    assert_eq!(messages(&incident, "")["state"], "kept");
+    assert_eq!(message_verdict(&incident, "")["state"], "kept");
     incident.shell("rm node-1/.kafka_cleanshutdown");
-    assert_eq!(messages(&incident, "")["state"], "lost");
+    assert_eq!(message_verdict(&incident, "")["state"], "lost");
 }
 
 /// Real Kafka served all messages of the first cluster, and lost 399 of the second. Without segments and clean-shutdown markers,
@@ -210,9 +210,9 @@ fn the_live_copies_option_does_not_hide_a_damaged_replica() {
             "truncate -s -1 orders-0/*30.log; sed -i 's/orders 0 40/orders 0 30/' *-checkpoint",
         ),
     ] {
-        let stopped = messages(&incident, "");
+        let stopped = message_verdict(&incident, "");
         assert_ne!(stopped["state"], "kept");
-        assert_eq!(messages(&incident, " --live-copies"), stopped);
+        assert_eq!(message_verdict(&incident, " --live-copies"), stopped);
     }
 }
 
@@ -247,7 +247,7 @@ fn emptied_segments_are_detected_even_with_damaged_checkpoints() {
             "sed -i 's/orders 0 40/orders 0 0/' replication-offset-checkpoint",
         ] {
             let script = format!("{segments}; {checkpoints}");
-            let report = messages(&single_node(&script), "");
+            let report = message_verdict(&single_node(&script), "");
             assert_ne!(report["state"], "kept", "{script}");
         }
     }

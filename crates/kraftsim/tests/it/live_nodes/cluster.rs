@@ -89,7 +89,7 @@ impl LiveCluster {
         self.folder.path().join(name)
     }
 
-    pub(super) fn log(&self, node: i32) -> Vec<u8> {
+    pub(super) fn read_segment(&self, node: i32) -> Vec<u8> {
         fs::read(self.path(&format!("data-{node}/{FIRST_SEGMENT}"))).unwrap_or_default()
     }
 
@@ -165,7 +165,7 @@ impl LiveCluster {
     }
 
     /// Retries a config write on all nodes until one acknowledges it, and returns that node's id.
-    pub(super) fn write(&self, value: &str) -> i32 {
+    pub(super) fn commit_config(&self, value: &str) -> i32 {
         wait_for("a write", || {
             self.children
                 .keys()

@@ -26,25 +26,25 @@ fn three_nodes_keep_their_writes_through_a_kill_and_a_shutdown() {
     assert_contains(&cluster.output(1), "laboratory tool");
     assert_contains(&cluster.output(1), "address=127.0.0.1:");
     let values = ["7000001", "7000002", "7000003"];
-    let killed_node = cluster.write(values[0]);
+    let killed_node = cluster.commit_config(values[0]);
     assert_eq!(cluster.kill(killed_node, "KILL"), None);
-    cluster.write(values[1]);
+    cluster.commit_config(values[1]);
     cluster.start(killed_node, "--record again.jsonl");
     wait_for("the restarted node", || {
-        contains(&cluster.log(killed_node), values[1]).then_some(())
+        contains(&cluster.read_segment(killed_node), values[1]).then_some(())
     });
-    let stopped_node = cluster.write(values[1]);
+    let stopped_node = cluster.commit_config(values[1]);
     assert_eq!(cluster.kill(stopped_node, "TERM"), Some(0));
     let output = cluster.output(stopped_node);
     let shutdown_log = output.split("shuts down").nth(1).unwrap();
     assert!(shutdown_log.contains("role=Resigned"));
-    let leader = cluster.write(values[2]);
-    let committed_log = cluster.log(leader);
+    let leader = cluster.commit_config(values[2]);
+    let committed_log = cluster.read_segment(leader);
     assert!(values.iter().all(|value| contains(&committed_log, value)));
     cluster.start(stopped_node, "");
     wait_for("equal logs", || {
         (1..=3)
-            .all(|node| cluster.log(node).starts_with(&committed_log))
+            .all(|node| cluster.read_segment(node).starts_with(&committed_log))
             .then_some(())
     });
     for recording in ["1", "2", "3", "again"] {
@@ -60,7 +60,7 @@ fn three_nodes_keep_their_writes_through_a_kill_and_a_shutdown() {
 fn a_replay_detects_changed_inputs_and_rules() {
     let mut cluster = LiveCluster::new(1);
     cluster.start(1, "--record a.jsonl");
-    cluster.write("7000001");
+    cluster.commit_config("7000001");
     cluster.kill(1, "INT");
     let metadata = fs::metadata(cluster.path("a.jsonl")).unwrap();
     assert_eq!(metadata.permissions().mode() & 0o777, 0o600);
@@ -115,7 +115,7 @@ fn a_replay_detects_changed_inputs_and_rules() {
 fn an_invalid_frame_closes_only_its_connection() {
     let mut cluster = LiveCluster::new(1);
     cluster.start(1, "");
-    cluster.write("7000001");
+    cluster.commit_config("7000001");
     let mut healthy_connection = cluster.connect(1);
     let too_large = (MAX_REQUEST_BYTES as u32 + 1).to_be_bytes();
     let metadata_request = b"\0\0\0\x0a\0\x03\0\x01\0\0\0\x01\xff\xff";
@@ -135,7 +135,7 @@ fn an_invalid_frame_closes_only_its_connection() {
     assert!(!try_write(&mut cluster.connect(1), "7000003"));
     assert!(try_write(&mut healthy_connection, "7000004"));
     drop(idle_connections);
-    cluster.write("7000005");
+    cluster.commit_config("7000005");
 }
 
 #[test]
@@ -145,15 +145,15 @@ fn a_directory_in_use_or_with_a_log_from_another_program_is_refused() {
         cluster.expect("live -c 1.properties --kafka 4.4.0", 2, message);
     };
     cluster.start(1, "--record a.jsonl");
-    cluster.write("7000001");
+    cluster.commit_config("7000001");
     assert_refused(&cluster, "data-1/.lock: another process holds it");
     cluster.kill(1, "KILL");
     let marker_file = cluster.path("data-1/__cluster_metadata-0/kraftsim-live");
     let stale_marker = fs::read(&marker_file).unwrap();
     cluster.start(1, "");
-    cluster.write("7000002");
+    cluster.commit_config("7000002");
     cluster.kill(1, "KILL");
-    let log = cluster.log(1);
+    let log = cluster.read_segment(1);
     fs::write(&marker_file, stale_marker).unwrap();
     assert_refused(&cluster, "--allow-foreign-log");
     fs::remove_file(&marker_file).unwrap();
@@ -163,7 +163,7 @@ fn a_directory_in_use_or_with_a_log_from_another_program_is_refused() {
         log
     );
     cluster.start(1, "--allow-foreign-log");
-    cluster.write("7000003");
+    cluster.commit_config("7000003");
 }
 
 #[test]

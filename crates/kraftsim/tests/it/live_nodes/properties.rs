@@ -3,7 +3,7 @@
 use super::cluster::{LiveCluster, exchange};
 
 /// Builds an `ApiVersions` v0 request, padded to `size` bytes.
-fn request(size: u8) -> Vec<u8> {
+fn padded_frame(size: u8) -> Vec<u8> {
     let mut frame = vec![0, 0, 0, size, 0, 18];
     frame.resize(4 + usize::from(size), 0);
     frame
@@ -17,8 +17,8 @@ fn oversized_requests_are_refused_and_ignored_properties_are_reported() {
         "socket.request.max.bytes=200\nssl.key.password=MARKER\nMARKER.continued",
     );
     cluster.start(1, "");
-    assert!(exchange(&mut cluster.connect(1), &request(200)).is_some());
-    assert_eq!(exchange(&mut cluster.connect(1), &request(201)), None);
+    assert!(exchange(&mut cluster.connect(1), &padded_frame(200)).is_some());
+    assert_eq!(exchange(&mut cluster.connect(1), &padded_frame(201)), None);
     let output = cluster.output(1);
     assert!(output.contains("ssl.key.password"), "{output}");
     assert!(

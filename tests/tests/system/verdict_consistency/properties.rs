@@ -14,7 +14,7 @@ use simulator::run::BugOverrides;
 use simulator::scenario::parse;
 use simulator::search::{InputFiles, Sweep};
 
-use super::entry_points::{ScenarioFile, assert_same, command, json_results, results};
+use super::entry_points::{ScenarioFile, assert_same, json_results, results, run_json_command};
 use super::generator::{GeneratedScenario, scenarios};
 
 const NODE_LISTS: &[&str] = &["1", "1 2 3", "1\nbrokers 11"];
@@ -268,7 +268,7 @@ fn each_exhaust_path_has_the_same_verdict_as_its_exported_scenario() {
             continue;
         }
         for outcome in report["outcomes"].as_array().unwrap() {
-            let (status, run) = command(outcome["again"].as_str().unwrap()); // `again` is the command that reruns the outcome.
+            let (status, run) = run_json_command(outcome["again"].as_str().unwrap()); // `again` is the command that reruns the outcome.
             assert_eq!(
                 status,
                 u8::from(!outcome["failures"][0].is_null()),

@@ -3,7 +3,7 @@
 use kraftsim::judge::{CheckResult, NotChecked, Status};
 use serde_json::{Value, json};
 
-use super::entry_points::{ScenarioFile, command};
+use super::entry_points::{ScenarioFile, run_json_command};
 
 const THREE_VOTERS: &str = "controllers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
 const ROLLBACK: &str = "upgrade 3 to 4.0.2\nrun 5s\n";
@@ -125,7 +125,7 @@ fn a_sweep_fails_a_controller_that_stays_down() {
             row["again"].as_str().unwrap(), // The command that reruns this outcome.
             &format!("kraftsim run '{}'", output_dir.display()),
         ] {
-            assert_eq!(command(rerun_command).0, 1, "{rerun_command}");
+            assert_eq!(run_json_command(rerun_command).0, 1, "{rerun_command}");
         }
     }
 }

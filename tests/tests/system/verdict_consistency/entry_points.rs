@@ -63,7 +63,7 @@ pub(super) fn assert_same(actual: &Results, expected: &Results, context: &str) {
 }
 
 /// Runs a shell-quoted command line with `--json`. Returns the exit status and the JSON output (null for invalid input).
-pub(super) fn command(line: &str) -> (u8, Value) {
+pub(super) fn run_json_command(line: &str) -> (u8, Value) {
     let args = shlex::split(line).unwrap();
     let args: Vec<&str> = args[1..]
         .iter()
@@ -96,7 +96,7 @@ impl ScenarioFile {
     }
 
     pub(super) fn run_json(&self, line: &str) -> (u8, Value) {
-        command(&format!(
+        run_json_command(&format!(
             "kraftsim {line} --jobs 1 '{}'",
             self.path().display()
         ))
