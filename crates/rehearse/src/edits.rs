@@ -19,7 +19,7 @@ pub(super) const NODE_ID: &str = "node.id";
 impl Plan {
     /// The plan with only the nodes that start, and with their edited configurations. A configuration that its release rejects stays
     /// unchanged.
-    pub(super) fn configured(&self) -> Cow<'_, Plan> {
+    pub(super) fn with_edited_configs(&self) -> Cow<'_, Plan> {
         if self.edits.is_empty() {
             return Cow::Borrowed(self);
         }
@@ -69,7 +69,7 @@ impl Plan {
 
 impl PlanRunner<'_> {
     /// Applies the plan's edits to the disks, before the first start.
-    pub(super) fn prepare(&mut self) {
+    pub(super) fn apply_disk_edits(&mut self) {
         self.plan.edits.iter().for_each(|edit| self.apply(edit));
     }
 

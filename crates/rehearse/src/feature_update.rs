@@ -21,11 +21,11 @@ impl PlanRunner<'_> {
         if self.plan.attempts == 1 && self.run().has_real_node() {
             self.await_voters();
         } else if self.plan.attempts == 1
-            && let Some(early_refusal) = self.clone().refusal_of(step)
+            && let Some(early_refusal) = self.clone().try_update_for_refusal(step)
         {
             let mut delayed = self.clone();
             delayed.await_voters();
-            if delayed.refusal_of(step) != Some(early_refusal) {
+            if delayed.try_update_for_refusal(step) != Some(early_refusal) {
                 self.await_voters();
             }
         }
@@ -43,7 +43,7 @@ impl PlanRunner<'_> {
     }
 
     /// Why the controller rejects the levels. `None` if it accepts them, or if the request fails in another way.
-    fn refusal_of(mut self, step: &Step) -> Option<String> {
+    fn try_update_for_refusal(mut self, step: &Step) -> Option<String> {
         let before = self.run().observer().journal().len();
         self.request(step);
         let mut entries = self.run().observer().journal()[before..].iter();

@@ -21,7 +21,7 @@ impl Inventory {
     /// start writes again.
     pub fn differences(&self) -> Vec<String> {
         let Some(longest) = self
-            .configured()
+            .logs_in_use()
             .max_by_key(|log| (content_end(log), Reverse(log.node)))
         else {
             return Vec::new();
@@ -29,7 +29,7 @@ impl Inventory {
         let mut differences = Vec::new();
         let mut holders = vec![longest.node];
         let mut behind: BTreeMap<i64, Vec<NodeId>> = BTreeMap::new();
-        for log in self.configured().filter(|log| log.node != longest.node) {
+        for log in self.logs_in_use().filter(|log| log.node != longest.node) {
             let relation = Relation::of(log, longest);
             let common_end = relation.fork.unwrap_or(log.end);
             let snapshot_fork = relation.fork.filter(|_| relation.is_forked_in_snapshot());
@@ -75,14 +75,14 @@ impl Inventory {
 
     /// The nodes whose logs lack records of the most up-to-date log.
     pub fn behind(&self) -> Vec<NodeId> {
-        let Some(newest) = self.configured().max_by_key(|log| log.position()) else {
+        let Some(newest) = self.logs_in_use().max_by_key(|log| log.position()) else {
             return Vec::new();
         };
         let is_behind = |log: &&StoredLog| {
             self.first_state_change(newest, Relation::of(log, newest).fork.unwrap_or(log.end))
                 .is_some()
         };
-        self.configured()
+        self.logs_in_use()
             .filter(is_behind)
             .map(|log| log.node)
             .collect()

@@ -59,7 +59,7 @@ impl<'a> PlanRunner<'a> {
     /// Creates the plan's nodes from their input directories, without starting them.
     pub(super) fn new(plan: &'a Plan) -> Self {
         let mut spec = ClusterSpec::default();
-        let configured = plan.configured();
+        let configured = plan.with_edited_configs();
         let declarations = preamble::declarations(&configured);
         for declaration in &declarations {
             spec.apply(declaration, &(0..0));
@@ -141,7 +141,7 @@ impl<'a> PlanRunner<'a> {
     }
 
     fn first_start(&mut self) {
-        self.prepare();
+        self.apply_disk_edits();
         let is_last = |id: &NodeId| {
             self.plan.edits.iter().any(
                 |edit| matches!(edit, Edit::StartLast(node) if self.plan.renumbered(*node) == *id),
@@ -415,7 +415,7 @@ impl<'a> PlanRunner<'a> {
         let mut is_quiet = false;
         // The registered brokers that are not in the plan can be started only once an active controller has loaded the metadata.
         self.run_until(limit, |run| {
-            is_quiet = quiet.is_reached(run);
+            is_quiet = quiet.observe_and_check_quiet(run);
             is_quiet || !brokers_to_start(run, &known).is_empty()
         });
         let unstarted = brokers_to_start(self.run(), &known);
@@ -426,10 +426,10 @@ impl<'a> PlanRunner<'a> {
             }
             self.cluster.run_for(Time::ZERO);
             quiet = QuiescenceDetector::default();
-            is_quiet = self.run_until(limit, |run| quiet.is_reached(run));
+            is_quiet = self.run_until(limit, |run| quiet.observe_and_check_quiet(run));
         }
         if let Some(extra_time) = time_to_register(self.run()).filter(|_| !is_quiet) {
-            is_quiet = self.run_until(extra_time, |run| quiet.is_reached(run));
+            is_quiet = self.run_until(extra_time, |run| quiet.observe_and_check_quiet(run));
         }
         self.quiet_since = quiet.since();
         is_quiet

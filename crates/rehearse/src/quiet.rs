@@ -22,7 +22,7 @@ impl QuiescenceDetector {
     }
 
     /// Observes the run after an event, and returns whether the cluster is quiet.
-    pub(super) fn is_reached(&mut self, run: &Run) -> bool {
+    pub(super) fn observe_and_check_quiet(&mut self, run: &Run) -> bool {
         let state = ClusterState::of(run);
         if state != self.last {
             self.last = state;

@@ -58,15 +58,15 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
             cause.push(at);
         }
     }
-    cause.extend(faults(&journal[..violation], &frontier));
-    cause.extend(trigger(&journal[..=violation]));
+    cause.extend(fault_positions(&journal[..violation], &frontier));
+    cause.extend(trigger_positions(&journal[..=violation]));
     cause.sort_unstable();
     cause.dedup();
     cause
 }
 
 /// The positions of the faults. `frontier` holds each node's last position that could influence the violation.
-fn faults(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usize> {
+fn fault_positions(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usize> {
     let mut lossy_links = BTreeSet::new();
     let mut is_relevant = |at: usize, entry: &JournalEntry| match (&entry.what, entry.node) {
         (JournalEvent::Saw(TraceEvent::Lost { to, .. }), Some(from)) => {
@@ -92,7 +92,7 @@ fn faults(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usize> {
 }
 
 /// The positions of the entries that led directly to the last entry, which is a violation.
-fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
+fn trigger_positions(journal: &[JournalEntry]) -> Vec<usize> {
     let Some((last, before)) = journal.split_last() else {
         return Vec::new();
     };

@@ -14,7 +14,7 @@ pub const DELTA_BUGS: [&str; 3] = [
 ];
 
 /// Returns the delta bugs to disable: those active in `rules` that the user did not request. Empty if any node runs Kafka jars.
-pub(crate) fn to_remove(rules: &[Rules], bugs: &BugOverrides) -> Vec<String> {
+pub(crate) fn bugs_to_disable(rules: &[Rules], bugs: &BugOverrides) -> Vec<String> {
     let has_jars = rules.iter().any(|rules| rules.release.runs_on_jars());
     let is_removed = |id: &&str| {
         let mut active_bugs = rules.iter().flat_map(Rules::active_bugs);

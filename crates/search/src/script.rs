@@ -249,14 +249,14 @@ impl Script {
     }
 
     /// Removes random delays, so that every message takes the same time.
-    pub(super) fn without_delays(&self) -> Self {
+    pub(super) fn without_jitter(&self) -> Self {
         let is_delays =
             |command: &Command| matches!(command, Command::Declaration(Declaration::RandomDelays));
         self.without(0..self.len(), is_delays)
     }
 
     /// Removes the lines that disable the known `MetadataDelta` bugs; `None` if there are none, or if a command could trigger such a bug.
-    pub(super) fn with_delta_bugs(&self) -> Option<Self> {
+    pub(super) fn without_delta_bug_fixes(&self) -> Option<Self> {
         let is_safe = !self.commands.iter().any(delta_bugs::is_deletion);
         (is_safe && self.commands.iter().any(delta_bugs::is_removal))
             .then(|| self.without(0..self.len(), delta_bugs::is_removal))

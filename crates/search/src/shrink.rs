@@ -230,7 +230,7 @@ impl Search<'_> {
         }
         self.round_times();
         self.remove_ranges();
-        if let Some(script) = self.script.with_delta_bugs() {
+        if let Some(script) = self.script.without_delta_bug_fixes() {
             self.try_candidates(1, &|_, _| Some(script.clone()));
         }
         self.try_candidates(1, &|script, _| Some(script.abbreviated()));
@@ -327,10 +327,10 @@ impl Search<'_> {
         let script = &self.script;
         let started = script.with_simultaneous_start();
         let variants = [
-            started.without_delays().rounded_to(ROUNDING_STEPS[0]),
-            script.without_delays().rounded_to(ROUNDING_STEPS[0]),
+            started.without_jitter().rounded_to(ROUNDING_STEPS[0]),
+            script.without_jitter().rounded_to(ROUNDING_STEPS[0]),
             started.rounded_to(ROUNDING_STEPS[0]),
-            script.without_delays(),
+            script.without_jitter(),
         ];
         self.try_with_seeds(&variants, MAX_SEEDS_TO_DERANDOMIZE);
     }

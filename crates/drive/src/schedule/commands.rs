@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
-use super::fields::{Fields, as_i32, hint};
+use super::fields::{Fields, as_i32, spelling_hint};
 use super::{client_requests, json_records, operations};
 use crate::{
     DriveCommand, DropFilter, LogBytes, MessageSide, RestartDirectory, RunPlan, StopCondition,
@@ -67,7 +67,7 @@ pub(super) fn parse(command: &Value, context: &ScheduleContext) -> Result<DriveC
         "state" => DriveCommand::State(fields.number("node")?.map(NodeId)),
         name if NAMES.contains(&name) => parse_node_command(name, command, &fields, context)?,
         other => {
-            let hint = hint(other, NAMES);
+            let hint = spelling_hint(other, NAMES);
             let text = format!("unknown command `{other}`{hint}");
             return Err(Exception::UnexpectedCommand(text));
         }

@@ -152,7 +152,7 @@ impl<'a> Fields<'a> {
         if let Some((_, value)) = choices.iter().find(|(keyword, _)| *keyword == text) {
             return Ok(Some(*value));
         }
-        let hint = hint(text, choices.iter().map(|(keyword, _)| *keyword));
+        let hint = spelling_hint(text, choices.iter().map(|(keyword, _)| *keyword));
         Err(Exception::malformed(format!(
             "field `{name}` of {}: unknown word `{text}`{hint}",
             self.location
@@ -213,7 +213,7 @@ impl<'a> Fields<'a> {
         let Some(unknown) = names.find(|name| !known_names.contains(&name.as_str())) else {
             return Ok(());
         };
-        let hint = hint(unknown, known_names.iter().copied());
+        let hint = spelling_hint(unknown, known_names.iter().copied());
         Err(Exception::malformed(format!(
             "{} has no field `{unknown}`{hint}",
             self.location
@@ -226,7 +226,7 @@ pub(super) fn as_i32(value: &Value) -> Option<i32> {
 }
 
 /// Suggests the most similar known word, as a suffix for an error message. Returns an empty string if no word is similar.
-pub(super) fn hint<'a>(keyword: &str, known: impl IntoIterator<Item = &'a str>) -> String {
+pub(super) fn spelling_hint<'a>(keyword: &str, known: impl IntoIterator<Item = &'a str>) -> String {
     nearest(keyword, known).map_or_else(String::new, |suggestion| {
         format!("; did you mean `{suggestion}`?")
     })

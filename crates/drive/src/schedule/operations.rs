@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::admin_requests;
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
-use super::fields::{Fields, hint, type_error};
+use super::fields::{Fields, spelling_hint, type_error};
 use crate::directories::uuid;
 use crate::{CommandRefusal, ControllerOperation};
 
@@ -202,7 +202,7 @@ fn parse_method_call(
         CommandRefusal::Unavailable(format!("the controller's operation {operation}"))
     } else {
         let names = SHORTHAND_OPERATIONS.into_iter().chain(OTHER_METHODS);
-        let hint = hint(operation, names.chain(admin_requests::operation_names()));
+        let hint = spelling_hint(operation, names.chain(admin_requests::operation_names()));
         CommandRefusal::illegal_argument(format!("unknown operation `{operation}`{hint}"))
     };
     Ok(ControllerOperation::Refused(refusal))

@@ -78,7 +78,7 @@ pub(super) fn to_json(
     context: &ScheduleContext,
 ) -> Value {
     let outcome = match &response.outcome {
-        Ok(result) => outcome(result, context),
+        Ok(result) => outcome_json(result, context),
         Err(refusal) => Outcome::Refused {
             nodes: (cmd == Some("state")).then_some([]),
             error: Exception::from_refusal(refusal).to_string(),
@@ -97,7 +97,7 @@ pub(super) fn to_json(
     })
 }
 
-fn outcome<'a>(result: &'a CommandResult, context: &ScheduleContext) -> Outcome<'a> {
+fn outcome_json<'a>(result: &'a CommandResult, context: &ScheduleContext) -> Outcome<'a> {
     match *result {
         CommandResult::Done => Outcome::Done,
         CommandResult::SetUp { ref directory_ids } => {

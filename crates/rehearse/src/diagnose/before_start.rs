@@ -83,7 +83,7 @@ fn cluster_id_mismatch(
     cluster: &str,
 ) -> Option<Finding> {
     let formatted = inventory
-        .configured()
+        .logs_in_use()
         .filter(|log| log.cluster_id.is_some());
     let (matching, others): (Vec<&StoredLog>, Vec<&StoredLog>) =
         formatted.partition(|log| log.cluster_id.as_deref() == Some(cluster));
@@ -135,7 +135,7 @@ fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Fin
 /// A procedure that moves `log` away, as a leftover copy. `None` unless the node's configured log contains all of its records.
 fn remove_leftover_log(inventory: &Inventory, log: &StoredLog) -> Option<RecoveryProcedure> {
     let configured = inventory
-        .configured()
+        .logs_in_use()
         .find(|other| other.node == log.node)?;
     let why = format!("the log in {} holds all of it", configured.dir);
     (configured.end >= log.end
@@ -147,7 +147,7 @@ fn remove_leftover_log(inventory: &Inventory, log: &StoredLog) -> Option<Recover
 
 fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Vec<Finding> {
     let intact = inventory
-        .configured()
+        .logs_in_use()
         .filter(|other| !other.is_corrupt() && other.end > 0);
     let newest_intact = intact
         .max_by_key(|other| other.position())

@@ -15,7 +15,7 @@ use super::finding::{Finding, RecoveryProcedure};
 use crate::plan::Edit;
 
 /// Finds nodes that cannot connect to a peer. The `isolated` nodes, such as containers, each have their own loopback interface.
-pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
+pub(super) fn findings(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
     let findings = all.iter().filter_map(|from| {
         let mut others = all.iter().filter(|to| to.node_id != from.node_id);
         let fact = others.find_map(|to| {

@@ -37,7 +37,7 @@ pub(crate) struct CrossCheck {
     pub(crate) assumptions: Vec<Assumption>,
 }
 
-fn low_limits(plan: &Plan) -> Option<Assumption> {
+fn low_limits_assumption(plan: &Plan) -> Option<Assumption> {
     let servers = plan.all_configs().map(node::NodeConfig::server);
     let keys: BTreeSet<_> = servers.flat_map(config::preflight::low_limits).collect();
     let keys = Vec::from_iter(keys);
@@ -48,7 +48,7 @@ impl CrossCheck {
     /// Runs the checks. The host names of `containers` need no assumption, because Compose's DNS resolves them.
     pub(crate) fn of(plan: &Plan, inventory: &Inventory, containers: &[NodeId]) -> Self {
         let mut runner = PlanRunner::new(plan);
-        runner.prepare();
+        runner.apply_disk_edits();
         let quorum = Quorum::of(runner.run().world());
         let (mut faults, assumption) = addresses::before_start(&quorum, |_| None);
         let mut assumptions = Vec::from_iter(assumption);
@@ -68,7 +68,7 @@ impl CrossCheck {
                 release,
             });
         }
-        assumptions.extend(low_limits(plan));
+        assumptions.extend(low_limits_assumption(plan));
         faults.extend(duplicate_directories(&quorum, inventory));
         for facts in quorum.facts.values() {
             faults.extend(separate_quorum(&quorum, facts));
@@ -113,7 +113,7 @@ impl CrossCheck {
         for changed in std::iter::once(BTreeMap::new()).chain(later) {
             configs.extend(changed);
             let all: Vec<_> = configs.values().map(NodeConfig::server).collect();
-            self.faults.extend(connections::faults(&all, isolated));
+            self.faults.extend(connections::findings(&all, isolated));
             let nodes: Vec<_> = configs.values().collect();
             self.warnings
                 .extend(connections::unreachable_bootstrap_servers(&nodes));

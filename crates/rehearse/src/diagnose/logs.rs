@@ -41,7 +41,7 @@ pub(super) fn log_difference_findings(plan: &Plan, inventory: &Inventory) -> Vec
     let quorum = Quorum::of(runner.run().world());
     let mut copies: Vec<(Vec<NodeId>, [RecoveryProcedure; 2])> = Vec::new();
     let mut intact: Vec<&StoredLog> = inventory
-        .configured()
+        .logs_in_use()
         .filter(|log| !log.is_corrupt() && log.end > 0)
         .collect();
     intact.sort_by_key(|log| !log.is_controller);
@@ -51,7 +51,7 @@ pub(super) fn log_difference_findings(plan: &Plan, inventory: &Inventory) -> Vec
             (log.is_controller && log.end < from.end) || Relation::of(log, from).fork.is_some()
         };
         let to: Vec<NodeId> = inventory
-            .configured()
+            .logs_in_use()
             .filter(needs_copy)
             .map(|log| log.node)
             .collect();
@@ -189,7 +189,7 @@ pub(super) fn remove_quorum_state_files(quorum: &Quorum<'_>) -> impl Iterator<It
 /// snapshot, and rename the folders of newer partitions to `-stray`.
 pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<Finding> {
     let mut runner = PlanRunner::new(plan);
-    runner.prepare();
+    runner.apply_disk_edits();
     let quorum = Quorum::of(runner.run().world());
     let has_snapshot = |facts: &&NodeFacts| {
         let machine = quorum.world.machine(facts.node).into_iter();

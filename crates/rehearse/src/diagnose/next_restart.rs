@@ -7,7 +7,7 @@ use releases::Release;
 
 use super::{Cause, Finding};
 use crate::inventory::replay_hazards::{
-    FAILED_REPLAY, LOST_USERS, RETURNING_CONFIG, Replay, ReplayHazards, snapshot_differences,
+    CONFIG_BUG, REPLAY_BUG, Replay, ReplayHazards, SCRAM_BUG, snapshot_differences,
 };
 use crate::inventory::{Inventory, StoredLog};
 use crate::plan::{Plan, Step};
@@ -73,9 +73,9 @@ fn absent_nodes_warning(
     let bug = releases.into_iter().find_map(|release| {
         let hazards = hazards(plans, &replay, release)?;
         let bugs = [
-            (!hazards.inherited.is_empty(), RETURNING_CONFIG),
-            (!hazards.lost_users.is_empty(), LOST_USERS),
-            (hazards.replay_fails, FAILED_REPLAY),
+            (!hazards.inherited.is_empty(), CONFIG_BUG),
+            (!hazards.lost_users.is_empty(), SCRAM_BUG),
+            (hazards.replay_fails, REPLAY_BUG),
         ];
         bugs.into_iter()
             .find_map(|(applies, bug)| applies.then_some(bug))
@@ -91,18 +91,18 @@ fn absent_nodes_warning(
 }
 
 /// Reports a snapshot with wrong metadata from an earlier restart. A simulated run shows only that it differs from the log.
-fn earlier_damage(log: &StoredLog) -> Option<Finding> {
-    // The release of the earlier restart is unknown, so assume 4.4.0, which has `RETURNING_CONFIG` and `LOST_USERS`.
+fn damaged_snapshot_finding(log: &StoredLog) -> Option<Finding> {
+    // The release of the earlier restart is unknown, so assume 4.4.0, which has `CONFIG_BUG` and `SCRAM_BUG`.
     let hazards = Replay::of_whole_log(log)?.hazards(&Release::V4_4_0.rules())?;
     let damage = hazards.in_snapshot_of(log);
     let fact = if !damage.inherited.is_empty() {
         let configs = config_list(&damage.inherited);
         format!(
-            "already has {configs} back from a deleted topic ({RETURNING_CONFIG}): set each such key to its intended value now"
+            "already has {configs} back from a deleted topic ({CONFIG_BUG}): set each such key to its intended value now"
         )
     } else if !damage.lost_users.is_empty() {
         let users = truncated_list(&Vec::from_iter(damage.lost_users));
-        format!("has already lost the credentials of {users} ({LOST_USERS}): set them again")
+        format!("has already lost the credentials of {users} ({SCRAM_BUG}): set them again")
     } else {
         return None;
     };
@@ -111,9 +111,9 @@ fn earlier_damage(log: &StoredLog) -> Option<Finding> {
 }
 
 /// Explains differing snapshots when retention has deleted the records that would show which one is right.
-fn likely_damage(log: &StoredLog, reference: &StoredLog) -> Option<Finding> {
+fn snapshot_diff_finding(log: &StoredLog, reference: &StoredLog) -> Option<Finding> {
     let fact = format!(
-        "differs from node {} only in {}, probably because of an earlier restart ({RETURNING_CONFIG} or {LOST_USERS}): set each to its intended value now",
+        "differs from node {} only in {}, probably because of an earlier restart ({CONFIG_BUG} or {SCRAM_BUG}): set each to its intended value now",
         reference.node,
         crate::entity_list(&snapshot_differences(log, reference)?)
     );
@@ -131,13 +131,13 @@ impl NextRestart {
     pub(crate) fn of(plans: &[Plan], inventory: &Inventory) -> Self {
         let mut result = NextRestart::default();
         let Some(newest) = inventory
-            .configured()
+            .logs_in_use()
             .max_by_key(|log| (log.position(), log.is_controller))
         else {
             return result;
         };
-        for log in inventory.configured() {
-            result.faults.extend(earlier_damage(log));
+        for log in inventory.logs_in_use() {
+            result.faults.extend(damaged_snapshot_finding(log));
             let Some(replay) = Replay::of(log, newest) else {
                 continue;
             };
@@ -149,8 +149,8 @@ impl NextRestart {
             }
         }
         if result.faults.is_empty() {
-            for log in inventory.configured() {
-                result.faults.extend(likely_damage(log, newest));
+            for log in inventory.logs_in_use() {
+                result.faults.extend(snapshot_diff_finding(log, newest));
             }
             let warning = absent_nodes_warning(plans, inventory, newest);
             result.warnings.extend(warning);
@@ -162,7 +162,7 @@ impl NextRestart {
         let finding = |headline, fact: String| node_finding(node, headline, &fact);
         if !hazards.inherited.is_empty() {
             let configs = config_list(&hazards.inherited);
-            self.reported_bugs.insert(RETURNING_CONFIG);
+            self.reported_bugs.insert(CONFIG_BUG);
             let mut keys = hazards.inherited.iter().map(|(_, key)| key);
             let headline = if keys.any(|key| key.contains("retention") || key == "cleanup.policy") {
                 "a restart gives a recreated topic the config of the deleted one, which can delete its messages"
@@ -172,34 +172,34 @@ impl NextRestart {
             self.faults.push(finding(
                 headline,
                 format!(
-                    "can get {configs} back from a deleted topic at a restart, if it has not yet ({RETURNING_CONFIG}): \
+                    "can get {configs} back from a deleted topic at a restart, if it has not yet ({CONFIG_BUG}): \
                      first set each such key to its intended value with kafka-configs.sh --add-config"
                 ),
             ));
         }
         if !hazards.orphaned.is_empty() {
             let configs = config_list(&hazards.orphaned);
-            self.reported_bugs.insert(RETURNING_CONFIG);
+            self.reported_bugs.insert(CONFIG_BUG);
             self.warnings.push(finding(
                 "a restart brings back the config of a deleted topic",
-                format!("can get {configs} back at a restart, for the next topic of that name ({RETURNING_CONFIG}): \
+                format!("can get {configs} back at a restart, for the next topic of that name ({CONFIG_BUG}): \
                      set each such key when you create that topic"),
             ));
         }
         if !hazards.lost_users.is_empty() {
             let users = truncated_list(&Vec::from_iter(hazards.lost_users));
-            self.reported_bugs.insert(LOST_USERS);
+            self.reported_bugs.insert(SCRAM_BUG);
             self.faults.push(finding(
                 "a restart loses SCRAM users",
                 format!(
-                    "can lose the credentials of {users} at a restart ({LOST_USERS}): set them again, and then {SNAPSHOT_ADVICE}"
+                    "can lose the credentials of {users} at a restart ({SCRAM_BUG}): set them again, and then {SNAPSHOT_ADVICE}"
                 ),
             ));
         }
         if hazards.replay_fails {
             self.faults.push(finding(
                 "a restart cannot replay the metadata log",
-                format!("cannot replay the log on {release} ({FAILED_REPLAY}): start on 4.2 or later, or {SNAPSHOT_ADVICE}"),
+                format!("cannot replay the log on {release} ({REPLAY_BUG}): start on 4.2 or later, or {SNAPSHOT_ADVICE}"),
             ));
         }
     }

@@ -149,7 +149,7 @@ impl RecoveryProcedure {
     pub fn with_each_majority_first(&self, plan: &Plan) -> Vec<Plan> {
         let plan = self.applied_to(plan);
         let ids: Vec<NodeId> = plan
-            .configured()
+            .with_edited_configs()
             .servers()
             .filter(|server| server.has_role(ProcessRole::Controller))
             .map(|server| server.node_id)

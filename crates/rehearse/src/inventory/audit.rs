@@ -50,7 +50,7 @@ pub(crate) struct Auditor<'a> {
     pub(crate) inventory: &'a Inventory,
     plan: &'a Plan,
     /// Entities that were reported, or that a step changed on purpose.
-    accounted_for: BTreeSet<Entity>,
+    reported_or_changed: BTreeSet<Entity>,
     /// Nodes whose disks a step replaced.
     wiped: BTreeSet<NodeId>,
     has_compared_logs: bool,
@@ -63,7 +63,7 @@ impl<'a> Auditor<'a> {
         Auditor {
             inventory,
             plan,
-            accounted_for: BTreeSet::new(),
+            reported_or_changed: BTreeSet::new(),
             wiped: BTreeSet::new(),
             has_compared_logs: false,
             requests_elr: false,
@@ -74,12 +74,12 @@ impl<'a> Auditor<'a> {
         match step {
             Step::UpdateFeature { .. } => {
                 for (feature, level) in requested_levels(step) {
-                    self.accounted_for
+                    self.reported_or_changed
                         .insert(Entity::Feature(feature.to_owned()));
                     self.requests_elr |= feature == ELIGIBLE_LEADER_REPLICAS_VERSION && level > 0;
                 }
             }
-            Step::UnregisterBroker(id) => _ = self.accounted_for.insert(Entity::Broker(*id)),
+            Step::UnregisterBroker(id) => _ = self.reported_or_changed.insert(Entity::Broker(*id)),
             Step::Reformat(id) => _ = self.wiped.insert(*id),
             _ => {}
         }
@@ -124,7 +124,7 @@ impl<'a> Auditor<'a> {
             && image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0;
         // With ELR, Kafka sets a cluster-wide `min.insync.replicas` if there is none, and removes those of single brokers.
         let (removed_configs, missing) = missing
-            .filter(|entity| self.accounted_for.insert(entity.clone()))
+            .filter(|entity| self.reported_or_changed.insert(entity.clone()))
             .filter(|entity| {
                 !(enables_elr
                     && matches!(entity, Entity::Deletion(config) if min_isr_broker(config) == Some("")))

@@ -65,7 +65,7 @@ impl Inventory {
     /// The longest log, and those that can catch up with it batch by batch. `None` if the logs diverge or none is intact.
     fn longest_and_lagging(&self) -> Option<(&StoredLog, Vec<&StoredLog>)> {
         let intact = || {
-            self.configured()
+            self.logs_in_use()
                 .filter(|log| !log.is_corrupt() && !log.epochs.is_empty())
         };
         let ahead = intact()

@@ -257,7 +257,7 @@ impl Inventory {
     }
 
     pub(crate) fn cluster_ids(&self) -> BTreeSet<&String> {
-        self.configured().flat_map(|log| &log.cluster_id).collect()
+        self.logs_in_use().flat_map(|log| &log.cluster_id).collect()
     }
 
     /// The voters and the registered brokers that are not in the input.
@@ -315,7 +315,7 @@ impl Inventory {
     }
 
     /// The logs that the nodes would open.
-    pub(super) fn configured(&self) -> impl Iterator<Item = &StoredLog> {
+    pub(super) fn logs_in_use(&self) -> impl Iterator<Item = &StoredLog> {
         self.sources.iter().filter(|log| log.is_configured)
     }
 }

@@ -15,9 +15,9 @@ use super::entity::Entity;
 use super::relation::{Prefix, Relation};
 use super::stored_log::{Snapshot, StoredLog};
 
-pub(crate) const RETURNING_CONFIG: &str = "CONFIG-OF-A-DELETED-TOPIC";
-pub(crate) const LOST_USERS: &str = "LOST-SCRAM-USERS";
-pub(crate) const FAILED_REPLAY: &str = "KAFKA-19497";
+pub(crate) const CONFIG_BUG: &str = "CONFIG-OF-A-DELETED-TOPIC";
+pub(crate) const SCRAM_BUG: &str = "LOST-SCRAM-USERS";
+pub(crate) const REPLAY_BUG: &str = "KAFKA-19497";
 
 /// The effects on one log of the three known bugs whose ids are above.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -261,9 +261,9 @@ impl<'a> Replay<'a> {
 
     /// Compares the replay under `rules` with a bug-free replay. `None` if a replay fails for another reason, such as a damaged log.
     pub(crate) fn hazards(&self, rules: &Rules) -> Option<ReplayHazards> {
-        let non_failing = rules.without(FAILED_REPLAY).ok()?;
-        let without_config_bug = non_failing.without(RETURNING_CONFIG).ok()?;
-        let expected = self.image(&without_config_bug.without(LOST_USERS).ok()?, &[])?;
+        let non_failing = rules.without(REPLAY_BUG).ok()?;
+        let without_config_bug = non_failing.without(CONFIG_BUG).ok()?;
+        let expected = self.image(&without_config_bug.without(SCRAM_BUG).ok()?, &[])?;
         let actual = self.image(&non_failing, &self.orphans)?;
         let (inherited, orphaned) = actual
             .configs()

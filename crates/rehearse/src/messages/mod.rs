@@ -100,8 +100,8 @@ impl Messages {
 
     /// The number of partitions that lose records which an input directory still holds.
     pub(crate) fn lossy_partition_count(&self) -> usize {
-        let held = self.losses.iter().filter(|loss| !loss.held_by.is_empty());
-        let names: BTreeSet<&str> = held.map(|loss| loss.partition.as_str()).collect();
+        let recoverable = self.losses.iter().filter(|loss| !loss.held_by.is_empty());
+        let names: BTreeSet<&str> = recoverable.map(|loss| loss.partition.as_str()).collect();
         names.len()
     }
 }

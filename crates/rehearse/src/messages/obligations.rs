@@ -92,7 +92,7 @@ impl Comparison<'_> {
             .iter()
             .filter(|(_, log)| self.containment(log) != Ok(Containment::Contained));
         unknown.extend(strays.map(|(node, _)| (*node, UnknownReason::StrayFolder)));
-        let marker_dependent = self.depending_on_shutdown_marker();
+        let marker_dependent = self.replicas_needing_clean_shutdown();
         for id in &marker_dependent {
             unknown.insert((*id, UnknownReason::ShutdownMarkerNotGiven));
         }
@@ -199,9 +199,9 @@ impl Comparison<'_> {
     }
 
     /// The replicas that lack records of another one, and that can lead only if they shut down cleanly, which their copies do not show.
-    fn depending_on_shutdown_marker(&self) -> Vec<NodeId> {
+    fn replicas_needing_clean_shutdown(&self) -> Vec<NodeId> {
         let partition = self.partition;
-        let is_behind = |origin| losses(partition, partition.log(origin)).iter().any(is_held);
+        let is_behind = |from| losses(partition, partition.log(from)).iter().any(has_copy);
         let marker_dependent = self.initial_logs().filter(|(id, origin)| {
             self.has_elr
                 && self.input.shutdown(*id).is_unknown()
@@ -226,7 +226,7 @@ impl Comparison<'_> {
             .map(|(id, _)| self.input.origin(partition, *id, self.placement))
             .filter(|origin| self.leader.is_some_and(|leader| leader != *origin))
             .flat_map(|origin| losses(partition, partition.log(origin)))
-            .filter(is_held)
+            .filter(has_copy)
             .map(|loss| MessageLoss {
                 certain: false,
                 ..loss
@@ -266,7 +266,7 @@ impl Comparison<'_> {
         };
         let mut result = losses(partition, partition.log(origin));
         // Without a leader nothing is truncated.
-        if self.leader.is_none() && result.iter().any(is_held) {
+        if self.leader.is_none() && result.iter().any(has_copy) {
             return Vec::new();
         }
         // A high watermark shows that a partition was empty only if a shutdown has written it.
@@ -295,7 +295,7 @@ impl Comparison<'_> {
 }
 
 /// Whether some replica in the input still has the lost records.
-fn is_held(loss: &MessageLoss) -> bool {
+fn has_copy(loss: &MessageLoss) -> bool {
     !loss.held_by.is_empty()
 }
 

@@ -360,10 +360,10 @@ impl Partitions {
     /// The folders of replicas with a hole whose records another replica has: node and path.
     pub(crate) fn replicas_with_holes(&self) -> Vec<(NodeId, String)> {
         let folders = self.all.iter().flat_map(|partition| {
-            let is_held = move |hole| partition.on_disk.iter().any(|other| other.log.holds(&hole));
+            let has_copy = move |hole| partition.on_disk.iter().any(|other| other.log.holds(&hole));
             let on_disk = partition.on_disk.iter().filter(move |replica| {
                 partition.record.replicas.contains(&replica.node.0)
-                    && replica.log.holes().any(is_held)
+                    && replica.log.holes().any(has_copy)
             });
             on_disk.map(|replica| (replica.node, path::join(&replica.dir, &partition.name())))
         });

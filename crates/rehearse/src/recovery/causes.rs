@@ -31,7 +31,7 @@ pub(super) fn collect(
         let fact = format!("shows in {folder} that the newest metadata records are on no node: restore the last segments of __cluster_metadata-0 before any start");
         Some(Finding::for_node(Cause::DamagedFile, *id, &fact))
     }));
-    findings.extend(new_disks(inputs).filter(|_| verdict.status() >= Status::Unhealthy));
+    findings.extend(new_disk_findings(inputs).filter(|_| verdict.status() >= Status::Unhealthy));
     findings.extend(findings_of(results).cloned());
     let file_findings = diagnose::before_start(plan, inventory);
     let logs_agree = file_findings.is_empty() && inventory.differences().is_empty();
@@ -65,7 +65,7 @@ pub(super) fn collect(
 
 /// Deduplicates and orders the findings. A log that is only behind is not a root cause, although copying another log can be part of a
 /// repair.
-pub(super) fn ordered(
+pub(super) fn sorted_findings(
     findings: &[Finding],
     verdict: &Verdict<'_>,
     baseline: &Trial,
@@ -94,7 +94,7 @@ pub(super) fn ordered(
 }
 
 /// Findings for the nodes whose directories are empty, and for the brokers whose directories were formatted again.
-fn new_disks(inputs: &Inputs) -> impl Iterator<Item = Finding> {
+fn new_disk_findings(inputs: &Inputs) -> impl Iterator<Item = Finding> {
     let (plan, inventory) = (&inputs.plans[0], &inputs.inventory);
     let empty_brokers = inventory.partitions.empty_brokers(&Placement::of(plan));
     plan.nodes

@@ -116,7 +116,7 @@ impl<'a> Diagnosis<'a> {
             let remaining = verdict
                 .problems
                 .iter()
-                .filter(|problem| survives_recovery(&problem.kind));
+                .filter(|problem| is_unfixable(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
             let title = Some(procedure.title().to_owned()).filter(|title| !title.is_empty());
             let elections = schedule.describe_elections();
@@ -143,7 +143,7 @@ impl<'a> Diagnosis<'a> {
         }
         Diagnosis {
             backup: commands(plan, &steps),
-            findings: causes::ordered(&findings, &verdict, &baseline),
+            findings: causes::sorted_findings(&findings, &verdict, &baseline),
             procedures,
             unread_replicas,
             verdict,
@@ -278,7 +278,7 @@ fn describe_leaders(trial: &Trial) -> String {
 }
 
 /// Whether no procedure can fix the problem. Procedures cannot restore the missing end of a log, or avoid an unsafe restart.
-fn survives_recovery(kind: &ProblemKind) -> bool {
+fn is_unfixable(kind: &ProblemKind) -> bool {
     match kind {
         ProblemKind::Fault(finding) => finding.cause == Cause::UnsafeRestart,
         ProblemKind::AllLogsTorn(_) | ProblemKind::MissingLogEnd(..) => true,

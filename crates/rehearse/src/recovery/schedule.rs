@@ -159,13 +159,13 @@ impl Schedule {
             let gets_log = |edit: &Edit| matches!(edit, Edit::CopyLog { to, .. } if to == id);
             !self.has_role(*id, ProcessRole::Controller)
                 && !inventory
-                    .configured()
+                    .logs_in_use()
                     .any(|log| log.node == *id && log.end > 0)
                 && !inventory.partition_dirs(*id).is_empty()
                 && !self.plan.edits.iter().any(gets_log)
         };
         let lacks_node = || {
-            let plan = self.plan.configured();
+            let plan = self.plan.with_edited_configs();
             let voters = plan
                 .nodes
                 .iter()

@@ -185,7 +185,7 @@ impl Search<'_> {
     /// Whether `procedure` replaces a snapshot by a log of the same cluster that ends before it. That can undo deletions unnoticed.
     fn discards_a_snapshot(&self, procedure: &RecoveryProcedure) -> bool {
         let inventory = &self.inputs.inventory;
-        let log = |id: &NodeId| inventory.configured().find(|log| log.node == *id);
+        let log = |id: &NodeId| inventory.logs_in_use().find(|log| log.node == *id);
         procedure.edits.iter().any(|edit| {
             let Edit::CopyLog { from, to } = edit else {
                 return false;

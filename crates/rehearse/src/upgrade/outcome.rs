@@ -300,7 +300,7 @@ impl Outcome {
         self.path.faults().filter(is_unfired).collect()
     }
 
-    fn unfired_lines(&self) -> impl Iterator<Item = String> {
+    fn unfired_fault_notes(&self) -> impl Iterator<Item = String> {
         self.unfired_faults().into_iter().map(|(step, fault)| {
             let during = step.checked_sub(1).map_or_else(
                 || "the first start".to_owned(),
@@ -319,7 +319,7 @@ impl Outcome {
             )
         });
         let mut comment = vec![format!("{}{}", self.topology, self.path)];
-        comment.extend(self.unfired_lines().chain(custom));
+        comment.extend(self.unfired_fault_notes().chain(custom));
         Scenario::from_commands(&comment.join("\n"), &self.rehearsal.script)
     }
 }
@@ -346,7 +346,7 @@ impl fmt::Display for Outcome {
                 writeln!(f, "  {request}: {response}")?;
             }
         }
-        self.unfired_lines()
+        self.unfired_fault_notes()
             .try_for_each(|line| writeln!(f, "  {line}"))
     }
 }

@@ -51,7 +51,7 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
     let volumes = plan
         .nodes
         .iter()
-        .filter_map(|node| without_volume(inputs, plan, node));
+        .filter_map(|node| missing_volume_problem(inputs, plan, node));
     kinds.map(Problem::from).chain(volumes).collect()
 }
 
@@ -66,7 +66,7 @@ fn all_logs_torn(inputs: &Inputs, plan: &Plan) -> Option<ProblemKind> {
         .then(|| ProblemKind::AllLogsTorn(ids.into_iter().collect()))
 }
 
-fn without_volume(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Problem> {
+fn missing_volume_problem(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Problem> {
     let id = node.id();
     let input = inputs.nodes.get(&id)?;
     let has_data = !input.is_formatted_in_memory && node.disk.files_in("").next().is_some();

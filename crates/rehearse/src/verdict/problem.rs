@@ -17,9 +17,9 @@ use crate::effect::MissingEffect;
 use crate::leftover::LeftoverRegistration;
 use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, RunResults, entity_list};
 
-const BECOMES_DYNAMIC: &str = "the static quorum becomes dynamic, and this cannot be undone: controller.quorum.voters no longer \
+const DYNAMIC_QUORUM_WARNING: &str = "the static quorum becomes dynamic, and this cannot be undone: controller.quorum.voters no longer \
     decides who votes, and a voter with a new disk must be removed and added again";
-const STAY_STATIC: &str = "--release-version also raises kraft.version (KAFKA-21426); to keep a static quorum, raise the other \
+const STATIC_QUORUM_ADVICE: &str = "--release-version also raises kraft.version (KAFKA-21426); to keep a static quorum, raise the other \
     features by name, with kafka-features.sh upgrade --feature";
 
 /// Something that is wrong in the input, or in some of the runs.
@@ -255,7 +255,7 @@ impl ProblemKind {
             Self::BrokersDown(all) | Self::BrokerWarnings(all) => brokers::group_by_message(all),
             Self::Partitions(unavailable) => unavailable.details(),
             Self::Downtime => vec!["there is no quorum while all nodes are down".to_owned()],
-            Self::DynamicQuorum { .. } => vec![BECOMES_DYNAMIC.to_owned()],
+            Self::DynamicQuorum { .. } => vec![DYNAMIC_QUORUM_WARNING.to_owned()],
             Self::Leftover(leftover) => vec![leftover.explanation()],
             Self::RemovedConfigs(configs) => vec![format!(
                 "with eligible leader replicas, Kafka removes {}",
@@ -272,7 +272,7 @@ impl ProblemKind {
             Self::NoEffect(effect) => effect.remedy(),
             Self::DynamicQuorum {
                 is_requested: false,
-            } => Some(STAY_STATIC.to_owned()),
+            } => Some(STATIC_QUORUM_ADVICE.to_owned()),
             Self::RemovedConfigs(_) => {
                 Some("set min.insync.replicas for the cluster or for topics first".to_owned())
             }

@@ -104,7 +104,7 @@ fn fault_names() -> impl Iterator<Item = String> {
 }
 
 /// Looks up a row of [`KINDS`] by its legacy or its documented name.
-pub(super) fn kind_named(name: &str) -> Result<(FaultKind, &'static str), UnknownFault> {
+pub(super) fn parse_kind(name: &str) -> Result<(FaultKind, &'static str), UnknownFault> {
     let mut rows = KINDS.into_iter();
     rows.find(|(_, description)| fault_name(description) == stored_fault(name))
         .ok_or_else(|| UnknownFault(name.to_owned()))

@@ -5,7 +5,7 @@ use determinism::{Rng, Time};
 use records::NodeId;
 
 use super::fault_kind::{
-    DEFAULT_KIND_COUNT, FaultKind, KINDS, UnknownFault, fault_name, kind_named,
+    DEFAULT_KIND_COUNT, FaultKind, KINDS, UnknownFault, fault_name, parse_kind,
 };
 
 /// When faults happen.
@@ -74,7 +74,7 @@ impl FaultPlan {
     ) -> Result<Self, UnknownFault> {
         let mut kinds = Vec::new();
         for (name, weight) in weights {
-            kinds.extend(std::iter::repeat_n(kind_named(name)?, *weight as usize));
+            kinds.extend(std::iter::repeat_n(parse_kind(name)?, *weight as usize));
         }
         // The order determines a seed's random choices, so it must not depend on which alias of a fault the profile uses.
         kinds.sort_by_cached_key(|(_, description)| fault_name(description));

@@ -64,7 +64,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     cluster.director.end_faults(&cluster.run);
     let recovered_in = cluster.await_controller();
     let final_check = recovered_in.and_then(|_| check_without_faults(&mut cluster, &mut rng));
-    liveness::outcome(cluster, seed, description, final_check.and(recovered_in))
+    liveness::finish_run(cluster, seed, description, final_check.and(recovered_in))
 }
 
 /// Lists every node in the bootstrap servers of the initial voters, because requests may replace all voters. For some seeds, an

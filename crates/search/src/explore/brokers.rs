@@ -100,7 +100,7 @@ pub(super) fn run_seed(
             check_sessions(&mut cluster, &mut rng);
         }
     }
-    liveness::outcome(cluster, seed, description, recovered_in)
+    liveness::finish_run(cluster, seed, description, recovered_in)
 }
 
 fn await_brokers(cluster: &mut Cluster) -> Option<Time> {

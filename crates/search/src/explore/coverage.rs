@@ -85,7 +85,7 @@ pub(super) fn goals(rules: &[Rules]) -> BTreeSet<CoverageEvent> {
     points
 }
 
-pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
+pub(super) fn reached_points(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
     let (run, mut points) = (&cluster.run, BTreeSet::new());
     let mut roles: BTreeMap<NodeId, &str> = BTreeMap::new();
     for entry in run.observer().journal() {

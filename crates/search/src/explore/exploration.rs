@@ -148,7 +148,7 @@ impl Exploration {
     fn removed_delta_bugs(&self) -> Vec<String> {
         match self.source {
             RunSource::Profile(Profile::Limits) => Vec::new(),
-            _ => delta_bugs::to_remove(&self.rules, &self.bugs),
+            _ => delta_bugs::bugs_to_disable(&self.rules, &self.bugs),
         }
     }
 
@@ -270,12 +270,12 @@ impl Exploration {
         let length = Time::from_millis(rng.range(2_000, 20_000));
         run_with_faults(&mut cluster, faults, length);
         let recovered_in = liveness::check_recovery(&mut cluster);
-        liveness::outcome(cluster, seed, description, recovered_in)
+        liveness::finish_run(cluster, seed, description, recovered_in)
     }
 
     /// Brings a working quorum into a scripted [`Situation`], injects random faults, and then checks recovery.
     fn run_quorum(&self, seed: u64) -> SeedOutcome {
-        let situation = Situation::draw(seed, &self.selection.eligible_situations());
+        let situation = Situation::random(seed, &self.selection.eligible_situations());
         let shape = self.shape(seed, situation.default_sizes());
         let shape = shape
             .with_random_snapshots(&self.rules)
@@ -292,7 +292,7 @@ impl Exploration {
             run_with_faults(&mut cluster, faults, RANDOM_FAULT_DURATION);
             recovered_in = liveness::check_recovery(&mut cluster);
         }
-        liveness::outcome(cluster, seed, description, recovered_in)
+        liveness::finish_run(cluster, seed, description, recovered_in)
     }
 
     /// Changes the voters of a working quorum while faults are injected, and then checks recovery.
@@ -345,7 +345,7 @@ impl Exploration {
                 membership::check_voter_change(&mut cluster, moved_voter);
             }
         }
-        liveness::outcome(cluster, seed, description, recovered_in)
+        liveness::finish_run(cluster, seed, description, recovered_in)
     }
 }
 

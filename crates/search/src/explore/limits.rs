@@ -54,7 +54,7 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
         cluster.run.checked_request_count()
     );
     let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
-    liveness::outcome(cluster, seed, description, recovered_in)
+    liveness::finish_run(cluster, seed, description, recovered_in)
 }
 
 /// Sends requests and injects faults. Its methods return `None` after a failure that ends the run.

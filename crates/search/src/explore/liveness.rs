@@ -48,11 +48,11 @@ impl Cluster {
 
 /// Ends all faults, and returns the time until the cluster has recovered. A timeout returns `None` and violates LIVE-1.
 pub(super) fn check_recovery(cluster: &mut Cluster) -> Option<Time> {
-    recovery(cluster, Some(CLUSTER_RECOVERS))
+    heal_and_recover(cluster, Some(CLUSTER_RECOVERS))
 }
 
 /// Ends all faults, and returns the time until the cluster has recovered. A timeout returns `None` and violates `invariant`.
-pub(super) fn recovery(cluster: &mut Cluster, invariant: Option<&str>) -> Option<Time> {
+pub(super) fn heal_and_recover(cluster: &mut Cluster, invariant: Option<&str>) -> Option<Time> {
     cluster.director.end_faults(&cluster.run);
     let start = cluster.run.now();
     cluster.wait(Fact::READY, LIVENESS_BOUND, invariant)?;
@@ -167,7 +167,7 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
 
 /// Checks that every node catches up, and returns the outcome. Unless this wait fails, it does not count towards the hash and the
 /// counters, so that existing seeds keep their hashes. Its commands go to `tail`.
-pub(super) fn outcome(
+pub(super) fn finish_run(
     mut cluster: Cluster,
     seed: u64,
     description: String,

@@ -56,7 +56,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
         cluster.run.checked_request_count()
     );
     let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
-    liveness::outcome(cluster, seed, description, recovered_in)
+    liveness::finish_run(cluster, seed, description, recovered_in)
 }
 
 /// Waits for the quorum, and then registers and unfences the scripted brokers, which send requests but have no process.

@@ -55,7 +55,7 @@ impl SeedOutcome {
         let violations = run.observer().invariants().violations().to_vec();
         let (hash, events, messages) = (run.hash(), world.events(), world.messages_sent());
         let (simulated, check_summary) = (world.now(), run.check_summary());
-        let reached = coverage::points_of(&cluster);
+        let reached = coverage::reached_points(&cluster);
         let (script, faults) = cluster.into_script();
         SeedOutcome {
             seed,

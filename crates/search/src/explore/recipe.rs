@@ -171,7 +171,7 @@ impl Recipe {
             cluster.run_for(Time::from_millis(rng.range(min_ms, max_ms + 1)));
             if self.contract == FaultContract::OUTSIDE {
                 cluster.skip(Skip::Liveness);
-                recovered_in = liveness::recovery(&mut cluster, None);
+                recovered_in = liveness::heal_and_recover(&mut cluster, None);
                 return SeedOutcome::of(cluster, seed, description, recovered_in);
             }
             recovered_in = liveness::check_recovery(&mut cluster);
@@ -185,6 +185,6 @@ impl Recipe {
                 rejoin::check_minority_rejoin(&mut cluster);
             }
         }
-        liveness::outcome(cluster, seed, description, recovered_in)
+        liveness::finish_run(cluster, seed, description, recovered_in)
     }
 }

@@ -67,7 +67,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         liveness::check_prompt_commit(&mut cluster)
     });
     let description = format!("{description}; {variant}");
-    liveness::outcome(cluster, seed, description, commit_time.and(recovered_in))
+    liveness::finish_run(cluster, seed, description, commit_time.and(recovered_in))
 }
 
 /// The time limit for an election. It is long because most elections on slow links end with split votes.
@@ -91,7 +91,7 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
                 .all(|(name, _)| name != KRAFT_VERSION)
             && shape
                 .releases()
-                .all(|(_, release)| release == tool || can_start(release, &format, tool));
+                .all(|(_, release)| release == tool || supports_format(release, &format, tool));
         cluster.act(DiskAction::Format(format));
         cluster.run_for(Time::ZERO);
         let has_files = |machine: &world::Machine| {
@@ -107,7 +107,7 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
 }
 
 /// Whether `release` supports the feature levels in `format`. `tool` is the release whose kafka-storage does the formatting.
-fn can_start(release: Release, format: &Format, tool: Release) -> bool {
+fn supports_format(release: Release, format: &Format, tool: Release) -> bool {
     let version_name = format.metadata_version.as_ref();
     let version = version_name.and_then(|name| tool.rules().features.metadata_version_named(name));
     version.is_none_or(|info| supports(release, METADATA_VERSION, info.version.0))

@@ -129,7 +129,7 @@ impl Situation {
         self.row().default_sizes
     }
 
-    pub(super) fn draw(seed: u64, candidates: &[Situation]) -> Situation {
+    pub(super) fn random(seed: u64, candidates: &[Situation]) -> Situation {
         let mut rng = Rng::from_seed(seed).fork("situation");
         *rng.pick(candidates)
             .expect("a seed of profile quorum has a situation")

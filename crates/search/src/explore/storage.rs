@@ -77,7 +77,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
                 liveness::check_recovery(&mut cluster)
             });
     }
-    liveness::outcome(cluster, seed, description, recovered_in)
+    liveness::finish_run(cluster, seed, description, recovered_in)
 }
 
 /// Advances a node's clock to trigger log cleaning, and sometimes crashes the node during the cleaning.

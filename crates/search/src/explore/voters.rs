@@ -46,7 +46,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     for _ in 0..rng.range(3, 6) {
         recovered_in = recovered_in.and_then(|_| change_voter_with_fault(&mut cluster, &mut rng));
     }
-    liveness::outcome(cluster, seed, shape.to_string(), recovered_in)
+    liveness::finish_run(cluster, seed, shape.to_string(), recovered_in)
 }
 
 fn crash_at_append(nodes: Nodes) -> Action {

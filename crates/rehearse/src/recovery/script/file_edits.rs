@@ -161,7 +161,7 @@ impl Script<'_> {
         let archive = format!("log-{:08x}-node-{from}.tar", self.tag);
         let [source, target] = [from, to].map(|id| self.server(id).metadata_log_dir);
         let state_file = quorum_state::FILE_NAME;
-        if self.packed.insert(from) {
+        if self.archived_nodes.insert(from) {
             let shell = format!(
                 "(umask 077; tar -chf {archive} --exclude {state_file} -C {} {LOG})",
                 self.host_path(from, &source)

@@ -75,7 +75,7 @@ struct Script<'a> {
     /// Paths that earlier instructions created (true) or moved away (false).
     changed: BTreeMap<(NodeId, String), bool>,
     /// The nodes whose metadata logs were already archived for a transfer.
-    packed: BTreeSet<NodeId>,
+    archived_nodes: BTreeSet<NodeId>,
     instructions: Vec<Instruction>,
 }
 
@@ -114,7 +114,7 @@ pub(super) fn instructions(
         stopped: BTreeSet::new(),
         serving: Vec::new(),
         changed: BTreeMap::new(),
-        packed: BTreeSet::new(),
+        archived_nodes: BTreeSet::new(),
         instructions: Vec::new(),
     };
     for step in steps {
