@@ -116,7 +116,7 @@ impl PendingChecks {
         let untriggered = agent
             .deferred
             .first()
-            .map(|waiting| waiting.never_reached(&run));
+            .map(|waiting| waiting.never_triggered_error(&run));
         if let Some(problem) = agent.failures.first().cloned().or(untriggered) {
             return Err(problem);
         }
@@ -152,7 +152,7 @@ impl PendingChecks {
             let assertion = Assertion::Expect(expectation.value.clone(), None);
             self.0.check_assertion(run, &assertion, &expectation.span);
         }
-        let mut ineffective = self.0.finish_lines(run);
+        let mut ineffective = self.0.finish_pending_commands(run);
         // Actions that the caller added have an empty span, and need not have an effect.
         ineffective.retain(|command| !command.problem.span.is_empty());
         self.0.requirements.unmet = ineffective;

@@ -376,7 +376,7 @@ pub(super) fn coverage_warnings(
         .filter(|_| statements.any(|statement| statement.command.value == strict))
         .into_iter()
         .chain(session_warning(scenario, run))
-        .chain(super::pitfalls::constant_lines(scenario, run))
-        .chain(super::pitfalls::missing_quantifiers(scenario, run))
-        .chain(super::pitfalls::ignored_settings(scenario, run))
+        .chain(super::pitfalls::constant_condition_warnings(scenario, run))
+        .chain(super::pitfalls::missing_quantifier_warnings(scenario, run))
+        .chain(super::pitfalls::ignored_setting_warnings(scenario, run))
 }

@@ -34,7 +34,7 @@ impl ScenarioAgent {
     }
 
     /// Whether the run has a violation that matches `end`, the condition on which a trial run stops.
-    pub(super) fn has_reached(&self, end: TrialEnd, run: &Run) -> bool {
+    pub(super) fn meets_stop_condition(&self, end: TrialEnd, run: &Run) -> bool {
         self.violations(run)
             .any(|(violation, _)| end.matches(violation))
     }

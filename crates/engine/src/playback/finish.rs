@@ -18,19 +18,19 @@ use crate::run::{Echo, Effect, Run};
 
 impl ScenarioAgent {
     /// Finishes all pending assertions and commands, and returns the commands that were refused or had no effect.
-    pub(super) fn finish_lines(&mut self, run: &mut Run) -> Vec<IneffectiveCommand> {
+    pub(super) fn finish_pending_commands(&mut self, run: &mut Run) -> Vec<IneffectiveCommand> {
         for fault in run.world().wire_faults() {
             let why = format!("a message was not the same after encoding and decoding: {fault}");
             self.fail(run, &(0..0), &why);
         }
         self.finish_never(run);
-        run.resolve_all_effects();
+        run.finish_pending_effects();
         self.collect_effects(run);
         for deferred in std::mem::take(&mut self.deferred) {
             self.warn_if_unevaluated(&deferred.command, &deferred.span);
             self.failures.extend(
                 self.requirements
-                    .record_effect(Effect::None, deferred.never_reached(run)),
+                    .record_effect(Effect::None, deferred.never_triggered_error(run)),
             );
         }
         let unmet = self.requirements.take_unmet();
@@ -87,7 +87,7 @@ impl Executor<'_, '_> {
         journal_starts: Vec<usize>,
         printed: Vec<Vec<String>>,
     ) -> ScenarioOutcome {
-        let ineffective = self.agent.finish_lines(&mut self.run);
+        let ineffective = self.agent.finish_pending_commands(&mut self.run);
         let is_compared = options.has_no_overrides()
             && (scenario.has_transcript() || !self.agent.is_version_2_or_later);
         // An endless loop in Kafka's code fails the run, unless a compared transcript records it.

@@ -5,7 +5,7 @@ use node::BrokerState;
 use scenario::condition::{Fact, Polarity};
 use scenario::{Condition, Problem, Span, duration};
 
-use super::pitfalls::weak_assertion;
+use super::pitfalls::weak_assertion_warning;
 use crate::run::{Run, Truth};
 
 #[derive(Clone, Debug)]
@@ -19,7 +19,7 @@ pub(super) struct NeverAssertion {
     /// Whether any evaluation has been true or false, rather than unknown.
     was_known: bool,
     /// The total time for which the condition could not be evaluated, and the latest reason.
-    unknown: (Time, &'static str),
+    unknown_time_and_reason: (Time, &'static str),
     /// A warning if the condition checks less than it appears to.
     pub(super) pitfall: Option<Problem>,
 }
@@ -32,7 +32,7 @@ impl NeverAssertion {
             span,
             last_evaluation: (Time::ZERO, Truth::False),
             was_known: false,
-            unknown: (Time::ZERO, ""),
+            unknown_time_and_reason: (Time::ZERO, ""),
             pitfall: None,
         }
     }
@@ -48,10 +48,10 @@ impl NeverAssertion {
             std::mem::replace(&mut self.last_evaluation, (now, truth))
             && now > since
         {
-            self.unknown = (self.unknown.0 + now.since(since), why);
+            self.unknown_time_and_reason = (self.unknown_time_and_reason.0 + now.since(since), why);
         }
         if self.pitfall.is_none() {
-            self.pitfall = weak_assertion(run, condition, Polarity::POSITIVE, &self.span);
+            self.pitfall = weak_assertion_warning(run, condition, Polarity::POSITIVE, &self.span);
         }
         self.was_known |= !matches!(truth, Truth::Unknown(_));
         (truth == Truth::True).then(|| {
@@ -76,7 +76,7 @@ impl NeverAssertion {
 
     /// The warning to report at the end of the run, if the condition was unknown for part of the time.
     pub(super) fn warning(&self) -> Option<Problem> {
-        let (unknown_for, why) = self.unknown;
+        let (unknown_for, why) = self.unknown_time_and_reason;
         let message = format!(
             "`{}` could not be evaluated for {}: {why}",
             self.text,

@@ -36,7 +36,7 @@ pub fn run_partially(
     for statement in scenario.statements() {
         start_times.push(executor.run.now());
         let result = executor.execute(statement);
-        if executor.agent.has_reached(end, &executor.run) {
+        if executor.agent.meets_stop_condition(end, &executor.run) {
             break;
         }
         result?;

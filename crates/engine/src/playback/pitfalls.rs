@@ -21,7 +21,7 @@ pub(super) fn conditions(command: &Command) -> impl Iterator<Item = &Condition> 
 }
 
 /// Warns of settings that had no effect and lack a `try` prefix.
-pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
+pub(super) fn ignored_setting_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let statements = scenario.all_statements();
     let requires_effect = |problem: &Problem| {
         statements.iter().any(|statement| {
@@ -33,7 +33,7 @@ pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
 }
 
 /// Warns of the lines that scenario version 3 rejects because they lack a quantifier (`any of` or `all of`).
-pub(super) fn missing_quantifiers(scenario: &Scenario, run: &Run) -> Vec<Problem> {
+pub(super) fn missing_quantifier_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let has_group = run.spec().nodes().len() > 1;
     let statements = scenario.all_statements().into_iter().filter(|_| has_group);
     let problems = statements.filter_map(|statement| {
@@ -48,7 +48,7 @@ pub(super) fn missing_quantifiers(scenario: &Scenario, run: &Run) -> Vec<Problem
 }
 
 /// Warns of the lines whose result is the same in every run.
-pub(super) fn constant_lines(scenario: &Scenario, run: &Run) -> Vec<Problem> {
+pub(super) fn constant_condition_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let constant_reason = |command: &Command| {
         if matches!(command, Command::Timing(Timing::Repeat(0, _))) {
             return Some("`repeat 0` runs and checks nothing".to_owned());
@@ -57,7 +57,7 @@ pub(super) fn constant_lines(scenario: &Scenario, run: &Run) -> Vec<Problem> {
         let mut clauses = conditions(command).flat_map(|condition| &condition.clauses);
         constant_condition(command, run)
             .filter(|_| !is_failure)
-            .or_else(|| clauses.find_map(|clause| unknown_name(&clause.fact, run)))
+            .or_else(|| clauses.find_map(|clause| unknown_name_warning(&clause.fact, run)))
     };
     let commands = scenario.all_statements().into_iter();
     commands
@@ -83,7 +83,7 @@ fn is_broker(run: &Run, id: NodeId) -> bool {
 }
 
 /// Warns of a broker id or a config key that is probably misspelt, although it may be an unregistered broker or a plug-in's key.
-fn unknown_name(fact: &Fact, run: &Run) -> Option<String> {
+fn unknown_name_warning(fact: &Fact, run: &Run) -> Option<String> {
     let Fact::Exists(entity, _) = fact.unquantified() else {
         return None;
     };
@@ -153,7 +153,7 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
 
 /// Warns if a passing assertion checks less than it appears to. `forbidden` is the polarity of the clauses whose fact must be false:
 /// positive for `never`, and negative for `expect` and for waits.
-pub(super) fn weak_assertion(
+pub(super) fn weak_assertion_warning(
     run: &Run,
     condition: &Condition,
     forbidden: Polarity,

@@ -10,7 +10,7 @@ use scenario::verbs::assertion::Assertion;
 use scenario::{Condition, Problem, Span};
 
 use super::never::NeverAssertion;
-use super::pitfalls::weak_assertion;
+use super::pitfalls::weak_assertion_warning;
 use super::recorder::Recorder;
 use super::requirements::Requirements;
 use super::saver::{SavePoint, StateSaver};
@@ -38,7 +38,7 @@ pub(super) enum Trigger {
 
 impl DeferredCommand {
     /// The error for a command whose time or condition never came.
-    pub(super) fn never_reached(&self, run: &Run) -> Problem {
+    pub(super) fn never_triggered_error(&self, run: &Run) -> Problem {
         let command = run.spec().echo(&self.command);
         Problem::new(
             self.span.clone(),
@@ -103,7 +103,7 @@ impl Agent for ScenarioAgent {
     /// Executes the commands whose condition holds now, and checks the conditions of `never`.
     fn touched(&mut self, run: &mut Run, _node: Option<NodeId>) -> Result<(), Problem> {
         if let Some((end, max_events)) = self.trial
-            && (self.has_reached(end, run) || run.world().events() > max_events)
+            && (self.meets_stop_condition(end, run) || run.world().events() > max_events)
         {
             return Err(Problem::new(0..0, "the trial has ended"));
         }
@@ -327,7 +327,7 @@ impl ScenarioAgent {
     }
 
     pub(super) fn on_condition_met(&mut self, run: &mut Run, condition: &Condition, span: &Span) {
-        let pitfall = weak_assertion(run, condition, Polarity::NEGATIVE, span);
+        let pitfall = weak_assertion_warning(run, condition, Polarity::NEGATIVE, span);
         self.warnings
             .extend(pitfall.filter(|warning| !self.warnings.contains(warning)));
         self.collect_effects(run);

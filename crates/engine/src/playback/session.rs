@@ -162,7 +162,7 @@ impl<'l, 's> Session<'l, 's> {
     /// The verdict if the scenario ended now, with no violation attributed to a known bug. The session can continue.
     pub fn judge(&self) -> Judgement {
         let (mut run, mut agent) = (self.executor.run.clone(), self.executor.agent.clone());
-        let ineffective = agent.finish_lines(&mut run);
+        let ineffective = agent.finish_pending_commands(&mut run);
         agent.judge(&run, &ineffective)
     }
 

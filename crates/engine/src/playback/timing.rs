@@ -124,7 +124,7 @@ impl Executor<'_, '_> {
         self.agent.print_journal(&self.run);
         if invariant.is_none() {
             self.agent.print(&self.run, &message);
-            let message = message + self.run.hint(condition);
+            let message = message + self.run.exited_hint(condition);
             self.agent
                 .fail_condition(&self.run, condition, span, &message);
         }

@@ -76,7 +76,7 @@ impl DeclaredSettings {
     }
 
     /// Marks the settings that affect the nodes that the last action started or formatted.
-    pub(super) fn resolve(&mut self, spec: &ClusterSpec, world: &World) {
+    pub(super) fn mark_effective(&mut self, spec: &ClusterSpec, world: &World) {
         for (id, release) in std::mem::take(&mut self.readers) {
             self.mark_effective_properties(spec, id, release);
             let down = world.machine(id).and_then(world::Machine::down_reason);

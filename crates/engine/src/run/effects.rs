@@ -83,7 +83,7 @@ impl Impairment {
     }
 
     /// The number of messages so far to which this kind of impairment applies.
-    pub(super) fn messages(self, network: &Network, direction: Direction) -> u64 {
+    pub(super) fn affected_message_count(self, network: &Network, direction: Direction) -> u64 {
         let traffic = network.traffic(direction);
         match self {
             Impairment::Cut => traffic.cut,
@@ -135,7 +135,7 @@ impl Effects {
         self.record(Effect::None, || String::from(why));
     }
 
-    pub(super) fn expect(&mut self, expected: Expectation) {
+    pub(super) fn add_pending(&mut self, expected: Expectation) {
         if self.is_tracked || matches!(expected, Expectation::Fault(..)) {
             let (group, span) = (self.group, self.span.clone());
             self.pending.push(PendingEffect {
@@ -151,8 +151,8 @@ impl Effects {
         std::mem::take(&mut self.results)
     }
 
-    /// Resolves pending effects. `has_happened` returns whether an effect occurred, or `None` if it is still pending.
-    pub(super) fn resolve(&mut self, mut has_happened: impl FnMut(&Expectation) -> Option<bool>) {
+    /// Settles pending effects. `has_happened` returns whether an effect occurred, or `None` if it is still pending.
+    pub(super) fn settle(&mut self, mut has_happened: impl FnMut(&Expectation) -> Option<bool>) {
         let mut failed = Vec::new();
         self.pending.retain(|pending| {
             let result = has_happened(&pending.expected);
@@ -187,7 +187,7 @@ impl Effects {
         let is_read = |key: &str| {
             defines(release, key) || !Release::ALL.iter().any(|other| defines(*other, key))
         };
-        self.resolve(|expected| match expected {
+        self.settle(|expected| match expected {
             Expectation::Property(node, key) => (*node == id && is_read(key)).then_some(true),
             Expectation::Bug(_) => Some(true),
             _ => None,
@@ -197,14 +197,14 @@ impl Effects {
     /// Records that a start or a format uses the default release, unless `explicit_release` overrides it.
     pub(super) fn record_release_use(&mut self, explicit_release: Option<Release>) {
         if explicit_release.is_none() {
-            self.resolve(|expected| (*expected == Expectation::DefaultRelease).then_some(true));
+            self.settle(|expected| (*expected == Expectation::DefaultRelease).then_some(true));
         }
     }
 
     /// Registers the pending effect of a declaration. An earlier one for the same setting can no longer take effect.
-    pub(super) fn replace(&mut self, new: Expectation) {
-        self.resolve(|expected| (*expected == new).then_some(false));
-        self.expect(new);
+    pub(super) fn supersede(&mut self, new: Expectation) {
+        self.settle(|expected| (*expected == new).then_some(false));
+        self.add_pending(new);
     }
 
     pub(super) fn record_response_code(&mut self, number: u32, code: ResponseCode) {

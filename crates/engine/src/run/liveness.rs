@@ -110,7 +110,7 @@ impl Run {
             condition,
             invariant.map_or(Wording::Standard, |_| Wording::Frozen),
         );
-        let hint = invariant.map_or_else(|| self.hint(condition), |_| "");
+        let hint = invariant.map_or_else(|| self.exited_hint(condition), |_| "");
         Err(self.report_violation(
             invariant,
             condition,
@@ -135,7 +135,7 @@ impl Run {
     }
 
     /// A hint for a failed `exited` condition that probably should be `down`; otherwise empty.
-    pub(crate) fn hint(&self, condition: &Condition) -> &'static str {
+    pub(crate) fn exited_hint(&self, condition: &Condition) -> &'static str {
         let was_stopped = |id| {
             let down = self.machine(id).and_then(Machine::down_reason);
             down.is_some_and(|down| !down.is_error_exit())

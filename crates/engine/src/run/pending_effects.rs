@@ -11,7 +11,7 @@ use crate::observer::ResponseCode;
 
 impl Run {
     /// Whether the command selects this node individually. For a group such as `all`, an effect on any member is enough.
-    pub(super) fn names_node(&self, nodes: &Nodes, id: NodeId) -> bool {
+    pub(super) fn selects_individually(&self, nodes: &Nodes, id: NodeId) -> bool {
         use NodeSelector::{All, Brokers, Controllers, Followers};
         let mut single = nodes
             .0
@@ -21,15 +21,15 @@ impl Run {
     }
 
     /// Registers a pending effect on node `id`. An individually selected node needs an effect of its own.
-    pub(super) fn expect_on(&mut self, nodes: &Nodes, id: NodeId, expected: Expectation) {
-        if self.names_node(nodes, id) {
+    pub(super) fn expect_effect_on(&mut self, nodes: &Nodes, id: NodeId, expected: Expectation) {
+        if self.selects_individually(nodes, id) {
             self.effects.group += 1;
         }
-        self.effects.expect(expected);
+        self.effects.add_pending(expected);
     }
 
     /// For each pending disk fault of a node, in order: whether it is still armed. A disk keeps the order of its faults.
-    fn still_armed(&self, id: NodeId) -> Vec<bool> {
+    fn armed_fault_flags(&self, id: NodeId) -> Vec<bool> {
         let mut armed = self
             .machine(id)
             .map_or(&[][..], |machine| machine.disk().armed_faults());
@@ -59,9 +59,9 @@ impl Run {
         armed_flags
     }
 
-    /// Resolves the pending disk faults of a node. Call it before they are removed from the disk.
-    pub(super) fn resolve_faults(&mut self, id: NodeId) {
-        let mut armed = self.still_armed(id).into_iter();
+    /// Checks the pending disk faults of a node. Call it before they are removed from the disk.
+    pub(super) fn check_pending_disk_faults(&mut self, id: NodeId) {
+        let mut armed = self.armed_fault_flags(id).into_iter();
         if armed.len() == 0 {
             return;
         }
@@ -69,7 +69,7 @@ impl Run {
             .world
             .disk_mut(id)
             .map_or(0, SimDisk::take_ineffective_flips);
-        self.effects.resolve(|expected| match expected {
+        self.effects.settle(|expected| match expected {
             Expectation::Fault(node, fault) if *node == id => {
                 let has_fired = !armed.next()?;
                 let is_unused = has_fired && is_bit_flip(fault) && unused_flips > 0;
@@ -80,10 +80,10 @@ impl Run {
         });
     }
 
-    /// Resolves the pending effect of a disk state. Call it before the state changes.
-    pub(super) fn resolve_disk_state(&mut self, id: NodeId) {
+    /// Checks the pending effect of a disk state. Call it before the state changes.
+    pub(super) fn check_pending_disk_state(&mut self, id: NodeId) {
         let degraded_count = self.degraded_operations(id);
-        self.effects.resolve(|expected| match expected {
+        self.effects.settle(|expected| match expected {
             Expectation::DiskState(node, before) if *node == id => Some(degraded_count > *before),
             _ => None,
         });
@@ -97,17 +97,17 @@ impl Run {
     pub(super) fn expect_disk_state(&mut self, nodes: &Nodes, id: NodeId, state: DiskState) {
         let before = self.degraded_operations(id);
         if state != DiskState::HEALTHY {
-            self.expect_on(nodes, id, Expectation::DiskState(id, before));
+            self.expect_effect_on(nodes, id, Expectation::DiskState(id, before));
         }
     }
 
-    /// Resolves the pending network effects. `all_faults_ended` is true after `heal` and at the end of the run.
-    pub(super) fn resolve_network(&mut self, all_faults_ended: bool) {
+    /// Checks the pending network effects. `all_faults_ended` is true after `heal` and at the end of the run.
+    pub(super) fn check_pending_network_effects(&mut self, all_faults_ended: bool) {
         let network = self.world.network();
-        self.effects.resolve(|expected| {
+        self.effects.settle(|expected| {
             let (has_happened, is_in_force) = match expected {
                 Expectation::Link(direction, impairment, before, _) => (
-                    impairment.messages(network, *direction) > *before,
+                    impairment.affected_message_count(network, *direction) > *before,
                     impairment.is_in_force(network, *direction),
                 ),
                 Expectation::Rule(index) => (network.rules_used()[*index], true),
@@ -137,25 +137,25 @@ impl Run {
                     .map_or_else(|| self.spec.nodes(), |node| vec![node.value])
                 {
                     self.effects
-                        .replace(Expectation::Property(id, key.value.clone()));
+                        .supersede(Expectation::Property(id, key.value.clone()));
                 }
             }
             Declaration::With(bug) | Declaration::Without(bug) => {
-                self.effects.replace(Expectation::Bug(bug.value.clone()));
+                self.effects.supersede(Expectation::Bug(bug.value.clone()));
             }
-            Declaration::Release(_) => self.effects.replace(Expectation::DefaultRelease),
+            Declaration::Release(_) => self.effects.supersede(Expectation::DefaultRelease),
             _ => {}
         }
     }
 
-    /// Resolves pauses and clock drifts, which have an effect only if time passes, and the settings that were just read. It is
+    /// Checks pauses and clock drifts, which have an effect only if time passes, and the settings that were just read. It is
     /// called before and after each action.
-    pub(super) fn resolve_pending_effects(&mut self) {
+    pub(super) fn check_pending_effects(&mut self) {
         let mut settings = std::mem::take(&mut self.effects.settings);
-        settings.resolve(self.spec(), &self.world);
+        settings.mark_effective(self.spec(), &self.world);
         self.effects.settings = settings;
         let (world, now) = (&self.world, self.world.now());
-        self.effects.resolve(|expected| match *expected {
+        self.effects.settle(|expected| match *expected {
             Expectation::Pause(_, since) | Expectation::Drift(_, since) if now > since => {
                 Some(true)
             }
@@ -164,15 +164,15 @@ impl Run {
         });
     }
 
-    /// Resolves all pending effects at the end of a run.
-    pub(crate) fn resolve_all_effects(&mut self) {
+    /// Finishes all pending effects at the end of a run.
+    pub(crate) fn finish_pending_effects(&mut self) {
         for id in self.machines().map(Machine::id).collect::<Vec<_>>() {
-            self.resolve_faults(id);
-            self.resolve_disk_state(id);
+            self.check_pending_disk_faults(id);
+            self.check_pending_disk_state(id);
         }
-        self.resolve_network(true);
-        self.resolve_pending_effects();
-        self.effects.resolve(|_| Some(false));
+        self.check_pending_network_effects(true);
+        self.check_pending_effects();
+        self.effects.settle(|_| Some(false));
         let ignored = self.effects.settings.ignored();
         let failing = ignored.filter(|(declaration, _)| self.must_have_effect(declaration));
         for problem in failing.map(|(_, problem)| problem).collect::<Vec<_>>() {
@@ -203,7 +203,7 @@ impl Run {
                 move |pending| matches!(pending.expected, Expectation::Fault(node, _) if node == id),
             );
             faults
-                .zip(self.still_armed(id))
+                .zip(self.armed_fault_flags(id))
                 .filter(|(_, is_armed)| *is_armed)
                 .map(|(pending, _)| pending.no_effect_problem())
         };

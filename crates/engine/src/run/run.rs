@@ -158,7 +158,7 @@ impl Run {
     /// Fails if the action is impossible in the current state, such as a change of the disk of a running process.
     pub fn perform(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
         self.check_real_nodes(action, span)?;
-        self.resolve_pending_effects();
+        self.check_pending_effects();
         self.effects.begin(span);
         self.record_outages();
         let result = match action {
@@ -178,7 +178,7 @@ impl Run {
             }
             Action::Client(client) => self.perform_client(client, span),
         };
-        self.resolve_pending_effects();
+        self.check_pending_effects();
         result
     }
 

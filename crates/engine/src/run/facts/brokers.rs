@@ -5,7 +5,7 @@ use scenario::condition::{Count, PartitionState};
 use world::Machine;
 
 use super::truth::NO_ACTIVE;
-use super::{Explanation, Truth, check_count, has_loaded};
+use super::{Reason, Truth, check_count, has_loaded};
 use crate::run::{PartitionStates, Run};
 
 impl Run {
@@ -30,7 +30,7 @@ impl Run {
         })
     }
 
-    pub(super) fn is_unfenced(&self, machine: &Machine, reason: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_unfenced(&self, machine: &Machine, reason: &mut Reason<'_>) -> Truth {
         let Some(broker) = machine.process().and_then(NodeView::broker) else {
             reason.set("no broker runs there");
             return Truth::False;
@@ -42,7 +42,7 @@ impl Run {
         self.active().map_or(NO_ACTIVE, |_| Truth::False)
     }
 
-    pub(super) fn is_fenced(&self, machine: &Machine, reason: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_fenced(&self, machine: &Machine, reason: &mut Reason<'_>) -> Truth {
         let record = self
             .active_process()
             .and_then(|node| node.image().cluster().broker(machine.id()));
@@ -55,11 +55,11 @@ impl Run {
         })
     }
 
-    pub(super) fn partitions(
+    pub(super) fn check_partition_count(
         &self,
         state: PartitionState,
         count: Count,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         let loaded = self.active_process().ok_or(NO_ACTIVE).and_then(|node| {
             has_loaded(node).then_some(node).ok_or(Truth::Unknown(

@@ -7,11 +7,11 @@ use records::feature::Capability;
 use records::metadata::MetadataRecord;
 use world::Machine;
 
-use super::{Explanation, is_running};
+use super::{Reason, is_running};
 use crate::run::{Phrase, Run};
 
 impl Run {
-    pub(super) fn is_caught_up(&self, machine: &Machine, reason: &mut Explanation<'_>) -> bool {
+    pub(super) fn is_caught_up(&self, machine: &Machine, reason: &mut Reason<'_>) -> bool {
         let is_up = is_running(machine, reason);
         let Some(node) = machine.process().filter(|_| is_up) else {
             return false;

@@ -11,14 +11,14 @@ use scenario::condition::{Entity, OnNode};
 use world::Machine;
 
 use super::truth::NO_ACTIVE;
-use super::{Explanation, Truth};
+use super::{Reason, Truth};
 use crate::run::Run;
 
 /// Checks a node's metadata image. The result is unknown if the image is incomplete, or if `node` is `None` (no active controller).
 fn check_image(
     node: Option<NodeView<'_>>,
-    reason: &mut Explanation<'_>,
-    check: impl FnOnce(&MetadataImage, &mut Explanation<'_>) -> Truth,
+    reason: &mut Reason<'_>,
+    check: impl FnOnce(&MetadataImage, &mut Reason<'_>) -> Truth,
 ) -> Truth {
     reason.set("there are no metadata to look at");
     match node.map(NodeView::loader) {
@@ -31,14 +31,14 @@ fn check_image(
 }
 
 impl Run {
-    pub(super) fn exists(
+    pub(super) fn check_entity_exists(
         &self,
         entity: &Entity,
         on: &OnNode,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         let check =
-            |image: &MetadataImage, reason: &mut Explanation<'_>| contains(image, entity, reason);
+            |image: &MetadataImage, reason: &mut Reason<'_>| contains(image, entity, reason);
         match on {
             Some(_) => self.check_processes(on, reason, |node, reason| {
                 check_image(Some(node), reason, check)
@@ -48,7 +48,7 @@ impl Run {
     }
 
     /// Whether a broker is in the ISR of all its partitions. Leaderless partitions are ignored, because their ISR cannot grow.
-    pub(super) fn is_in_isr(&self, id: NodeId, reason: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_in_isr(&self, id: NodeId, reason: &mut Reason<'_>) -> Truth {
         let lacks_broker = |partition: &&PartitionRecord| {
             partition.leader >= 0
                 && partition.replicas.contains(&id.0)
@@ -69,7 +69,7 @@ impl Run {
     }
 }
 
-fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Explanation<'_>) -> Truth {
+fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Reason<'_>) -> Truth {
     reason.set("it does not exist");
     Truth::from(match entity {
         Entity::Topic { name, partitions } => image.topics().by_name(name).is_some_and(|topic| {
@@ -141,7 +141,7 @@ fn has_state(
     partition: &PartitionRecord,
     leader: Option<NodeId>,
     isr: Option<&[NodeId]>,
-    reason: &mut Explanation<'_>,
+    reason: &mut Reason<'_>,
 ) -> bool {
     reason.describe(|| match partition.leader {
         ..0 => format!("it has no leader, and the ISR [{}]", joined(&partition.isr)),

@@ -10,7 +10,7 @@ use scenario::condition::{Count, OnNode};
 use world::Machine;
 
 use super::truth::{IS_DOWN, NO_HIGH_WATERMARK, NO_SUCH_NODE, NONE_RUNNING};
-use super::{Explanation, Truth, all, all_nodes, check_count};
+use super::{Reason, Truth, all, all_nodes, check_count};
 use crate::observer::log_reader;
 use crate::run::Run;
 
@@ -59,7 +59,7 @@ impl Run {
         &self,
         (label, count): (&str, Count),
         on: &OnNode,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
         value_of: impl Fn(&Machine) -> Result<i64, Truth>,
     ) -> Truth {
         match self.machines_of(selector_or_leader(on)) {
@@ -72,7 +72,7 @@ impl Run {
     }
 
     /// Checks the log end offset, which is read from disk if the node is down.
-    pub(super) fn log_end(&self, count: Count, on: &OnNode, reason: &mut Explanation<'_>) -> Truth {
+    pub(super) fn has_log_end(&self, count: Count, on: &OnNode, reason: &mut Reason<'_>) -> Truth {
         self.check_count_on(("log end", count), on, reason, |machine| {
             Ok(machine.process().map_or_else(
                 || log_reader::end_offset(machine),
@@ -81,11 +81,11 @@ impl Run {
         })
     }
 
-    pub(super) fn committed(
+    pub(super) fn check_high_watermark(
         &self,
         count: Count,
         on: &OnNode,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         // For an explicitly named node that knows no high watermark, `at-least N` is false rather than unknown.
         let is_false_if_unknown = on.is_some() && matches!(count, Count::AtLeast(1..));
@@ -100,12 +100,12 @@ impl Run {
         )
     }
 
-    pub(super) fn records(
+    pub(super) fn check_record_count(
         &self,
         name: &str,
         count: Count,
         on: &OnNode,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         self.check_count_on((name, count), on, reason, |machine| {
             if machine.down_reason().is_none() {
@@ -134,7 +134,7 @@ impl Run {
     }
 
     /// Whether the log ends inside a transaction. Snapshots need no check, because none ends inside a transaction.
-    pub(super) fn open_transaction(&self, on: &OnNode, reason: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_in_transaction(&self, on: &OnNode, reason: &mut Reason<'_>) -> Truth {
         let Some(machines) = self.machines_of(selector_or_leader(on)) else {
             reason.set("there is no such node");
             return NO_SUCH_NODE;
@@ -154,10 +154,10 @@ impl Run {
         })
     }
 
-    pub(super) fn fetched_snapshot(
+    pub(super) fn check_fetched_snapshot(
         &self,
         nodes: Option<&Nodes>,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         let has_fetched = |node: node::NodeView<'_>| node.fetched_snapshot().is_some();
         if let Some(nodes) = nodes {
@@ -174,7 +174,7 @@ impl Run {
         any.map_or(NONE_RUNNING, Truth::from)
     }
 
-    pub(super) fn file(&self, file: &Spanned<FileRef>, reason: &mut Explanation<'_>) -> Truth {
+    pub(super) fn has_file(&self, file: &Spanned<FileRef>, reason: &mut Reason<'_>) -> Truth {
         let Some(machines) = self.machines_of(file.value.node) else {
             reason.set("there is no such node");
             return NO_SUCH_NODE;

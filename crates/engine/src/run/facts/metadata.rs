@@ -6,7 +6,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::condition::{Count, OnNode};
 
 use super::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
-use super::{Explanation, Truth, all_nodes, check_count};
+use super::{Reason, Truth, all_nodes, check_count};
 use crate::describe::version_name;
 use crate::observer::ActivationRow;
 use crate::run::Run;
@@ -16,8 +16,8 @@ impl Run {
     pub(super) fn check_processes(
         &self,
         on: &OnNode,
-        reason: &mut Explanation<'_>,
-        check: impl Fn(NodeView<'_>, &mut Explanation<'_>) -> Truth,
+        reason: &mut Reason<'_>,
+        check: impl Fn(NodeView<'_>, &mut Reason<'_>) -> Truth,
     ) -> Truth {
         let machines = self.machines().filter(|machine| match on {
             Some(on) => self.selector_matches(on.value, machine.id()),
@@ -40,11 +40,11 @@ impl Run {
         })
     }
 
-    pub(super) fn metadata_version(
+    pub(super) fn check_metadata_version(
         &self,
         expected: Option<&str>,
         on: &OnNode,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         self.check_processes(on, reason, |node, reason| {
             let name = node.image().features().metadata_version().map(version_name);
@@ -56,12 +56,12 @@ impl Run {
         })
     }
 
-    pub(super) fn feature(
+    pub(super) fn check_feature_level(
         &self,
         name: &str,
         level: i16,
         on: &OnNode,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         self.check_processes(on, reason, |node, reason| {
             let features = node.image().features();
@@ -92,11 +92,11 @@ impl Run {
     }
 
     /// Whether the last activation took its bootstrap records from the `expected` source.
-    pub(super) fn source(
+    pub(super) fn check_bootstrap_source(
         &self,
         expected: SourceKind,
         on: &OnNode,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         let last = self.last_activation(on);
         reason.describe(|| match last {
@@ -106,11 +106,11 @@ impl Run {
         last.map_or_else(|unknown| unknown, |row| (row.source == expected).into())
     }
 
-    pub(super) fn bootstrap_records(
+    pub(super) fn check_bootstrap_records(
         &self,
         count: Count,
         on: &OnNode,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         let last = self
             .last_activation(on)

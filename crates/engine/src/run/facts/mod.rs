@@ -22,14 +22,14 @@ use super::select::is_active;
 use super::{Phrase, Run, Wording};
 
 /// An optional sink for a description of the actual state. `Discard` avoids formatting text after every event.
-enum Explanation<'t> {
+enum Reason<'t> {
     Discard,
     Collect(&'t mut String, Wording),
 }
 
-impl Explanation<'_> {
+impl Reason<'_> {
     fn describe(&mut self, describe: impl FnOnce() -> String) {
-        if let Explanation::Collect(text, _) = self {
+        if let Reason::Collect(text, _) = self {
             **text = describe();
         }
     }
@@ -40,8 +40,8 @@ impl Explanation<'_> {
 
     fn wording(&self) -> Wording {
         match self {
-            Explanation::Collect(_, wording) => *wording,
-            Explanation::Discard => Wording::Standard,
+            Reason::Collect(_, wording) => *wording,
+            Reason::Discard => Wording::Standard,
         }
     }
 
@@ -52,7 +52,7 @@ impl Explanation<'_> {
 
     /// Prefixes the collected description with the node's id.
     fn prefix_node(&mut self, id: NodeId) {
-        if let Explanation::Collect(text, _) = self {
+        if let Reason::Collect(text, _) = self {
             **text = format!("node {id}: {text}");
         }
     }
@@ -62,13 +62,13 @@ impl Run {
     /// Whether a condition is true now.
     pub fn holds(&self, condition: &Condition) -> bool {
         let mut clauses = condition.clauses.iter();
-        clauses.all(|clause| self.clause(clause, &mut Explanation::Discard) == Truth::True)
+        clauses.all(|clause| self.evaluate_clause(clause, &mut Reason::Discard) == Truth::True)
     }
 
     /// Evaluates a condition in three-valued logic: negating an unknown value gives unknown, and any false clause makes the result false.
     pub fn evaluate(&self, condition: &Condition) -> Truth {
-        let check = |clause, reason: &mut Explanation<'_>| self.clause(clause, reason);
-        all(&condition.clauses, &mut Explanation::Discard, check)
+        let check = |clause, reason: &mut Reason<'_>| self.evaluate_clause(clause, reason);
+        all(&condition.clauses, &mut Reason::Discard, check)
     }
 
     /// Describes the actual state for the first clause that is not true, or else for the last clause.
@@ -78,23 +78,23 @@ impl Run {
 
     pub(super) fn explain_with(&self, condition: &Condition, wording: Wording) -> String {
         let mut text = String::new();
-        let check = |clause, reason: &mut Explanation<'_>| self.clause(clause, reason);
+        let check = |clause, reason: &mut Reason<'_>| self.evaluate_clause(clause, reason);
         all(
             &condition.clauses,
-            &mut Explanation::Collect(&mut text, wording),
+            &mut Reason::Collect(&mut text, wording),
             check,
         );
         text
     }
 
-    fn clause(&self, clause: &Clause, reason: &mut Explanation<'_>) -> Truth {
+    fn evaluate_clause(&self, clause: &Clause, reason: &mut Reason<'_>) -> Truth {
         match clause.polarity() {
-            Polarity::POSITIVE => self.fact(&clause.fact, reason),
-            Polarity::NEGATIVE => !self.fact(&clause.fact, reason),
+            Polarity::POSITIVE => self.evaluate_fact(&clause.fact, reason),
+            Polarity::NEGATIVE => !self.evaluate_fact(&clause.fact, reason),
         }
     }
 
-    fn fact(&self, fact: &Fact, reason: &mut Explanation<'_>) -> Truth {
+    fn evaluate_fact(&self, fact: &Fact, reason: &mut Reason<'_>) -> Truth {
         match fact {
             Fact::Active(node) => self.check_role(node.as_ref(), is_active, "active", reason),
             Fact::Claimed(node) => {
@@ -105,11 +105,11 @@ impl Run {
                 let leads = |node: NodeView<'_>| node.leader_and_epoch().leader == Some(node.id());
                 self.check_role(node.as_ref(), leads, "leading", reason)
             }
-            Fact::Quantified(Quantifier::Any, fact) => self.any(fact, reason),
-            Fact::Quantified(_, fact) => self.fact(fact, reason),
+            Fact::Quantified(Quantifier::Any, fact) => self.evaluate_on_any_node(fact, reason),
+            Fact::Quantified(_, fact) => self.evaluate_fact(fact, reason),
             Fact::Writable => self.is_writable(reason).into(),
             Fact::LeaderUnchanged => self.is_leader_unchanged(reason),
-            Fact::Exists(entity, on) => self.exists(entity, on, reason),
+            Fact::Exists(entity, on) => self.check_entity_exists(entity, on, reason),
             Fact::InIsr(nodes) => self.check_each(nodes, reason, |machine, reason| {
                 match self.is_unfenced(machine, reason) {
                     Truth::True => self.is_in_isr(machine.id(), reason),
@@ -124,9 +124,9 @@ impl Run {
             }),
             &Fact::CONVERGED => self.is_converged(reason).into(),
             &Fact::QUIESCENT => self.is_quiescent(reason).into(),
-            Fact::Voter(id) => self.voter(id.value, reason),
-            Fact::VoterAt(id, port) => self.voter_at(id.value, *port, reason),
-            Fact::NonVoter(id) => !self.voter(id.value, reason),
+            Fact::Voter(id) => self.is_voter(id.value, reason),
+            Fact::VoterAt(id, port) => self.is_voter_at(id.value, *port, reason),
+            Fact::NonVoter(id) => !self.is_voter(id.value, reason),
             Fact::Running(nodes) => self.check_each(nodes, reason, |machine, reason| {
                 is_running(machine, reason).into()
             }),
@@ -135,10 +135,10 @@ impl Run {
                 machine.down_reason().is_some().into()
             }),
             Fact::Exited(nodes, text) => self.check_each(nodes, reason, |machine, reason| {
-                exited(machine, text.as_deref(), reason).into()
+                has_exited(machine, text.as_deref(), reason).into()
             }),
             Fact::Registered(nodes) => self.check_each(nodes, reason, |machine, reason| {
-                registered(machine, self.active_process(), reason)
+                check_registered(machine, self.active_process(), reason)
             }),
             Fact::Unfenced(nodes) => self.check_each(nodes, reason, |machine, reason| {
                 self.is_unfenced(machine, reason)
@@ -146,22 +146,22 @@ impl Run {
             Fact::Fenced(nodes) => self.check_each(nodes, reason, |machine, reason| {
                 self.is_fenced(machine, reason)
             }),
-            Fact::Partitions(state, count) => self.partitions(*state, *count, reason),
+            Fact::Partitions(state, count) => self.check_partition_count(*state, *count, reason),
             &Fact::REQUESTS_COMPLETED => self.all_requests_completed(reason).into(),
-            Fact::Epoch(count) => self.epoch(*count, reason),
-            Fact::LogEnd(count, on) => self.log_end(*count, on, reason),
-            Fact::Committed(count, on) => self.committed(*count, on, reason),
+            Fact::Epoch(count) => self.check_epoch(*count, reason),
+            Fact::LogEnd(count, on) => self.has_log_end(*count, on, reason),
+            Fact::Committed(count, on) => self.check_high_watermark(*count, on, reason),
             Fact::MetadataVersion(version, on) => {
-                self.metadata_version(version.as_deref(), on, reason)
+                self.check_metadata_version(version.as_deref(), on, reason)
             }
-            Fact::Feature(name, level, on) => self.feature(name, *level, on, reason),
-            Fact::Source(source, on) => self.source(*source, on, reason),
-            Fact::BootstrapRecords(count, on) => self.bootstrap_records(*count, on, reason),
-            Fact::Records(name, count, on) => self.records(name, *count, on, reason),
-            Fact::Response(code) => self.response(code, reason),
-            Fact::OpenTransaction(on) => self.open_transaction(on, reason),
-            Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref(), reason),
-            Fact::File(file) => self.file(file, reason),
+            Fact::Feature(name, level, on) => self.check_feature_level(name, *level, on, reason),
+            Fact::Source(source, on) => self.check_bootstrap_source(*source, on, reason),
+            Fact::BootstrapRecords(count, on) => self.check_bootstrap_records(*count, on, reason),
+            Fact::Records(name, count, on) => self.check_record_count(name, *count, on, reason),
+            Fact::Response(code) => self.check_response_code(code, reason),
+            Fact::OpenTransaction(on) => self.is_in_transaction(on, reason),
+            Fact::FetchedSnapshot(nodes) => self.check_fetched_snapshot(nodes.as_ref(), reason),
+            Fact::File(file) => self.has_file(file, reason),
             Fact::SameLog(nodes) => {
                 let content = |machine: &Machine| Some(self.observer.log_content(machine));
                 let detail = |_: &Machine, _: &Machine| Some("`diff` shows where".to_owned());
@@ -175,15 +175,15 @@ impl Run {
     }
 
     /// Whether a fact holds for at least one of the nodes that it selects.
-    fn any(&self, fact: &Fact, reason: &mut Explanation<'_>) -> Truth {
+    fn evaluate_on_any_node(&self, fact: &Fact, reason: &mut Reason<'_>) -> Truth {
         let Some(nodes) = group::nodes_of(fact) else {
-            return self.fact(fact, reason);
+            return self.evaluate_fact(fact, reason);
         };
         let mut none_holds = self.all_selectors_match(&nodes);
         for id in self.select_all(&nodes) {
-            let truth = self.fact(
+            let truth = self.evaluate_fact(
                 &group::with_nodes(fact, Nodes::single(id)),
-                &mut Explanation::Discard,
+                &mut Reason::Discard,
             );
             if truth == Truth::True {
                 reason.describe(|| format!("it is true for node {id}"));
@@ -205,13 +205,13 @@ impl Run {
         }
     }
 
-    fn epoch(&self, count: Count, reason: &mut Explanation<'_>) -> Truth {
+    fn check_epoch(&self, count: Count, reason: &mut Reason<'_>) -> Truth {
         let nodes = self.processes();
         let epoch = nodes.map(|node| i64::from(node.epoch())).max();
         check_count("epoch", count, epoch.ok_or(NONE_RUNNING), reason)
     }
 
-    fn response(&self, expected: &str, reason: &mut Explanation<'_>) -> Truth {
+    fn check_response_code(&self, expected: &str, reason: &mut Reason<'_>) -> Truth {
         let code = self.last_request.and_then(|request| request.code);
         let name = code.map_or("unknown", |code| code.name);
         reason.describe(|| format!("the response is {name}"));
@@ -221,7 +221,7 @@ impl Run {
         )
     }
 
-    fn all_requests_completed(&self, reason: &mut Explanation<'_>) -> bool {
+    fn all_requests_completed(&self, reason: &mut Reason<'_>) -> bool {
         let unanswered = self.world.pending_admin_requests();
         reason.phrase(Phrase::OpenRequests(unanswered));
         unanswered == 0
@@ -233,7 +233,7 @@ impl Run {
         on: Option<&Spanned<NodeSelector>>,
         has_role: impl Fn(NodeView<'_>) -> bool,
         label: &str,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         let holders = || {
             let nodes = self.processes();
@@ -274,8 +274,8 @@ impl Run {
     fn check_each(
         &self,
         nodes: &Nodes,
-        reason: &mut Explanation<'_>,
-        check: impl Fn(&Machine, &mut Explanation<'_>) -> Truth,
+        reason: &mut Reason<'_>,
+        check: impl Fn(&Machine, &mut Reason<'_>) -> Truth,
     ) -> Truth {
         let is_selected = |machine: &&Machine| {
             nodes
@@ -311,7 +311,7 @@ impl Run {
         &self,
         nodes: &Nodes,
         label: &str,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
         value_of: impl Fn(&Machine) -> Option<T>,
         detail_of: impl Fn(&Machine, &Machine) -> Option<String>,
     ) -> Truth {
@@ -351,15 +351,15 @@ impl Run {
 /// The conjunction over all items. `reason` describes the first one that is not true, or else the last one.
 fn all<T>(
     items: impl IntoIterator<Item = T>,
-    reason: &mut Explanation<'_>,
-    check: impl Fn(T, &mut Explanation<'_>) -> Truth,
+    reason: &mut Reason<'_>,
+    check: impl Fn(T, &mut Reason<'_>) -> Truth,
 ) -> Truth {
     let mut truth = Truth::True;
     for item in items {
         truth = match truth {
             Truth::True => check(item, reason),
             Truth::False => break,
-            unknown => unknown.and(check(item, &mut Explanation::Discard)),
+            unknown => unknown.and(check(item, &mut Reason::Discard)),
         };
     }
     truth
@@ -368,8 +368,8 @@ fn all<T>(
 /// Like `all`, but `reason` is prefixed with the node's id.
 fn all_nodes<'a>(
     machines: impl Iterator<Item = &'a Machine>,
-    reason: &mut Explanation<'_>,
-    check: impl Fn(&Machine, &mut Explanation<'_>) -> Truth,
+    reason: &mut Reason<'_>,
+    check: impl Fn(&Machine, &mut Reason<'_>) -> Truth,
 ) -> Truth {
     all(machines, reason, |machine, reason| {
         let truth = check(machine, reason);
@@ -385,7 +385,7 @@ fn check_count(
     label: &str,
     expected: Count,
     value: Result<i64, Truth>,
-    reason: &mut Explanation<'_>,
+    reason: &mut Reason<'_>,
 ) -> Truth {
     reason.describe(|| match value {
         Ok(value) => format!("{label}: {value}"),
@@ -398,13 +398,13 @@ fn has_loaded(node: NodeView<'_>) -> bool {
     node.loader().is_some_and(|loader| !loader.is_catching_up)
 }
 
-fn is_running(machine: &Machine, reason: &mut Explanation<'_>) -> bool {
+fn is_running(machine: &Machine, reason: &mut Reason<'_>) -> bool {
     let down = machine.down_reason();
     reason.describe(|| down.map_or_else(String::new, ToString::to_string));
     down.is_none()
 }
 
-fn exited(machine: &Machine, text: Option<&str>, reason: &mut Explanation<'_>) -> bool {
+fn has_exited(machine: &Machine, text: Option<&str>, reason: &mut Reason<'_>) -> bool {
     let Some(down) = machine.down_reason() else {
         reason.phrase(Phrase::Running);
         return false;
@@ -420,10 +420,10 @@ fn exited(machine: &Machine, text: Option<&str>, reason: &mut Explanation<'_>) -
 }
 
 /// Whether a node is registered. For a stopped node: false if the active controller has no registration, otherwise unknown.
-fn registered(
+fn check_registered(
     machine: &Machine,
     active: Option<NodeView<'_>>,
-    reason: &mut Explanation<'_>,
+    reason: &mut Reason<'_>,
 ) -> Truth {
     let Some(node) = machine.process() else {
         reason.set("it is down");

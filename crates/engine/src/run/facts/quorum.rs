@@ -6,11 +6,11 @@ use node::{NodeView, RegistrationState, Thread};
 use records::NodeId;
 use scenario::action::Nodes;
 
-use super::{Explanation, Truth};
+use super::{Reason, Truth};
 use crate::run::{Phrase, Run, Wording, is_active};
 
 impl Run {
-    pub(super) fn leads(&self, id: NodeId, epoch: i32, reason: &mut Explanation<'_>) -> bool {
+    pub(super) fn leads(&self, id: NodeId, epoch: i32, reason: &mut Reason<'_>) -> bool {
         let node = self.leading_process();
         let wording = reason.wording();
         reason.describe(|| match node {
@@ -27,7 +27,7 @@ impl Run {
         current.is_some()
     }
 
-    pub(super) fn is_leader_unchanged(&self, reason: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_leader_unchanged(&self, reason: &mut Reason<'_>) -> Truth {
         let first = self.observer.activations().first();
         let first = first.map(|row| (row.node, row.epoch));
         let Some((id, epoch)) = self.effects.marked_leader.or(first) else {
@@ -52,7 +52,7 @@ impl Run {
     }
 
     /// Whether a controller is active and has committed a metadata.version.
-    pub(super) fn is_ready(&self, reason: &mut Explanation<'_>) -> bool {
+    pub(super) fn is_ready(&self, reason: &mut Reason<'_>) -> bool {
         let is_ready = self.processes().any(|node| {
             let committed = || {
                 let Some(controller) = node.model().and_then(node::Node::controller) else {
@@ -98,7 +98,7 @@ impl Run {
         &self,
         nodes: &Nodes,
         offset: i64,
-        reason: &mut Explanation<'_>,
+        reason: &mut Reason<'_>,
     ) -> Truth {
         let ids = nodes
             .0
@@ -115,7 +115,7 @@ impl Run {
         }
     }
 
-    pub(super) fn is_converged(&self, reason: &mut Explanation<'_>) -> bool {
+    pub(super) fn is_converged(&self, reason: &mut Reason<'_>) -> bool {
         let mut first = None;
         for machine in self.machines() {
             let id = machine.id();
@@ -140,7 +140,7 @@ impl Run {
     }
 
     /// Whether the committed voter set of the leader contains a node.
-    pub(super) fn voter(&self, id: NodeId, reason: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_voter(&self, id: NodeId, reason: &mut Reason<'_>) -> Truth {
         let Some(node) = self.leading_process() else {
             reason.phrase(Phrase::NoLeader);
             return Truth::Unknown("there is no leader");
@@ -158,8 +158,8 @@ impl Run {
         is_voter.into()
     }
 
-    pub(super) fn voter_at(&self, id: NodeId, port: u16, reason: &mut Explanation<'_>) -> Truth {
-        let is_voter = self.voter(id, reason);
+    pub(super) fn is_voter_at(&self, id: NodeId, port: u16, reason: &mut Reason<'_>) -> Truth {
+        let is_voter = self.is_voter(id, reason);
         let voter = self
             .leading_process()
             .and_then(|node| node.voters().voter(id));
@@ -171,7 +171,7 @@ impl Run {
         ports().any(|other| other == port).into()
     }
 
-    pub(super) fn is_quiescent(&self, reason: &mut Explanation<'_>) -> bool {
+    pub(super) fn is_quiescent(&self, reason: &mut Reason<'_>) -> bool {
         let Some(active) = self.active() else {
             reason.phrase(Phrase::NoneInRole("active"));
             return false;

@@ -6,7 +6,7 @@ use raft::Role;
 use records::ReplicaKey;
 use world::{DiskState, Machine};
 
-use super::Explanation;
+use super::Reason;
 use crate::run::Run;
 
 /// By this time after a pause, the raft thread of a leader has run, and has resigned if the pause was too long.
@@ -38,7 +38,7 @@ fn append_obstacle(machine: &Machine, now: Time) -> Option<&'static str> {
 }
 
 impl Run {
-    pub(super) fn is_writable(&self, reason: &mut Explanation<'_>) -> bool {
+    pub(super) fn is_writable(&self, reason: &mut Reason<'_>) -> bool {
         let is_ready = self.is_ready(reason);
         let Some(leader) = self.active_process().filter(|_| is_ready) else {
             return false;

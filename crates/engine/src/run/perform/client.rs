@@ -71,7 +71,7 @@ impl Run {
             Expectation::Response
         };
         for number in sent {
-            self.effects.expect(expected(*number));
+            self.effects.add_pending(expected(*number));
         }
         if self.last_request.is_none() {
             self.effects.no_effect("no request was sent");

@@ -138,8 +138,8 @@ impl Run {
         span: &Span,
     ) -> Result<(), Problem> {
         self.ensure_down(id, span)?;
-        self.resolve_faults(id);
-        self.resolve_disk_state(id);
+        self.check_pending_disk_faults(id);
+        self.check_pending_disk_state(id);
         let before = self.disk_of(id);
         let change = if disk.files_in("").next().is_some() {
             DiskChange::Imported

@@ -83,7 +83,7 @@ impl Run {
                 self.check_format(id, format, &rules, outcome);
             }
             had_effect |= effect != Effect::None;
-            if effect != Effect::None || self.names_node(&format.nodes, id) {
+            if effect != Effect::None || self.selects_individually(&format.nodes, id) {
                 self.effects
                     .record(effect, || format!("node {id}: {message}"));
             }

@@ -47,7 +47,7 @@ impl Run {
                 }
                 let reason = ("already has this disk state", PrintWarning::No);
                 for id in self.select_except(nodes, span, has_state, reason) {
-                    self.resolve_disk_state(id);
+                    self.check_pending_disk_state(id);
                     self.expect_disk_state(nodes, id, *state);
                     if let Some(disk) = self.world.disk_mut(id) {
                         disk.set_disk_state(*state);
@@ -66,11 +66,11 @@ impl Run {
         self.report_unaffected(nodes, selected, has_drift, "already has this clock drift");
         for &id in selected {
             if !has_drift(self, id) {
-                self.effects.resolve(|expected| {
+                self.effects.settle(|expected| {
                     matches!(expected, Expectation::Drift(node, _) if *node == id).then_some(false)
                 });
                 if drift != 0 {
-                    self.expect_on(nodes, id, Expectation::Drift(id, now));
+                    self.expect_effect_on(nodes, id, Expectation::Drift(id, now));
                 }
             }
             self.world.set_clock_drift(id, drift);

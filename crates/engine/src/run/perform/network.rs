@@ -41,7 +41,7 @@ impl Run {
         }
         self.change_network(action, span);
         if self.effects.is_tracked {
-            self.resolve_network(is_heal);
+            self.check_pending_network_effects(is_heal);
         }
     }
 
@@ -56,10 +56,10 @@ impl Run {
         let mut ends = directions.iter().flat_map(|link| [link.from, link.to]);
         let is_between_brokers = ends.all(|id| !self.has_role(id, ProcessRole::Controller));
         for direction in directions.iter().filter(is_new) {
-            self.effects.expect(Expectation::Link(
+            self.effects.add_pending(Expectation::Link(
                 *direction,
                 impairment,
-                impairment.messages(network, *direction),
+                impairment.affected_message_count(network, *direction),
                 is_between_brokers,
             ));
         }
@@ -314,7 +314,7 @@ impl Run {
         };
         for direction in directions {
             self.effects
-                .expect(Expectation::Rule(self.world.network().rules_used().len()));
+                .add_pending(Expectation::Rule(self.world.network().rules_used().len()));
             self.world.network_mut().add_rule(MessageRule {
                 direction,
                 kind,

@@ -102,7 +102,7 @@ impl Run {
             is_disarmed,
             ("has no armed fault", PrintWarning::No),
         ) {
-            self.resolve_faults(id);
+            self.check_pending_disk_faults(id);
             if let Some(disk) = self.world.disk_mut(id) {
                 disk.disarm();
             }
@@ -119,7 +119,7 @@ impl Run {
             if self.is_paused(id) {
                 self.push_warning(span, format!("node {id} is paused already"));
             } else {
-                self.expect_on(nodes, id, Expectation::Pause(id, self.now()));
+                self.expect_effect_on(nodes, id, Expectation::Pause(id, self.now()));
             }
             self.world.pause(id);
             if let Some(duration) = duration {
@@ -186,7 +186,7 @@ impl Run {
     ) {
         let none_affected = selected.iter().all(|id| is_unaffected(self, *id));
         for &id in selected {
-            if is_unaffected(self, id) && (none_affected || self.names_node(nodes, id)) {
+            if is_unaffected(self, id) && (none_affected || self.selects_individually(nodes, id)) {
                 self.effects
                     .record(Effect::None, || format!("node {id} {why}"));
             }
@@ -245,7 +245,7 @@ impl Run {
             if let Some(disk) = self.world.disk_mut(id) {
                 disk.arm(fault.clone());
             }
-            self.expect_on(nodes, id, Expectation::Fault(id, fault.clone()));
+            self.expect_effect_on(nodes, id, Expectation::Fault(id, fault.clone()));
         }
     }
 }
