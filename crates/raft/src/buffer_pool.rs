@@ -37,7 +37,7 @@ impl BufferPool {
     }
 
     /// Replays a snapshot writer's buffer operations. A buffer that the writer did not release is leaked.
-    pub(crate) fn record_snapshot_use(&mut self, steps: &[BufferStep]) {
+    pub(crate) fn replay_snapshot_writer_steps(&mut self, steps: &[BufferStep]) {
         let mut buffer_by_batch = BTreeMap::new();
         for step in steps {
             match step {
@@ -105,7 +105,7 @@ mod tests {
         let mut pool = BufferPool::default();
         let (header, data, footer) = (0, 1, 2);
         let built = |batch, bytes| Built { batch, bytes };
-        pool.record_snapshot_use(&[
+        pool.replay_snapshot_writer_steps(&[
             Taken(header),
             built(header, 90),
             Taken(data),

@@ -29,7 +29,7 @@ impl<T> Default for Purgatory<T> {
 
 impl<T> Purgatory<T> {
     /// Adds an item that waits for an offset of `threshold` or more, at most until `deadline_ms`. Does not block.
-    pub(crate) fn wait(&mut self, threshold: i64, deadline_ms: i64, value: T) {
+    pub(crate) fn insert(&mut self, threshold: i64, deadline_ms: i64, value: T) {
         self.last_id += 1;
         let index = self
             .entries

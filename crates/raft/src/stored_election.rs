@@ -48,7 +48,7 @@ impl Replica {
                     "quorum-state names the leader {leader}, which is none of the voters {voters}"
                 )));
             }
-            let voted_key = self.remembered_vote(stored.voted_key);
+            let voted_key = self.retained_vote(stored.voted_key);
             if endpoints.is_empty() {
                 self.unattached_state(cx, stored.epoch, Some(leader), voted_key, None)
             } else {
@@ -68,7 +68,7 @@ impl Replica {
     }
 
     /// The vote to keep once the leader of the epoch is known; `None` in releases that clear the vote.
-    pub(crate) fn remembered_vote(&self, voted_key: Option<ReplicaKey>) -> Option<ReplicaKey> {
+    pub(crate) fn retained_vote(&self, voted_key: Option<ReplicaKey>) -> Option<ReplicaKey> {
         match self.shared.rules.raft.vote_memory {
             VoteMemory::ForgottenWithLeader => None,
             VoteMemory::KeptForEpoch => voted_key,
@@ -83,7 +83,7 @@ impl Replica {
     ) -> Result<(), RaftFault> {
         let (epoch, leader) = (state.epoch(), state.leader());
         let voted_key = match leader {
-            Some(_) => self.remembered_vote(state.voted_key()),
+            Some(_) => self.retained_vote(state.voted_key()),
             None => state.voted_key(),
         };
         let forces_v1 = mutant!(self.shared.rules, QuorumStateTooNew)

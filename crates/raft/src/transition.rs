@@ -262,7 +262,7 @@ impl Replica {
             }
         }
         let voted_key = self.role.voted_key().filter(|_| epoch == current);
-        let voted_key = self.remembered_vote(voted_key);
+        let voted_key = self.retained_vote(voted_key);
         let high_watermark = self.role.high_watermark();
         let next = self.follower_state(cx, epoch, leader, endpoints, voted_key, high_watermark);
         if !mutant!(self.shared.rules, LeaderNotStored) {

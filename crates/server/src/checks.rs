@@ -14,7 +14,7 @@ use crate::io::Rejection;
 use crate::lenient::NormalizedRequest;
 
 /// The last version of `Fetch` without topic ids. Raft identifies the metadata topic by id, so it refuses this version and older ones.
-const LAST_FETCH_BY_NAME: i16 = 12;
+const LAST_TOPIC_NAME_VERSION: i16 = 12;
 /// The valid security protocol ids, from `PLAINTEXT` to `SASL_SSL`.
 const SECURITY_PROTOCOLS: std::ops::RangeInclusive<i16> = 0..=3;
 
@@ -75,7 +75,7 @@ pub(crate) fn wrong_partition_response(
     };
     let invalid_field = match decoded.as_ref().map(|frame| &frame.message) {
         Err(DecodeError::Content { field, .. }) if field.contains(".topics") => field.as_str(),
-        Ok(Message::Request(Request::Fetch(_))) if prefix.version <= LAST_FETCH_BY_NAME => "",
+        Ok(Message::Request(Request::Fetch(_))) if prefix.version <= LAST_TOPIC_NAME_VERSION => "",
         _ => return Ok(None),
     };
     let has_wrong_count =

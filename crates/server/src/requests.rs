@@ -121,7 +121,7 @@ fn route(node: &Node, mode: Mode, frame: &Bytes) -> Result<Route, Rejection> {
 fn route_envelope(
     node: &Node,
     mode: Mode,
-    outer: RequestPrefix,
+    envelope_prefix: RequestPrefix,
     envelope: &EnvelopeRequest,
 ) -> Result<Route, Errors> {
     let parse_error = match mode {
@@ -134,7 +134,7 @@ fn route_envelope(
         return Err(Errors::INVALID_REQUEST);
     }
     let request = mode.normalize(prefix, &envelope.request);
-    route_request(node, mode, prefix, Some(outer), &request).map_err(|_| parse_error)
+    route_request(node, mode, prefix, Some(envelope_prefix), &request).map_err(|_| parse_error)
 }
 
 fn route_request(
@@ -203,11 +203,11 @@ fn sender(request: &Message) -> Option<NodeId> {
 
 impl PendingRequest {
     fn response(&self, payload: &Payload) -> Result<Bytes, Rejection> {
-        if let Some(outer) = self
+        if let Some(envelope_prefix) = self
             .envelope
             .filter(|_| envelope::is_not_controller(payload))
         {
-            return envelope::encode_response(outer, Err(Errors::NOT_CONTROLLER));
+            return envelope::encode_response(envelope_prefix, Err(Errors::NOT_CONTROLLER));
         }
         match payload {
             Payload::ControllerReply {
@@ -262,7 +262,7 @@ impl PendingRequest {
 
 fn wrap_in_envelope(envelope: Option<RequestPrefix>, frame: Bytes) -> Result<Bytes, Rejection> {
     match envelope {
-        Some(outer) => envelope::encode_response(outer, Ok(frame)),
+        Some(envelope_prefix) => envelope::encode_response(envelope_prefix, Ok(frame)),
         None => Ok(frame),
     }
 }

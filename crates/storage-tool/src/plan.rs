@@ -138,7 +138,7 @@ pub fn plan(
         return Err(ValidationError::NoMetadataDirectory.into());
     }
     // The checks are in Kafka's order, so that the same error is found first.
-    let named_version = version::by_name(rules, config, request.release_version.as_deref())?;
+    let named_version = version::requested(rules, config, request.release_version.as_deref())?;
     // A safeguard is a fix that some Kafka releases lack. Without this one, `--feature` is silently ignored.
     let features = match rules.safeguards.features_are_written {
         Safeguard::Present => request.features.as_slice(),

@@ -20,7 +20,7 @@ pub(crate) fn name_of(table: &'static FeatureTable, version: MetadataVersion) ->
 pub(crate) type NamedVersion = (&'static str, &'static MetadataVersionInfo);
 
 /// The version that `--release-version` or `inter.broker.protocol.version` requests; `None` if neither does.
-pub(crate) fn by_name(
+pub(crate) fn requested(
     rules: &Rules,
     config: &ServerConfig,
     release_version: Option<&str>,

@@ -63,7 +63,7 @@ pub(super) fn collisions(config: &ServerConfig, nodes: &[ServerConfig]) -> Vec<C
 }
 
 /// The collision that makes `sender` connect to itself instead of `voter`.
-pub(super) fn self_connection(sender: &ServerConfig, voter: NodeId) -> Option<Cause> {
+pub(super) fn self_connection_cause(sender: &ServerConfig, voter: NodeId) -> Option<Cause> {
     let (sender_address, address) = (
         sender.quorum_voter(sender.node_id)?,
         sender.quorum_voter(voter)?,

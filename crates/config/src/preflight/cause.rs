@@ -113,12 +113,12 @@ pub enum Cause {
     ListenerStartsLate { listener: String },
     /// The sender is not a super user. `principal` is `None` if it is unknown; an empty `super.users` is then the proof.
     #[error("{}, and the authorizer is not ready before an election, so votes fail whatever \
-         the ACLs and allow.everyone.if.no.acl.found say", not_super_user(principal.as_deref()))]
+         the ACLs and allow.everyone.if.no.acl.found say", not_super_user_message(principal.as_deref()))]
     AuthorizerBlocksVotes { principal: Option<String> },
     /// The loaded ACLs do not let the sender act as a node of the cluster.
     #[error(
         "{}, and the ACLs do not allow it ClusterAction, so the authorizer denies fetches and registrations",
-        not_super_user(Some(principal))
+        not_super_user_message(Some(principal))
     )]
     ClusterActionDenied { principal: String },
     /// The loaded ACLs do not let other brokers fetch from this broker.
@@ -187,7 +187,7 @@ fn describe_missing_class(class: &str, release: Release) -> String {
     }
 }
 
-fn not_super_user(principal: Option<&str>) -> String {
+fn not_super_user_message(principal: Option<&str>) -> String {
     match principal {
         Some(principal) => format!("controllers connect as {principal}, who is not in super.users"),
         None => "super.users is empty".to_owned(),

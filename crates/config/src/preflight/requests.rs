@@ -35,7 +35,7 @@ pub fn may_reject(config: &ServerConfig) -> bool {
         || config
             .quorum_voters
             .iter()
-            .any(|(voter, _)| addresses::self_connection(config, *voter).is_some())
+            .any(|(voter, _)| addresses::self_connection_cause(config, *voter).is_some())
 }
 
 /// Why a request from `sender` to `port` of `receiver` fails; `None` if it is accepted. `metadata` is `None` until the receiver has
@@ -46,7 +46,7 @@ pub fn rejection(
     port: Option<u16>,
     metadata: Option<&dyn LoadedMetadata>,
 ) -> Option<Cause> {
-    addresses::self_connection(sender, receiver.node_id)
+    addresses::self_connection_cause(sender, receiver.node_id)
         .or_else(|| security_rejection(sender, receiver, port, metadata))
 }
 

@@ -368,7 +368,7 @@ fn validator_error(definition: &Definition, text: &str, values: &Values) -> Opti
 }
 
 /// The pre-KRaft metadata.version names that 3.9 still accepts, each with its number of internal versions (`-IV0`, `-IV1`, ...).
-const BEFORE_KRAFT: [(&str, u8); 20] = [
+const PRE_KRAFT_VERSIONS: [(&str, u8); 20] = [
     ("0.8.0", 0),
     ("0.8.1", 0),
     ("0.8.2", 0),
@@ -396,7 +396,7 @@ fn is_metadata_version(name: &str) -> bool {
     let segments = if name.starts_with("0.") { 3 } else { 2 };
     let key: Vec<&str> = name.split('.').take(segments).collect();
     let key = key.join(".");
-    let is_before_kraft = BEFORE_KRAFT.iter().any(|(release, version_count)| {
+    let is_before_kraft = PRE_KRAFT_VERSIONS.iter().any(|(release, version_count)| {
         let versions = (0..*version_count).map(|number| format!("{release}-IV{number}"));
         key == *release || versions.into_iter().any(|version| key == version)
     });

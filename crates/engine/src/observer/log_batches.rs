@@ -7,7 +7,7 @@ use invariants::logs::{ReplicaLog, batch_hash};
 use invariants::{SharedBatches, is_no_op};
 use raft_log::Corrupt;
 use raft_log::batch::{Batch, BatchRange, read_segment};
-use raft_log::log::{advance_if_offsets_valid, offset_in_name, segment_file_name};
+use raft_log::log::{offset_in_name, segment_file_name, try_advance_offset};
 use world::{FileView, SimDisk};
 
 /// Shared ranges below this size are split into single batches, so that the event history of a run lists each batch of a short log.
@@ -28,7 +28,7 @@ pub(super) fn read_parts(
     base: i64,
 ) -> impl Iterator<Item = Result<LogPart, Corrupt>> + use<> {
     let mut next = base;
-    let accept = |range: &BatchRange| advance_if_offsets_valid(base, &mut next, range);
+    let accept = |range: &BatchRange| try_advance_offset(base, &mut next, range);
     let (ranges, rest) = read_segment(name, &file.extents_from(from), file.shared_files(), accept);
     let mut parts = Vec::new();
     for range in ranges {

@@ -201,7 +201,7 @@ impl<'a> Decode<'a> {
         bytes: &'a Bytes,
         position: usize,
     ) -> Result<Self, DecodeError> {
-        if !version::exists(kind.api, version) {
+        if !version::is_supported(kind.api, version) {
             let api = kind.api;
             return Err(DecodeError::NoSuchVersion { api, version });
         }
@@ -309,7 +309,7 @@ pub(super) fn encode_onto(
     out: &mut Vec<u8>,
 ) -> Result<(), EncodeError> {
     let kind = message.kind();
-    if !version::exists(kind.api, version) {
+    if !version::is_supported(kind.api, version) {
         let api = kind.api;
         return Err(EncodeError::NoSuchVersion { api, version });
     }

@@ -275,7 +275,7 @@ fn read_request_header(input: &mut Reader<'_>) -> Result<RequestHeader, DecodeEr
         found: code,
     })?;
     let version = read_header_field("requestApiVersion", input)?;
-    if !version::exists(api, version) {
+    if !version::is_supported(api, version) {
         return Err(DecodeError::NoSuchVersion { api, version });
     }
     Ok(RequestHeader {

@@ -30,7 +30,7 @@ fn newest_common(left: &RangeInclusive<i16>, right: &RangeInclusive<i16>) -> Opt
 }
 
 /// Whether any Kafka release supports this version of `api`.
-pub(super) fn exists(api: Api, version: i16) -> bool {
+pub(super) fn is_supported(api: Api, version: i16) -> bool {
     let controller_ranges = ReleaseLine::ALL
         .iter()
         .filter_map(|line| controller_api_versions(*line, api.code()));

@@ -94,7 +94,7 @@ impl SegmentIndex {
 
     /// The index of the first batch that ends at or after `offset`; `len` if there is none.
     pub(super) fn index_at(&self, offset: i64) -> usize {
-        self.count_leading(
+        self.partition_point_by_chunk(
             |chunk| chunk.base_offset <= offset,
             |batch| batch.last_offset() < offset,
         )
@@ -102,14 +102,14 @@ impl SegmentIndex {
 
     /// The number of whole batches in the first `size` bytes.
     pub(super) fn count_within(&self, size: usize) -> usize {
-        self.count_leading(
+        self.partition_point_by_chunk(
             |chunk| chunk.position <= size,
             |batch| self.position_of(batch) + batch.size() <= size,
         )
     }
 
     /// The number of leading batches that satisfy `batch_precedes`. Only the last chunk that satisfies `chunk_precedes` is searched.
-    fn count_leading(
+    fn partition_point_by_chunk(
         &self,
         chunk_precedes: impl Fn(&Chunk) -> bool,
         batch_precedes: impl Fn(&Batch) -> bool,

@@ -46,9 +46,9 @@ pub fn snapshot_file_name(id: OffsetAndEpoch) -> String {
     stem(id) + SUFFIX
 }
 
-/// `<offset>-<epoch>-<random>.checkpoint.part`
-pub(super) fn partial_file_name(id: OffsetAndEpoch, random: u64) -> String {
-    format!("{}-{random}{PARTIAL_SUFFIX}", stem(id))
+/// `<offset>-<epoch>-<part_number>.checkpoint.part`
+pub(super) fn partial_file_name(id: OffsetAndEpoch, part_number: u64) -> String {
+    format!("{}-{part_number}{PARTIAL_SUFFIX}", stem(id))
 }
 
 /// `<offset>-<epoch>.checkpoint.deleted`

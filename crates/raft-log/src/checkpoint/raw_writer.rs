@@ -25,15 +25,15 @@ pub struct RawSnapshotWriter {
 
 impl RawSnapshotWriter {
     /// Creates the `.part` file in the directory of a partition. It creates the directory if it is missing.
-    /// `random` is the number that makes the file name unique.
+    /// `part_number` is the number that makes the file name unique.
     pub fn create(
         disk: &mut dyn Disk,
         dir: &str,
         id: OffsetAndEpoch,
-        random: u64,
+        part_number: u64,
     ) -> Result<RawSnapshotWriter, DiskError> {
         disk.create_dir_all(&path::normalize(dir))?;
-        let part_path = path::join(dir, &partial_file_name(id, random));
+        let part_path = path::join(dir, &partial_file_name(id, part_number));
         disk.create(&part_path)?;
         Ok(RawSnapshotWriter {
             dir: dir.to_owned(),
@@ -46,7 +46,7 @@ impl RawSnapshotWriter {
 
     /// Selects the syncs that `freeze` performs. Without the file sync, a power loss can truncate the checkpoint (KAFKA-15312).
     #[must_use]
-    pub(crate) fn with_steps(self, steps: SafetySteps) -> Self {
+    pub(crate) fn with_safety_steps(self, steps: SafetySteps) -> Self {
         RawSnapshotWriter { steps, ..self }
     }
 

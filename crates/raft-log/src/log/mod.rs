@@ -36,7 +36,7 @@ pub use read::{LogPosition, ValidOffsetAndEpoch, Validity};
 use records::OffsetAndEpoch;
 pub use recovery::RecoveryStep;
 pub use segment::{
-    Segment, accept_offsets, check_offsets, is_segment_file, offset_in_name, segment_file_name,
+    Segment, check_offsets, is_segment_file, offset_in_name, segment_file_name, try_advance_offset,
 };
 pub use snapshots::IsNeeded;
 pub use truncate::Truncated;

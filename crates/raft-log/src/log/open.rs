@@ -9,7 +9,7 @@ use records::OffsetAndEpoch;
 
 use super::deletion::Deletions;
 use super::segment::{
-    accept_offsets, check_offsets, is_segment_file, offset_in_name, segment_file_name,
+    check_offsets, is_segment_file, offset_in_name, segment_file_name, try_advance_offset,
 };
 use super::{LogConfig, MetadataLog, OpenError, RecoveryStep, Segment, Step, producer_snapshot};
 use crate::batch::{MAGIC_AT, read_batches, read_segment};
@@ -56,7 +56,7 @@ impl MetadataLog {
         log.check_topic_id(disk)?;
         log.load_snapshots(disk)?;
         if let Some(id) = log.snapshot_ahead_of_log() {
-            log.restart_at(disk, id, now_ms)?;
+            log.truncate_fully_to_snapshot(disk, id, now_ms)?;
             log.recovery.push(RecoveryStep::RestartedAtSnapshot { id });
         }
         Ok(log)
@@ -139,7 +139,7 @@ impl MetadataLog {
         let extents = disk.read_extents(&path)?;
         let mut segment = Segment::new(base, now_ms);
         let mut next_offset = base;
-        let accept = |range: &_| accept_offsets(base, &mut next_offset, range);
+        let accept = |range: &_| try_advance_offset(base, &mut next_offset, range);
         let (ranges, mut reader) = read_segment(&path, &extents, &disk.shared_files(), accept);
         for range in ranges {
             segment.push_shared(range);
@@ -181,7 +181,7 @@ impl MetadataLog {
 
     /// Adds each epoch in the segment that is above the latest known epoch (4.4:storage/…/LogSegment.java, `recover`).
     fn recover_epochs(&mut self, segment: &Segment) {
-        for batch in segment.epoch_candidates() {
+        for batch in segment.possible_epoch_start_batches() {
             let epoch = batch.leader_epoch();
             let latest_epoch = self.epochs.latest().map(|entry| entry.epoch);
             if epoch >= 0 && Some(epoch) > latest_epoch {

@@ -8,7 +8,7 @@ use disk::{Disk, DiskError, path};
 const SUFFIX: &str = ".snapshot";
 
 /// Version 1, the CRC-32C of the rest, and no producers.
-const NO_PRODUCERS: &[u8] = &[0x00, 0x01, 0x48, 0x67, 0x4b, 0xc7, 0x00, 0x00, 0x00, 0x00];
+const EMPTY_SNAPSHOT_BYTES: &[u8] = &[0x00, 0x01, 0x48, 0x67, 0x4b, 0xc7, 0x00, 0x00, 0x00, 0x00];
 
 /// Name of the file with the state up to this offset (exclusive).
 pub(super) fn file_name(offset: i64) -> String {
@@ -23,7 +23,7 @@ pub(super) fn is_snapshot(name: &str) -> bool {
 pub(super) fn write(disk: &mut dyn Disk, dir: &str, offset: i64) -> Result<(), DiskError> {
     let path = path::join(dir, &file_name(offset));
     disk.create(&path)?;
-    disk.append(&path, &Bytes::from_static(NO_PRODUCERS))
+    disk.append(&path, &Bytes::from_static(EMPTY_SNAPSHOT_BYTES))
 }
 
 #[cfg(test)]
@@ -32,7 +32,7 @@ mod tests {
 
     #[test]
     fn the_constant_has_a_valid_checksum() {
-        let checksum = crc32c::crc32c(&NO_PRODUCERS[6..]);
-        assert_eq!(NO_PRODUCERS[2..6], checksum.to_be_bytes());
+        let checksum = crc32c::crc32c(&EMPTY_SNAPSHOT_BYTES[6..]);
+        assert_eq!(EMPTY_SNAPSHOT_BYTES[2..6], checksum.to_be_bytes());
     }
 }

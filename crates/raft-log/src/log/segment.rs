@@ -41,7 +41,7 @@ pub fn check_offsets(
 }
 
 /// Whether [`check_offsets`] accepts every batch of a range. If so, `next` moves to the end of the range.
-pub fn accept_offsets(base: i64, next: &mut i64, range: &BatchRange) -> bool {
+pub fn try_advance_offset(base: i64, next: &mut i64, range: &BatchRange) -> bool {
     let fits = |batch| check_offsets("", 0, (base, *next), batch).is_ok();
     let is_valid = fits(range.first()) && fits(range.last());
     if is_valid {
@@ -108,7 +108,7 @@ impl Segment {
     }
 
     /// A superset of the batches that begin a leader epoch, in order.
-    pub(super) fn epoch_candidates(&self) -> impl Iterator<Item = &Batch> {
+    pub(super) fn possible_epoch_start_batches(&self) -> impl Iterator<Item = &Batch> {
         let ranges = self
             .ranges
             .iter()

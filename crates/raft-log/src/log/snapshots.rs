@@ -52,18 +52,18 @@ impl MetadataLog {
     }
 
     /// Begins a checkpoint without validating `id`. Returns `None` if the checkpoint
-    /// already exists. `random` is the number in the name of its `.part` file.
+    /// already exists. `part_number` is the number in the name of its `.part` file.
     pub fn create_new_snapshot(
         &mut self,
         disk: &mut dyn Disk,
         id: OffsetAndEpoch,
-        random: u64,
+        part_number: u64,
     ) -> Result<Option<RawSnapshotWriter>, DiskError> {
         if self.snapshots.contains(&id) {
             return Ok(None);
         }
-        let writer = RawSnapshotWriter::create(disk, &self.dir, id, random)?;
-        Ok(Some(writer.with_steps(self.config.steps)))
+        let writer = RawSnapshotWriter::create(disk, &self.dir, id, part_number)?;
+        Ok(Some(writer.with_safety_steps(self.config.steps)))
     }
 
     /// Adds a checkpoint after its file has its final name.

@@ -66,13 +66,13 @@ impl MetadataLog {
         match self.snapshot_ahead_of_log() {
             None => Ok(Truncated::No),
             Some(id) => {
-                self.restart_at(disk, id, now_ms)?;
+                self.truncate_fully_to_snapshot(disk, id, now_ms)?;
                 Ok(Truncated::AtSnapshot(id))
             }
         }
     }
 
-    pub(super) fn restart_at(
+    pub(super) fn truncate_fully_to_snapshot(
         &mut self,
         disk: &mut dyn Disk,
         id: OffsetAndEpoch,

@@ -41,7 +41,7 @@ impl Leader {
                 shared.buffers.release(completed.buffer);
                 shared
                     .uncommitted
-                    .wait(completed.batch.next_offset(), i64::MAX, completed);
+                    .insert(completed.batch.next_offset(), i64::MAX, completed);
             }
             // As in Kafka, the leader updates its own end offset and completes waiting fetches before it flushes.
             self.update_end_offset(shared, cx)?;
@@ -197,7 +197,7 @@ impl RaftClient for Replica {
 
     fn kraft_version(&self) -> i16 {
         match &self.role {
-            State::Leader(leader) => leader.kraft_version_upgrade.requested(),
+            State::Leader(leader) => leader.kraft_version_upgrade.requested_version(),
             _ => None,
         }
         .unwrap_or(self.shared.partition.last_kraft_version())

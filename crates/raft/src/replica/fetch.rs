@@ -105,7 +105,7 @@ impl Leader {
             request,
             response,
         };
-        shared.waiting_fetches.wait(threshold, deadline_ms, fetch);
+        shared.waiting_fetches.insert(threshold, deadline_ms, fetch);
         Ok(None)
     }
 

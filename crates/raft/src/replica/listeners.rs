@@ -59,7 +59,7 @@ impl Replica {
         let safeguards = &shared.rules.safeguards;
         let notifies_late_listeners = safeguards.late_listener_is_told.is_present();
         match &self.role {
-            State::Leader(leader) => leader.announce(shared),
+            State::Leader(leader) => leader.maybe_notify_listeners(shared),
             // A resigned replica is still the leader of its epoch, but it cannot append.
             State::Resigned(_) if safeguards.resigned_leader_is_silent.is_present() => {}
             _ if notifies_late_listeners => self.announce_leader(),
@@ -92,7 +92,7 @@ impl Replica {
 
 impl Leader {
     /// Notifies each listener that this replica leads, once the listener has read far enough to reach this epoch.
-    pub(super) fn announce(&self, shared: &mut Shared) {
+    pub(super) fn maybe_notify_listeners(&self, shared: &mut Shared) {
         let epoch_start = self.epoch_start_offset();
         let min_offset = match shared.rules.safeguards.leads_after_epoch_start {
             _ if mutant!(shared.rules, LeaderToldEarly) => 0,

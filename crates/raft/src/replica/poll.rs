@@ -49,7 +49,7 @@ impl Replica {
             let role_and_epoch = (self.role(), self.epoch());
             self.end_wait(cx, queue)?;
             if (self.role(), self.epoch()) != role_and_epoch {
-                self.shared.schedule.continue_at(now);
+                self.shared.schedule.schedule_poll_at(now);
                 return Ok(());
             }
         }
@@ -57,7 +57,7 @@ impl Replica {
             return Ok(());
         };
         if was_waiting && matches!(outcome, PollOutcome::Change(_)) {
-            self.shared.schedule.continue_at(now);
+            self.shared.schedule.schedule_poll_at(now);
             return Ok(());
         }
         self.begin_wait(cx, now, outcome)

@@ -17,7 +17,7 @@ impl Leader {
         shared: &mut Shared,
         cx: &mut Cx<'_>,
     ) -> Result<PollOutcome, RaftFault> {
-        self.announce(shared);
+        self.maybe_notify_listeners(shared);
         let check_quorum_ms = self.time_until_check_quorum_expires_ms(cx.now_ms);
         if shared.shutdown.is_some() || self.is_resign_requested() || check_quorum_ms == 0 {
             let preferred_successors = self.other_voters_by_descending_end_offset();

@@ -60,7 +60,7 @@ pub(super) struct PollSchedule {
 
 impl PollSchedule {
     /// Schedules the next poll of the role at `now`, without waiting for a message.
-    pub(super) fn continue_at(&mut self, now: Time) {
+    pub(super) fn schedule_poll_at(&mut self, now: Time) {
         self.wait.timeout_ms = None;
         (self.last_poll, self.due) = (now, now);
     }

@@ -122,7 +122,7 @@ impl Replica {
         let frozen = writer.freeze(disk, self.shared.config.clock.millis(now))?;
         self.shared
             .buffers
-            .record_snapshot_use(&frozen.buffer_steps);
+            .replay_snapshot_writer_steps(&frozen.buffer_steps);
         let retain_from = match self.shared.rules.raft.voters_after_checkpoint {
             VotersAfterCheckpoint::LastInCheckpoint => id.offset - 1,
             VotersAfterCheckpoint::LastUpToEndOffset => id.offset,

@@ -14,7 +14,7 @@ pub(crate) enum KRaftVersionUpgrade {
 }
 
 impl KRaftVersionUpgrade {
-    pub(crate) fn requested(&self) -> Option<i16> {
+    pub(crate) fn requested_version(&self) -> Option<i16> {
         match self {
             KRaftVersionUpgrade::Requested(version) => Some(*version),
             _ => None,

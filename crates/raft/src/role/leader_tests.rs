@@ -50,13 +50,13 @@ struct Model {
 
 impl Model {
     fn update_high_watermark(&mut self) {
-        let has_reached =
+        let has_replicated =
             |id: &&i32, offset: i64| self.end_offsets.get(*id).is_some_and(|end| *end >= offset);
         let on_majority = |offset: i64| {
             2 * self
                 .voters
                 .iter()
-                .filter(|id| has_reached(id, offset))
+                .filter(|id| has_replicated(id, offset))
                 .count()
                 > self.voters.len()
         };

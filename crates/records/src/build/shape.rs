@@ -27,7 +27,7 @@ fn take_uvarint(input: &mut &[u8]) -> Option<u32> {
 }
 
 /// Removes the tagged fields from the front of `input`, and returns their bytes; `None` if they are malformed.
-fn take_tagged<'a>(input: &mut &'a [u8]) -> Option<&'a [u8]> {
+fn take_tagged_fields<'a>(input: &mut &'a [u8]) -> Option<&'a [u8]> {
     let start = *input;
     for _ in 0..take_uvarint(input)? {
         let (_tag, size) = (take_uvarint(input)?, take_uvarint(input)?);
@@ -101,7 +101,7 @@ impl Shape {
                 for (_, field) in fields {
                     field.take(input)?;
                 }
-                take_tagged(input)?;
+                take_tagged_fields(input)?;
             }
             Shape::Nullable(inner) => {
                 if *input.split_off_first()? < 0x80 {
@@ -149,7 +149,7 @@ impl Shape {
                         .1
                         .copy(field.kind, version, &mut values[index], out)?;
                 }
-                out.extend(take_tagged(input)?);
+                out.extend(take_tagged_fields(input)?);
             }
             _ => out.extend(self.take(input)?),
         }

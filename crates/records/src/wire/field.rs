@@ -60,7 +60,7 @@ fn check_omittable<T: Wire>(
 }
 
 /// Resets a field that `version` lacks to its default, recursively. Fails if that would lose a non-ignorable value.
-pub fn reduce_field<T: Wire>(
+pub fn downgrade_field<T: Wire>(
     value: &mut T,
     schema: &FieldSchema,
     default: impl Fn() -> T,

@@ -171,7 +171,7 @@ macro_rules! __message {
             fn reduce(&mut self, version: i16) -> Result<(), $crate::EncodeError> {
                 let mut schema = Self::SCHEMA.fields.iter();
                 $(
-                    $crate::wire::reduce_field(
+                    $crate::wire::downgrade_field(
                         &mut self.$field,
                         $crate::wire::next_field(&mut schema),
                         || $crate::wire::message!(@default $type $(, $default)?),

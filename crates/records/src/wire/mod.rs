@@ -28,7 +28,7 @@ mod wire_type;
 mod writer;
 
 pub use field::{
-    each_struct_of_field, field_size, next_field, read_field, read_tagged_field, reduce_field,
+    downgrade_field, each_struct_of_field, field_size, next_field, read_field, read_tagged_field,
     visit_field, write_field,
 };
 pub use layout::{Encoding, Layout, Path};

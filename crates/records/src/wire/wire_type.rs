@@ -47,7 +47,7 @@ pub trait Element: Wire {}
 /// A type that may be null, and can therefore be inside an `Option`.
 pub trait NullableWire: Wire {
     /// The size in bytes of a null in the plain (non-flexible) encoding, where null is a length prefix of -1.
-    const PLAIN_NULL: usize;
+    const PLAIN_NULL_SIZE: usize;
 
     fn read_nullable(
         path: &Path<'_>,
@@ -179,7 +179,7 @@ macro_rules! impl_string {
         impl Element for $type {}
 
         impl NullableWire for $type {
-            const PLAIN_NULL: usize = 2;
+            const PLAIN_NULL_SIZE: usize = 2;
 
             fn read_nullable(
                 path: &Path<'_>,
@@ -253,7 +253,7 @@ impl Wire for Bytes {
 }
 
 impl NullableWire for Bytes {
-    const PLAIN_NULL: usize = 4;
+    const PLAIN_NULL_SIZE: usize = 4;
 
     fn read_nullable(
         path: &Path<'_>,
@@ -310,7 +310,7 @@ impl<T: Element> Wire for Vec<T> {
 }
 
 impl<T: Element> NullableWire for Vec<T> {
-    const PLAIN_NULL: usize = 4;
+    const PLAIN_NULL_SIZE: usize = 4;
 
     fn read_nullable(
         path: &Path<'_>,
@@ -344,7 +344,7 @@ impl<T: NullableWire> Wire for Option<T> {
         match (self, layout.encoding) {
             (Some(value), _) => value.write(field, layout, out)?,
             (None, Encoding::Flexible) => out.push(0),
-            (None, Encoding::Plain) => out.resize(out.len() + T::PLAIN_NULL, 0xff),
+            (None, Encoding::Plain) => out.resize(out.len() + T::PLAIN_NULL_SIZE, 0xff),
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 use super::*;
 
 /// Ten committed records, with a checkpoint after each of the three full segments.
-fn three_checkpoints(config: LogConfig) -> Fixture {
+fn fixture_with_three_checkpoints(config: LogConfig) -> Fixture {
     let mut fixture = Fixture::new(config);
     fixture.append_batches(1, 10);
     for (offset, timestamp) in [(3, 100), (6, 200), (9, 300)] {
@@ -19,13 +19,13 @@ fn clean(fixture: &mut Fixture, now_ms: i64) -> (bool, i64) {
 
 #[test]
 fn nothing_is_deleted_without_limits() {
-    let mut fixture = three_checkpoints(SMALL_SEGMENTS);
+    let mut fixture = fixture_with_three_checkpoints(SMALL_SEGMENTS);
     assert_eq!(clean(&mut fixture, i64::MAX), (false, 0));
 }
 
 #[test]
 fn retention_by_age_keeps_the_latest_snapshot() {
-    let mut fixture = three_checkpoints(LogConfig {
+    let mut fixture = fixture_with_three_checkpoints(LogConfig {
         retention_ms: 1_000,
         ..SMALL_SEGMENTS
     });
@@ -51,7 +51,7 @@ fn retention_by_size_deletes_the_oldest() {
     let total = log_bytes + checkpoint_bytes;
     let cases = [(total, (false, 0)), (total - 1, (true, 6)), (0, (true, 9))];
     for (retention_bytes, expected) in cases {
-        let mut fixture = three_checkpoints(LogConfig {
+        let mut fixture = fixture_with_three_checkpoints(LogConfig {
             retention_bytes,
             ..SMALL_SEGMENTS
         });
