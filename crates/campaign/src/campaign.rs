@@ -14,7 +14,7 @@ use search::upgrade::{Checker, Generator};
 use crate::profile_paths::ProfilePaths;
 use crate::result::{CoveragePoint, Replay, SeedResult, ViolationRecord, to_strings};
 use crate::stored_checks::StoredChecks;
-use crate::upgrades::Upgrades;
+use crate::upgrades::GeneratedPaths;
 
 /// A family of randomized runs: maps each seed to a fault-injection run or to an upgrade path.
 #[derive(Clone, Debug)]
@@ -30,7 +30,7 @@ enum Kind {
     /// The upgrade paths of the `upgrade` profile.
     ProfilePaths(ProfilePaths),
     /// The upgrade paths of a [`Generator`].
-    Upgrades(Upgrades),
+    Upgrades(GeneratedPaths),
 }
 
 #[derive(Clone, Debug)]
@@ -110,7 +110,7 @@ impl Campaign {
         }
     }
 
-    pub(crate) fn upgrades(&self) -> Option<&Upgrades> {
+    pub(crate) fn upgrades(&self) -> Option<&GeneratedPaths> {
         match &self.kind {
             Kind::Upgrades(paths) => Some(paths),
             _ => None,
@@ -159,7 +159,7 @@ impl Campaign {
             .flat_map(<[Release; 2]>::from)
             .collect();
         Checker::of(AcceptedBugs::Standard, bug_overrides.clone()).validate(releases.clone())?;
-        let upgrades = Upgrades {
+        let upgrades = GeneratedPaths {
             generator,
             bug_overrides,
             releases,
@@ -270,10 +270,10 @@ impl Campaign {
     }
 
     /// Runs a seed and returns the hash of the run, without attributing failures to known bugs.
-    pub(crate) fn hash_of(&self, seed: u64) -> u64 {
+    pub(crate) fn run_and_hash(&self, seed: u64) -> u64 {
         match &self.kind {
             Kind::Faults(slots) => slot_of(slots, seed).exploration.run_seed(seed).hash,
-            Kind::ProfilePaths(paths) => paths.hash_of(seed),
+            Kind::ProfilePaths(paths) => paths.run_and_hash(seed),
             Kind::Upgrades(paths) => paths.verdict(seed, &self.policy.accepted).hash,
         }
     }

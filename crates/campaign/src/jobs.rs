@@ -74,7 +74,7 @@ impl Jobs {
         run: impl Fn(u64) -> R + Sync,
         on_result: impl FnMut(R) -> ControlFlow<()>,
     ) -> u64 {
-        self.stream_watched(
+        self.stream_with_watchdog(
             numbers,
             should_start,
             run,
@@ -84,7 +84,7 @@ impl Jobs {
     }
 
     /// Like [`Self::stream`], but calls `on_slow` once for each number whose result takes longer than `timeout`.
-    pub(crate) fn stream_watched<R: Send>(
+    pub(crate) fn stream_with_watchdog<R: Send>(
         &self,
         numbers: Range<u64>,
         should_start: impl Fn() -> bool + Sync,
@@ -187,7 +187,7 @@ mod tests {
     #[test]
     fn a_slow_run_is_reported() {
         let reported = Barrier::new(2);
-        let delivered = Jobs::new(Some(2)).unwrap().stream_watched(
+        let delivered = Jobs::new(Some(2)).unwrap().stream_with_watchdog(
             5..9,
             || true,
             |number| number == 7 && reported.wait().is_leader(),

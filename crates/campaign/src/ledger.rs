@@ -34,9 +34,9 @@ pub struct Ledger {
     coverage: Option<(PathBuf, CoverageFile)>,
     coverage_targets: BTreeSet<CoveragePoint>,
     pending: Updates,
-    /// The failed seeds. They are withheld until their failures are saved, so that an interrupted campaign reruns them.
-    withheld: Updates,
-    withholds_failed: bool,
+    /// The failed seeds. They are deferred until their failures are saved, so that an interrupted campaign reruns them.
+    deferred: Updates,
+    defers_failed_seeds: bool,
     last_write: Instant,
 }
 
@@ -54,7 +54,7 @@ impl Ledger {
         files: LedgerFiles,
         coverage_targets: BTreeSet<CoveragePoint>,
     ) -> Result<Self, Diagnosis> {
-        let withholds_failed = files.resume.is_some() && files.writes_failures;
+        let defers_failed_seeds = files.resume.is_some() && files.writes_failures;
         let resume_file = files
             .resume
             .map(|(folder, key)| ResumeFile::read(&folder, key));
@@ -62,12 +62,12 @@ impl Ledger {
             .coverage
             .map(|path| CoverageFile::read(&path).map(|file| (path, file)));
         let mut ledger = Ledger {
-            withholds_failed,
+            defers_failed_seeds,
             resume_file: resume_file.transpose()?,
             coverage: coverage.transpose()?,
             coverage_targets,
             pending: Updates::default(),
-            withheld: Updates::default(),
+            deferred: Updates::default(),
             last_write: Instant::now(),
         };
         ledger.write()?;
@@ -90,9 +90,9 @@ impl Ledger {
 
     /// Records the result of a seed. If the files cannot be written now, the next write includes it.
     pub fn record(&mut self, result: &SeedResult) {
-        let is_withheld = self.withholds_failed && result.has_failed();
-        let updates = if is_withheld {
-            &mut self.withheld
+        let is_deferred = self.defers_failed_seeds && result.has_failed();
+        let updates = if is_deferred {
+            &mut self.deferred
         } else {
             &mut self.pending
         };
@@ -117,10 +117,10 @@ impl Ledger {
     /// Writes the remaining updates. They include the failed seeds only if their failures were written.
     pub fn finish(&mut self, failures_are_written: bool) -> Result<(), Diagnosis> {
         if failures_are_written {
-            let withheld = std::mem::take(&mut self.withheld);
-            self.pending.seeds.extend(withheld.seeds);
-            self.pending.failing.extend(withheld.failing);
-            self.pending.reached.merge(withheld.reached);
+            let deferred = std::mem::take(&mut self.deferred);
+            self.pending.seeds.extend(deferred.seeds);
+            self.pending.failing.extend(deferred.failing);
+            self.pending.reached.merge(deferred.reached);
         }
         self.write()
     }

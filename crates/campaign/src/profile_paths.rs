@@ -49,7 +49,7 @@ impl ProfilePaths {
         )
     }
 
-    pub(crate) fn hash_of(&self, seed: u64) -> u64 {
+    pub(crate) fn run_and_hash(&self, seed: u64) -> u64 {
         self.run(&self.path(seed), seed).rehearsal.hash
     }
 

@@ -70,7 +70,7 @@ impl SeedResult {
         self.has_hidden |= kept.len() < self.violations.len();
         self.violations = kept;
         self.checks
-            .fail_only(self.violations.iter().map(|record| &record.id));
+            .accept_all_except(self.violations.iter().map(|record| &record.id));
         let Some(path) = self
             .path
             .as_mut()

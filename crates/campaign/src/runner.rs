@@ -134,7 +134,7 @@ impl Runner {
                 ControlFlow::Continue(())
             }
         };
-        let completed_count = self.jobs.stream_watched(
+        let completed_count = self.jobs.stream_with_watchdog(
             seeds.from..seeds.to,
             || {
                 let baseline = self.gate.as_ref().map(|gate| &gate.baseline);

@@ -216,7 +216,7 @@ impl ShardFile {
     pub fn matches_current_build(&self, campaign: &Campaign) -> bool {
         self.summary
             .ranges()
-            .all(|(seed, _, hash)| hash == Some(campaign.hash_of(seed)))
+            .all(|(seed, _, hash)| hash == Some(campaign.run_and_hash(seed)))
     }
 }
 

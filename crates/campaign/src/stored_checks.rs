@@ -42,7 +42,7 @@ impl StoredChecks {
     }
 
     /// Marks the invariants `ids` as failed, and the violations of all other invariants as accepted.
-    pub(crate) fn fail_only<'a>(&mut self, ids: impl IntoIterator<Item = &'a String>) {
+    pub(crate) fn accept_all_except<'a>(&mut self, ids: impl IntoIterator<Item = &'a String>) {
         self.accepted.append(&mut self.failed);
         self.failed
             .extend(ids.into_iter().map(|id| (id.clone(), Vec::new())));

@@ -107,7 +107,7 @@ impl Summary {
     pub fn of(result: &SeedResult) -> Self {
         let mut summary = if result.is_pending() {
             let mut checks = result.checks.clone();
-            checks.fail_only([]);
+            checks.accept_all_except([]);
             let pending = vec![without_details(result)];
             Summary {
                 checks,
@@ -115,7 +115,7 @@ impl Summary {
                 ..Summary::default()
             }
         } else {
-            Summary::of_verdict(result)
+            Summary::from_final_result(result)
         };
         summary.hashes.insert(result.seed, vec![result.hash]);
         summary.coverage = Counts::of(result.seed, result.reached.iter().cloned());
@@ -132,7 +132,7 @@ impl Summary {
         for mut result in std::mem::take(&mut self.pending) {
             judge(&mut result);
             result.baseline = None;
-            self.merge(Summary::of_verdict(&result))
+            self.merge(Summary::from_final_result(&result))
                 .expect("a verdict has no hashes");
         }
     }
@@ -153,7 +153,7 @@ impl Summary {
     }
 
     /// Summarizes a seed whose verdict is final, except for its hash and its coverage.
-    fn of_verdict(result: &SeedResult) -> Self {
+    fn from_final_result(result: &SeedResult) -> Self {
         let (seed, path) = (result.seed, result.path.as_ref());
         let distinct = result
             .violations

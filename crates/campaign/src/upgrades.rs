@@ -13,13 +13,13 @@ use crate::result::{
 use crate::stored_checks::StoredChecks;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Upgrades {
+pub(crate) struct GeneratedPaths {
     pub(crate) generator: Generator,
     pub(crate) bug_overrides: BugOverrides,
     pub(crate) releases: BTreeSet<Release>,
 }
 
-impl Upgrades {
+impl GeneratedPaths {
     pub(crate) fn checker(&self, accepted: &AcceptedBugs) -> Checker {
         Checker::of(accepted.clone(), self.bug_overrides.clone())
     }

@@ -110,7 +110,7 @@ impl Builds {
     }
 
     /// Like [`Self::check`], but also fails if a build never ran, because the result would then describe only the model.
-    pub(crate) fn check_used(&self) -> Result<(), Diagnosis> {
+    pub(crate) fn check_jars_ran(&self) -> Result<(), Diagnosis> {
         self.check()?;
         let is_unused =
             |release: &&Release| Jars::for_release(**release).is_some_and(|jars| !jars.were_used());

@@ -152,7 +152,7 @@ impl CliCommand {
 
 /// The subcommands that this `kraftsim` binary can run, for man pages and completions.
 fn visible_commands() -> clap::Command {
-    help::without_hidden(&help::for_this_build(Cli::command()))
+    help::without_hidden(&help::customize_subcommands(Cli::command()))
 }
 
 #[cfg(test)]

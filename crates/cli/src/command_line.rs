@@ -52,7 +52,7 @@ where
             return finish(outcome, &mut guarded);
         }
     };
-    let root = help::for_this_build(cli::Cli::command());
+    let root = help::customize_subcommands(cli::Cli::command());
     let matches = help::grouped(root, help::Listing::requested(&args)).try_get_matches_from(args);
     let parse = |matches| {
         Ok((

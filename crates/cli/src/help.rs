@@ -111,7 +111,7 @@ pub(crate) fn help_all_flag() -> Arg {
 
 /// Groups long lists of options, and hides the commands that this build of kraftsim cannot run. Hidden commands are still parsed,
 /// so that they can report what is missing.
-pub(crate) fn for_this_build(root: Command) -> Command {
+pub(crate) fn customize_subcommands(root: Command) -> Command {
     root.mut_subcommands(|command| match command.get_name() {
         PLAYGROUND => command.hide(!viewer::has_simulator()),
         "explore" => sections::explore(command),
@@ -231,7 +231,7 @@ mod tests {
 
     #[test]
     fn short_help_fits_one_screen_and_long_help_is_complete() {
-        let root = for_this_build(Cli::command());
+        let root = customize_subcommands(Cli::command());
         for name in ["explore", "rehearse"] {
             let mut command = root
                 .find_subcommand(name)
@@ -308,7 +308,7 @@ mod tests {
                 "{args:?}"
             );
         }
-        let root = for_this_build(Cli::command());
+        let root = customize_subcommands(Cli::command());
         assert!(
             root.try_get_matches_from(["kraftsim", PLAYGROUND, "page.html", "scenarios"])
                 .is_ok()

@@ -36,7 +36,7 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
         let &((.., example_seed), violation, earlier) =
             examples.iter().min_by_key(|(rank, ..)| *rank)?;
         let first = earlier.first().unwrap_or(violation);
-        let ranks_on = |selected_build| {
+        let failing_seed_ranks = |selected_build| {
             examples
                 .iter()
                 .map(|(rank, ..)| *rank)
@@ -45,9 +45,9 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
         Some(ComparedFailure {
             signature: signature.to_owned(),
             result: Change::Undecided,
-            seeds: ranks_on(PATCHED).count() as u64,
-            baseline_seeds: ranks_on(BASELINE).count() as u64,
-            common_seeds: ranks_on(PATCHED)
+            seeds: failing_seed_ranks(PATCHED).count() as u64,
+            baseline_seeds: failing_seed_ranks(BASELINE).count() as u64,
+            common_seeds: failing_seed_ranks(PATCHED)
                 .filter(|(_, is_common, ..)| *is_common)
                 .count() as u64,
             inherits_causes: violation.likely_causes.iter().all(|cause| {
@@ -57,8 +57,8 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
             }),
             example_seed,
             violation: violation.clone(),
-            follows: ranks_on(PATCHED)
-                .chain(ranks_on(BASELINE))
+            follows: failing_seed_ranks(PATCHED)
+                .chain(failing_seed_ranks(BASELINE))
                 .all(|(_, _, is_later, ..)| is_later)
                 .then(|| first.signature.clone())
                 // A failure with its own known cause is not a consequence of the first one.

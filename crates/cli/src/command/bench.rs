@@ -135,7 +135,7 @@ fn all_profiles_campaign() -> Campaign {
     let (mix, releases) = (ProfileKind::mix(), [Release::V4_4_0]);
     let profiles = mix.iter().map(|(profile, weight)| {
         let exploration =
-            super::explore::exploration_of(profile, &releases, BugOverrides::default())
+            super::explore::exploration_for_profile(profile, &releases, BugOverrides::default())
                 .expect("the profile comes with the program");
         (profile.name(), exploration, *weight)
     });

@@ -68,7 +68,7 @@ const CATEGORY_BY_ID_PREFIX: [(&str, &str); 15] = [
 ];
 
 /// Lines that name the categories whose invariants were skipped, entirely or in part, and refer the user to `details_flag`.
-pub(crate) fn gaps(checks: &Checks, details_flag: &str) -> Vec<String> {
+pub(crate) fn skip_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
     let results = checks.results();
     let is_unchecked = |result: &CheckResult| matches!(result, CheckResult::NotChecked(_));
     let has_gap = |result: &CheckResult| match result {
@@ -99,9 +99,9 @@ pub(crate) fn gaps(checks: &Checks, details_flag: &str) -> Vec<String> {
     lines
 }
 
-/// Prints the [`gaps`] for a command that has no `--verbose` option, and therefore refers to `--json`.
-pub(crate) fn print_gaps(console: &mut Console, checks: &Checks) -> io::Result<()> {
-    gaps(checks, "--json")
+/// Prints the [`skip_notes`] for a command that has no `--verbose` option, and therefore refers to `--json`.
+pub(crate) fn print_skip_notes(console: &mut Console, checks: &Checks) -> io::Result<()> {
+    skip_notes(checks, "--json")
         .iter()
         .try_for_each(|gap| print_line(console, Tone::Faint, gap))
 }
@@ -115,7 +115,7 @@ mod tests {
     #[test]
     fn unchecked_invariants_are_reported_by_category() {
         let describe_gaps =
-            |summary: &CheckSummary| gaps(&Checks::of(summary), "--json").join("; ");
+            |summary: &CheckSummary| skip_notes(&Checks::of(summary), "--json").join("; ");
         let mut summary = CheckSummary::default();
         summary.checked = Invariants::catalogue().iter().map(|(id, ..)| *id).collect();
         assert_eq!(describe_gaps(&summary), "");

@@ -351,7 +351,7 @@ fn replay_counterexample(
         outcomes::flags(options),
         commands.join("\n")
     );
-    let report = super::run::report(with_text(source, &text), options).ok();
+    let report = super::run::run_scenario(with_text(source, &text), options).ok();
     report
         .filter(|report| report.outcome.hash == counterexample.hash)
         .ok_or_else(|| {

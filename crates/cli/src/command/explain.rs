@@ -42,7 +42,7 @@ pub struct ExplainArgs {
 }
 
 enum Topic {
-    Everything,
+    Index,
     Release(Release),
     Rule(Vec<RuleRow>),
     Activation(Vec<RuleRow>),
@@ -81,7 +81,7 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
 
 fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
     let Some(name) = query else {
-        return Ok(Topic::Everything);
+        return Ok(Topic::Index);
     };
     match name.parse::<Release>() {
         Ok(release) => return Ok(Topic::Release(release)),
@@ -173,7 +173,7 @@ fn reference_rules() -> Rules {
 
 fn print(topic: &Topic, console: &mut Console) -> io::Result<()> {
     match topic {
-        Topic::Everything => print_everything(console),
+        Topic::Index => print_index(console),
         Topic::Release(release) => print_release(*release, console),
         Topic::Rule(rows) => rows.iter().try_for_each(|row| print_rule(row, console)),
         Topic::Activation(rows) => {
@@ -222,7 +222,7 @@ fn print_invariants(invariants: &[InvariantEntry], console: &mut Console) -> io:
     Ok(())
 }
 
-fn print_everything(console: &mut Console) -> io::Result<()> {
+fn print_index(console: &mut Console) -> io::Result<()> {
     print_line(console, Tone::Strong, "releases")?;
     let releases = Release::ALL.map(Release::name).join(" ");
     writeln!(console.out, "  {releases}")?;
@@ -327,7 +327,7 @@ fn join_releases(names: &[&str]) -> String {
 fn print_json(topic: &Topic, console: &mut Console) -> Result<(), CommandError> {
     use files::json::print;
     match topic {
-        Topic::Everything => print(console, &document::index(&reference_rules())),
+        Topic::Index => print(console, &document::index(&reference_rules())),
         Topic::Release(release) => print(console, &document::release(*release)),
         Topic::KnownBug(bug) => print(console, &document::known_bug(bug)),
         Topic::Conditions(conditions) => print(console, &conditions.document()),

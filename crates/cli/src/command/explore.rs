@@ -25,7 +25,7 @@ mod upgrade_args;
 mod upgrade_table;
 mod verdict;
 
-pub(crate) use build_campaign::exploration_of;
+pub(crate) use build_campaign::exploration_for_profile;
 use campaign::coverage::CoverageFile;
 use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
 pub use campaign::{ProfileKind, bundled_recipe};
@@ -54,18 +54,18 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
     if !is_quorum && !args.situations.is_empty() {
         return Err(quorum_only_error("--situation"));
     }
-    if args.table && args.shows_one_seed() {
+    if args.table && args.needs_one_seed() {
         let message = "--trace and --log are for one seed, and --table runs many";
         return Err(Diagnosis::new(message).advice("leave out --table"));
     }
-    if args.shows_one_seed() && args.seeds.count() != 1 {
+    if args.needs_one_seed() && args.seeds.count() != 1 {
         let message = "--write, --keep, --trace and --log are for one seed";
         let seed = args.seeds.from;
         return Err(Diagnosis::new(message)
             .found(format!("--seeds {}..{}", args.seeds.from, args.seeds.to))
             .advice(format!("name one, such as --seeds {seed}")));
     }
-    if args.counting.resume && (args.shows_one_seed() || args.report.is_some()) {
+    if args.counting.resume && (args.needs_one_seed() || args.report.is_some()) {
         let message = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need their runs";
         return Err(Diagnosis::new(message).advice("leave out --resume"));
     }

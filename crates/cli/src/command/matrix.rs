@@ -80,7 +80,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
         OutputFormat::Text => table::print(console, &matrix, table::CellFormat::Descriptions)?,
     }
     if !builds.is_empty() && !args.csv && args.output.format() == OutputFormat::Text {
-        super::checks::print_gaps(console, &jar_checks.checks)?;
+        super::checks::print_skip_notes(console, &jar_checks.checks)?;
         builds.print_limitations(console)?;
     }
     for failure in &jar_checks.failures {

@@ -13,7 +13,7 @@ use scenario::{Command, LineColumn, Statement, VERSION, with_version_line};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::run::report::{RunReport, RunStatus, with_text};
-use super::run::{render, report};
+use super::run::{render, run_scenario};
 use crate::output::{overwrite, reject};
 
 const AFTER_HELP: &str = "\
@@ -50,7 +50,7 @@ pub struct MigrateArgs {
 pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let mut exit = Exit::SUCCESS;
     for source in scenarios::find(&args.paths)? {
-        match report(source, &Options::default()) {
+        match run_scenario(source, &Options::default()) {
             Ok(run) => exit = exit.max(migrate(run, args, console)?),
             Err(problem) => exit = exit.max(reject(console, &problem)?),
         }
@@ -194,7 +194,7 @@ fn run_in_version(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis>
 
 fn rerun(old: &RunReport, text: &str) -> Result<RunReport, Diagnosis> {
     let source = with_text(&old.source, text);
-    report(source, &Options::default()).map_err(|problem| {
+    run_scenario(source, &Options::default()).map_err(|problem| {
         Diagnosis::new("the converted scenario cannot run, so the file is unchanged")
             .at(&old.source.name)
             .found(problem.render(terminal::Style::Plain))

@@ -92,7 +92,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
     // After a failed step, later steps do not run, so unused Kafka jars are an error only after a success.
     if exit_status(&verdicts[0]) == Exit::SUCCESS {
-        builds.check_used()?;
+        builds.check_jars_ran()?;
     }
     let summaries: Vec<Summary> = verdicts
         .iter()
@@ -203,10 +203,9 @@ fn write_outputs(
     let report_result = args.report.as_deref().map_or(Ok(()), |file| {
         export::write_html_report(plans, runs, file, &html, console)
     });
-    let keep_result = args
-        .keep
-        .as_deref()
-        .map_or(Ok(()), |dir| export::keep(plans, runs, dir, console));
+    let keep_result = args.keep.as_deref().map_or(Ok(()), |dir| {
+        export::save_final_directories(plans, runs, dir, console)
+    });
     Ok(write_result.and(report_result).and(keep_result)?)
 }
 

@@ -131,7 +131,7 @@ pub(crate) fn run_with(
     }
     let run = |options: &Options| -> Result<RunTrace, ReplayError> {
         let source = scenarios::find_one(&args.scenario).map_err(ReplayError::Input)?;
-        let report = run::report_with_secrets(source, options, secrets);
+        let report = run::run_scenario_with_secrets(source, options, secrets);
         report.map(RunTrace::new).map_err(ReplayError::Scenario)
     };
     let runs = || {

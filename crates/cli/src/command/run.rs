@@ -154,7 +154,7 @@ pub(crate) fn run_sources(
         bless(&mut reports, console)?;
     }
     // Write errors are returned only after the results have been printed.
-    let keep = |dir| keep::keep(&reports, dir);
+    let keep = |dir| keep::save_directories(&reports, dir);
     let keep_result = args.keep.as_deref().map_or(Ok(()), keep);
     let is_private = |report| keep::access(report) == Access::OwnerOnly;
     if let (Some(dir), Ok(())) = (&args.keep, &keep_result)
@@ -330,13 +330,15 @@ fn save_html(
     Ok(())
 }
 
-/// Parses and runs one scenario.
-pub(crate) fn report(source: ScenarioText, options: &Options) -> Result<RunReport, LocatedProblem> {
-    report_with_secrets(source, options, Secrets::Redacted)
+pub(crate) fn run_scenario(
+    source: ScenarioText,
+    options: &Options,
+) -> Result<RunReport, LocatedProblem> {
+    run_scenario_with_secrets(source, options, Secrets::Redacted)
 }
 
-/// Like [`report()`], but loads files through `load`, and runs `jar_releases` on real jars.
-pub(crate) fn report_on(
+/// Like [`run_scenario()`], but loads files through `load`, and runs `jar_releases` on real jars.
+pub(crate) fn run_with_loader(
     source: ScenarioText,
     jar_releases: &[Release],
     options: &Options,
@@ -348,8 +350,7 @@ pub(crate) fn report_on(
     Ok(report)
 }
 
-/// Like [`report()`], but the secrets may be shown.
-pub(crate) fn report_with_secrets(
+pub(crate) fn run_scenario_with_secrets(
     source: ScenarioText,
     options: &Options,
     secrets: Secrets,
@@ -371,8 +372,7 @@ pub(crate) fn find_causes(report: &mut RunReport, load: Loader) {
         .attribute(&mut outcome.judgement, outcome.events);
 }
 
-/// Runs a scenario once, without the reruns that explain a violation.
-pub(crate) fn report_without_causes(
+pub(crate) fn run_scenario_without_causes(
     source: ScenarioText,
     jar_releases: &[Release],
     options: &Options,

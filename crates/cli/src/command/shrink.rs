@@ -174,7 +174,7 @@ pub(crate) fn run_with(
     jars_args::check_drivers(jar_releases.iter().copied())?;
     let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
-        Ok(None) => return nothing_to_shrink(source, jar_releases, console),
+        Ok(None) => return report_nothing_to_shrink(source, jar_releases, console),
         Ok(Some(shrunk)) => shrunk,
         Err(problem) => return reject(console, &problem),
     };
@@ -248,7 +248,7 @@ struct Document<'a> {
     checks: super::checks::Document,
 }
 
-fn nothing_to_shrink(
+fn report_nothing_to_shrink(
     source: &ScenarioText,
     jar_releases: &[Release],
     console: &mut Console,
@@ -398,13 +398,13 @@ fn shrink(
 }
 
 /// Runs the shrunk scenario, headed by a comment on its violation. `causes` are the known bugs already found to cause that violation.
-pub(crate) fn report_for_shrunk(
+pub(crate) fn run_shrunk_scenario(
     shrunk: &ShrunkScenario,
     original: &RunReport,
     causes: Vec<&'static str>,
 ) -> Result<RunReport, Diagnosis> {
     let source = &original.source;
-    let report = run::report_without_causes(
+    let report = run::run_scenario_without_causes(
         with_text(source, &with_violation_comment(shrunk)),
         &original.jars,
         &viewer::options(),
@@ -436,7 +436,7 @@ fn run_text(
     jar_releases: &[Release],
     text: &str,
 ) -> Result<RunReport, Diagnosis> {
-    run::report_without_causes(with_text(source, text), jar_releases, &Options::default())
+    run::run_scenario_without_causes(with_text(source, text), jar_releases, &Options::default())
         .map_err(|_| reparse_error())
 }
 

@@ -113,7 +113,7 @@ pub(crate) fn run_with(
         None => return Ok(Exit::Interrupted),
         Some(Err(problem)) => return reject(console, &LocatedProblem::new(&source, problem)),
     };
-    builds.check_used()?;
+    builds.check_jars_ran()?;
     run::render::print_warnings(console, &source, &sweep.warnings)?;
     let is_selected = |point: &&SweepPoint| match args.only {
         None => true,
@@ -226,7 +226,7 @@ fn reports(
             ..viewer::options().with_bug_overrides(sweep.options().bug_overrides().clone())
         };
         let loader = Loader::for_scenario(&source.path);
-        let report = run::report_on(with_text(source, &text), jar_releases, &options, loader);
+        let report = run::run_with_loader(with_text(source, &text), jar_releases, &options, loader);
         let report = report.map(|mut report| {
             let outcome = &mut report.outcome;
             outcome.judgement.policy = sweep

@@ -102,16 +102,16 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         } else if i64::from(batch.last_offset_delta()) != i64::from(batch.count()) - 1 {
             let expected = format!("a last offset delta of {}", batch.count() - 1);
             let found = batch.last_offset_delta().to_string();
-            report.add_invalid(position + LAST_OFFSET_DELTA_POSITION, expected, found);
+            report.add_invalid_field(position + LAST_OFFSET_DELTA_POSITION, expected, found);
         } else if batch.base_offset() != next_offset {
             let found = format!("offset {}", batch.base_offset());
             let expected = format!("a batch that starts at offset {next_offset}");
-            report.add_invalid(*position, expected, found);
+            report.add_invalid_field(*position, expected, found);
         }
         if batch.leader_epoch() < epoch {
             let expected = format!("epoch {epoch} or later");
             let found = format!("epoch {}", batch.leader_epoch());
-            report.add_invalid(position + LEADER_EPOCH_POSITION, expected, found);
+            report.add_invalid_field(position + LEADER_EPOCH_POSITION, expected, found);
         }
         (next_offset, epoch) = (next_offset.max(batch.next_offset()), batch.leader_epoch());
     }

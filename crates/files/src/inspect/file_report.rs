@@ -54,7 +54,7 @@ pub struct FileReport {
 }
 
 impl FileReport {
-    pub(super) fn add_invalid(&mut self, position: u64, expected: String, found: String) {
+    pub(super) fn add_invalid_field(&mut self, position: u64, expected: String, found: String) {
         let damage = Corrupt::invalid(&self.path, position, expected, found);
         self.damage.push(damage);
     }

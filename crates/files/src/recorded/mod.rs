@@ -16,7 +16,7 @@ use serde_json::Value;
 pub use crate::compat::{Expected, filled_in, given};
 
 /// The record type that every controller writes itself.
-const SELF_WRITTEN_TYPE: &str = "REGISTER_CONTROLLER_RECORD";
+const CONTROLLER_REGISTRATION_TYPE: &str = "REGISTER_CONTROLLER_RECORD";
 
 /// The batches for a path in a `result.json`. Each batch is returned as a file that is named after its offset and contains the
 /// encoded records, each prefixed with its length in four bytes.
@@ -54,7 +54,7 @@ pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
 /// The records of a batch that a controller does not write itself.
 pub fn external_records(batch: &Value) -> impl Iterator<Item = &Value> {
     let records = batch["records"].as_array().into_iter().flatten();
-    records.filter(|record| record["type"] != SELF_WRITTEN_TYPE)
+    records.filter(|record| record["type"] != CONTROLLER_REGISTRATION_TYPE)
 }
 
 struct Selection<'a> {

@@ -237,7 +237,7 @@ pub(super) fn print(
         let failed = console.paint(Tone::Bad, &failed);
         writeln!(console.out, "{failed}; {}", counted(states, "state"))?;
     }
-    checks::print_gaps(console, &outcome.results.checks)?;
+    checks::print_skip_notes(console, &outcome.results.checks)?;
     Ok(outcomes::print(console, "outcomes", &outcome.rows)?)
 }
 

@@ -225,7 +225,7 @@ impl ExploreArgs {
     }
 
     /// Whether an option is set that applies to only one seed, such as `--write` or `--trace`.
-    pub(super) fn shows_one_seed(&self) -> bool {
+    pub(super) fn needs_one_seed(&self) -> bool {
         self.write.is_some()
             || (self.report.is_some() && self.seeds.count() == 1)
             || self.keep.is_some()
@@ -237,14 +237,14 @@ impl ExploreArgs {
     pub(super) fn campaign_report(&self) -> Option<&PathBuf> {
         self.report
             .as_ref()
-            .filter(|_| !self.shows_one_seed() || self.upgrade.sources_and_targets().is_some())
+            .filter(|_| !self.needs_one_seed() || self.upgrade.sources_and_targets().is_some())
     }
 
     pub(super) fn writes_failures(&self) -> bool {
         !self.no_failures
             && !self.table
             && self.shard.is_none()
-            && (self.runs_upgrade_paths() || !self.shows_one_seed())
+            && (self.runs_upgrade_paths() || !self.needs_one_seed())
     }
 
     pub(super) fn runs_upgrade_paths(&self) -> bool {

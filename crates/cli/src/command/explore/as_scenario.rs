@@ -16,7 +16,7 @@ use crate::command::run::{self, html, keep};
 pub(super) const NOT_REPRODUCED_NOTE: &str = "# `explore` failed with a check that this scenario does not contain, so `run` does not repeat the failure.\n";
 
 /// Runs a seed once more, as a scenario, and writes the files that `--write`, `--report` and `--keep` request.
-pub(super) fn report(
+pub(super) fn run_and_write_outputs(
     args: &ExploreArgs,
     replay: &Replay,
     exit: Exit,
@@ -45,7 +45,7 @@ pub(super) fn report(
         html_options.save(path, std::slice::from_ref(&report))?;
     }
     if let Some(dir) = &args.keep {
-        keep::keep(std::slice::from_ref(&report), dir)?;
+        keep::save_directories(std::slice::from_ref(&report), dir)?;
     }
     Ok(report)
 }
@@ -108,7 +108,7 @@ pub(super) fn run_without_causes(
         },
     };
     let _log_guard = args.log.begin();
-    let report = run::report_without_causes(source, &args.jars(), &options)
+    let report = run::run_scenario_without_causes(source, &args.jars(), &options)
         .map_err(|_| replay_error(replay, "it cannot be read again").found(text))?;
     // A seed's run stops when a node on real Kafka jars hangs, but its scenario continues, so the hashes may differ.
     let is_hang = |violation: &invariants::Violation| {

@@ -10,7 +10,7 @@ use releases::Release;
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
-use super::stored_options::{jars_read_error, options};
+use super::stored_options::{encode_options, jars_read_error};
 
 impl ExploreArgs {
     /// The releases that the baseline replaces. `--from` is excluded, so that both builds are upgraded from the same release.
@@ -49,7 +49,7 @@ impl ExploreArgs {
             .map(|(patched, original)| Replacement::new(patched, original, bind));
         let releases = baseline_args.kafka_releases();
         let campaign = baseline_args.campaign(&releases, &baseline_args.selection())?;
-        let cache = cache_path(&options(&baseline_args)?.to_string());
+        let cache = cache_path(&encode_options(&baseline_args)?.to_string());
         let gate = Gate::new(campaign, replacements.collect(), cache.as_deref());
         Ok(Some(gate))
     }

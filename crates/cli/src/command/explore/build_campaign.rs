@@ -64,7 +64,7 @@ impl ExploreArgs {
         let overrides = self.bug_overrides(releases)?;
         let exploration = |profile: &ProfileKind| {
             check_quorum_kind(profile, releases, selection)?;
-            let exploration = exploration_of(profile, releases, overrides.clone())?
+            let exploration = exploration_for_profile(profile, releases, overrides.clone())?
                 .with_selection(selection.clone());
             exploration.map_err(|error| Diagnosis::new(error.to_string()))
         };
@@ -158,7 +158,7 @@ impl ExploreArgs {
 /// # Panics
 ///
 /// If `profile` is `all`, `full` or `upgrade`.
-pub(crate) fn exploration_of(
+pub(crate) fn exploration_for_profile(
     profile: &ProfileKind,
     releases: &[Release],
     overrides: BugOverrides,

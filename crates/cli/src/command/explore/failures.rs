@@ -20,7 +20,7 @@ use super::as_scenario;
 use crate::command::run::html::{HtmlOptions, REPORT_FILE};
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
-use crate::command::shrink::{Shrinker, report_for_shrunk};
+use crate::command::shrink::{Shrinker, run_shrunk_scenario};
 
 const SUMMARY_FILE: &str = "failure.json";
 pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
@@ -28,7 +28,7 @@ pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
 pub(super) struct FailureFolder {
     failures: Vec<DistinctFailure>,
     /// For each failure, its own folder from an earlier run, if there is one.
-    earlier_folders: Vec<Option<PathBuf>>,
+    existing_folders: Vec<Option<PathBuf>>,
     /// The path of the folder; `None` if the failure was not saved.
     folder: Option<PathBuf>,
     /// The result of writing the folder; `None` if this run did not write it.
@@ -73,16 +73,16 @@ pub(super) fn write_all(
             }
             folder = Some(args.failures.join(name));
         }
-        let earlier_folders = group.failures.iter().map(|member| {
+        let existing_folders = group.failures.iter().map(|member| {
             if folder.is_none() || *member == failure {
                 return None;
             }
             let (name, exists) = folder_for(args, member, &folders).ok()?;
             exists.then(|| args.failures.join(name))
         });
-        let earlier_folders = earlier_folders.collect();
+        let existing_folders = existing_folders.collect();
         folders.push(FailureFolder {
-            earlier_folders,
+            existing_folders,
             failures: group.failures.into_iter().cloned().collect(),
             folder,
             written,
@@ -206,7 +206,7 @@ fn shrink_failure(
         Diagnosis::new(format!("seed {} does not fail as a scenario", replay.seed))
             .advice("this is a bug in kraftsim: please report it with the command that you ran")
     })?;
-    let report = report_for_shrunk(&shrunk, &original, bugs)?;
+    let report = run_shrunk_scenario(&shrunk, &original, bugs)?;
     Ok((original, shrunk, report))
 }
 
@@ -278,8 +278,8 @@ pub(super) fn write_folder(
         for (name, text) in &logs {
             folder.file(name, text.as_bytes())?;
         }
-        folder.file("original.scenario", text_of(original).as_bytes())?;
-        folder.file(SHRUNK_NAME, text_of(shrunk).as_bytes())?;
+        folder.file("original.scenario", scenario_text(original).as_bytes())?;
+        folder.file(SHRUNK_NAME, scenario_text(shrunk).as_bytes())?;
         folder.file("events.txt", causal_events_text(shrunk).as_bytes())?;
         let html_options = HtmlOptions::new(terminal::Exit::Failed, Vec::new());
         folder.file(
@@ -297,7 +297,7 @@ pub(super) fn write_folder(
 }
 
 /// The text of a scenario file. With real jars, the expected output (the `|` lines) is omitted, because a fixed build would not match it.
-fn text_of(report: &RunReport) -> String {
+fn scenario_text(report: &RunReport) -> String {
     let text = report.file_text();
     text.split_inclusive('\n')
         .filter(|line| report.jars.is_empty() || !line.starts_with('|'))
@@ -374,7 +374,7 @@ impl FailureFolder {
     /// The entry of a distinct failure in JSON; `None` if it is not in this group.
     pub(super) fn document<'a>(&'a self, failure: &'a DistinctFailure) -> Option<Entry<'a>> {
         let position = self.failures.iter().position(|member| member == failure)?;
-        let earlier = self.earlier_folders[position].as_ref();
+        let earlier = self.existing_folders[position].as_ref();
         let written = self.written.as_ref().filter(|_| earlier.is_none());
         Some(Entry {
             id: &failure.violation.id,

@@ -115,7 +115,7 @@ fn seeds_with_real_nodes(summary: &Summary) -> u64 {
 }
 
 /// Fails if the campaign passed without ever starting a real node (one that runs the jars), because the jars were then not tested.
-pub(super) fn check_used(args: &ExploreArgs, summary: &Summary) -> Result<(), Diagnosis> {
+pub(super) fn check_jars_ran(args: &ExploreArgs, summary: &Summary) -> Result<(), Diagnosis> {
     if args.has_jars()
         && summary.seed_count() > 0
         && summary.failed == 0

@@ -82,7 +82,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         Ok(combined) => combined,
         Err(problems) => return report_problems(&problems, console),
     };
-    let mut args = stored_options::arguments(&combined, &merge.jars).map_err(|reason| {
+    let mut args = stored_options::decode_args(&combined, &merge.jars).map_err(|reason| {
         Diagnosis::new("the options of the shards cannot be read")
             .at(files[0].0.display().to_string())
             .found(visible(&reason))

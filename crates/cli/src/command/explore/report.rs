@@ -35,7 +35,7 @@ pub(super) fn conclude(
     }
     let summary = &summary;
     args.check_jars()?;
-    jars::check_used(args, summary)?;
+    jars::check_jars_ran(args, summary)?;
     // Write errors are returned only after the results have been printed.
     let mut failed_paths = if args.runs_upgrade_paths() {
         path_failures::shrink_all(args, campaign, summary, runner)
@@ -128,19 +128,19 @@ fn print(
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let is_text = args.output.format() == OutputFormat::Text;
-    let prints_single_run = args.seeds.count() == 1 && (is_text || args.shows_one_seed());
+    let prints_single_run = args.seeds.count() == 1 && (is_text || args.needs_one_seed());
     let single_run = summary
         .last_seed()
         .filter(|_| prints_single_run)
         .map(|seed| campaign.replay(seed));
     let exit = exit_status(summary, stop_reason, earlier_failures);
-    let report = single_run.as_ref().filter(|_| args.shows_one_seed());
+    let report = single_run.as_ref().filter(|_| args.needs_one_seed());
     let command_line = &console.typed;
     let report = report
-        .map(|replay| as_scenario::report(args, replay, exit, command_line))
+        .map(|replay| as_scenario::run_and_write_outputs(args, replay, exit, command_line))
         .transpose()?;
     let traced_run = report.as_ref().filter(|_| args.trace.is_on());
-    let unused_rules = super::rule_sets::report(args, summary, console)?;
+    let unused_rules = super::rule_sets::warn_and_list_unused(args, summary, console)?;
     let is_upgrade = args.profile == ProfileKind::UpgradePath;
     if !is_text {
         let entry = |failure| failures.iter().find_map(|folder| folder.document(failure));

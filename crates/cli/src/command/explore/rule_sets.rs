@@ -14,7 +14,7 @@ use crate::command::outcomes;
 const MAX_COMPARED_SEEDS: u64 = 200;
 
 /// Warns of lost bootstrap records, and of rule changes that have no effect. Returns the ids of those changes.
-pub(super) fn report(
+pub(super) fn warn_and_list_unused(
     args: &ExploreArgs,
     summary: &Summary,
     console: &mut Console,

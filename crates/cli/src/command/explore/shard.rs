@@ -10,7 +10,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
 use super::render;
-use super::stored_options::options;
+use super::stored_options::encode_options;
 
 /// How often the file is saved. A killed shard loses at most this much work.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
@@ -21,7 +21,7 @@ fn open_or_create(
     shard: Shard,
     path: &Path,
 ) -> Result<ShardFile, Diagnosis> {
-    if args.shows_one_seed() {
+    if args.needs_one_seed() {
         return Err(Diagnosis::new("a shard shows no single run")
             .advice("leave out --shard, or the options that show one seed"));
     }
@@ -33,7 +33,7 @@ fn open_or_create(
         return Err(Diagnosis::new(message)
             .advice("name the seeds of the whole campaign, such as --seeds 1..100001"));
     }
-    let new_file = ShardFile::new(shard, args.seeds, options(args)?);
+    let new_file = ShardFile::new(shard, args.seeds, encode_options(args)?);
     if path.symlink_metadata().is_err() {
         return new_file.write(path).map(|()| new_file);
     }

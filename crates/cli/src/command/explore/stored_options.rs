@@ -58,7 +58,7 @@ struct StoredOptions<'a> {
 }
 
 /// Serializes the options that determine a seed's run. They include the text of a profile file, which a merge may not have.
-pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
+pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     let name = args.profile.name();
     let is_profile_file = ProfileKind::names().all(|known| known != name);
     let text = is_profile_file
@@ -102,8 +102,8 @@ struct StoredCommand {
     args: ExploreArgs,
 }
 
-/// Restores the arguments of the whole campaign from a shard file. Only the options that [`options`] stores are read.
-pub(super) fn arguments(file: &ShardFile, builds: &[Release]) -> Result<ExploreArgs, String> {
+/// Restores the arguments of the whole campaign from a shard file. Only the options that [`encode_options`] stores are read.
+pub(super) fn decode_args(file: &ShardFile, builds: &[Release]) -> Result<ExploreArgs, String> {
     let options = &file.options;
     let flags = BOOLEAN_OPTIONS
         .iter()

@@ -161,7 +161,7 @@ pub(super) fn html_verdict(
     lines.extend(super::comparison::lines(args, summary));
     viewer::Verdict::new(status, headline(args, summary, stop_reason))
         .details(lines)
-        .not_checked(checks::gaps(&summary.checks(), "--json"))
+        .not_checked(checks::skip_notes(&summary.checks(), "--json"))
 }
 
 /// Selects the runs for the HTML report: each failure, and one path per accepted cause. Falls back to the last path.

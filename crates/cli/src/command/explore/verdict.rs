@@ -11,6 +11,7 @@ use terminal::console::Tone;
 
 use super::arguments::ExploreArgs;
 use super::failures::FailureFolder;
+use crate::command::checks::skip_notes;
 use crate::output::{join, print_line, strings};
 
 /// Without `--verbose`, no further entry is printed after this many lines.
@@ -133,7 +134,7 @@ fn caveats(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
         lines.extend(line("checks skipped", &summary.skipped));
         lines.extend(summary.checks().describe_coverage_gaps());
     } else {
-        lines.extend(crate::command::checks::gaps(&summary.checks(), "--verbose"));
+        lines.extend(skip_notes(&summary.checks(), "--verbose"));
     }
     lines
 }

@@ -12,20 +12,20 @@ use super::fixture::{DirectoryState, Fixture};
 /// for static and dynamic quorums.
 pub(super) struct Matrix {
     pub(super) releases: Vec<Release>,
-    pub(super) formatted_by: Vec<Cell<Release>>,
+    pub(super) formatter_cells: Vec<Cell<Release>>,
     pub(super) states: Vec<Cell<DirectoryState>>,
 }
 
 impl Matrix {
     /// Computes every cell, in parallel. Fails if a release's storage tool refuses to format.
     pub(super) fn compute(releases: &[Release]) -> Result<Self, String> {
-        let (mut formatted_by, mut states) = (Vec::new(), Vec::new());
+        let (mut formatter_cells, mut states) = (Vec::new(), Vec::new());
         for quorum in QuorumKind::ALL {
             let releases = releases_supporting(releases, quorum);
             for format_release in &releases {
                 let fixture = Fixture::format(*format_release, quorum, None)?;
                 for server in &releases {
-                    formatted_by.push((*format_release, quorum, *server, fixture.clone()));
+                    formatter_cells.push((*format_release, quorum, *server, fixture.clone()));
                 }
             }
             for state in DirectoryState::ALL {
@@ -37,7 +37,7 @@ impl Matrix {
         }
         Ok(Matrix {
             releases: releases.to_vec(),
-            formatted_by: start_all(formatted_by),
+            formatter_cells: start_all(formatter_cells),
             states: start_all(states),
         })
     }
@@ -45,7 +45,7 @@ impl Matrix {
     /// The outcomes of this release as the server: on the disks that it formatted itself, and in each directory state.
     pub(super) fn outcomes_of(&self, release: Release) -> Vec<&CellOutcome> {
         let diagonal = self
-            .formatted_by
+            .formatter_cells
             .iter()
             .filter(|cell| cell.server == release && cell.row == release);
         let states = self.states.iter().filter(|cell| cell.server == release);

@@ -27,7 +27,7 @@ pub(super) fn document(
     jars: Option<JarsCaveats>,
     jar_checks: &JarCellChecks,
 ) -> impl Serialize {
-    let formatters = matrix.formatted_by.iter().map(|cell| {
+    let formatters = matrix.formatter_cells.iter().map(|cell| {
         let formatter = cell.row.name();
         cell_document(Row::Formatter { formatter }, cell)
     });

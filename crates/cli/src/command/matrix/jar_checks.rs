@@ -16,7 +16,7 @@ pub(super) struct JarCellChecks {
 impl JarCellChecks {
     pub(super) fn new(matrix: &Matrix) -> Self {
         let mut result = JarCellChecks::default();
-        for cell in &matrix.formatted_by {
+        for cell in &matrix.formatter_cells {
             if cell.row.runs_on_jars() || cell.server.runs_on_jars() {
                 result.add(&format!("formatted by {}", cell.row), cell);
             }

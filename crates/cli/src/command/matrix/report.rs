@@ -50,7 +50,7 @@ pub(super) fn save(
             .map(|row| (format!("formatted by {row}"), *row));
         let title = format!("Who formatted, who runs: {} quorum", quorum.name());
         let commands = |row, _| format_command(row, *quorum, "");
-        let rows = rows_of(rows, commands, (*quorum, servers), &matrix.formatted_by);
+        let rows = rows_of(rows, commands, (*quorum, servers), &matrix.formatter_cells);
         tables.push((title, rows));
     }
     for (quorum, servers) in kinds {
@@ -182,7 +182,7 @@ impl CellScenario<'_> {
             .advice("this is a bug in kraftsim: please report it")
         };
         let loader = files::loader::Loader::for_scenario(&source.path);
-        let report = run::report_on(source, jar_releases, &viewer::options(), loader)
+        let report = run::run_with_loader(source, jar_releases, &viewer::options(), loader)
             .map_err(|problem| mismatch_error(problem.render(terminal::Style::Plain)))?;
         let actual = bootstrap_outcome(&report);
         let expected = match self.outcome.verdict {

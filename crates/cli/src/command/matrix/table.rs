@@ -56,7 +56,7 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
         print_title(console, "Formatted by", *quorum)?;
         let rows = releases
             .iter()
-            .map(|row| row_of(label(*row), &matrix.formatted_by, (row, *quorum), format));
+            .map(|row| row_of(label(*row), &matrix.formatter_cells, (row, *quorum), format));
         print_table(
             console,
             merge_adjacent(rows.collect(), format),
@@ -211,7 +211,7 @@ pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
                 outcome.exit_reason.as_deref().unwrap_or(""),
             ])
         };
-    for cell in &matrix.formatted_by {
+    for cell in &matrix.formatter_cells {
         let key = ["formatter", cell.row.name()];
         write(key, cell.quorum, cell.server, &cell.outcome)?;
     }

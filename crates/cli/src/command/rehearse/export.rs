@@ -100,7 +100,7 @@ fn numbered_outcomes<'a>(
 }
 
 /// Writes the final directories of each node to `DIR/ending-N/node-ID`.
-pub(super) fn keep(
+pub(super) fn save_final_directories(
     plans: &[Plan],
     runs: &Runs,
     dir: &Path,
@@ -224,16 +224,17 @@ fn replay_outcomes(
         };
         let mut loader = Loader::with_files(&source.path, input_files.clone());
         loader.shared = shared.clone();
-        let reason = match run::report_on(source, html.jar_releases, &viewer::options(), loader) {
-            Ok(report) if report.outcome.hash == group.example.hash => {
-                reports.push(report);
-                continue;
-            }
-            Ok(_) => "it depends on input that scenarios leave out, such \
+        let reason =
+            match run::run_with_loader(source, html.jar_releases, &viewer::options(), loader) {
+                Ok(report) if report.outcome.hash == group.example.hash => {
+                    reports.push(report);
+                    continue;
+                }
+                Ok(_) => "it depends on input that scenarios leave out, such \
                  as a password or an empty directory"
-                .to_owned(),
-            Err(problem) => problem.render(terminal::Style::Plain),
-        };
+                    .to_owned(),
+                Err(problem) => problem.render(terminal::Style::Plain),
+            };
         let note = format!("outcome {number} cannot be shown as a scenario: {reason}");
         // A closed standard error must not keep the result from being printed.
         let _ = writeln!(console.err, "warning: {note}");

@@ -222,7 +222,7 @@ impl StepBuilder<'_> {
             }
             StepArg::Location(_) => return Ok(()),
             StepArg::Unsafe => return self.mark_downgrade_unsafe(),
-            StepArg::AddVoter(id) => Step::AddVoter(self.check_known(*id)?),
+            StepArg::AddVoter(id) => Step::AddVoter(self.check_node_exists(*id)?),
             StepArg::RemoveVoter(id) => Step::RemoveVoter(*id),
             StepArg::UnregisterController(id) => Step::UnregisterController(*id),
             StepArg::UnregisterBroker(id) => Step::UnregisterBroker(*id),
@@ -231,8 +231,8 @@ impl StepBuilder<'_> {
             StepArg::RollGroup(group, release) => return self.roll_group(group, *release),
             StepArg::RestartGroup(group, release) => return self.restart_group(group, *release),
             StepArg::Format(id, release) => return self.format(*id, *release),
-            StepArg::Kill(id) => Step::Kill(self.check_running(self.check_known(*id)?)?),
-            StepArg::Reformat(id) => Step::Reformat(self.check_known(*id)?),
+            StepArg::Kill(id) => Step::Kill(self.check_running(self.check_node_exists(*id)?)?),
+            StepArg::Reformat(id) => Step::Reformat(self.check_node_exists(*id)?),
             StepArg::StartOrder(entries) => return self.set_start_order(entries),
         };
         self.steps.push(next);
@@ -293,7 +293,7 @@ impl StepBuilder<'_> {
         }
     }
 
-    fn check_known(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
+    fn check_node_exists(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
         if self.nodes.contains(&id) {
             Ok(id)
         } else {
@@ -328,7 +328,7 @@ impl StepBuilder<'_> {
                     .extend(before.iter().filter(|(id, _)| !ids.contains(id)));
                 *roll_order = RollOrder::Given(ids.clone());
                 for id in ids {
-                    if !self.controllers.contains(&self.check_known(*id)?)
+                    if !self.controllers.contains(&self.check_node_exists(*id)?)
                         && !changed_nodes.contains(id)
                     {
                         return Err(Diagnosis::new(format!(
@@ -358,7 +358,7 @@ impl StepBuilder<'_> {
     fn set_start_order(&mut self, entries: &[StartEvent]) -> Result<(), Diagnosis> {
         for entry in entries {
             if let StartEvent::Start(id) = entry {
-                self.check_known(*id)?;
+                self.check_node_exists(*id)?;
             }
         }
         let order = match self.steps.last_mut() {

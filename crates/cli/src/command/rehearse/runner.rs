@@ -113,7 +113,7 @@ impl<'a> Runner<'a> {
     ) -> Option<Runs> {
         let groups = plans
             .iter()
-            .map(|plan| (plan, self.chosen_seeds(plan, args.seeds, leader)));
+            .map(|plan| (plan, self.select_seeds(plan, args.seeds, leader)));
         let max_records = args.defaulted.contains("seeds").then_some(MAX_RECORDS);
         self.run(&groups.collect::<Vec<_>>(), max_records)
     }
@@ -182,7 +182,7 @@ impl<'a> Runner<'a> {
         run
     }
 
-    fn chosen_seeds(&self, plan: &Plan, count: u64, leader: Option<NodeId>) -> Vec<RunKey> {
+    fn select_seeds(&self, plan: &Plan, count: u64, leader: Option<NodeId>) -> Vec<RunKey> {
         if leader.is_none() || plan.nodes.len() == 1 {
             return first_seeds(plan, count);
         }

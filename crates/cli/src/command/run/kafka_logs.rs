@@ -14,7 +14,7 @@ use super::seeds::rerun;
 pub(crate) struct KafkaLogs {
     logs: Logs,
     /// Whether logging has changed the run, which happens if a log statement has a side effect.
-    changes_run: bool,
+    run_diverged: bool,
 }
 
 fn format_entry(prefix: &str, entry: &LogEntry) -> String {
@@ -33,8 +33,8 @@ impl KafkaLogs {
         }
         let (outcome, logs) = Logs::record(|| rerun(report, &report.scenario, &report.options));
         crate::jars_args::check_drivers(report.jar_releases())?;
-        let changes_run = !outcome.is_ok_and(|outcome| outcome.hash == report.outcome.hash);
-        Ok(KafkaLogs { logs, changes_run })
+        let run_diverged = !outcome.is_ok_and(|outcome| outcome.hash == report.outcome.hash);
+        Ok(KafkaLogs { logs, run_diverged })
     }
 
     /// Formats every fault that Kafka reported, uncaught exception and endless loop, with its stack trace. Empty if none.
@@ -49,7 +49,7 @@ impl KafkaLogs {
     /// The files to write, by name: one log per node, and the stack traces if there are any.
     pub(crate) fn files(&self) -> BTreeMap<String, String> {
         let mut header = String::new();
-        if self.changes_run {
+        if self.run_diverged {
             header +=
                 "# Logging has changed the run: a log statement of this build has a side effect.\n";
         }

@@ -38,7 +38,7 @@ pub(crate) fn check(sources: &[ScenarioText], dir: &Path) -> Result<(), Diagnosi
 }
 
 /// Writes `dir/SCENARIO/node-N` for every node of every scenario. Existing files are not changed.
-pub(crate) fn keep(reports: &[RunReport], dir: &Path) -> Result<(), Diagnosis> {
+pub(crate) fn save_directories(reports: &[RunReport], dir: &Path) -> Result<(), Diagnosis> {
     let dir = absolute_dir(dir)?;
     let write = |report| write_scenario(report, &dir);
     reports.iter().try_for_each(write)

@@ -44,7 +44,7 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
     for group in &results.groups {
         print_group(console, results, group)?;
     }
-    checks::print_gaps(console, &results.outcomes.checks)?;
+    checks::print_skip_notes(console, &results.outcomes.checks)?;
     outcomes::print(console, "outcomes", &results.outcome_rows())
 }
 

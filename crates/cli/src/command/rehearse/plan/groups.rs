@@ -23,7 +23,7 @@ impl StepBuilder<'_> {
                     .filter(|source| source.server().has_role(ProcessRole::Broker));
                 Ok(brokers.map(InputNode::node).collect())
             }
-            Group::Ids(ids) => ids.iter().map(|id| self.check_known(*id)).collect(),
+            Group::Ids(ids) => ids.iter().map(|id| self.check_node_exists(*id)).collect(),
         }
     }
 

@@ -65,7 +65,7 @@ fn parse(file: &str, dir: &str, text: &str) -> Result<Vec<Node>, Diagnosis> {
     let origin = Origin {
         file: file.to_owned(),
         dir: dir.to_owned(),
-        is_extended: false,
+        is_loaded_by_extends: false,
     };
     yaml::parse(&Rc::new(origin), text)
 }
@@ -319,7 +319,7 @@ impl<'a> Project<'a> {
         let origin = Origin {
             file: file.to_owned(),
             dir: path::parent(file).to_owned(),
-            is_extended: true,
+            is_loaded_by_extends: true,
         };
         let documents = yaml::parse(&Rc::new(origin), &read_text(file)?)?;
         let lookup = &|name: &str| self.variable(name);

@@ -346,7 +346,7 @@ impl Reader<'_> {
             let name = self.text(entry.get("path").unwrap_or(entry));
             let file = self.project.resolve_path(entry, &name);
             // When it looks for duplicates, Compose normalizes only the paths from a file loaded through `extends`.
-            let key = if entry.origin.is_extended {
+            let key = if entry.origin.is_loaded_by_extends {
                 file.clone()
             } else {
                 path::join(&entry.origin.dir, &name)

@@ -21,8 +21,7 @@ pub(super) struct Origin {
     pub(super) file: String,
     /// The folder to which its paths are relative.
     pub(super) dir: String,
-    /// Whether the file was loaded through an `extends` key.
-    pub(super) is_extended: bool,
+    pub(super) is_loaded_by_extends: bool,
 }
 
 /// A YAML value with its source location. For a map entry, `line` is the line of the key.
