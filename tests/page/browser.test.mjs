@@ -3,52 +3,52 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { pressKeys, openPage } from "./chromium.mjs";
+import { after_keys, opened } from "./chromium.mjs";
 
 const { TOOLS, SHOTS } = process.env;
 const axe = readFileSync(join(TOOLS, "node_modules/axe-core/axe.min.js"), "utf8");
 
 test("every key moves what it should", async (t) => {
-  const page = await openPage(t, "failure.html", { hash: "#run=0" });
+  const page = await opened(t, "failure.html", { hash: "#run=0" });
   const run = await page.evaluate(() => ({ last: run.events.length - 1, kinds: run.events.map((one) => one[2]), nodes: run.events.map((one) => one[1]), places: list.places }));
   const { places } = run;
-  assert.equal(await pressKeys(page, "End", "ArrowRight"), run.last);
-  assert.equal(await pressKeys(page, "Home", "ArrowLeft"), 0);
-  const first = await pressKeys(page, "ArrowRight");
+  assert.equal(await after_keys(page, "End", "ArrowRight"), run.last);
+  assert.equal(await after_keys(page, "Home", "ArrowLeft"), 0);
+  const first = await after_keys(page, "ArrowRight");
   assert.equal(first, places.find((place) => place > 0));
-  assert.equal(await pressKeys(page, "ArrowRight", "ArrowLeft"), first);
-  const same = await pressKeys(page, "Shift+ArrowRight");
+  assert.equal(await after_keys(page, "ArrowRight", "ArrowLeft"), first);
+  const same = await after_keys(page, "Shift+ArrowRight");
   assert.equal(run.nodes[same], run.nodes[first]);
   assert.ok(same > first);
-  const violation = await pressKeys(page, "Home", "v");
+  const violation = await after_keys(page, "Home", "v");
   assert.equal(run.kinds[violation], "violation");
-  const other = await pressKeys(page, "ArrowDown");
+  const other = await after_keys(page, "ArrowDown");
   assert.notEqual(run.nodes[other], run.nodes[violation]);
-  assert.notEqual(run.nodes[await pressKeys(page, "ArrowUp")], run.nodes[other]);
-  assert.equal(await pressKeys(page, "Home", "c"), await page.evaluate(() => run.commands.find(([place]) => place > 0)[0]));
-  await pressKeys(page, "v", "b", "Home");
-  assert.equal(await pressKeys(page, "B"), violation);
-  assert.equal(await pressKeys(page, "End", "B"), violation);
-  assert.ok(await pressKeys(page, "Home", "n") > 0);
-  await pressKeys(page, "f");
+  assert.notEqual(run.nodes[await after_keys(page, "ArrowUp")], run.nodes[other]);
+  assert.equal(await after_keys(page, "Home", "c"), await page.evaluate(() => run.commands.find(([place]) => place > 0)[0]));
+  await after_keys(page, "v", "b", "Home");
+  assert.equal(await after_keys(page, "B"), violation);
+  assert.equal(await after_keys(page, "End", "B"), violation);
+  assert.ok(await after_keys(page, "Home", "n") > 0);
+  await after_keys(page, "f");
   assert.equal(await page.inputValue("#least"), "2");
-  await pressKeys(page, "t");
+  await after_keys(page, "t");
   assert.equal(await page.inputValue("#scale"), "events");
   const span = () => page.evaluate(() => timeline.span), whole = await span();
-  await pressKeys(page, "+");
+  await after_keys(page, "+");
   assert.equal(await span(), whole / 2);
-  await pressKeys(page, "0");
+  await after_keys(page, "0");
   assert.equal(await span(), whole);
-  await pressKeys(page, "?");
+  await after_keys(page, "?");
   assert.ok(await page.isVisible("#keys"));
-  await pressKeys(page, "Escape", "/");
+  await after_keys(page, "Escape", "/");
   assert.equal(await page.evaluate(() => document.activeElement.id), "search");
   await page.keyboard.type("VIOLATION");
-  assert.equal(await pressKeys(page, "Enter"), violation);
+  assert.equal(await after_keys(page, "Enter"), violation);
 });
 
 test("the first screen says what went wrong, why, and how to run it again", async (t) => {
-  const page = await openPage(t, "failure.html", { hash: "#run=0" });
+  const page = await opened(t, "failure.html", { hash: "#run=0" });
   const verdict = await page.innerText("#verdict");
   assert.match(verdict, /the committed log has no metadata\.version/);
   assert.match(verdict, /This violates invariant BOOT-1/);
@@ -59,18 +59,18 @@ test("the first screen says what went wrong, why, and how to run it again", asyn
 });
 
 test("the decision that differs between releases is marked", async (t) => {
-  const page = await openPage(t, "state-4.html", { hash: "#run=0&other=1" });
+  const page = await opened(t, "state-4.html", { hash: "#run=0&other=1" });
   const first = page.locator("#difference tr", { hasText: "first difference" }).first();
   assert.match(await first.innerText(), /from the legacy file[\s\S]*from the zero checkpoint/);
-  const failurePage = await openPage(t, "failure.html");
-  assert.match(await failurePage.locator("#difference tr", { hasText: "first difference" }).first().innerText(), /log empty\?/);
-  const all = await openPage(t, "state-4.html", { hash: "#run=0&other=all" });
+  const mended = await opened(t, "failure.html");
+  assert.match(await mended.locator("#difference tr", { hasText: "first difference" }).first().innerText(), /log empty\?/);
+  const all = await opened(t, "state-4.html", { hash: "#run=0&other=all" });
   assert.equal(await all.locator("#difference article > table strong").count(), 2, "each other run has its first difference");
 });
 
 test("all files open down to their fields", async (t) => {
-  const page = await openPage(t, "failure.html", { hash: "#run=0" });
-  await pressKeys(page, "End");
+  const page = await opened(t, "failure.html", { hash: "#run=0" });
+  await after_keys(page, "End");
   const fields = await page.evaluate(async () => {
     const counts = [], within = () => [...by("files").querySelectorAll("button")];
     for (const node of run.nodes) {
@@ -90,7 +90,7 @@ test("all files open down to their fields", async (t) => {
 });
 
 test("every run of a page with a hundred runs opens", async (t) => {
-  const page = await openPage(t, "museum.html");
+  const page = await opened(t, "museum.html");
   const titles = await page.evaluate(async () => {
     const titles = new Set();
     for (const number of RUNS.keys()) {
@@ -105,7 +105,7 @@ test("every run of a page with a hundred runs opens", async (t) => {
 });
 
 test("a hundred thousand events open and move", async (t) => {
-  const page = await openPage(t, "long.html");
+  const page = await opened(t, "long.html");
   const { metrics } = await page.session.send("Performance.getMetrics");
   const busy = Math.round(1000 * metrics.find((one) => one.name === "TaskDuration").value);
   const { count, ms } = await page.evaluate(() => ({ count: run.events.length, ms: Math.round(performance.now()) }));
@@ -132,38 +132,38 @@ test("a hundred thousand events open and move", async (t) => {
 });
 
 test("back and forward over 10,000 events end in the same state", async (t) => {
-  const page = await openPage(t, "long.html");
-  const [initial, restored] = await page.evaluate(async () => {
-    const renderedHtml = () => { render(); return ["nodes", "logs", "files", "metadata", "now"].map((id) => by(id).innerHTML).join("\n"); };
+  const page = await opened(t, "long.html");
+  const [there, back] = await page.evaluate(async () => {
+    const seen = () => { render(); return ["nodes", "logs", "files", "metadata", "now"].map((id) => by(id).innerHTML).join("\n"); };
     go(40_000);
-    const initial = renderedHtml();
+    const there = seen();
     for (const step of [1, -1]) {
       for (let count = 0; count < 10_000; count++) {
         go(selected + step);
         if (count % 100 === 0) render();
       }
     }
-    return [initial, renderedHtml()];
+    return [there, seen()];
   });
-  assert.equal(restored, initial);
+  assert.equal(back, there);
 });
 
 test("an address with nonsense opens the first run", async (t) => {
   for (const hash of ["#run=length&other=map&event=x", "#run=1e9&event=1.5", "#scenario=%%%"]) {
-    const page = await openPage(t, "failure.html", { hash });
+    const page = await opened(t, "failure.html", { hash });
     assert.match(await page.innerText("#now"), /VIOLATION/);
     assert.equal(await page.isVisible("#problem"), hash.startsWith("#scenario"));
   }
 });
 
 test("the first screen explains a planted bug, and offers the scenario", async (t) => {
-  const page = await openPage(t, "planted.html");
+  const page = await opened(t, "planted.html");
   assert.match(await page.innerText("#verdict"), /known bug KAFKA-20839\. \w+/);
   await Promise.all([page.waitForEvent("download"), page.click("text=Save the scenario")]);
 });
 
 test("a long run shows all activations and batches on request", async (t) => {
-  const page = await openPage(t, "long.html", { hash: "#event=20000" });
+  const page = await opened(t, "long.html", { hash: "#event=20000" });
   await page.click("#activations > button");
   assert.equal(await page.locator("#activations .result").count(), await page.evaluate(() => activationsOf(run).length));
   await page.click("#files [data-key$='.log']");
@@ -172,7 +172,7 @@ test("a long run shows all activations and batches on request", async (t) => {
 });
 
 test("a run can be saved for other programs", async (t) => {
-  const page = await openPage(t, "failure.html", { hash: "#run=0" });
+  const page = await opened(t, "failure.html", { hash: "#run=0" });
   const saved = async (form) => {
     const [download] = await Promise.all([page.waitForEvent("download"), page.selectOption("#export", form)]);
     return readFileSync(await download.path(), "utf8");
@@ -195,7 +195,7 @@ const SCREENS = [["light", 1280], ["light", 400], ["dark", 1280], ["dark", 400]]
 for (const [colorScheme, width] of SCREENS) {
   test(`${colorScheme}, ${width} pixels: no obstacle for readers, and nothing is cut off`, async (t) => {
     for (const [view, hash] of Object.entries(VIEWS)) {
-      const page = await openPage(t, view === "museum" ? "museum.html" : "failure.html", { hash, width, colorScheme });
+      const page = await opened(t, view === "museum" ? "museum.html" : "failure.html", { hash, width, colorScheme });
       assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${view} is wider than the screen`);
       // Parts that are not on the screen are looked at, too.
       await page.addStyleTag({ content: ".far { content-visibility: visible !important; }" });
@@ -211,9 +211,9 @@ for (const [colorScheme, width] of SCREENS) {
 }
 
 test("a printed page has the story, the picture and no buttons", async (t) => {
-  const page = await openPage(t, "failure.html", { hash: "#run=0", colorScheme: "dark" });
+  const page = await opened(t, "failure.html", { hash: "#run=0", colorScheme: "dark" });
   await page.emulateMedia({ media: "print" });
-  await pressKeys(page);
+  await after_keys(page);
   assert.deepEqual(await page.evaluate(() => [ink("ground"), ink("isDark")]), ["rgb(255, 255, 255)", false]);
   assert.ok(await page.isVisible("#verdict") && await page.isVisible("#lanes") && await page.isVisible("#story"));
   assert.ok(!(await page.isVisible("#back")) && !(await page.isVisible("#events")));

@@ -23,7 +23,7 @@ async function newTab() {
 }
 
 // Opens a page. Any error on its console fails the test.
-export async function openPage(t, name, { hash = "", width = 1280, height = 900, ready = "body[data-ready]", colorScheme = "light" } = {}) {
+export async function opened(t, name, { hash = "", width = 1280, height = 900, ready = "body[data-ready]", colorScheme = "light" } = {}) {
   const page = idle.pop() ?? await newTab();
   page.errors = [];
   await page.setViewportSize({ width, height });
@@ -41,7 +41,7 @@ export async function openPage(t, name, { hash = "", width = 1280, height = 900,
 }
 
 // Writes the report of `kraftsim run` for a scenario, and returns its URL.
-export function writeReport(text, ...options) {
+export function reportOf(text, ...options) {
   const cwd = mkdtempSync(join(PAGES, "report-"));
   writeFileSync(join(cwd, "given.scenario"), text);
   const { status, stderr } = spawnSync(KRAFTSIM, ["run", "given.scenario", "--report", "report.html", ...options], { cwd, encoding: "utf8" });
@@ -50,7 +50,7 @@ export function writeReport(text, ...options) {
 }
 
 // The selected event after some keys, when the screen has followed.
-export async function pressKeys(page, ...keys) {
+export async function after_keys(page, ...keys) {
   for (const key of keys) await page.keyboard.press(key);
   return page.evaluate(() => new Promise((done) => { requestAnimationFrame(() => requestAnimationFrame(() => done(selected))); }));
 }

@@ -144,16 +144,16 @@ test("each activation has its steps in order", () => {
 });
 
 test("each activation tells what the listener was told, and how it ended", () => {
-  const activations = (run) => run.events.flatMap((event, place) => (event[2] === "active" ? [wayOf(run, place)] : []));
-  for (const steps of runs.flatMap(activations)) {
-    assert.match(steps[1].text, /handleLeaderChange: node \d+ leads/);
-    assert.equal(steps.at(-1).name, "result");
+  const ways = (run) => run.events.flatMap((event, place) => (event[2] === "active" ? [wayOf(run, place)] : []));
+  for (const way of runs.flatMap(ways)) {
+    assert.match(way[1].text, /handleLeaderChange: node \d+ leads/);
+    assert.equal(way.at(-1).name, "result");
   }
-  const named = (name) => activations(runs.find((run) => run.file.endsWith(`/${name}.scenario`)));
-  const results = (name) => named(name).map((steps) => steps.at(-1).text.split(":")[0]);
+  const named = (name) => ways(runs.find((run) => run.file.endsWith(`/${name}.scenario`)));
+  const results = (name) => named(name).map((way) => way.at(-1).text.split(":")[0]);
   assert.deepEqual(results("KAFKA-20839"), ["reverted", "reverted", "nothing to commit"]);
   assert.deepEqual(results("KAFKA-20839-mended"), ["reverted", "reverted", "committed"]);
-  const [first, second] = named("state-4-static-on-4.4.0").map((steps) => Object.fromEntries(steps.map(({ name, text }) => [name, text])));
+  const [first, second] = named("state-4-static-on-4.4.0").map((way) => Object.fromEntries(way.map(({ name, text }) => [name, text])));
   assert.match(first.finds, /0-0\.checkpoint \(metadata\.version/);
   assert.match(first.finds, /bootstrap\.checkpoint \(metadata\.version/);
   assert.match(first["log empty?"], /^yes\./);
@@ -163,8 +163,8 @@ test("each activation tells what the listener was told, and how it ended", () =>
   assert.equal(results("FORGOTTEN-TRANSACTION")[0], "aborted");
   // The same run without the activation that aborts the transaction.
   const whole = runs.find((run) => run.file.endsWith("/FORGOTTEN-TRANSACTION.scenario"));
-  const unaborted = { ...whole, events: whole.events.toSpliced(activations(whole)[0].at(-1).place, 1) };
-  assert.match(activations(unaborted)[0].at(-1).text, /^partly committed/);
+  const unaborted = { ...whole, events: whole.events.toSpliced(ways(whole)[0].at(-1).place, 1) };
+  assert.match(ways(unaborted)[0].at(-1).text, /^partly committed/);
   assert.match(named("state-4-static-on-4.4.0")[1][1].text, /^handleLoadBootstrap.*\nhandleCommit of offsets 0 to \d+\nhandleLeaderChange/);
 });
 

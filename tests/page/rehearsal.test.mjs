@@ -2,21 +2,21 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { inflateRawSync } from "node:zlib";
-import { openPage } from "./chromium.mjs";
+import { opened } from "./chromium.mjs";
 
 test("a failed rehearsal has its verdict on top, and no tick", async (t) => {
   const ticks = async (page) => (await page.locator(".good, .passed").count()) + (await page.innerText("body")).split("✓").length - 1;
-  const page = await openPage(t, "rehearsal.html");
+  const page = await opened(t, "rehearsal.html");
   assert.match(await page.innerText("body"), /^✗ Failed/);
   assert.match(await page.title(), /^✗ Failed/);
   assert.match(await page.innerText("#omissions"), /masked/);
   assert.equal(await ticks(page), 0);
-  assert.notEqual(await ticks(await openPage(t, "state-4.html")), 0);
+  assert.notEqual(await ticks(await opened(t, "state-4.html")), 0);
 });
 
 test("a share link holds secrets only with --show-secrets", async (t) => {
   for (const [name, expected] of [["rehearsal.html", false], ["rehearsal-secrets.html", true]]) {
-    const page = await openPage(t, name);
+    const page = await opened(t, name);
     // A build without the simulator hides the button.
     await page.dispatchEvent("#share", "click");
     await page.waitForURL(/#scenario=/);

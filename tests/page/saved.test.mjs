@@ -5,7 +5,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import test from "node:test";
-import { openPage, writeReport } from "./chromium.mjs";
+import { opened, reportOf } from "./chromium.mjs";
 
 const { PAGES, KRAFTSIM } = process.env;
 const STARTED = "controllers 1 2 3\nformat all\nstart all\nrun 4s\n";
@@ -35,7 +35,7 @@ async function checkRefused(page, reason) {
 
 test("the scenarios of run, explore and matrix repeat their runs", async (t) => {
   for (const name of ["failure.html", "explore.html", "matrix.html"]) {
-    const page = await openPage(t, name, { hash: "#run=0" });
+    const page = await opened(t, name, { hash: "#run=0" });
     await checkSaved(page);
     await page.evaluate(() => open(RUNS.length - 1).then(render));
     await checkSaved(page);
@@ -43,44 +43,44 @@ test("the scenarios of run, explore and matrix repeat their runs", async (t) => 
 });
 
 test("the file includes the options of the run", async (t) => {
-  assert.match(await checkSaved(await openPage(t, "planted.html")), /^try with KAFKA-20839$/m);
+  assert.match(await checkSaved(await opened(t, "planted.html")), /^try with KAFKA-20839$/m);
   const bug = readFileSync("simulations/museum/KAFKA-20839.scenario", "utf8");
-  await checkSaved(await openPage(t, writeReport(bug, "--without", "KAFKA-20839")));
-  await checkSaved(await openPage(t, writeReport(`version 1\nseed 3\n${STARTED}`, "--schedule", "9", "--wire", "on")));
-  await checkSaved(await openPage(t, writeReport(`${STARTED}upgrade 1 to 4.3.1\nrun 3s\n`, "--kafka", "kip-1170")));
+  await checkSaved(await opened(t, reportOf(bug, "--without", "KAFKA-20839")));
+  await checkSaved(await opened(t, reportOf(`version 1\nseed 3\n${STARTED}`, "--schedule", "9", "--wire", "on")));
+  await checkSaved(await opened(t, reportOf(`${STARTED}upgrade 1 to 4.3.1\nrun 3s\n`, "--kafka", "kip-1170")));
 });
 
 test("a scenario with wrong output fails again", async (t) => {
-  const page = await openPage(t, writeReport(`${STARTED}| node 7 leads epoch 1\n`));
+  const page = await opened(t, reportOf(`${STARTED}| node 7 leads epoch 1\n`));
   assert.match(await page.innerText("#verdict"), /the output differs/);
   await checkSaved(page);
 });
 
 test("a file has no secret, and is offered only if it runs without them", async (t) => {
   const secrets = 'set ssl.key.password hunter2  # a comment\nset 1 ssl.keystore.password "two hunter2"\n';
-  assert.doesNotMatch(await checkSaved(await openPage(t, writeReport(STARTED.replace("format", `${secrets}format`)))), /hunter2/);
-  assert.doesNotMatch(await checkSaved(await openPage(t, writeReport(`title "With ssl.key.password hunter2"\n${STARTED}`))), /hunter2/);
+  assert.doesNotMatch(await checkSaved(await opened(t, reportOf(STARTED.replace("format", `${secrets}format`)))), /hunter2/);
+  assert.doesNotMatch(await checkSaved(await opened(t, reportOf(`title "With ssl.key.password hunter2"\n${STARTED}`))), /hunter2/);
   // The value of a request is a part of the run.
   const broken = `${STARTED}alter-config cluster set ssl.key.password hunter2\nrun 1s\n`;
-  assert.deepEqual(await checkRefused(await openPage(t, writeReport(broken)), /secrets masked/), ["kraftsim run --trace given.scenario"]);
-  await checkSaved(await openPage(t, writeReport(broken, "--show-secrets")));
+  assert.deepEqual(await checkRefused(await opened(t, reportOf(broken)), /secrets masked/), ["kraftsim run --trace given.scenario"]);
+  await checkSaved(await opened(t, reportOf(broken, "--show-secrets")));
 });
 
 test("a scenario that loads files is not offered", async (t) => {
   const data = resolve("simulations/upgrades/three-controllers/node-1/data");
-  const page = await openPage(t, writeReport(`controllers 1\nload 1 from "${data}"\nstart 1\nrun 1s\n`));
+  const page = await opened(t, reportOf(`controllers 1\nload 1 from "${data}"\nstart 1\nrun 1s\n`));
   assert.deepEqual(await checkRefused(page, /loads files/), ["kraftsim run --trace given.scenario"]);
 });
 
 test("the advice of a rehearsal leads to a scenario that repeats the run", async (t) => {
-  const page = await openPage(t, "upgrade.html"), folder = join(mkdtempSync(join(PAGES, "saved-")), "written");
+  const page = await opened(t, "upgrade.html"), folder = join(mkdtempSync(join(PAGES, "saved-")), "written");
   const [write, repeat] = (await checkRefused(page, /loads files/)).map((command) => command.split(" ").slice(1).map((word) => word.replace(/^DIR/, folder)));
   assert.equal(spawnSync(KRAFTSIM, write).status, 0);
   assert.deepEqual(resultOf(".", ...repeat), { status: 0, hash: await page.evaluate(() => run.hash) });
 });
 
 test("a run that was changed in the page is saved with its changes", async (t) => {
-  const page = await openPage(t, "failure.html", { hash: "#run=0" });
+  const page = await opened(t, "failure.html", { hash: "#run=0" });
   if (!(await page.evaluate(() => Simulator.isHere()))) return t.skip("this build has no simulator in its pages");
   await page.fill("#whatif", "crash 3");
   await page.evaluate(() => goOn());

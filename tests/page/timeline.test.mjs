@@ -2,7 +2,7 @@
 /* global by, drawTimeline, selected, timeline, zoom */
 import assert from "node:assert/strict";
 import test from "node:test";
-import { pressKeys, openPage, writeReport } from "./chromium.mjs";
+import { after_keys, opened, reportOf } from "./chromium.mjs";
 
 const STARTED = "controllers 1 2 3\nformat all\nstart all\nrun 3s\n";
 
@@ -35,18 +35,18 @@ const isInView = (page, selector) => page.locator(selector).evaluate((one) => {
 for (const [width, height] of [[1280, 720], [400, 800]]) {
   test(`${width} pixels: the lanes and the state of the nodes stay in view together`, async (t) => {
     for (const name of ["failure.html", "upgrade.html", "explore.html", "matrix.html"]) {
-      const page = await openPage(t, name, { hash: "#run=0", width, height });
+      const page = await opened(t, name, { hash: "#run=0", width, height });
       await page.evaluate(() => by("map").scrollIntoView());
       const seen = new Set();
       for (const key of ["ArrowRight", "Home", "End"]) {
-        await pressKeys(page, key);
+        await after_keys(page, key);
         seen.add(await page.innerText("#nodes"));
         for (const part of ["#lanes", "#nodes tr:has(th:text-is('controller'))", "#now", "#forth"]) assert.ok(await isInView(page, part), `${name}: ${part}`);
       }
       assert.ok(seen.size > 1, "the state follows the steps");
       assert.equal(await page.isVisible("#glance"), width > 900);
       await page.evaluate(() => by("metadata").scrollIntoView());
-      await pressKeys(page);
+      await after_keys(page);
       assert.ok(await isInView(page, "#lanes"), `${name}: the lanes are pinned`);
       assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${name} is wider than the screen`);
     }
@@ -54,7 +54,7 @@ for (const [width, height] of [[1280, 720], [400, 800]]) {
 }
 
 test("the pinned timeline lets the page scroll, and gives way on a low screen", async (t) => {
-  const page = await openPage(t, "upgrade.html"), isZoomed = () => timeline.span < timeline.axis.length;
+  const page = await opened(t, "upgrade.html"), isZoomed = () => timeline.span < timeline.axis.length;
   await page.evaluate(() => by("map").scrollIntoView());
   await page.hover("#lanes");
   const top = await page.evaluate(() => scrollY);
@@ -70,7 +70,7 @@ test("the pinned timeline lets the page scroll, and gives way on a low screen", 
 });
 
 test("the lanes mark the phases and the release changes of a rehearsal", async (t) => {
-  const page = await openPage(t, "upgrade.html");
+  const page = await opened(t, "upgrade.html");
   const texts = (await drawnTexts(page)).map(({ text }) => text);
   const phases = texts.filter((text) => /^(start on |upgrade to |upgrade-feature)/.test(text)).slice(0, 4);
   assert.deepEqual(phases.map((text) => text.replace(/ metadata.*/, "")), ["start on 3.9.2", "upgrade to 4.0.2", "upgrade to 4.4.0", "upgrade-feature"]);
@@ -84,22 +84,22 @@ test("the lanes mark the phases and the release changes of a rehearsal", async (
 });
 
 test("a downgrade at which the node refuses to start is marked, too", async (t) => {
-  const texts = (await drawnTexts(await openPage(t, "rehearsal.html"))).map(({ text }) => text);
+  const texts = (await drawnTexts(await opened(t, "rehearsal.html"))).map(({ text }) => text);
   assert.ok(texts.includes("downgrade to 3.9.2") && texts.some((text) => /^(4\.3\.1 )?→ 3\.9\.2$/.test(text)), texts.join("; "));
 });
 
 for (const colorScheme of ["light", "dark"]) {
   test(`${colorScheme}: a run without faults has no red`, async (t) => {
-    assert.equal(await redCount(await openPage(t, "upgrade.html", { colorScheme })), 0);
-    const everyHue = writeReport(`${STARTED}repeat 8\nrestart leader\nrun until active within 20s\nend\nstop 3\nrun 1s\n`);
-    assert.equal(await redCount(await openPage(t, everyHue, { colorScheme })), 0);
-    assert.ok(await redCount(await openPage(t, "failure.html", { hash: "#run=0", colorScheme })) > 100);
+    assert.equal(await redCount(await opened(t, "upgrade.html", { colorScheme })), 0);
+    const everyHue = reportOf(`${STARTED}repeat 8\nrestart leader\nrun until active within 20s\nend\nstop 3\nrun 1s\n`);
+    assert.equal(await redCount(await opened(t, everyHue, { colorScheme })), 0);
+    assert.ok(await redCount(await opened(t, "failure.html", { hash: "#run=0", colorScheme })) > 100);
   });
 }
 
 test("a kill is red, and a clean stop is not", async (t) => {
   // Without followers the leader cannot hand over, so the stop ends with a kill.
-  const page = await openPage(t, writeReport(`${STARTED}stop followers\nstop leader within 10ms\nwipe 1\nstart 2\nrun 1s\ncrash all\nwipe 2\nwipe 3\n`));
+  const page = await opened(t, reportOf(`${STARTED}stop followers\nstop leader within 10ms\nwipe 1\nstart 2\nrun 1s\ncrash all\nwipe 2\nwipe 3\n`));
   const exits = (await drawnTexts(page)).filter(({ text }) => /^[✕■]/.test(text));
   assert.deepEqual(exits.map(({ text }) => text[0]), ["■", "■", "✕", "✕"]);
   assert.notEqual(exits[0].fill, exits[2].fill);
@@ -107,7 +107,7 @@ test("a kill is red, and a clean stop is not", async (t) => {
 
 test("the time axis repeats no label", async (t) => {
   for (const name of ["matrix.html", "failure.html", "upgrade.html", "explore.html"]) {
-    const page = await openPage(t, name, { hash: "#run=0" });
+    const page = await opened(t, name, { hash: "#run=0" });
     for (const [width, scale] of [[1280, "story"], [1280, "time"], [400, "events"]]) {
       await page.setViewportSize({ width, height: 800 });
       await page.selectOption("#scale", scale);

@@ -80,9 +80,9 @@ const SCRIPTS: [&str; 20] = [
     include_str!("../page/files.js"),
     include_str!("../page/activations.js"),
     include_str!("../page/compare.js"),
-    include_str!("../page/paired_timeline.js"),
+    include_str!("../page/beside.js"),
     include_str!("../page/grids.js"),
-    include_str!("../page/simulator.js"),
+    include_str!("../page/alive.js"),
     include_str!("../page/main.js"),
 ];
 
