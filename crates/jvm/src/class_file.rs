@@ -33,7 +33,7 @@ impl ClassFile {
         let name =
             String::from_utf8_lossy(parser.constants.get(usize::from(name_index))?.1).into_owned();
         parser.constant_ref()?; // super_class
-        parser.list(Parser::reference)?; // interfaces
+        parser.list(Parser::constant_ref)?; // interfaces
         parser.list(Parser::member)?; // fields
         parser.list(Parser::member)?; // methods
         parser.attributes()?;
