@@ -82,7 +82,7 @@ impl Scenario {
         made => from_commands(comment: &str, script: &[Command]) -> Self;
         without_demands => with_outcomes_unchecked(&self) -> Self;
         with_demands_on_requests => with_only_requests_checked(&self) -> Self;
-        demands_effects => requires_effects(&self) -> bool;
+        demands_effects => is_version_2_or_later(&self) -> bool;
     }
 }
 

@@ -54,8 +54,8 @@ impl Scenario {
             })
     }
 
-    /// Whether a command that is refused or has no effect fails the run, which is the case from version 2.
-    pub fn requires_effects(&self) -> bool {
+    /// From version 2, a command that is refused or has no effect fails the run.
+    pub fn is_version_2_or_later(&self) -> bool {
         self.has_default(VersionDefault::Effects)
     }
 
@@ -84,7 +84,7 @@ impl Scenario {
 /// Adds `version 1` to a scenario that declares no version. Invalid text is returned unchanged.
 pub fn with_version_line(text: &str) -> String {
     match super::parse(text) {
-        Ok(scenario) if !scenario.requires_effects() => {
+        Ok(scenario) if !scenario.is_version_2_or_later() => {
             scenario.with_declaration(text, &Declaration::Version(1))
         }
         _ => text.to_owned(),

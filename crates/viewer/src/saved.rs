@@ -131,7 +131,7 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     {
         allow_redundant_bug_lines(&mut lines);
     }
-    if let Some(release) = options.release.filter(|_| scenario.requires_effects()) {
+    if let Some(release) = options.release.filter(|_| scenario.is_version_2_or_later()) {
         let command = Command::Declaration(Declaration::Release(release));
         lines.insert(0, ScenarioLine::Statement(Statement::new(command)));
     }

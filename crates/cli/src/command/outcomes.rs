@@ -162,7 +162,7 @@ pub(crate) fn insert_command(
         .filter(|(_, commands)| !commands.is_empty());
     let parts = insertions.map(|(line, commands)| {
         let lines = commands.iter().map(|command| {
-            let may_fail = scenario.requires_effects() && command.allows_try();
+            let may_fail = scenario.is_version_2_or_later() && command.allows_try();
             let line = format!("{}{command}", if may_fail { "try " } else { "" });
             scenario::modernize_syntax(&line).unwrap_or(line)
         });

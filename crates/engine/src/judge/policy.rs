@@ -116,14 +116,14 @@ impl Policy {
     pub fn of(scenario: &Scenario) -> Self {
         let exits = if scenario.has_default(VersionDefault::ExitsFail) {
             Exits::Unexpected
-        } else if scenario.requires_effects() {
+        } else if scenario.is_version_2_or_later() {
             Exits::Violations
         } else {
             Exits::Undocumented
         };
         Policy {
             exits,
-            requires_effects: scenario.requires_effects(),
+            requires_effects: scenario.is_version_2_or_later(),
             ..Policy::default()
         }
     }

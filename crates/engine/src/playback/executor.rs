@@ -159,7 +159,7 @@ impl<'l, 's> Executor<'l, 's> {
         });
         run.effects.is_tracked = true;
         let mut agent = ScenarioAgent::default();
-        agent.is_version_2_or_later = scenario.requires_effects();
+        agent.is_version_2_or_later = scenario.is_version_2_or_later();
         agent.policy = crate::judge::Policy::of(scenario);
         if agent.is_version_2_or_later {
             run.observer_mut().report_all_exits();
@@ -284,7 +284,7 @@ impl<'l, 's> Executor<'l, 's> {
 fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
     let mut spec = ClusterSpec::default();
     spec.quorum = implied_quorum(scenario);
-    if let Some(release) = options.release.filter(|_| scenario.requires_effects()) {
+    if let Some(release) = options.release.filter(|_| scenario.is_version_2_or_later()) {
         spec.set_default_release(release);
     }
     for statement in scenario.statements() {
@@ -346,7 +346,7 @@ pub(super) fn format_release_warning(scenario: &Scenario, options: &Options) -> 
     let default = ClusterSpec::default().tool_release(None);
     let release = options
         .release
-        .filter(|release| *release != default && !scenario.requires_effects())?;
+        .filter(|release| *release != default && !scenario.is_version_2_or_later())?;
     let declares_release =
         |command: &Command| matches!(command, Command::Declaration(Declaration::Release(_)));
     let uses_default_tool = |command: &Command| match command.deferred().unwrap_or(command) {

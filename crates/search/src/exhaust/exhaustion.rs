@@ -62,7 +62,7 @@ impl ExhaustiveSearch {
     ) -> Result<Self, StartError> {
         let (before, expectations) = split_trailing_expectations(scenario);
         let mut search = Self::from_end_of(&before, options, expectations, files, bounds)?;
-        if !scenario.requires_effects() && !search.expectations.is_empty() {
+        if !scenario.is_version_2_or_later() && !search.expectations.is_empty() {
             search.drop_preconditions();
         }
         Ok(search)

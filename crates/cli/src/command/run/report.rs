@@ -154,7 +154,7 @@ impl RunReport {
     /// Formats a journal entry as the scenario's language version prints it.
     pub(crate) fn describe(&self, entry: &JournalEntry) -> String {
         entry
-            .transcript_line(self.scenario.requires_effects())
+            .transcript_line(self.scenario.is_version_2_or_later())
             .unwrap_or_else(|| entry.to_string())
     }
 
@@ -269,7 +269,7 @@ pub(crate) fn reproducer(
     options: &Options,
     loaded: &BTreeMap<String, Files>,
 ) -> String {
-    let refusals = if original.requires_effects() {
+    let refusals = if original.is_version_2_or_later() {
         Refusals::OfRequestsFail
     } else {
         Refusals::Allowed
