@@ -60,6 +60,10 @@ pub enum Via {
     Link,
 }
 
+impl Via {
+    pub const DIRECT: Self = Self::Name;
+}
+
 /// An entry of a real directory that is neither a directory nor a regular file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Special {

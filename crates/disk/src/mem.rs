@@ -117,7 +117,7 @@ impl Disk for MemDisk {
             entries.extend(child_name(path).map(|name| Entry {
                 name,
                 kind: EntryKind::Directory,
-                via: Via::Name,
+                via: Via::DIRECT,
             }));
         }
         for (path, file) in self.files.range(prefix.clone()..) {
@@ -125,7 +125,7 @@ impl Disk for MemDisk {
                 break;
             }
             let kind = EntryKind::File { size: file.size };
-            let via = Via::Name;
+            let via = Via::DIRECT;
             entries.extend(child_name(path).map(|name| Entry { name, kind, via }));
         }
         entries.sort();

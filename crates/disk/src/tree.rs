@@ -121,6 +121,11 @@ pub enum ReadPolicy {
     Nothing,
 }
 
+impl ReadPolicy {
+    pub const NAME_ONLY: Self = Self::Name;
+    pub const IGNORE: Self = Self::Nothing;
+}
+
 /// An entry that was found but not read yet.
 #[derive(Clone, Copy, Debug)]
 pub struct Candidate<'a> {
@@ -279,16 +284,16 @@ impl Walk<'_> {
                 kind,
                 via,
             });
-            if policy != ReadPolicy::Nothing
+            if policy != ReadPolicy::IGNORE
                 && let Err(error) = self.budget.charge_entry()
             {
                 self.contents.add_skipped("", error);
                 return Ok(());
             }
             match (policy, kind) {
-                (ReadPolicy::Nothing, _) | (ReadPolicy::Name, EntryKind::Directory) => {}
+                (ReadPolicy::IGNORE, _) | (ReadPolicy::NAME_ONLY, EntryKind::Directory) => {}
                 (ReadPolicy::Refused(reason), _) => self.contents.add_skipped(path, reason),
-                (ReadPolicy::Name, EntryKind::File { size }) => self.add_name_only(path, size),
+                (ReadPolicy::NAME_ONLY, EntryKind::File { size }) => self.add_name_only(path, size),
                 (ReadPolicy::Openable, EntryKind::File { size }) => {
                     match self.disk.read_at(&path::join(self.root, &path), 0, 1) {
                         Ok(_) => self.add_name_only(path, size),

@@ -145,7 +145,7 @@ pub fn open(
             if first.deferred.contains_key(entry.path) {
                 ReadPolicy::File
             } else {
-                ReadPolicy::Nothing
+                ReadPolicy::IGNORE
             }
         };
         let second = run_pass(

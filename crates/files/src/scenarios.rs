@@ -146,12 +146,12 @@ fn read_policy(entry: &Candidate) -> ReadPolicy {
         .extension()
         .is_some_and(|extension| extension == SUFFIX);
     match (entry.kind, entry.via) {
-        (EntryKind::Directory, Via::Name) => ReadPolicy::Whole,
+        (EntryKind::Directory, Via::DIRECT) => ReadPolicy::Whole,
         (EntryKind::Directory, Via::Link) => {
             ReadPolicy::Refused("a symbolic link to a directory, which is not followed")
         }
-        (EntryKind::File { .. } | EntryKind::Special(_), _) if is_scenario => ReadPolicy::Name,
-        (EntryKind::File { .. } | EntryKind::Special(_), _) => ReadPolicy::Nothing,
+        (EntryKind::File { .. } | EntryKind::Special(_), _) if is_scenario => ReadPolicy::NAME_ONLY,
+        (EntryKind::File { .. } | EntryKind::Special(_), _) => ReadPolicy::IGNORE,
     }
 }
 

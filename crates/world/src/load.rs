@@ -182,7 +182,7 @@ fn filter_unrelated_entry(entry: &Candidate) -> ReadPolicy {
         {
             ReadPolicy::File
         }
-        _ => ReadPolicy::Nothing,
+        _ => ReadPolicy::IGNORE,
     }
 }
 
@@ -192,11 +192,11 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPo
         None => false,
         Some((folder, inner)) if is_metadata_log(folder) && !inner.contains('/') => true,
         // Skip deeper entries, which an archive lists even if their parent directory was skipped.
-        Some(_) => return ReadPolicy::Nothing,
+        Some(_) => return ReadPolicy::IGNORE,
     };
     let mut skip = |why: String| {
         notes.push(format!("{}: {why}", path::join(dir, entry.path)));
-        ReadPolicy::Nothing
+        ReadPolicy::IGNORE
     };
     match (FileKind::from_name(name), entry.kind) {
         _ if entry.path == METADATA_LOG_DIR_NAME => ReadPolicy::Whole,
@@ -209,7 +209,7 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPo
             ReadPolicy::Openable
         }
         (FileKind::Index, _) => ReadPolicy::Openable,
-        (FileKind::Unknown, EntryKind::Directory) => ReadPolicy::Nothing,
+        (FileKind::Unknown, EntryKind::Directory) => ReadPolicy::IGNORE,
         // Kafka examines every file of the metadata log's directory, whatever its name
         // (4.4:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java).
         (FileKind::Unknown, EntryKind::File { .. }) if in_metadata_log => ReadPolicy::File,

@@ -95,7 +95,7 @@ impl CollectArchive {
             if is_collect_archive {
                 ReadPolicy::Whole
             } else {
-                ReadPolicy::Nothing
+                ReadPolicy::IGNORE
             }
         };
         let result = archive::open(Path::new(file), &mut Budget::default(), &mut select);
@@ -240,7 +240,7 @@ impl Content {
         let via = if directory.has_links {
             Via::Link
         } else {
-            Via::Name
+            Via::DIRECT
         };
         let mut select = |path: &str, kind| select(&Candidate { path, kind, via });
         let folders = self.folders.iter().map(|folder| &folder.name);

@@ -81,7 +81,7 @@ impl HostCopy {
         let (mut logs, mut log_files) = (MetadataLogs::new(), Vec::new());
         let mut record = |entry: &Candidate| {
             let Some(path) = archive::strip_subdir(entry.path, &subdir) else {
-                return ReadPolicy::Nothing;
+                return ReadPolicy::IGNORE;
             };
             record_directories(&mut directories, path, entry.kind);
             if let Some(dir) = metadata_logs::directory_of(path) {
@@ -91,7 +91,7 @@ impl HostCopy {
             let is_meta = entry.name() == meta_properties::FILE_NAME;
             match entry.kind {
                 EntryKind::File { size } if is_meta && size <= MAX_CONFIG_BYTES => ReadPolicy::File,
-                _ => ReadPolicy::Nothing,
+                _ => ReadPolicy::IGNORE,
             }
         };
         // Listing uses a separate budget, so that the caller's budget remains available for file contents.
@@ -283,9 +283,9 @@ impl HostCopy {
                 select(&directory.dir, entry),
                 entry.via,
             ) {
-                (ReadPolicy::Nothing, _) => ReadPolicy::Nothing,
+                (ReadPolicy::IGNORE, _) => ReadPolicy::IGNORE,
                 (_, Via::Link) => ReadPolicy::Refused(SYMLINK_SKIP_REASON),
-                (policy, Via::Name) => policy,
+                (policy, Via::DIRECT) => policy,
             })
         };
         located_dirs.iter().map(read).collect()
@@ -308,9 +308,9 @@ fn read_archive(
 ) -> Vec<Result<TreeContents, DiskError>> {
     let mut policy = |path: &str, kind: EntryKind| {
         containing_directory(path, subdir, located_dirs).map_or(
-            ReadPolicy::Nothing,
+            ReadPolicy::IGNORE,
             |(index, path)| {
-                let via = Via::Name;
+                let via = Via::DIRECT;
                 select(&located_dirs[index].dir, &Candidate { path, kind, via })
             },
         )

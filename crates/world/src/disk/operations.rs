@@ -22,7 +22,7 @@ impl Disk for SimDisk {
                     size: self.files.get(id).map_or(0, |file| file.written.size()),
                 },
             },
-            via: Via::Name,
+            via: Via::DIRECT,
         });
         Ok(entries.collect())
     }
