@@ -4,10 +4,8 @@
 pub use crate::schedule::{MAX_LINE_BYTES as LINE_BYTES, ScheduleSession as DrivenSchedule};
 pub use crate::{
     ClientRequest as Ask, CommandResponse as CommandAnswer, CommandResult as AnswerDetail,
-    MessageSummary as Brief, ReplicaState as ReplicaStanding, RestartDirectory as Remainder,
-};
-pub use crate::{
-    DropFilter as DropCommand, MessagePayload as FlightPayload, RandomPurpose as Purpose,
+    DropFilter as DropCommand, MessagePayload as FlightPayload, MessageSummary as Brief,
+    RandomPurpose as Purpose, ReplicaState as ReplicaStanding, RestartDirectory as Remainder,
     SentMessage as Sent, StopCondition as Until,
 };
 

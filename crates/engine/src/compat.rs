@@ -14,10 +14,9 @@ use world::{AdminRequest, AdminResponse, Machine, TraceOptions, World};
 pub use crate::describe::needs_escape as is_hidden;
 pub use crate::observer::log_reader::LogChecksum as LogContent;
 use crate::observer::{CurrentWording, JournalEntry, JournalEvent};
-pub use crate::playback::FinalNodeState as Left;
 pub use crate::playback::{
-    IneffectiveCommand as Ineffective, InputFiles as Given, StateDelta as Changed,
-    convert_scenario as converted, inspect as look, run_to_end as finished,
+    FinalNodeState as Left, IneffectiveCommand as Ineffective, InputFiles as Given,
+    StateDelta as Changed, convert_scenario as converted, inspect as look, run_to_end as finished,
     run_to_end_with_warnings as finished_with_warnings,
 };
 pub use crate::run::setting::ClusterSpec as Setting;

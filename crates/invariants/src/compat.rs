@@ -11,12 +11,11 @@ use raft::message::Errors;
 use records::NodeId;
 use std::collections::BTreeSet;
 
-pub use crate::CheckSummary as Remarks;
-pub use crate::CustomInvariant as OwnInvariant;
 pub use crate::image_ladder::ImageChecker as ImageLadder;
 use crate::known_failures::Precondition;
 pub use crate::known_failures::Precondition as Circumstance;
 pub use crate::logs::{StoredBatch as Held, batch_hash as identity};
+pub use crate::{CheckSummary as Remarks, CustomInvariant as OwnInvariant};
 
 pub mod answers_are_true {
     pub use crate::responses_match_log::ResponsesMatchLog as AnswersAreTrue;

@@ -12,14 +12,11 @@ use records::metadata::RegisterBrokerRecord;
 use releases::Rules;
 
 pub use crate::{
-    AddressMatch as Reach, AdvertisedRouting as Advertised, Components as Parts,
+    AddressMatch as Reach, AdvertisedRouting as Advertised, Callback as Heard, Components as Parts,
+    FinalizedFeatures as ToldFeatures, Listener as Hearer, RaftObserver as SeamWatcher,
     Termination as Ended,
 };
 use crate::{AddressMatch, Broker, BrokerState, Node, NodeConfig, NodeRng, NodeView};
-pub use crate::{
-    Callback as Heard, FinalizedFeatures as ToldFeatures, Listener as Hearer,
-    RaftObserver as SeamWatcher,
-};
 
 #[deprecated = "use `NodeRng`"]
 pub type NodeChance = NodeRng;

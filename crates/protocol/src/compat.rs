@@ -2,10 +2,9 @@
 
 use crate::controller::ControllerRequest;
 pub use crate::controller::{
-    IsrChange as InSync, PartitionState as PartitionStanding, RequestedBrokerState as BrokerWish,
-};
-pub use crate::controller::{
-    ReplicationFactorChange as FactorChange, TopicAddressing as AlterPartitionForm,
+    IsrChange as InSync, PartitionState as PartitionStanding,
+    ReplicationFactorChange as FactorChange, RequestedBrokerState as BrokerWish,
+    TopicAddressing as AlterPartitionForm,
 };
 use crate::message::{Errors, VoterChangeResponse};
 pub use crate::payload::FinalizedFeatures as ToldFeatures;

@@ -33,9 +33,8 @@ mod stored_voters;
 mod strict;
 mod wording;
 
-pub use activation::ActivationRow;
 pub(crate) use activation::data_records;
-pub use activation::{checkpoint_content, legacy_records, source};
+pub use activation::{ActivationRow, checkpoint_content, legacy_records, source};
 pub use bootstraps::{BootstrapItem, BootstrapOutcome, Difference};
 pub(crate) use disk_changes::DiskChange;
 pub use event_data::{ActivationDecision, CommandKind, EventData, ResponseCode};

@@ -140,8 +140,7 @@ fn expected_error(request: &HandledRequest, receiver: Receiver) -> Option<(Error
 
 #[cfg(test)]
 mod tests {
-    use records::NodeId;
-    use records::Uuid;
+    use records::{NodeId, Uuid};
 
     use super::*;
     use crate::Symptom::{RequestNotRefused, RequestRefused};
