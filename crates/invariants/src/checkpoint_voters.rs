@@ -83,7 +83,6 @@ fn members(record: &VotersRecord) -> Members {
     members
 }
 
-/// The voter sets in a control batch, with their offsets.
 pub(crate) fn voter_sets(batch: &Batch) -> Vec<(i64, Members)> {
     let records = batch.shared_control_records().unwrap_or_default();
     let sets = (batch.base_offset()..).zip(records.iter());

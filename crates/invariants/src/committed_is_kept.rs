@@ -188,7 +188,7 @@ mod tests {
         restarted.accept(1, Observed::Started);
         let batch = data(0, 1, &[no_op()]);
         restarted.append(1, &batch);
-        restarted.accept(1, Observed::HighWatermark(1)); // another process
+        restarted.accept(1, Observed::HighWatermark(1)); // the new process has no earlier high watermark
     }
 
     #[test]

@@ -105,7 +105,7 @@ impl<const K: u8> ImageChecker<K> {
             result.is_some_and(|result| K == TXN_1 || result != ReplayResult::InsideTransaction),
         );
         match (K, result) {
-            // Only published images are checked. The active controller's stable offset may lie inside its own transaction.
+            // TXN-1 checks only the loader's images: the active controller's stable offset may lie inside its own transaction.
             (TXN_1, Some(ReplayResult::InsideTransaction))
                 if logs.pruned_epoch_at(offset).is_none() =>
             {

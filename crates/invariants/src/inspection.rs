@@ -114,7 +114,7 @@ pub enum Damage {
     Content,
     /// The files were imported from outside the simulation, and may be unreadable or belong to another node.
     Imported,
-    /// Imported files have replaced the files on which the node had run.
+    /// Imported files have replaced those of a node that had already run, so it may have lost state.
     Rewound,
     /// The disk's cluster id differs from the cluster id of most nodes.
     OtherCluster,

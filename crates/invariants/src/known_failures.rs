@@ -53,7 +53,7 @@ pub enum Precondition {
     LeaderOutsideVoters,
     /// The run has used more than one minor version of Kafka.
     MixedReleases,
-    /// A stopped non-voting controller is still registered, and does not support an awaited feature level.
+    /// A stopped non-voting controller is still registered, and does not support the feature level that the scenario waits for.
     RetiredController,
     /// ELRs were cleared, and every partition that lacks a replica has no candidate for a clean election.
     ClearedElr,
@@ -79,7 +79,7 @@ pub struct KnownFailure {
     pub needs: &'static [Precondition],
     symptoms: &'static [&'static [Symptom]],
     exits: &'static [ExitReason],
-    /// Sets of preconditions. If any set holds, run hashes and scenarios of format version 1 ignore the exit, for compatibility.
+    /// If all preconditions of any set hold, the exit is left out of the run's hash and of a version 1 scenario's verdict.
     unhashed_if: &'static [&'static [Precondition]],
 }
 

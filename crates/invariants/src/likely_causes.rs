@@ -30,7 +30,7 @@ const THROWING_METHODS: [(&str, Assertion); 7] = [
     ),
 ];
 
-/// Rows of [`signature`] prefix and the bugs whose first violation has it. [`KNOWN_FAILURES`] is too broad for this purpose: it also
+/// Maps a [`signature`] prefix to the bugs whose first violation has it. [`KNOWN_FAILURES`] is too broad for this purpose: it also
 /// lists follow-up symptoms, which most new bugs have too.
 const INITIAL_SIGNATURES: &[(&str, &[&str])] = &[
     (

@@ -75,7 +75,6 @@ impl LogMatching {
         first
     }
 
-    /// Compares `new` with the first batch that was observed at its position.
     fn compare(
         &mut self,
         logs: &Logs,
@@ -102,7 +101,7 @@ impl LogMatching {
             second: new.node,
             offset: new.position.0,
             epoch: new.position.1,
-            earlier: first.hash == new.hash,
+            earlier: first.hash == new.hash, // the batches match, so earlier ones differ
         })
     }
 

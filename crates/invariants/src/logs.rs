@@ -21,7 +21,7 @@ use super::unknown_records::UnknownRecords;
 #[doc(hidden)]
 pub use crate::compat::{Held, identity};
 
-/// At least this many records before the latest snapshots are not pruned.
+/// Pruning spares at least this many records before the end of every node's latest snapshot.
 const KEPT_RECORDS: i64 = 1_000;
 
 /// The logs of all replicas, and the committed batches.
@@ -29,7 +29,7 @@ const KEPT_RECORDS: i64 = 1_000;
 pub struct Logs {
     replicas: BTreeMap<NodeId, ReplicaLog>,
     committed: Vec<CommittedBatch>,
-    /// The committed parts of long logs imported from real files. The batches that are checked individually are in `committed` too.
+    /// The committed parts of long logs imported from real files. `committed` holds only a subset of their batches.
     committed_ranges: Vec<SharedBatches>,
     pruned_epochs: OffsetMap<i32>,
     pruned_before: i64,
@@ -48,7 +48,7 @@ impl Logs {
     }
 
     /// The batches below any high watermark so far, in offset order. In a long imported log, repeated no-op records and partition
-    /// changes are left out, unless the run has a custom invariant. [`Self::committed_at`] finds them.
+    /// changes are left out, unless the run has a custom invariant. [`Self::committed_at`] finds those too.
     pub fn committed(&self) -> &[CommittedBatch] {
         &self.committed
     }
@@ -64,7 +64,6 @@ impl Logs {
         }
     }
 
-    /// The committed range of imported batches that contains `offset`.
     pub(super) fn committed_range_at(&self, offset: i64) -> Option<&SharedBatches> {
         let ranges = &self.committed_ranges;
         let range =

@@ -10,7 +10,7 @@ use super::logs::Logs;
 use super::observation::SnapshotContent;
 use super::{Breach, Checker, Context, Coverage, Observed};
 
-/// An activation, in which a controller becomes active and writes its first records, is checked once those records are committed.
+/// Checks every committed record, and checks each controller activation once the records that it wrote are committed.
 #[derive(Clone, Debug, Default)]
 pub struct MetadataVersionFirst {
     has_version: bool,

@@ -135,7 +135,7 @@ pub enum Observed<'a> {
         incarnation: records::Uuid,
         rules: &'a Rules,
     },
-    /// The metadata on which a broker acts have changed.
+    /// A broker's metadata image changed.
     BrokerImage(ObservedImage<'a>),
     /// Raft invoked a listener's callbacks in a way that the `RaftClient.Listener` contract forbids.
     Contract(ContractViolation),
@@ -172,7 +172,7 @@ pub struct Leadership {
     pub epoch: i32,
     /// The time since a majority of the voters last fetched. The leader counts toward the majority if it is a voter.
     pub unheard_for: Time,
-    /// The maximum value of `unheard_for`, after which the leader must resign.
+    /// The check-quorum timeout: the leader must resign once `unheard_for` exceeds it.
     pub limit: Time,
     pub is_voter: bool,
 }

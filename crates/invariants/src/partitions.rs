@@ -21,7 +21,7 @@ pub(super) struct Partitions {
     elects_fenced: bool,
     /// Whether the run has used a release in which a broker keeps its leaderships when it re-registers while unfenced.
     keeps_leaders: bool,
-    /// The brokers that re-registered while unfenced on such a release. They are treated as unfenced until they are unfenced again.
+    /// The brokers that re-registered while unfenced on such a release. They count as unfenced while their new registration is fenced.
     replaced_brokers: BTreeSet<i32>,
     /// The number of states that were accepted only because of `elects_fenced` or `keeps_leaders`.
     pub(super) tolerated_states: usize,

@@ -13,7 +13,6 @@ use records::metadata::{
     MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, UserScramCredentialRecord,
 };
 
-/// The metadata entity that an entry describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Key<Text = Arc<str>> {
     Feature(Text),

@@ -59,7 +59,6 @@ impl PlainState {
         sum == Some(self.sum)
     }
 
-    /// Describes the first entry in which `image` differs from this state; `None` if they match.
     pub(crate) fn image_difference(&self, image: &MetadataImage) -> Option<String> {
         let mut sum = 0_u64;
         entries_of_image(image, &mut |_, hash| sum = sum.wrapping_add(hash));
@@ -140,7 +139,6 @@ impl PlainState {
         self.remove(&removed.into_owned());
     }
 
-    /// Describes the first entry in which `actual` differs from this state; `None` if they match.
     pub(crate) fn difference(&self, actual: &PlainState) -> Option<String> {
         if self.sum == actual.sum {
             return None;

@@ -135,10 +135,9 @@ impl Reports {
     }
 }
 
-/// Whether run hashes omit such an exit.
 fn is_unhashed(exit: &Exit) -> bool {
     is_unhashed_exit(exit.reason, &exit.preconditions)
-        // Exits after `Election` or `Content` damage are hashed: outside `unhashed_nodes`, only an ignored fsync causes it.
+        // `Election` and `Content` damage keep an exit hashed. On nodes not in `unhashed_nodes`, only an ignored fsync causes such damage.
         || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
         || exit.reason == ExitReason::BrokerRegistration
         || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)

@@ -51,7 +51,7 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
         };
         VersionedRecord::new(0, record)
     };
-    let check_upgrade = |before: VersionedRecord, written: &[VersionedRecord]| {
+    let check_upgrade = |existing: VersionedRecord, written: &[VersionedRecord]| {
         let mut harness = Harness(Invariants::strict());
         let request = &Request::UpdateFeatures {
             levels: [("eligible.leader.replicas.version".to_owned(), 1)].into(),
@@ -62,7 +62,7 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
         let written = [written, &[level]].concat();
         harness.observe(
             1,
-            Observed::Appended(&data(0, 1, &[metadata_version(30), before])),
+            Observed::Appended(&data(0, 1, &[metadata_version(30), existing])),
         )?;
         harness.send(1, request)?;
         harness.observe(1, Observed::Appended(&data(2, 1, &written)))?;
@@ -75,13 +75,13 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
         Ok(())
     );
     assert_eq!(check_upgrade(cluster_default("2"), &[]), Ok(()));
-    for (before, written) in [
+    for (existing, written) in [
         (broker_override(), vec![cluster_default("1")]),
         (broker_override(), vec![removal()]),
         (broker_override(), vec![cluster_default("2"), removal()]),
         (cluster_default("2"), vec![cluster_default("1")]),
     ] {
-        assert_eq!(check_upgrade(before, &written), Err(Symptom::ElrConfig));
+        assert_eq!(check_upgrade(existing, &written), Err(Symptom::ElrConfig));
     }
 }
 

@@ -61,9 +61,9 @@ mod tests {
     fn a_confirmation_requires_a_commit_and_a_refusal_forbids_it() {
         assert_eq!(add_voter(AdminOutcome::Confirmed, true), Ok(()));
         assert!(add_voter(AdminOutcome::Confirmed, false).is_err());
-        for before in [false, true] {
-            assert!(add_voter(AdminOutcome::Refused, before).is_err());
-            assert_eq!(add_voter(AdminOutcome::INCONCLUSIVE, before), Ok(()));
+        for is_committed in [false, true] {
+            assert!(add_voter(AdminOutcome::Refused, is_committed).is_err());
+            assert_eq!(add_voter(AdminOutcome::INCONCLUSIVE, is_committed), Ok(()));
         }
     }
 

@@ -39,7 +39,7 @@ impl Summary {
             ..Summary::default()
         };
         let mut sum = 0_u64;
-        // The epochs, kinds and versions of the records since the last record that affects how they are checked.
+        // The distinct (epoch, record type, version) triples since the last feature or transaction record.
         let mut record_shapes = Vec::new();
         for (index, batch) in file.scan().enumerate() {
             sum = sum.wrapping_add(batch_hash(&batch));

@@ -21,7 +21,7 @@ pub fn signature(violation: &Violation) -> String {
 }
 
 fn details(breach: &Breach) -> Vec<String> {
-    // If a request wrongly succeeds, the expected error identifies the failure. In `Other…` variants, "other" means mismatched.
+    // If a request wrongly succeeds, the expected error identifies the failure.
     let response_details = |request: String, found: String, expected: String| {
         let expected = (found == Errors::NONE.to_string()).then_some(expected);
         [request, found].into_iter().chain(expected).collect()
@@ -46,6 +46,7 @@ fn details(breach: &Breach) -> Vec<String> {
             found.to_string(),
             expected.first().map_or(String::new(), ToString::to_string),
         ),
+        // `OtherResponse` and `OtherEffect` are mismatches with the reference model.
         Breach::OtherResponse {
             request,
             found,

@@ -46,15 +46,15 @@ impl Checker for SingleLeader {
                 voted: Some(voted),
             } => {
                 cx.coverage.mark();
-                let before = self.votes.insert(node, (epoch, voted));
-                if let Some((before_epoch, before)) = before
-                    && before_epoch == epoch
-                    && before != voted
+                let previous_vote = self.votes.insert(node, (epoch, voted));
+                if let Some((previous_epoch, previous_candidate)) = previous_vote
+                    && previous_epoch == epoch
+                    && previous_candidate != voted
                 {
                     return Err(Breach::TwoVotes {
                         node,
                         epoch,
-                        first: before,
+                        first: previous_candidate,
                         second: voted,
                     });
                 }

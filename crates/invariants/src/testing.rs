@@ -75,7 +75,6 @@ pub(super) fn voters_record(ids: &[i32]) -> VotersRecord {
     }
 }
 
-/// A control batch with a voter set.
 pub(super) fn voters(offset: i64, epoch: i32, ids: &[i32]) -> Batch {
     let mut builder = BatchBuilder::control(offset, epoch, 1_700_000_000_000);
     let record = ControlRecord::KRaftVoters(voters_record(ids));
@@ -97,7 +96,6 @@ impl<C: Checker> Harness<C> {
         self.accept(1, Observed::change_requested(number, change));
     }
 
-    /// Appends a batch to a node's log, and asserts that the checker accepts it.
     #[track_caller]
     pub(super) fn append(&mut self, node: i32, batch: &Batch) {
         self.accept(node, Observed::Appended(batch));

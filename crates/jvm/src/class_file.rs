@@ -17,7 +17,6 @@ pub(crate) struct ClassFile {
 }
 
 impl ClassFile {
-    /// Parses a class file. Returns `None` if the file is malformed.
     pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
         let rest = bytes.strip_prefix(b"\xca\xfe\xba\xbe")?.get(4..)?;
         let mut parser = Parser {

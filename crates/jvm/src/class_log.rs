@@ -13,7 +13,7 @@ use node::external::DriverError;
 
 #[derive(Default)]
 pub(crate) struct ClassLogs {
-    /// Each log stays open, because a JVM's directory is deleted when it exits. The `Arc` is a lease, shared until the JVM exits.
+    /// Each log stays open, because a JVM's directory is deleted when it exits. A running JVM's handle holds a clone of the `Arc`.
     open_logs: Vec<(File, Arc<()>)>,
     classes: BTreeSet<String>,
 }
@@ -33,7 +33,7 @@ fn read_log(file: &mut File, classes: &mut BTreeSet<String>) -> io::Result<()> {
 }
 
 impl ClassLogs {
-    /// Creates a log in the directory of a new JVM. Returns the JVM option that enables the log, and a lease to hold while it runs.
+    /// Creates a log in the directory of a new JVM. Returns the JVM option that enables the log, and an `Arc` to hold while it runs.
     pub(crate) fn add(&mut self, directory: &Path) -> io::Result<(String, Arc<()>)> {
         for (mut file, _) in self
             .open_logs

@@ -105,7 +105,6 @@ fn read_class_directory(directory: &Path) -> Result<Entry, DriverError> {
     Ok(entry)
 }
 
-/// The entries to which one part of the user's class path expands.
 fn expand(part: &Path) -> Result<Vec<Entry>, DriverError> {
     if part.as_os_str().is_empty() {
         return Err(DriverError("the class path has an empty entry".to_owned()));

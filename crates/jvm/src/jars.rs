@@ -14,7 +14,7 @@ use crate::levels::Levels;
 use crate::mirror::Tree;
 use crate::process::{Process, SharedState, Slot, StartJvm, lock};
 
-/// The class path of a build of Kafka. It is leaked, because `Release` values refer to it; [`Self::shut_down`] kills its JVMs.
+/// A build of Kafka and its JVMs. It is leaked, because `Release` values refer to it; [`Self::shut_down`] kills its JVMs.
 pub struct Jars {
     path: PathBuf,
     base: Release,
@@ -133,7 +133,7 @@ impl Jars {
         }
     }
 
-    /// Creates a process in this thread's JVM, or else in an idle or new JVM.
+    /// Creates a simulated process in this thread's JVM, or else in an idle or new JVM.
     fn new_process(&'static self) -> Process {
         let (mut slots, owner) = (lock(&self.slots), std::thread::current().id());
         // A locked slot is in use by another thread.

@@ -55,7 +55,7 @@ pub(crate) struct Process {
     generation: Option<u32>,
     /// All frames sent to the process. Replaying them rebuilds its state in another JVM.
     history: Vec<Vec<u8>>,
-    /// The node id, if the log of the process is being recorded.
+    /// The node id, if the log messages of the process are being recorded.
     logged_node: Option<i32>,
 }
 
@@ -76,7 +76,7 @@ impl Process {
         }
     }
 
-    /// Enables logging under the `node.id` in `properties`, if this thread records logs.
+    /// Enables logging under the `node.id` in `properties`, if this thread records log messages.
     pub(crate) fn enable_logging(&mut self, properties: &BTreeMap<String, String>) {
         let id = || properties.get("node.id")?.trim().parse().ok();
         self.logged_node = logs::is_recording().then(|| id().unwrap_or(-1));

@@ -350,6 +350,7 @@ impl Cluster {
 }
 
 fn parse_condition(text: &str) -> Result<Condition, Problem> {
+    // `Judging` is the variant for assertion commands.
     match parse_command(&format!("expect {text}"))? {
         Command::Judging(Assertion::Expect(condition, None)) => Ok(condition),
         _ => Err(Problem::new(

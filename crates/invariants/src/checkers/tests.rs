@@ -28,24 +28,24 @@ fn a_violation_is_reported_once() {
 fn the_invariants_are_reset_only_when_all_disks_are_replaced() {
     let mut invariants = Invariants::new();
     commit_one_batch(&mut invariants);
-    let before = invariants.violations().len();
+    let old_count = invariants.violations().len();
     observe(&mut invariants, 2, Observed::DiskReplaced);
     observe(&mut invariants, 2, Observed::Started);
     observe(&mut invariants, 2, Observed::Leads(2));
     assert_eq!(
         invariants.violations().len(),
-        before + 1,
+        old_count + 1,
         "the leader lacks committed records"
     );
 
     let mut invariants = Invariants::new();
     commit_one_batch(&mut invariants);
-    let before = invariants.violations().len();
+    let old_count = invariants.violations().len();
     observe(&mut invariants, 1, Observed::DiskReplaced);
     observe(&mut invariants, 2, Observed::DiskReplaced);
     observe(&mut invariants, 2, Observed::Started);
     observe(&mut invariants, 2, Observed::Leads(1));
-    assert_eq!(invariants.violations().len(), before);
+    assert_eq!(invariants.violations().len(), old_count);
 }
 
 #[test]

@@ -104,11 +104,11 @@ fn check_topic_configs(configs: &Configs, release: Release) -> Outcome<()> {
 fn single_topic_config(request: &AlterConfigs) -> Option<(&String, &String, &String)> {
     let (resource, changes) = single_item(&request.resources).ok()?;
     let change = single_item(changes).ok()?;
-    let is_set = (resource.kind, change.operation) == (ResourceKind::Topic, ConfigOperation::Set);
-    is_set.then_some((&resource.name, &change.name, change.value.as_ref()?))
+    let sets_topic_config =
+        (resource.kind, change.operation) == (ResourceKind::Topic, ConfigOperation::Set);
+    sets_topic_config.then_some((&resource.name, &change.name, change.value.as_ref()?))
 }
 
-/// Validation that depends only on the metadata records.
 impl Metadata {
     /// Validates the name and the configs of a new topic, and returns the configs.
     pub(super) fn check_new_topic(
@@ -297,7 +297,7 @@ impl State {
             _ if id == server.id && has_unregistration(table.latest_testing) => {
                 &[Errors::INVALID_REQUEST]
             }
-            // An older release does not support this request, but its simulated controller checks the id first.
+            // An older release lacks this request, but its simulated controller first refuses to unregister itself.
             _ if id == server.id => &[Errors::INVALID_REQUEST, Errors::UNSUPPORTED_VERSION],
             (false, true) => &[Errors::UNSUPPORTED_VERSION],
             (false, false) => &[
@@ -322,7 +322,7 @@ impl State {
             .features()
             .supports(version, Capability::InControlledShutdown);
         let codes: Codes = match self.metadata.check_new_topic(request, server.release) {
-            // Releases differ in whether they check the size before the configs.
+            // Releases differ in whether they check the partition count before the configs.
             Err(Refused(Errors::INVALID_CONFIG)) if topic.partitions >= MAX_NEW_PARTITIONS => {
                 &[Errors::INVALID_CONFIG, Errors::POLICY_VIOLATION]
             }
@@ -409,6 +409,7 @@ impl State {
                             .all(|info| info.changes_metadata != MetadataChange::Changed)
                 }
                 KRAFT_VERSION => level >= current,
+                // Before 4.0, features are updated independently, and their dependencies are not checked.
                 _ if rules.controller.feature_updates == FeatureUpdates::EachForItself => true,
                 _ => table
                     .feature(name)

@@ -47,7 +47,7 @@ impl<'a> RequestHandler<'a> {
             .ok_or(ErrorCode::StaleBrokerEpoch.into())
     }
 
-    /// Applies `options` to each affected partition, which removes a broker from the ISR or lets it become leader again.
+    /// Updates each affected partition. `options` names the broker to remove from the ISR, or the broker that may lead again.
     fn update_partitions(
         &mut self,
         options: ChangeOptions,

@@ -62,8 +62,9 @@ impl RequestHandler<'_> {
         let dynamic = resources
             .into_iter()
             .find_map(|(kind, name)| self.before.configs.get(&(kind, name, key.to_owned())));
+        let static_properties = &config.lines;
         dynamic
-            .or_else(|| config.lines.get(key))
+            .or_else(|| static_properties.get(key))
             .map(String::as_str)
     }
 

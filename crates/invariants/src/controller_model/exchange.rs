@@ -23,7 +23,7 @@ pub struct ControllerState {
 }
 
 impl ControllerState {
-    /// Creates a snapshot of the controller state at time `at`.
+    /// Captures the controller's state at time `at`.
     pub fn new(at: Time, image: MetadataImage, next_offset: i64) -> Self {
         ControllerState {
             at,

@@ -100,7 +100,7 @@ impl Sessions {
             (&mut expected, &actual_response)
             && exchange.config.release.runs_on_jars()
         {
-            // A real heartbeat response has no `in_controlled_shutdown` field, so it is not compared.
+            // Real Kafka's heartbeat response has no `in_controlled_shutdown` field, so it is not compared.
             heartbeat.in_controlled_shutdown = actual.in_controlled_shutdown;
         }
         let difference = match expected {

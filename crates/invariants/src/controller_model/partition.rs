@@ -9,7 +9,7 @@ use super::metadata::Partition;
 use super::response::{ModelError, Outcome};
 
 pub(super) const NO_LEADER: i32 = -1;
-/// The last bytes of the reserved directory ids.
+// Kafka's `DirectoryId.UNASSIGNED` and `DirectoryId.LOST`, as arguments of `reserved_directory`.
 const UNASSIGNED: u8 = 1;
 const LOST: u8 = 2;
 

@@ -42,7 +42,6 @@ impl<'a> RequestHandler<'a> {
         Response::Done
     }
 
-    /// Validates a manual replica assignment.
     pub(super) fn check_replicas(&self, replicas: &[i32]) -> Outcome<()> {
         let respects_cordons =
             self.rules().replication.cordoned_assignment == CordonedAssignment::Refused;

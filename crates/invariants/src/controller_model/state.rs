@@ -253,13 +253,12 @@ impl State {
         Some(())
     }
 
-    /// The finalized levels as they appear in an image. kraft.version is left out, because it belongs to raft.
+    /// The finalized levels as they appear in an image. kraft.version is left out, because the raft layer stores it.
     pub(crate) fn finalized(&self) -> impl Iterator<Item = (&str, i16)> {
         let all = self.levels.iter().map(|(name, level)| (&**name, *level));
         all.filter(|(name, level)| *level > 0 && *name != KRAFT_VERSION)
     }
 
-    /// Describes the first difference between this state and an image.
     pub(crate) fn difference(&self, image: &MetadataImage) -> Option<String> {
         let features = image.features();
         let mut levels: BTreeMap<&str, i16> = features.levels().collect();

@@ -58,7 +58,7 @@ impl RequestHandler<'_> {
             .map_or(Ok(1), |value| value.trim().parse().map_err(|_| NotModelled))
     }
 
-    /// The controller's placement of the new partitions `indexes`, validated; a placeholder after a dry run or an error.
+    /// Validates and returns the replicas that the controller chose for the new partitions. A dry run or an error gets dummy replicas.
     fn validated_placement(
         &self,
         topic: &str,

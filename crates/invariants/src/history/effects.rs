@@ -11,7 +11,7 @@ pub(super) struct Effects {
     pending: Option<PendingRequest>,
     sessions: Sessions,
     sessions_epoch: i32,
-    /// Up to this epoch, a request that was not compared with the model may have changed the broker sessions, or may still arrive.
+    /// The last leader epoch in which the model's broker sessions are unreliable, because an unchecked request may have changed them.
     sessions_unknown_until: i32,
     /// The ids of the in-flight requests that can change the broker sessions, but will not be compared with the model.
     unchecked_requests: Vec<u32>,

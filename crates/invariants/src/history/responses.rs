@@ -37,7 +37,7 @@ pub(super) struct Responses {
     pending_registrations: BTreeMap<u32, NodeId>,
     /// The records that the scenario command `write` has injected, until they are committed.
     injected_records: Vec<MetadataRecord>,
-    /// The first epoch with an observed leader. Earlier records were on the disks already, and their requests are unknown.
+    /// The first epoch with an observed leader. Earlier records were written before the run, so their requests are unknown.
     first_epoch: Option<i32>,
     /// The static `min.insync.replicas` of the servers that received a feature update.
     static_min_isr: BTreeSet<i32>,
@@ -49,7 +49,7 @@ pub(super) struct Responses {
     last_committed_epoch: i32,
     /// The last committed state of each earlier epoch in `last_led_epochs`. A deposed controller still responds from that state.
     final_states: BTreeMap<i32, State>,
-    /// Whether the current batch has bootstrap records or was on the disks already, so that it has no request.
+    /// Whether the current batch needs no matching admin request: it has bootstrap records, or was written before the run.
     needs_no_request: bool,
     /// The configs before the current batch, if it enables eligible leader replicas.
     configs_before_elr: Option<BrokerConfigs>,
@@ -334,9 +334,9 @@ impl Responses {
     }
 
     fn begin_batch(&mut self, model: &Replay, batch: &CommittedBatch) {
-        let before = std::mem::replace(&mut self.last_committed_epoch, batch.leader_epoch());
-        if before != self.last_committed_epoch {
-            self.final_states.insert(before, model.state.clone());
+        let old_epoch = std::mem::replace(&mut self.last_committed_epoch, batch.leader_epoch());
+        if old_epoch != self.last_committed_epoch {
+            self.final_states.insert(old_epoch, model.state.clone());
             self.final_states
                 .retain(|epoch, _| self.last_led_epochs.values().any(|other| other == epoch));
         }

@@ -38,7 +38,6 @@ pub(crate) fn justification(exit: &Exit) -> Option<ExitJustification> {
     }
 }
 
-/// Whether this kind of damage to a node's files can explain the exit.
 fn can_cause(damage: Damage, exit: &Exit) -> bool {
     use Damage::{Content, Election, Identity, Imported, IoError, Rewound};
     let causes: &[Damage] = match exit.reason {
@@ -57,7 +56,7 @@ fn can_cause(damage: Damage, exit: &Exit) -> bool {
         ExitReason::Raft | ExitReason::Assertion(Assertion::LeaderIsConsistent) => {
             &[Election, Content, Rewound]
         }
-        // The stored vote does not fit the voters or the log.
+        // The stored vote is inconsistent with the voter set or the log.
         ExitReason::Assertion(Assertion::IsVoter) => &[Identity, Election, Content],
         ExitReason::Assertion(Assertion::IsNotLeader | Assertion::RequestIsValid) => &[Election],
         // For a real Kafka node, only the throwing method is known, so more kinds of damage are accepted.

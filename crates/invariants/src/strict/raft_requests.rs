@@ -23,7 +23,7 @@ const PRECHECK_ERRORS: [Errors; 2] = [Errors::INVALID_REQUEST, Errors::INCONSIST
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestsAreValidated;
 
-/// A replica before it handles a request.
+/// The state of the receiving replica before it handles a request.
 #[derive(Clone, Copy)]
 struct Receiver {
     key: ReplicaKey,

@@ -11,7 +11,7 @@ use crate::replica_log::ReplicaLog;
 use crate::{Breach, Checker, Context, Coverage, Observed};
 
 /// The number of inspection [`PERIOD`]s after which deleting an old snapshot is overdue. Raft applies retention once a minute.
-const MAX_CLEANING_PERIODS: u64 = 130;
+const MAX_DELETION_PERIODS: u64 = 130;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SnapshotsAreUsed(BTreeMap<NodeId, ReaderState>);
@@ -110,7 +110,7 @@ impl Checker for SnapshotsContinue {
         let result = cx.logs.replica(cx.node).map_or(Ok(()), |log| {
             writer.check_snapshotting(node, files, log, cx.coverage)
         });
-        result.and(writer.check_cleaning(node, files))
+        result.and(writer.check_retention(node, files))
     }
 }
 
@@ -158,7 +158,7 @@ impl WriterState {
         Ok(())
     }
 
-    fn check_cleaning(&mut self, node: NodeView<'_>, files: LogFiles) -> Result<(), Breach> {
+    fn check_retention(&mut self, node: NodeView<'_>, files: LogFiles) -> Result<(), Breach> {
         let retention = u64::try_from(node.config().server().metadata_log.max_retention_bytes);
         let is_due = retention.is_ok_and(|max| files.bytes > max)
             && files.earliest_snapshot != files.latest_snapshot
@@ -169,7 +169,7 @@ impl WriterState {
             (id, unchanged_entry.map_or(0, |(_, periods)| periods + 1))
         });
         match self.pending_deletion {
-            Some((id, MAX_CLEANING_PERIODS)) => Err(Breach::CleaningOverdue { end: id.offset }),
+            Some((id, MAX_DELETION_PERIODS)) => Err(Breach::CleaningOverdue { end: id.offset }),
             _ => Ok(()),
         }
     }

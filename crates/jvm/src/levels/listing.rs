@@ -125,7 +125,7 @@ impl Listing {
             .then(|| Build::declare(features, records)))
     }
 
-    /// The jars' feature table. Production levels keep their `published` definition, so that redefining one violates an invariant.
+    /// The jars' feature table. Production levels keep their `published` definition, so jars that redefine one violate an invariant.
     fn feature_table(&self, published: &FeatureTable) -> FeatureTable {
         let versions = self.versions.iter().map(|info| {
             let entry = published

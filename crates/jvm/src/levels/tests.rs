@@ -74,8 +74,7 @@ fn observe(invariants: &mut Invariants, node: i32, event: Observed<'_>) {
     invariants.observe(Time::ZERO, &Observation { node, what: event });
 }
 
-/// BOOT-3: the right bootstrap records are committed. FEAT-2: the finalized features allow each record version.
-/// SNAP-3: a snapshot and the records after it give the same metadata image as the whole log.
+/// Whether invariant `id` is violated: BOOT-3 (bootstrap records), FEAT-2 (allowed record versions) or SNAP-3 (images match the log).
 fn violates(invariants: &Invariants, id: &str) -> bool {
     let mut violations = invariants.violations().iter();
     violations.any(|violation| violation.id == id)
