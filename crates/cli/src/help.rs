@@ -7,7 +7,6 @@ use std::fmt::Write as _;
 
 use clap::{Arg, ArgAction, Command};
 
-/// The commands that the help lists under one heading.
 struct Group {
     heading: &'static str,
     /// The commands that both `--help` and `--help-all` list.

@@ -10,7 +10,6 @@ use records::NodeId;
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-/// Prints a line on standard output, in the colour and weight of `tone`.
 pub(crate) fn print_line(console: &mut Console, tone: Tone, text: &str) -> io::Result<()> {
     writeln!(console.out, "{}", console.paint(tone, text))
 }

@@ -89,7 +89,6 @@ impl OverrideArgs {
         Ok(())
     }
 
-    /// The rules of `release`, with the overrides applied.
     pub(crate) fn rules_of(&self, release: Release) -> Result<Rules, Diagnosis> {
         self.reject_overrides_on_jars(release)?;
         let rules = self

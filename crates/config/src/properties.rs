@@ -28,7 +28,7 @@ impl Properties {
         while position < bytes.len() {
             let (end, characters) = logical_line(bytes, position);
             let property = characters
-                .map(|line| split_entry(file, &line))
+                .map(|line| split_key_value(file, &line))
                 .transpose()?;
             lines.push(LogicalLine {
                 position,
@@ -210,8 +210,8 @@ fn logical_line(bytes: &[u8], start: usize) -> (usize, Option<Vec<PositionedByte
     )
 }
 
-/// Splits a line into key and value. The key ends at the first unescaped `=`, `:` or space.
-fn split_entry(file: &str, characters: &[PositionedByte]) -> Result<(String, String), Corrupt> {
+/// The key ends at the first unescaped `=`, `:` or space.
+fn split_key_value(file: &str, characters: &[PositionedByte]) -> Result<(String, String), Corrupt> {
     let mut end = 0;
     while end < characters.len() {
         match characters[end].1 {

@@ -37,8 +37,7 @@ pub const MAX_PROVIDED_BYTES: usize = 16 << 20;
 /// Wraps [`Sources`] and enforces [`MAX_PROVIDED_BYTES`].
 struct LimitedSources<'a> {
     sources: &'a mut dyn Sources,
-    /// Bytes returned so far.
-    total: usize,
+    bytes: usize,
 }
 
 impl LimitedSources<'_> {
@@ -55,12 +54,12 @@ impl LimitedSources<'_> {
     }
 
     fn add_bytes(&mut self, bytes: usize) -> Result<(), ConfigError> {
-        self.total += bytes;
-        if self.total <= MAX_PROVIDED_BYTES {
+        self.bytes += bytes;
+        if self.bytes <= MAX_PROVIDED_BYTES {
             return Ok(());
         }
         Err(ConfigError::TooMuch {
-            what: format!("config providers give {} bytes", self.total),
+            what: format!("config providers give {} bytes", self.bytes),
             most: MAX_PROVIDED_BYTES,
         })
     }
@@ -129,7 +128,7 @@ fn resolve_with<'a>(
     let mut lines: BTreeMap<String, String> = lines.collect();
     let providers = parse_providers(&lines, policy)?;
     let mut unresolved = Vec::new();
-    let mut sources = LimitedSources { sources, total: 0 };
+    let mut sources = LimitedSources { sources, bytes: 0 };
     for (key, value) in &mut lines {
         let is_available;
         (*value, is_available) = resolve_value(value, &providers, &mut sources)?;
@@ -182,7 +181,7 @@ fn parse_providers(
             policy,
             allowed_paths,
             allowed_variables: pattern
-                .map(|pattern| allowlist(name, pattern))
+                .map(|pattern| compile_allowlist(name, pattern))
                 .transpose()?,
         };
         providers.insert(name.to_owned(), provider);
@@ -191,7 +190,7 @@ fn parse_providers(
 }
 
 /// Compiles `allowlist.pattern`, which must match an entire name (4.4:clients/…/config/provider/EnvVarConfigProvider.java).
-fn allowlist(provider: &str, pattern: &str) -> Result<Regex, ConfigError> {
+fn compile_allowlist(provider: &str, pattern: &str) -> Result<Regex, ConfigError> {
     // Validate the bare pattern first, because the anchoring group could balance its unmatched parentheses.
     let anchored = Regex::new(pattern).and_then(|_| Regex::new(&format!("^(?:{pattern})$")));
     anchored.map_err(|error| ConfigError::Provider {

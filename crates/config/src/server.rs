@@ -124,7 +124,7 @@ fn with_id_synonym(lines: &Entries) -> Option<Entries> {
     Some(entries)
 }
 
-/// Reads whether unstable feature versions are enabled. Kafka 3.8 renamed the key, so each release defines only one of the two.
+/// Kafka 3.8 renamed the key, so each release defines only one of the two.
 fn unstable_versions(values: &Values) -> UnstableFeatureVersions {
     let keys = [
         "unstable.feature.versions.enable",

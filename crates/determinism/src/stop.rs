@@ -9,8 +9,7 @@ thread_local! {
     static SHOULD_STOP: Cell<fn() -> bool> = const { Cell::new(|| false) };
 }
 
-/// The payload with which a stopped run unwinds.
-struct Stopped;
+struct StopPayload;
 
 /// Calls `body` on this thread. Soon after `should_stop` returns true, the simulation in it unwinds and the result is `None`.
 ///
@@ -21,7 +20,7 @@ pub fn unless_stopped<R>(should_stop: fn() -> bool, body: impl FnOnce() -> R) ->
     SHOULD_STOP.set(previous);
     match result {
         Ok(result) => Some(result),
-        Err(payload) if payload.is::<Stopped>() => None,
+        Err(payload) if payload.is::<StopPayload>() => None,
         Err(panic) => resume_unwind(panic),
     }
 }
@@ -30,6 +29,6 @@ pub fn unless_stopped<R>(should_stop: fn() -> bool, body: impl FnOnce() -> R) ->
 pub fn unwind_if_stopped() {
     if SHOULD_STOP.get()() {
         // Unlike `panic!`, this prints nothing.
-        resume_unwind(Box::new(Stopped));
+        resume_unwind(Box::new(StopPayload));
     }
 }

@@ -76,7 +76,7 @@ fn iteration_orders_match_the_jvm() {
                 }
                 table.iter().copied().collect()
             }
-            "set-up" | "set-down" => immutable_set(&inputs, argument as usize, kind == "set-up"),
+            "set-up" | "set-down" => set_of_order(&inputs, argument as usize, kind == "set-up"),
             "uuid" | "long" | "bool" => {
                 let actual = match kind {
                     "uuid" => hashes(&inputs, |text| hash_uuid(&parse_uuid(text))),

@@ -70,7 +70,7 @@ impl MemDisk {
         })
     }
 
-    fn file(&mut self, operation: Operation, path: &str) -> Result<&mut MemFile> {
+    fn file_mut(&mut self, operation: Operation, path: &str) -> Result<&mut MemFile> {
         let key = path::clean(path);
         if self.directory_exists(&key) {
             return refuse(operation, path, "is a directory");
@@ -82,7 +82,7 @@ impl MemDisk {
     }
 
     fn writable_file(&mut self, operation: Operation, path: &str) -> Result<&mut MemFile> {
-        let file = self.file(operation, path)?;
+        let file = self.file_mut(operation, path)?;
         if file.read_only {
             return refuse(operation, path, "the file is read-only");
         }
@@ -169,11 +169,11 @@ impl Disk for MemDisk {
     }
 
     fn sync(&mut self, path: &str) -> Result<()> {
-        self.file(Operation::Sync, path).map(|_| ())
+        self.file_mut(Operation::Sync, path).map(|_| ())
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<()> {
-        self.file(Operation::Rename, from)?;
+        self.file_mut(Operation::Rename, from)?;
         let target = path::clean(to);
         self.existing_directory(Operation::Rename, path::parent(&target))
             .map_err(|error| error.with_path(to))?;
@@ -201,7 +201,7 @@ impl Disk for MemDisk {
     }
 
     fn remove(&mut self, path: &str) -> Result<()> {
-        self.file(Operation::Remove, path)?;
+        self.file_mut(Operation::Remove, path)?;
         self.files.remove(&path::clean(path));
         Ok(())
     }
@@ -220,11 +220,11 @@ impl Disk for MemDisk {
     }
 
     fn read(&mut self, path: &str) -> Result<Bytes> {
-        Ok(self.file(Operation::Read, path)?.content())
+        Ok(self.file_mut(Operation::Read, path)?.content())
     }
 
     fn read_at(&mut self, path: &str, at: u64, length: u64) -> Result<Bytes> {
-        let content = self.file(Operation::Read, path)?.content();
+        let content = self.file_mut(Operation::Read, path)?.content();
         let from = at.min(content.len() as u64);
         let to = from.saturating_add(length).min(content.len() as u64);
         Ok(content.slice(from as usize..to as usize))
@@ -235,7 +235,7 @@ impl Disk for MemDisk {
     }
 
     fn set_read_only(&mut self, path: &str) -> Result<()> {
-        self.file(Operation::SetReadOnly, path)?.read_only = true;
+        self.file_mut(Operation::SetReadOnly, path)?.read_only = true;
         Ok(())
     }
 }

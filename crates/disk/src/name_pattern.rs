@@ -21,10 +21,10 @@ impl NamePattern {
     /// Whether the pattern matches the file or directory at `path`.
     pub fn matches(&self, path: &str) -> bool {
         let name = path.rsplit('/').next().unwrap_or(path);
-        glob(self.0.as_bytes(), name.as_bytes())
+        glob_matches(self.0.as_bytes(), name.as_bytes())
             || name
                 .strip_suffix(".tmp")
-                .is_some_and(|stem| glob(self.0.as_bytes(), stem.as_bytes()))
+                .is_some_and(|stem| glob_matches(self.0.as_bytes(), stem.as_bytes()))
     }
 }
 
@@ -35,7 +35,7 @@ impl fmt::Display for NamePattern {
 }
 
 /// Matches `name` against a pattern with `*` wildcards. Only the last `*` backtracks, so the time is O(pattern × name).
-fn glob(pattern: &[u8], name: &[u8]) -> bool {
+fn glob_matches(pattern: &[u8], name: &[u8]) -> bool {
     let (mut pattern_index, mut name_index) = (0, 0);
     let mut last_star = None;
     while name_index < name.len() {

@@ -217,21 +217,21 @@ fn run_each(
         args.insert
             .iter()
             .try_for_each(|commands| insertion::insert(&mut source, commands))?;
-        let mut load = Loader::for_scenario(&source.path);
+        let mut loader = Loader::for_scenario(&source.path);
         let report = run_once(
             (source, &args.jars.bound),
             options,
-            &mut load,
+            &mut loader,
             args.schedule,
             secrets,
         );
         jars_args::check_drivers(args.jar_releases())?;
         match report {
             Ok(mut report) => {
-                find_causes(&mut report, load);
+                find_causes(&mut report, loader);
                 report.outcome.judgement.policy.denies_warnings = args.deny_warnings;
                 report.inserted.clone_from(&args.insert);
-                // Inserted commands change the output. And `shrink` writes no transcript, which scenario version 1 treats as a mismatch.
+                // Skip the output comparison if commands were inserted, or if a `--baseline` run has no expected output.
                 if args.insert.is_some()
                     || args.baseline.is_some() && !report.scenario.has_transcript()
                 {
@@ -313,6 +313,7 @@ fn save_html(
         || args.insert.is_some()
         || options.wire.is_some()
         || !options.bug_overrides().is_empty();
+    // `typed` is the command line as the user entered it.
     let command_line = is_changed.then(|| console.typed.clone());
     let failures = reports.iter().flat_map(|report| {
         let failed = report
@@ -337,16 +338,16 @@ pub(crate) fn run_scenario(
     run_scenario_with_secrets(source, options, Secrets::Redacted)
 }
 
-/// Like [`run_scenario()`], but loads files through `load`, and runs `jar_releases` on real jars.
+/// Like [`run_scenario()`], but loads files through `loader`, and runs `jar_releases` on real jars.
 pub(crate) fn run_with_loader(
     source: ScenarioText,
     jar_releases: &[Release],
     options: &Options,
-    mut load: Loader,
+    mut loader: Loader,
 ) -> Result<RunReport, LocatedProblem> {
     let input = (source, jar_releases);
-    let mut report = run_once(input, options, &mut load, None, Secrets::Redacted)?;
-    find_causes(&mut report, load);
+    let mut report = run_once(input, options, &mut loader, None, Secrets::Redacted)?;
+    find_causes(&mut report, loader);
     Ok(report)
 }
 
@@ -355,18 +356,18 @@ pub(crate) fn run_scenario_with_secrets(
     options: &Options,
     secrets: Secrets,
 ) -> Result<RunReport, LocatedProblem> {
-    let mut load = Loader::for_scenario(&source.path);
-    let mut report = run_once((source, &[]), options, &mut load, None, secrets)?;
-    find_causes(&mut report, load);
+    let mut loader = Loader::for_scenario(&source.path);
+    let mut report = run_once((source, &[]), options, &mut loader, None, secrets)?;
+    find_causes(&mut report, loader);
     Ok(report)
 }
 
 /// Finds the events that led to the first unexpected violation, and attributes the failures to known bugs.
-pub(crate) fn find_causes(report: &mut RunReport, load: Loader) {
+pub(crate) fn find_causes(report: &mut RunReport, loader: Loader) {
     if report.outcome.judgement.first_failure().is_some() {
-        report.causal_chain = causal_events(&report.scenario, &report.options, &load);
+        report.causal_chain = causal_events(&report.scenario, &report.options, &loader);
     }
-    report.loaded = load.loaded;
+    report.loaded = loader.loaded;
     let outcome = &mut report.outcome;
     ScenarioInputs::new(&report.scenario, &report.options, &report.loaded)
         .attribute(&mut outcome.judgement, outcome.events);
@@ -377,15 +378,15 @@ pub(crate) fn run_scenario_without_causes(
     jar_releases: &[Release],
     options: &Options,
 ) -> Result<RunReport, LocatedProblem> {
-    let mut load = Loader::for_scenario(&source.path);
+    let mut loader = Loader::for_scenario(&source.path);
     let input = (source, jar_releases);
-    run_once(input, options, &mut load, None, Secrets::Redacted)
+    run_once(input, options, &mut loader, None, Secrets::Redacted)
 }
 
 fn run_once(
     (source, jar_releases): (ScenarioText, &[Release]),
     options: &Options,
-    load: &mut Loader,
+    loader: &mut Loader,
     seed: Option<u64>,
     secrets: Secrets,
 ) -> Result<RunReport, LocatedProblem> {
@@ -394,13 +395,13 @@ fn run_once(
     if let Some(seed) = seed {
         scenario = scenario.with_schedule(seed);
     }
-    let shared = load.shared.clone();
+    let shared = loader.shared.clone();
     let run = match secrets {
         Secrets::Shown => playback::run_with_secrets,
         Secrets::Redacted => playback::run_with_shared_files,
     };
     let mut outcome =
-        run(&scenario, options, &mut |path| load.load(path), shared).map_err(locate)?;
+        run(&scenario, options, &mut |path| loader.load(path), shared).map_err(locate)?;
     if seed.is_some() {
         outcome.ignore_transcript();
     }

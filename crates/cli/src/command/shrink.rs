@@ -82,11 +82,10 @@ pub struct ShrinkArgs {
     pub output: OutputArgs,
 }
 
-/// The printable result of shrinking a scenario that violates an invariant or fails an expectation.
 struct ShrinkResult {
     /// The scenario text, preceded by a comment that describes the failure.
     text: String,
-    /// The last line of the output.
+    /// The violation or failed expectation with its known causes, printed last.
     verdict: String,
     invariant: Option<&'static str>,
     violation: Value,

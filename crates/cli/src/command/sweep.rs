@@ -206,7 +206,7 @@ fn unused_rules(
     )
 }
 
-/// The first run of each group, for the HTML report. Groups in which the fault keeps a command from executing are skipped.
+/// The first run of each group, for the HTML report. `Stuck` groups, where the fault keeps a command from executing, are skipped.
 fn reports(
     source: &ScenarioText,
     jar_releases: &[Release],

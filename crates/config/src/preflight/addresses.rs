@@ -32,7 +32,7 @@ fn controller_address(config: &ServerConfig) -> Option<HostAndPort> {
     })
 }
 
-/// The error if more than one of `voters` has `address`.
+/// Reports a collision if more than one of `voters` has `address`.
 fn collision(voters: &[(NodeId, HostAndPort)], address: &HostAndPort) -> Option<Cause> {
     let mut colliding_voters: Vec<_> = voters
         .iter()
@@ -110,7 +110,7 @@ pub(super) fn all_voters<'a>(
     voters.map(|(id, address)| (*id, address)).collect()
 }
 
-/// The error if `config` has static voters, but lacks some that another node lists.
+/// Reports a mismatch if `config` has static voters, but lacks some that another node lists.
 pub(super) fn missing_voters(config: &ServerConfig, nodes: &[ServerConfig]) -> Option<Cause> {
     let voters: Vec<_> = all_voters(config, nodes).into_keys().collect();
     (1..voters.len())

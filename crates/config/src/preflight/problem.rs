@@ -71,8 +71,8 @@ pub fn problems_with(
     for config in &controllers {
         let rejections = controllers.iter().filter_map(|sender| {
             let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);
-            // A node sends itself no vote request, only its registration once it leads, so a rejection that ends with loading the
-            // metadata matters only between peers. If only one of several voters was passed, it also stands for its peers.
+            // Some rejections stop once the metadata is loaded. They matter only between peers, because a node connects to itself only
+            // after an election, to register. If `nodes` has only one of several voters, its peers are assumed to be configured alike.
             let is_peer = sender.node_id != config.node_id
                 || controllers.len() == 1 && config.quorum_voters.len() > 1;
             let startup_rejection = requests::security_rejection(sender, config, port, None);

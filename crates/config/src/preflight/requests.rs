@@ -7,7 +7,7 @@ use crate::ServerConfig;
 
 /// The credentials and ACLs that a controller has loaded once it has caught up with a leader.
 pub trait LoadedMetadata {
-    /// Whether `user` has a credential for the SCRAM mechanism with this id in `UserScramCredentialRecord`.
+    /// Whether `user` has a SCRAM credential. `mechanism` is 1 for SCRAM-SHA-256, and 2 for SCRAM-SHA-512.
     fn has_scram_credential(&self, mechanism: i8, user: &str) -> bool;
     /// Looks up whether the ACLs allow `principal` the `ClusterAction` operation.
     fn cluster_action(&self, principal: &str) -> AclMatch;

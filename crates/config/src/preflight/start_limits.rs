@@ -47,7 +47,7 @@ const SAFE_MINIMUMS: [(&str, f64); 8] = [
 ];
 
 impl Constraint {
-    /// Describes the expected values; `None` if `value` is valid.
+    /// If `value` violates the constraint, describes the values that are allowed.
     fn violation(self, value: &str) -> Option<&'static str> {
         let satisfies =
             |predicate: fn(i64) -> bool| parse_java_integer(value).is_none_or(predicate);

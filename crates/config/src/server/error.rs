@@ -50,7 +50,6 @@ pub enum ConfigError {
     Inconsistent { problem: String, remedy: String },
 }
 
-/// Maximum number of characters of a value in an error message.
 const MAX_VALUE_CHARS: usize = 200;
 
 pub(super) fn abbreviate(value: &str) -> String {
@@ -61,7 +60,7 @@ pub(super) fn abbreviate(value: &str) -> String {
 }
 
 impl ConfigError {
-    /// Whether the error is about the property `name`. Of several such properties, the one with the longest name is the most specific.
+    /// Whether the error mentions the property `name`. This may be a substring match, so callers should prefer the longest matching name.
     pub fn involves(&self, name: &str) -> bool {
         match self {
             Self::Missing { key } => name == *key,

@@ -128,7 +128,7 @@ pub(super) fn parse(
     };
     let mut listeners: Vec<Listener> = Vec::new();
     for item in items {
-        let Some((name, host, port)) = split(&item) else {
+        let Some((name, host, port)) = split_listener(&item) else {
             return Err(listener_error(key, &item, "expected NAME://HOST:PORT"));
         };
         let name = normalize_name(key, name)?;
@@ -189,7 +189,7 @@ fn ip_version(listener: &Listener) -> Option<u8> {
 }
 
 /// Splits `NAME://HOST:PORT` into name, host and port. As in Kafka, brackets around the host need not be balanced.
-fn split(item: &str) -> Option<(&str, &str, i32)> {
+fn split_listener(item: &str) -> Option<(&str, &str, i32)> {
     let (name, address) = item.rsplit_once("://")?;
     let (host, port) = address.rsplit_once(':')?;
     let host = unbracketed_host(host)?;
@@ -206,7 +206,6 @@ fn listener_error(key: &'static str, found: &str, expected: &str) -> ConfigError
     }
 }
 
-/// The items of `controller.listener.names`.
 pub(super) fn controller_names(values: &Values) -> Vec<String> {
     const KEY: &str = "controller.listener.names";
     match values.rules.controller_listener_names {

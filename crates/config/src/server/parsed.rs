@@ -135,6 +135,7 @@ impl ServerConfig {
                     port: i32::from(address.port),
                     ..listener.clone()
                 },
+                // Under `AsBound`, the release advertises the bind address unchanged, even 0.0.0.0.
                 None if listener.binds_all_interfaces()
                     && unadvertised != UnadvertisedController::AsBound =>
                 {

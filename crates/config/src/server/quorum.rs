@@ -72,7 +72,7 @@ pub(super) fn is_host_char(character: char) -> bool {
     character.is_ascii_alphanumeric() || matches!(character, '-' | '.' | '_' | '%' | ':')
 }
 
-/// The static voters in Java's `HashMap` order (`4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`). If an id
+/// Parses the static voters, in Java's `HashMap` order (`4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`). If an id
 /// appears several times, its last address applies. The error describes the expected syntax.
 pub(super) fn voters(
     entries: Vec<String>,
@@ -106,7 +106,7 @@ pub(super) fn voters(
     Ok(voters)
 }
 
-/// The bootstrap servers in the order of the file. The error describes the expected syntax.
+/// Parses the bootstrap servers, in file order. The error describes the expected syntax.
 pub(super) fn bootstrap_servers(
     list: &[String],
     prefix: HostPrefix,

@@ -48,8 +48,8 @@ pub(super) fn check_rebalance_protocols(
             .iter()
             .any(|protocol| protocol.eq_ignore_ascii_case(name))
     };
-    // `Known`: the release still supports `ZooKeeper` mode.
-    let is_zookeeper = roles.is_empty() && values.rules.zookeeper_server == ZooKeeperServer::Known;
+    let supports_zookeeper = values.rules.zookeeper_server == ZooKeeperServer::Known;
+    let is_zookeeper = roles.is_empty() && supports_zookeeper;
     if !has_protocol("classic") || (is_zookeeper && has_protocol("consumer")) {
         return Err(invalid_value(
             KEY,
@@ -160,8 +160,8 @@ pub(super) fn validate(
         .iter()
         .filter(|listener| !config.controller_listener_names.contains(&listener.name))
         .collect();
-    let is_zookeeper =
-        config.process_roles.is_empty() && rules.config.zookeeper_server == ZooKeeperServer::Known;
+    let supports_zookeeper = rules.config.zookeeper_server == ZooKeeperServer::Known;
+    let is_zookeeper = config.process_roles.is_empty() && supports_zookeeper;
     if is_broker || is_zookeeper {
         check_broker_listeners(config, values, &advertised)?;
     }
@@ -221,7 +221,6 @@ fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
     }
 }
 
-/// Rejects listeners that would be advertised at 0.0.0.0.
 fn check_routable_listeners(
     config: &ServerConfig,
     rules: &Rules,
@@ -241,6 +240,7 @@ fn check_routable_listeners(
             "set advertised.listeners to an address that others reach",
         );
     }
+    // `AsBound` keeps the bind address of a listener that is not advertised, even 0.0.0.0.
     if rules.config.wildcard_controller_listener == WildcardControllerListener::Refused
         && rules.config.quorum_addresses == QuorumAddresses::Advertised
         && let Some(Listener { name, .. }) = controller_listeners(UnadvertisedController::AsBound)

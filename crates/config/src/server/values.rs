@@ -100,7 +100,7 @@ impl Values<'_> {
         Ok(())
     }
 
-    /// `Counts` fixes the length of a list. `Names` limits its items to the listed names or class names. The others compare numbers.
+    /// `Counts`: the list `left` has `right` items. `Names`: each of its items is in `right`, or is a class name. Others compare numbers.
     fn relation_holds(&self, relation: &Relation) -> bool {
         if relation.is == Comparison::Counts {
             let count = self.list(relation.left).map_or(0, |items| items.len());

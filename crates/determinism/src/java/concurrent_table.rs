@@ -41,11 +41,11 @@ impl<T> ConcurrentTable<T> {
             // `tryPresize(2n)` reserves space for 3n + 1 entries.
             let min_threshold = (bucket_count * 3 + 1).next_power_of_two();
             while self.buckets.len() * 3 / 4 < min_threshold {
-                self.double();
+                self.double_buckets();
             }
         }
         while self.len * 4 >= self.buckets.len() * 3 {
-            self.double();
+            self.double_buckets();
         }
     }
 
@@ -70,7 +70,7 @@ impl<T> ConcurrentTable<T> {
 
     /// Splits every bucket into two. The last entries of a bucket that go to the same new bucket keep their order.
     /// The entries before them are inserted at the front one by one, which reverses their order.
-    fn double(&mut self) {
+    fn double_buckets(&mut self) {
         let new_count = self.buckets.len() * 2;
         let mut doubled = empty_buckets(new_count);
         for entries in std::mem::take(&mut self.buckets) {

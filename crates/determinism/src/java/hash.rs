@@ -30,7 +30,7 @@ pub fn hash_all(hashes: impl IntoIterator<Item = i32>) -> i32 {
     hashes.into_iter().fold(1, add)
 }
 
-/// The bucket that `HashMap` and `ConcurrentHashMap` choose for a hash code.
+/// The index of the bucket that `HashMap` and `ConcurrentHashMap` choose for a hash code.
 pub(super) fn bucket(hash: i32, buckets: usize) -> usize {
     let hash = hash.cast_unsigned();
     (hash ^ (hash >> 16)) as usize & (buckets - 1)

@@ -1,6 +1,5 @@
 use super::hash::bucket;
 
-/// Number of buckets of a table that was created without a capacity.
 const DEFAULT_BUCKETS: usize = 16;
 /// A table with fewer than `MIN_BUCKETS_WITH_TREES` buckets doubles its size if a bucket would contain more entries than this.
 const MAX_BUCKET_LEN: usize = 8;

@@ -72,7 +72,7 @@ impl LoadedCluster {
     }
 }
 
-/// Returns `copies` with defaults for `--now` and `--live-copies`: when `kraftsim collect` made the archives, and whether a node ran.
+/// Sets the defaults of `--now` and `--live-copies`: the archives' collection time, and whether any node was running then.
 fn with_archive_defaults(copies: &CopiesArgs, sources: &[InputNode]) -> CopiesArgs {
     let collections = || sources.iter().filter_map(|source| source.collection);
     let last_collected_ms = collections().map(|collection| collection.time_ms).max();

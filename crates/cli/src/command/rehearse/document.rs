@@ -96,7 +96,7 @@ struct StepResult {
     exited: Vec<i32>,
     #[serde(rename = "answers")]
     responses: Vec<Response>,
-    /// A copy of `rollback` under its older key.
+    /// A copy of `rollback`, for backward compatibility.
     #[serde(rename = "way_back")]
     legacy_rollback: Vec<RollbackDocument>,
     rollback: Vec<RollbackDocument>,
@@ -366,7 +366,7 @@ struct Node {
     /// Why the process exited.
     refusal: Option<String>,
     leader: Option<i32>,
-    /// The endless loop that the process is in.
+    /// Describes the infinite loop in which the process hangs, if it does.
     hangs: Option<String>,
     bootstrap_source: &'static str,
     bootstrap_records: usize,

@@ -23,7 +23,7 @@ use crate::command::run::html::{HtmlOptions, REPORT_FILE};
 use crate::command::run::keep;
 use crate::command::run::report::RunReport;
 
-/// The folder for the directories that the scenarios load.
+/// The output subfolder with copies of the nodes' initial directories, which the exported scenarios load.
 const INPUT_DIR: &str = "found";
 
 pub(super) struct HtmlSettings<'a> {

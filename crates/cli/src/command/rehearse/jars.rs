@@ -12,11 +12,11 @@ use crate::builds::Builds;
 /// Collects the real Kafka builds (`jars:DIR`) in `args`, and rewrites `args` so that all uses of a build have the same release name.
 pub(super) fn builds(args: &mut RehearseArgs) -> Builds {
     let initial = args.copies.on.iter_mut().map(|entry| &mut entry.release);
-    Builds::unify(initial.chain(args.path.steps.iter_mut().flat_map(releases)))
+    Builds::unify(initial.chain(args.path.steps.iter_mut().flat_map(releases_mut)))
 }
 
 /// The releases in `step` that can be `jars:DIR`. Other steps with a release come only from `--path` files, which cannot specify jars.
-fn releases(step: &mut StepArg) -> Vec<&mut Release> {
+fn releases_mut(step: &mut StepArg) -> Vec<&mut Release> {
     match step {
         StepArg::Then(list) | StepArg::Roll(list) => {
             list.0.iter_mut().map(|entry| &mut entry.release).collect()

@@ -9,10 +9,10 @@ use files::given::subject::InputNode;
 use rehearse::PhaseOutcome;
 use terminal::Console;
 
-/// A node's log after a phase (the first start, or one upgrade step) in `batches`, and before it in `before`.
+/// A node's log before and after a phase (the first start, or one upgrade step).
 struct Log<'a> {
     source: &'a InputNode,
-    batches: LogBatches,
+    after: LogBatches,
     before: LogBatches,
 }
 
@@ -27,7 +27,7 @@ fn logs<'a>(
         let old_disk = earlier.map_or(&source.loaded.disk, |node| &node.disk);
         Some(Log {
             source,
-            batches: indexed_log(&phase.nodes.get(&id)?.disk, source.server()),
+            after: indexed_log(&phase.nodes.get(&id)?.disk, source.server()),
             before: indexed_log(old_disk, source.server()),
         })
     };
@@ -45,7 +45,7 @@ pub(super) fn print(
     let leader_log = logs
         .iter()
         .find(|log| phase.leader == Some(log.source.node()));
-    let Some(shown) = leader_log.or(logs.iter().max_by_key(|log| log.batches.len())) else {
+    let Some(shown) = leader_log.or(logs.iter().max_by_key(|log| log.after.len())) else {
         return Ok(());
     };
     print_log(console, shown)?;
@@ -53,13 +53,13 @@ pub(super) fn print(
         .iter()
         .filter(|log| log.source.node() != shown.source.node())
     {
-        let common_len = other.batches.common_len(0, &shown.batches, 0);
-        if common_len < other.batches.len() {
+        let common_len = other.after.common_len(0, &shown.after, 0);
+        if common_len < other.after.len() {
             print_log(console, other)?;
             continue;
         }
-        let description = match other.batches.last() {
-            _ if common_len == shown.batches.len() => "the same".to_owned(),
+        let description = match other.after.last() {
+            _ if common_len == shown.after.len() => "the same".to_owned(),
             Some(last) => format!("the same, up to offset {}", last.last_offset()),
             None => "empty".to_owned(),
         };
@@ -69,22 +69,22 @@ pub(super) fn print(
     Ok(())
 }
 
-/// Prints the batches that the phase removed or added. `common` is the number of leading batches that it left unchanged.
+/// Prints the batches that the phase removed or added.
 fn print_log(console: &mut Console, log: &Log) -> io::Result<()> {
-    let (batches, before) = (&log.batches, &log.before);
-    let common = batches.common_len(0, before, 0);
+    let (batches, before) = (&log.after, &log.before);
+    let unchanged = batches.common_len(0, before, 0);
     let node = log.source.node();
-    let last_common = common
+    let last_common = unchanged
         .checked_sub(1)
         .and_then(|last| Some(batches.get(last)?.last_offset()));
     let suffix = match last_common {
         None if batches.is_empty() => ": empty".to_owned(),
         None => String::new(),
-        Some(offset) if common == batches.len() => format!(": as before, up to offset {offset}"),
+        Some(offset) if unchanged == batches.len() => format!(": as before, up to offset {offset}"),
         Some(offset) => format!(": as before up to offset {offset}, then"),
     };
     writeln!(console.out, "  log of node {node}{suffix}")?;
-    if let (Some(lost), Some(last)) = (before.get(common), before.last()) {
+    if let (Some(lost), Some(last)) = (before.get(unchanged), before.last()) {
         let (from, to) = (lost.base_offset(), last.last_offset());
         writeln!(
             console.out,
@@ -92,8 +92,8 @@ fn print_log(console: &mut Console, log: &Log) -> io::Result<()> {
             last.leader_epoch()
         )?;
     }
-    let shown = shown_batches(batches, common);
-    let omitted = batches.len() - common - shown.len();
+    let shown = shown_batches(batches, unchanged);
+    let omitted = batches.len() - unchanged - shown.len();
     if omitted > 0 {
         writeln!(console.out, "    earlier batches not shown: {omitted}")?;
     }

@@ -104,8 +104,8 @@ fn options_in(
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let lines = files::format_version::content_lines(&text).map_err(|newer| newer.at(file))?;
     let command = RehearseArgs::augment_args(Command::new("rehearse"));
-    let node_options = CopiesArgs::augment_args(Command::new("diagnose"));
-    let (option_names, node_options) = (long_names(&command), long_names(&node_options));
+    let diagnose_options = CopiesArgs::augment_args(Command::new("diagnose"));
+    let (option_names, diagnose_options) = (long_names(&command), long_names(&diagnose_options));
     let folder = file.parent().unwrap_or(Path::new(""));
     let (mut options, mut has_steps) = (Vec::new(), false);
     for (at, line) in lines {
@@ -125,7 +125,7 @@ fn options_in(
                 None => error.expected("an option without its dashes, such as: roll 4.4.0"),
             });
         }
-        if let Some(ignored) = ignored.as_mut().filter(|_| !node_options.contains(&name)) {
+        if let Some(ignored) = ignored.as_mut().filter(|_| !diagnose_options.contains(&name)) {
             ignored.push(name.to_owned());
             continue;
         }

@@ -62,7 +62,7 @@ pub(super) fn plans(
         permuted_roll_index: None,
     };
     builder.push_all(step_args)?;
-    builder.restart_for_configs();
+    builder.flush_pending_configs();
     let permuted_roll_index = builder.permuted_roll_index;
     (plan.order, plan.steps) = (builder.initial_start_order, builder.steps);
     let Some(at) = permuted_roll_index else {
@@ -137,7 +137,7 @@ struct StepBuilder<'a> {
     rules: &'a [Rules],
     /// The release of each node after the steps so far.
     node_releases: BTreeMap<NodeId, Release>,
-    /// The releases before the last step, if that was a `--roll`. A node omitted from its order keeps this release.
+    /// The releases before the last step, if that was a `--roll`. Nodes that the roll's order omits stay on these releases.
     releases_before_roll: Option<BTreeMap<NodeId, Release>>,
     /// Configurations that take effect at the next start.
     pending_configs: BTreeMap<NodeId, NodeConfig>,
@@ -183,7 +183,7 @@ impl StepBuilder<'_> {
                 | StepArg::RestartGroup(..)
         );
         if !keeps_configs_pending && !matches!(step, StepArg::RollOrder(_) | StepArg::Unsafe) {
-            self.restart_for_configs();
+            self.flush_pending_configs();
         }
         self.translate(step)
     }
@@ -281,8 +281,8 @@ impl StepBuilder<'_> {
         }
     }
 
-    /// Adds a restart for the configurations that no later start would apply.
-    fn restart_for_configs(&mut self) {
+    /// Adds a restart of all nodes that applies the pending configurations, if there are any.
+    fn flush_pending_configs(&mut self) {
         if !self.pending_configs.is_empty() {
             let changes = NodeChanges {
                 releases: BTreeMap::new(),

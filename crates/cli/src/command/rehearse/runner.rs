@@ -72,7 +72,7 @@ impl Runs {
     }
 }
 
-/// Runs rehearsals of the same directories, with a progress bar, until Ctrl-C.
+/// Runs rehearsals (simulated upgrades) of one cluster, with a progress bar, until Ctrl-C.
 pub(in crate::command) struct Runner<'a> {
     inventory: &'a Inventory,
     jobs: Jobs,
@@ -174,7 +174,7 @@ impl<'a> Runner<'a> {
         let plan = Plan {
             seed,
             crash,
-            way_back: rollback,
+            way_back: rollback, // Whether to test a rollback after each step.
             ..plan.clone()
         };
         let run = rehearse_against(&plan, self.inventory);

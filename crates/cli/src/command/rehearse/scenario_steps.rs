@@ -133,7 +133,7 @@ fn group(nodes: &Nodes) -> Result<Group, String> {
     }
 }
 
-/// Requires exactly one node. One step per node of a group would restart each before the next fails, so they would never be down together.
+/// Requires exactly one node. A kill or reformat step also restarts its node, so it cannot take several nodes down at once.
 fn single_node(nodes: &Nodes) -> Result<NodeId, String> {
     match nodes.0.as_slice() {
         [node] => node_id(node),

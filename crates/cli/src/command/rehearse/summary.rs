@@ -29,7 +29,7 @@ pub(in crate::command) struct SummaryLine {
 pub(super) struct Summary {
     pub(super) status: Status,
     pub(super) headline: SummaryLine,
-    /// The details of the headline, and the problems that were visible before the start.
+    /// The details of the headline, and the problems found in the input files before any node starts.
     pub(super) details: Vec<SummaryLine>,
     pub(super) not_checked: Vec<String>,
     pub(super) phases: Vec<PhaseSummary>,
@@ -246,7 +246,7 @@ impl PhaseSummary {
             let facts = facts.and_then(|facts| descriptions::quorum_changes(before, facts));
             lines.extend(facts.map(|text| line(Tone::Faint, text)));
         }
-        lines.extend(counted_problems(results, index));
+        lines.extend(problem_lines_with_counts(results, index));
         // A problem without a step is attributed to the first phase.
         let problems = || {
             verdict
@@ -290,7 +290,7 @@ impl PhaseSummary {
 }
 
 /// The findings and error responses of a phase. Each line appears once, with the number of runs that have it.
-fn counted_problems(results: &RunResults, index: usize) -> Vec<SummaryLine> {
+fn problem_lines_with_counts(results: &RunResults, index: usize) -> Vec<SummaryLine> {
     let mut counts: Vec<(SummaryLine, usize)> = Vec::new();
     for group in results.groups() {
         for new in phase_problems(&group.example.phases[index]) {

@@ -61,7 +61,7 @@ impl HtmlOptions<'_> {
 }
 
 /// Pairs of (option, takes a value) that [`repeat_command`] omits, because they create files or depend on earlier runs.
-const NOT_REPEATED: [(&str, bool); 5] = [
+const OMITTED_OPTIONS: [(&str, bool); 5] = [
     ("--report", true),
     ("--write", true),
     ("--keep", true),
@@ -69,13 +69,13 @@ const NOT_REPEATED: [(&str, bool); 5] = [
     ("--resume", false),
 ];
 
-/// The shell command that reproduces the runs: `command_line` without the options in [`NOT_REPEATED`].
+/// The shell command that reproduces the runs: `command_line` without the options in [`OMITTED_OPTIONS`].
 fn repeat_command(command_line: &[String]) -> String {
     let mut argv = vec!["kraftsim"];
     let mut arguments = command_line.iter().skip(1).map(String::as_str);
     while let Some(argument) = arguments.next() {
         let name = argument.split('=').next().unwrap_or(argument);
-        match NOT_REPEATED.iter().find(|(option, _)| *option == name) {
+        match OMITTED_OPTIONS.iter().find(|(option, _)| *option == name) {
             None => argv.push(argument),
             Some((_, true)) if !argument.contains('=') => {
                 arguments.next();
@@ -101,11 +101,11 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &HtmlOptions<'_>)
         loaded: &report.loaded,
     });
     let recordings: Vec<Recording<'_>> = recordings.collect();
-    let command = options.command_line.map(repeat_command);
+    let generating_command = options.command_line.map(repeat_command);
     let mut report = Report::default();
     report.verdict = options.verdict.as_ref();
     report.grids = options.grids;
-    report.made_by = command.as_deref();
+    report.made_by = generating_command.as_deref();
     if options.secrets == Secrets::Shown {
         report.embedding = Embedding::Verbatim;
     }

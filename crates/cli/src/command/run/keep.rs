@@ -72,7 +72,6 @@ fn absolute_dir(dir: &Path) -> Result<String, Diagnosis> {
     }
 }
 
-/// The name of a scenario's folder, which is the file name without its suffix.
 fn folder_name(source: &ScenarioText) -> Result<&str, Diagnosis> {
     let invalid = |reason: String| {
         Diagnosis::new(format!("nothing can be kept of this scenario: {reason}"))

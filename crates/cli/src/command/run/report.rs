@@ -142,7 +142,7 @@ impl RunReport {
         rows.collect()
     }
 
-    /// Includes the runs of `--seeds`.
+    /// The number of warnings in this run and in those of `--seeds`.
     pub(crate) fn warning_count(&self) -> usize {
         self.outcome.warnings.len()
             + self
@@ -197,7 +197,7 @@ impl RunReport {
         self.jars.iter().copied().chain(override_release).collect()
     }
 
-    /// Whether any node ran from real Kafka jars, which shows in the checks that are skipped for such nodes.
+    /// Whether any node ran from real Kafka jars. This is inferred from the invariant checks that were skipped for that reason.
     pub(crate) fn has_real_node(&self) -> bool {
         self.outcome
             .judgement
@@ -261,8 +261,8 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
     hash.value()
 }
 
-/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. If a command without effect fails `original`, a rejected
-/// request fails the new scenario too, because that rejection may be the very failure that it must reproduce.
+/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. From language version 2 on, a rejected request fails
+/// `original`. It must then fail the new scenario too, because the rejection may be the failure to reproduce.
 pub(crate) fn reproducer(
     original: &Scenario,
     text: &str,

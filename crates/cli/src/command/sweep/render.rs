@@ -128,9 +128,10 @@ pub(super) fn document(
         exit_warning: group.has_exit_warning,
         repeat_command: results.repeat_command(&group.trial),
     });
+    let fault_free_run = &results.sweep.without;
     Document {
         file: &results.source.name,
-        without_fault: &results.sweep.without.text,
+        without_fault: &fault_free_run.text,
         unmet_liveness_property: results.sweep.unmet_liveness_property(),
         groups: rows.collect(),
         outcomes: results.outcome_rows(),

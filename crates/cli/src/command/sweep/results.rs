@@ -51,7 +51,7 @@ pub(super) struct Results<'a> {
     pub(super) outcomes: Tally<SweepTrial>,
     /// The first warning that each scenario command produced in any run, keyed by the command's byte offset.
     pub(super) warnings: BTreeMap<usize, Problem>,
-    /// The number of runs if none is interrupted.
+    /// The number of planned runs. Fewer complete after Ctrl-C.
     pub(super) planned: usize,
 }
 
