@@ -24,7 +24,7 @@ pub enum NodeView<'a> {
     External(&'a ExternalNode),
 }
 
-/// The metadata loader of a process.
+/// A read-only view of a process's metadata loader.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct LoaderView<'a> {
@@ -78,7 +78,7 @@ getters! {
     high_watermark -> Option<i64> { node => node.replica().high_watermark(), node.reported.state.high_watermark }
     log_start_offset -> i64 { node => node.replica().log().start_offset(), node.reported.state.log_start }
     log_end_offset -> i64 { node => node.replica().log_end_offset(), node.reported.state.log_end }
-    /// Whether the raft thread polls without waiting.
+    /// Whether the raft thread is in a busy loop: it keeps polling without waiting.
     is_spinning -> bool { node => node.replica().is_spinning(), node.reported.state.idle_polls >= SPIN_THRESHOLD_POLLS }
     /// Whether the fetch purgatory holds a request.
     has_waiting_fetch -> bool { node => node.replica().has_waiting_fetch(), node.reported.state.waiting_fetches > 0 }
@@ -92,7 +92,7 @@ getters! {
     log_kraft_version -> i16 { node => node.replica().log_kraft_version(), node.reported.state.log_kraft_version }
     /// The last snapshot that the process has fetched from a leader.
     fetched_snapshot -> Option<OffsetAndEpoch> { node => node.replica().fetched_snapshot(), node.reported.fetched_snapshot }
-    /// The metadata of the loader; the empty image if the process has no loader.
+    /// The metadata loader's image; the empty image if the process has no loader.
     image -> &'a MetadataImage { node => node.image(), &node.reported.image }
     /// The epoch in which the controller has claimed the leadership, or `None` on a standby.
     claim_epoch -> Option<i32> { node => node.controller()?.claim_epoch(), node.reported.state.claim_epoch }
@@ -114,7 +114,7 @@ getters! {
     handled_request -> Option<&'a HandledRequest> { node => node.handled_request(), node.bridge.handled.as_ref() }
     /// The distinct APIs and versions of the raft requests received.
     request_versions -> &'a [(ApiKey, i16)] { node => node.request_versions(), &node.bridge.request_versions }
-    /// The kind of the first fatal fault.
+    /// The category of the first fatal fault; `None` if there was none.
     exit_reason -> Option<ExitReason> { node => node.exit_reason(), Some(node.reported.exit?.0) }
     /// The simple class name of the root cause of the first fatal fault, if it is known.
     exit_exception -> Option<&'static str> { node => node.exit_exception(), node.reported.exit?.1 }

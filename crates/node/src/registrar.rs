@@ -47,7 +47,7 @@ impl Registrar {
         self.enqueue_request(now);
     }
 
-    /// The time at which [`Self::poll`] has work.
+    /// The next time at which [`Self::poll`] has work; `None` if nothing is scheduled.
     pub(crate) fn next_at(&self) -> Option<Time> {
         self.channel
             .next_at()

@@ -4,7 +4,7 @@ use records::NodeId;
 
 use crate::{Connection, Destination, Payload, RequestId};
 
-/// The sender of a pending raft request.
+/// The sender of a pending raft request. `Destination::Answer` routes the response back over the request's connection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Requester {
     pub(crate) node: NodeId,
@@ -23,7 +23,7 @@ impl Requester {
     }
 }
 
-/// The sender of a pending controller request, and the id of the request.
+/// The sender of a pending controller request, and the request's kind and correlation id (`number` in the payloads).
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ControllerRequester {
     node: NodeId,

@@ -4,7 +4,7 @@ use quorum_controller::ControllerRng;
 /// The random number streams of a process.
 #[derive(Clone, Debug)]
 pub struct NodeRng {
-    /// For raft's timeouts, and for its choice of bootstrap server.
+    /// The random source for raft's timeouts, and for its choice of bootstrap server.
     pub raft: Draws,
     /// For the placement of replicas, and for the ids of topics.
     pub controller: ControllerRng,

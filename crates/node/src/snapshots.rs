@@ -15,12 +15,12 @@ const RECORDS_PER_APPEND: usize = 1024;
 #[derive(Clone, Debug)]
 pub(crate) struct Snapshots {
     generator: SnapshotGenerator,
-    dialect: Dialect,
+    dialect: Dialect, // How this Kafka release converts between an image and its records.
     /// Whether the release has the KAFKA-14618 fix: a snapshot id holds the exclusive end offset.
     id_is_exclusive: Safeguard,
     /// Whether the count of bytes since the last snapshot is kept when the controller gives up leadership (KAFKA-14300).
     bytes_survive_renounce: Safeguard,
-    mutants: Mutants,
+    mutants: Mutants, // The injected bugs.
     /// Set only by an injected bug, which writes every snapshot at the first published metadata.version.
     cached_version: Option<MetadataVersion>,
     /// The time at which a snapshot was scheduled, and the published image to write.
@@ -78,7 +78,6 @@ impl Snapshots {
         }
     }
 
-    /// The time at which [`Self::run`] has work.
     pub(crate) fn next_at(&self) -> Option<Time> {
         self.pending.as_ref().map(|(scheduled_at, _)| *scheduled_at)
     }

@@ -27,11 +27,11 @@ use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
 use crate::{Broker, ExitReason, Node, NodeConfig, NodeRng, exception};
 
-/// The input for starting a process.
+/// The arguments of [`Node::start`].
 #[derive(Clone, Debug)]
 pub struct NodeStart {
     pub config: Arc<NodeConfig>,
-    /// The rules of the process's release.
+    /// The behaviour of the process's Kafka release.
     pub rules: Arc<Rules>,
     /// The components to run in addition to the raft client.
     pub parts: Components,
@@ -136,7 +136,7 @@ impl Node {
         })?;
         let metadata = match components {
             Components::Server | Components::AllRoles => {
-                let listener = replica.register(ReadMode::Later);
+                let listener = replica.register(ReadMode::Later); // Reads commits asynchronously.
                 let mut metadata = start_loader(&config, &rules, &rng, listener, now, disk);
                 if is_broker {
                     // The log may come from an earlier run with this seed. Mixing in its end offset avoids reusing an incarnation id.
@@ -167,6 +167,7 @@ impl Node {
                 Some(controller.with_rng(rngs.controller))
             }
             Components::Recorder => {
+                // No controller: only a listener that reads commits synchronously and never appends.
                 replica.register(ReadMode::AtOnce);
                 None
             }
@@ -204,7 +205,7 @@ fn start_loader(
     let is_controller = config.server().has_role(ProcessRole::Controller);
     let loader_config = LoaderConfig {
         listener,
-        // A broker only logs a loader fault (`4.4:core/…/server/SharedServer.scala`), as did controllers before the KAFKA-14275 fix.
+        // A loader fault is fatal only on a controller with the KAFKA-14275 fix; others log it (`4.4:core/…/server/SharedServer.scala`).
         fault_policy: if is_controller && rules.safeguards.standby_ends_at_bad_record.is_present() {
             FaultPolicy::FATAL
         } else {
@@ -226,7 +227,7 @@ fn start_loader(
     }
 }
 
-/// Parses the configuration again if it was parsed for another release than that of `rules`.
+/// Parses the configuration again if it was parsed for a Kafka release other than `rules.release`.
 fn reparse_for_release(
     config: Arc<NodeConfig>,
     rules: &Rules,
@@ -326,7 +327,7 @@ pub fn raft_config(config: &NodeConfig, directory_id: Uuid, partition_dir: &str)
         fetch_max_bytes: quorum.fetch_max_bytes,
         fetch_snapshot_max_bytes: quorum.fetch_snapshot_max_bytes,
         shared_batches: match config.small_appends() {
-            Some(_) => raft::SharedBatches::Never,
+            Some(_) => raft::SharedBatches::Never, // Each append gets its own batch.
             None => raft::SharedBatches::UntilDrain,
         },
         log: log_config(&server.metadata_log),

@@ -16,7 +16,6 @@ use crate::{
 
 static EMPTY_IMAGE: LazyLock<MetadataImage> = LazyLock::new(MetadataImage::empty);
 
-/// Read-only accessors.
 impl Node {
     pub fn id(&self) -> NodeId {
         self.config.node_id()
@@ -34,7 +33,7 @@ impl Node {
         &self.config
     }
 
-    /// The rules of the process's release.
+    /// The behaviour of the process's Kafka release.
     pub fn rules(&self) -> &Rules {
         &self.rules
     }
@@ -75,6 +74,7 @@ impl Node {
             .controller()
             .filter(|controller| controller.is_active());
         match active {
+            // Injected bug: the active controller reports feature levels before they are committed.
             Some(controller) if mutant!(self.rules, FeaturesToldEarly) => metadata
                 .features
                 .uncommitted_features(controller.image().features()),

@@ -66,12 +66,12 @@ pub enum ControllerRequest {
     UnregisterController(NodeId),
     /// Appends these records verbatim to the metadata log. Only the simulator makes this request.
     WriteRecords(Vec<VersionedRecord>),
-    /// Injects an unexpected exception, such as a `NullPointerException`, into the controller's event handler.
+    /// Fault injection: the controller's event handler throws an unexpected exception. Prefer the alias [`Self::INJECT_EXCEPTION`].
     MeetBug,
     /// Like [`Self::CreateTopics`], but also supports topic configs and manual replica assignments.
     CreateConfiguredTopics(CreateTopics),
     CreatePartitions(CreatePartitions),
-    /// Like [`Self::SetConfigs`], but also deletes, appends and subtracts values, and covers several resources.
+    /// Kafka's `IncrementalAlterConfigs`. Unlike [`Self::SetConfigs`], it can also delete, append and subtract, on several resources.
     AlterConfigs(AlterConfigs),
     CreateAcls(Vec<AclBinding>),
     /// An administrator removes the ACLs that match any of the filters.

@@ -93,7 +93,7 @@ impl Endpoints {
         Endpoints(addresses.into_iter().collect())
     }
 
-    /// Endpoints without an address, which means that they are unknown.
+    /// An empty set of endpoints, which stands for a replica whose addresses are unknown.
     pub fn empty() -> Self {
         Endpoints::default()
     }

@@ -39,7 +39,7 @@ pub struct Sender<'a> {
     pub connection: Connection,
 }
 
-/// How the API version of a request is chosen.
+/// How the API version of a request is chosen: negotiated, or fixed by the sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Versions<'a> {
     /// The newest versions that both sides support. The [`RaftRules`] list the versions of the sender's Kafka release.
@@ -65,7 +65,7 @@ pub enum Destination {
     },
 }
 
-/// A message between processes. `number` is a correlation id: the sender of a request chooses it, and the response repeats it.
+/// A message between processes. Each `number` field is a correlation id: the sender of a request chooses it, and the response repeats it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
     RaftRequest {

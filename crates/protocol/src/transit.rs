@@ -20,7 +20,7 @@ mod reply;
 
 pub use reply::decode_reply;
 
-/// Why a message was lost: it could not be encoded or decoded. This is a bug in the simulator.
+/// A failure to encode or decode a message. Between simulated nodes, it indicates a bug in the simulator.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum WireFault {

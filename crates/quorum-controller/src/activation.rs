@@ -111,7 +111,7 @@ pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, Activa
 }
 
 impl Activation {
-    /// Converts the activation into the result that the controller appends to the log.
+    /// The records to append to the log, with their atomicity.
     pub(crate) fn result(&self) -> ControllerResult {
         ControllerResult {
             records: self.records.clone(),
@@ -146,6 +146,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationEr
         .features
         .supports(version, Capability::MetadataTransactions);
     let mutants = input.mutants;
+    // Injected bug: an open transaction is continued instead of being aborted and begun again.
     let continues_transaction =
         input.transaction_start.is_some() && mutant!(mutants, OpenTransactionGoesOn);
     let writes_markers = supports_transactions && !mutant!(mutants, BootstrapWithoutTransaction);
@@ -264,7 +265,6 @@ fn push_elr_config(input: &ActivationInput<'_>, records: &mut Vec<VersionedRecor
     }
 }
 
-/// Whether a record enables a feature that is disabled in the image.
 fn enables_feature(record: &VersionedRecord, image: &MetadataImage) -> bool {
     let MetadataRecord::FeatureLevel(feature) = &record.record else {
         return false;
@@ -300,6 +300,7 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
         message_parts.push("the log is not empty: no bootstrap records are written".to_owned());
     }
     if mutant!(input.mutants, DisabledFeatureReturns) {
+        // Injected bug: rewriting its bootstrap record enables a disabled feature again.
         let bootstrap = input.bootstrap.records().iter();
         records.extend(
             bootstrap

@@ -142,8 +142,7 @@ impl BootstrapMetadata {
                 Ok(Self::from_version(latest, BootstrapSource::Default))
             }
             DefaultSource::Configured => {
-                // The server replaces a missing setting by its default before this point
-                // (3.9:core/…/server/KafkaConfig.scala).
+                // An unset `inter.broker.protocol.version` defaults to the latest production version (`3.9:core/…/KafkaConfig.scala`).
                 let version = match ibp_version {
                     None => latest,
                     Some(name) => {
@@ -175,7 +174,7 @@ impl BootstrapMetadata {
         }
     }
 
-    /// Checks that the bootstrap records contain a metadata.version. If there are several, the last one applies.
+    /// Creates the bootstrap metadata. Fails unless `records` contain a metadata.version; if there are several, the last one applies.
     pub fn from_records(
         records: Vec<VersionedRecord>,
         source: BootstrapSource,

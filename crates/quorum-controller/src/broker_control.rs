@@ -62,6 +62,7 @@ pub(crate) fn register_broker(
         record.in_controlled_shutdown = registered.in_controlled_shutdown;
         record.broker_epoch = registered.broker_epoch;
     }
+    // The rule is named after the features that a release checks. It also decides whether a registration counts as a restart.
     let registration_rule = view.rules.replication.broker_registration;
     if is_new_incarnation || registration_rule != RegistrationRule::FinalizedFeatures {
         let registered_epoch = existing.as_ref().map(|registered| registered.broker_epoch);

@@ -27,7 +27,7 @@ impl TopicPartition {
 
 records::digest_text! { TopicPartition { topic, partition } }
 
-/// This bit is set in the number of a partition that the broker leads (`BrokersToIsrs.LEADER_FLAG`).
+/// This bit is set in a stored partition number if the broker leads that partition (`BrokersToIsrs.LEADER_FLAG`).
 const LEADER_FLAG: i32 = i32::MIN;
 
 /// Partition numbers, each possibly with [`LEADER_FLAG`].
@@ -53,7 +53,6 @@ pub(crate) struct IndexedReplicas<'a> {
 pub(crate) enum Leader {
     /// The id of the leader. For [`NO_LEADER`], the index also lists the partition under this value.
     Id(i32),
-    /// The index does not distinguish leaders.
     Untracked,
 }
 
@@ -223,7 +222,7 @@ impl BrokerPartitions {
         Ok(())
     }
 
-    /// Removes a topic. The table of the broker stays, even if it is empty.
+    /// Removes a topic from a broker's table. The table stays, even if it becomes empty.
     pub(crate) fn remove_topic(&mut self, broker: i32, topic: Uuid) {
         if let Some(topics) = self.by_broker.get_mut(&broker) {
             topics.remove(&topic);
@@ -244,7 +243,6 @@ impl BrokerPartitions {
         partitions
     }
 
-    /// The partitions without a leader, in Kafka's iteration order.
     pub(crate) fn leaderless_partitions(&self) -> Vec<TopicPartition> {
         self.partitions(NO_LEADER)
     }

@@ -29,7 +29,7 @@ pub(crate) fn register_controller(
     }
     let zk_migration_ready = match view.rules.controller.zk_migration {
         ZkMigration::Supported => registration.zk_migration_ready,
-        ZkMigration::Gone => false,
+        ZkMigration::Gone => false, // The release has no ZooKeeper support.
     };
     let mut record = RegisterControllerRecord {
         controller_id: registration.controller_id.0,

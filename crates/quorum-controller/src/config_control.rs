@@ -89,7 +89,7 @@ fn new_values<'a>(
                     let text = format!("{key} is not a list; set or delete it");
                     return Ok(Err(ApiError::new(ErrorCode::InvalidConfig, text)));
                 };
-                // Kafka throws a NullPointerException.
+                // For a missing operand, Kafka throws a `NullPointerException`.
                 let operand = change.value.as_deref().ok_or_else(|| {
                     WriteFailure::Unexpected(format!("the list operation on {key} has no value"))
                 })?;
@@ -257,7 +257,7 @@ fn check_value(
     }
     if is_broker_resource && key == CORDONED_LOG_DIRS {
         match view.rules.replication.cordoned_log_dirs {
-            CordonedLogDirs::Unknown => {}
+            CordonedLogDirs::Unknown => {} // The release predates this config.
             CordonedLogDirs::Checked if !view.supports(Capability::CordonedLogDirs) => {
                 return invalid("the metadata.version is too old for it");
             }
@@ -369,7 +369,6 @@ fn clear_elr_records(view: View<'_>, records: &[VersionedRecord]) -> Vec<Version
     clear_records.collect()
 }
 
-/// Whether the node exists, so that it can be configured.
 fn is_known_node(view: View<'_>, id: NodeId) -> bool {
     let cluster = view.image().cluster();
     let is_voter = view.config.quorum_node_ids.contains(&id);

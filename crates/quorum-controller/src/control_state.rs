@@ -47,8 +47,7 @@ pub struct ControlState {
     pub(crate) next_producer_id: Option<i64>,
     /// Partitions whose leader is not the preferred leader.
     pub(crate) imbalanced_partitions: PartitionSet,
-    /// The partitions in each log directory.
-    by_directory: TimelineTables<Uuid, TopicPartition, ()>,
+    by_directory: TimelineTables<Uuid, TopicPartition, ()>, // The partitions in each log directory.
     partition_hash: Hash<TopicPartition>,
 }
 
@@ -374,6 +373,7 @@ impl Revert for ControlState {
         }
     }
 
+    /// Prunes the undo history that is needed only to revert to a state before `earliest`.
     fn forget(&mut self, earliest: &Self) {
         self.isr_index.prune_history(&earliest.isr_index);
         self.elr_index.prune_history(&earliest.elr_index);
@@ -436,7 +436,6 @@ pub(crate) fn elr(partition: &PartitionRecord) -> &[i32] {
         .unwrap_or_default()
 }
 
-/// Whether the first replica is the leader.
 pub(crate) fn has_preferred_leader(partition: &PartitionRecord) -> bool {
     partition.leader == partition.replicas.first().copied().unwrap_or(NO_LEADER)
 }

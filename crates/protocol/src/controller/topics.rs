@@ -222,10 +222,10 @@ pub struct PartitionState {
     pub partition_epoch: i32,
 }
 
-/// A partition and the brokers to which it moves; `None` cancels its reassignment.
+/// A partition index and its target replicas; `None` cancels its reassignment.
 pub(super) type ReassignmentTarget = (i32, Option<Vec<i32>>);
 
-/// The id of a topic, and some of its partitions.
+/// A topic id and partition indexes of that topic.
 pub(super) type PartitionsById = (Uuid, Vec<i32>);
 
 /// A request to move partitions to other brokers.

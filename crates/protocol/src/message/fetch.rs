@@ -314,7 +314,7 @@ fn read_complete_batches(records: &Bytes) -> Result<Vec<Batch>, ContentError> {
     for batch in read_batches("records", records, 0) {
         match batch {
             Ok(batch) => batches.push(batch),
-            Err(corrupt) if corrupt.damage == Damage::Torn => break,
+            Err(corrupt) if corrupt.damage == Damage::Torn => break, // The truncated last batch.
             Err(corrupt) => return Err(ContentError::Records(corrupt)),
         }
     }

@@ -77,7 +77,6 @@ message! {
     }
 }
 
-/// Version 0 has only the ids of the preferred candidates. Later versions also have their directory ids.
 impl Rpc for EndQuorumEpochRequest {
     type Data = EndQuorumEpochRequestData;
 

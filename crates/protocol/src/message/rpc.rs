@@ -190,13 +190,12 @@ pub(super) fn leader_endpoint<E: Into<NodeEndpoint>>(
     (index < endpoints.len()).then(|| endpoints.swap_remove(index))
 }
 
-/// The name of the metadata log's topic, as a cached `Arc`.
 pub(super) fn metadata_topic() -> Arc<str> {
     static TOPIC: LazyLock<Arc<str>> = LazyLock::new(|| METADATA_TOPIC.into());
     TOPIC.clone()
 }
 
-/// The single element of an array of topics or partitions. Any other number is an error.
+/// The single element of an array of topics or partitions. Any other length is an error.
 pub(super) fn exactly_one<T>(mut elements: Vec<T>, field: &'static str) -> Result<T, ContentError> {
     let found = elements.len();
     match elements.pop() {

@@ -109,7 +109,7 @@ message! {
     }
 }
 
-/// An empty host means that there is no address.
+/// On the wire, an empty host stands for a `leader_address` of `None`.
 impl Rpc for UpdateRaftVoterResponse {
     type Data = UpdateRaftVoterResponseData;
 

@@ -41,7 +41,6 @@ trait MessageOperation {
 /// expression that borrows the body.
 macro_rules! messages {
     ($($api:pat, $side:ident: $type:ident = |$body:ident| { $($message:tt)* } borrow $borrow:expr;)*) => {
-        /// Runs an operation with the Rust type of a message kind.
         fn with_type<T: TypeOperation>(kind: Kind, operation: T) -> T::Output {
             match (kind.api, kind.side) {
                 $(($api, Side::$side) => operation.run::<$type>(|$body| $($message)*),)*
@@ -144,7 +143,6 @@ impl MessageOperation for Encode<'_> {
     }
 }
 
-/// Inserts unknown tagged fields into the structs to which they belong.
 fn attach_unknown_fields<F: Described>(
     data: &mut F,
     kind: Kind,
@@ -160,6 +158,7 @@ fn attach_unknown_fields<F: Described>(
         else {
             return;
         };
+        // Tags must ascend, and must not collide with those of the schema.
         if let Some((tag, problem)) = unknown_fields.problem(schema) {
             tag_error.get_or_insert((parent.clone(), tag, problem.reason()));
         }
@@ -301,7 +300,7 @@ pub fn encode_with_unknown_tags(
     Ok(out.into())
 }
 
-/// Like [`encode_with_unknown_tags`], but appends to existing bytes.
+/// Like [`encode_with_unknown_tags`], but appends to `out`.
 pub(super) fn encode_onto(
     message: &Message,
     version: i16,

@@ -81,7 +81,6 @@ impl EncodeError {
 }
 
 impl DecodeError {
-    /// Converts an error for a valid message that Raft does not accept.
     pub(super) fn from_content(kind: Kind, content: ContentError) -> Self {
         match content {
             ContentError::Field {

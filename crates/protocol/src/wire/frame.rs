@@ -44,8 +44,7 @@ impl Default for FrameLimit {
 }
 
 impl FrameLimit {
-    /// Reads the size of a frame from its first four bytes, and checks it. Call this before allocating memory for the
-    /// frame.
+    /// Decodes a size prefix, and rejects a size that is negative or above the limit. Call this before allocating the frame.
     pub fn check(self, size: [u8; SIZE_BYTES]) -> Result<usize, DecodeError> {
         let found = i32::from_be_bytes(size);
         let limit = self.0;

@@ -24,7 +24,7 @@ impl UnknownTaggedFields {
             .map(|(struct_path, fields)| (&struct_path[..], fields))
     }
 
-    /// Adds a field to the struct at `struct_path`. Encoding fails unless its tags ascend and are not defined by the schema.
+    /// Adds a field to the struct at `struct_path`. Encoding fails unless that struct's unknown tags ascend and are not in its schema.
     pub fn push(&mut self, struct_path: &str, tag: u32, data: Bytes) {
         let index = self.0.iter().position(|(path, _)| path == struct_path);
         let index = index.unwrap_or_else(|| {

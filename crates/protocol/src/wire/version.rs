@@ -14,7 +14,7 @@ pub fn version_for(api: Api, sender: &RaftRules, receiver: &RaftRules) -> Option
     newest_common(&versions_of(sender)?, &versions_of(receiver)?)
 }
 
-/// Like [`version_for`], but also covers the controller APIs.
+/// The newest version of any API that both sides support. Unlike [`version_for`], it also covers the controller APIs.
 pub fn version_between(api: Api, sender: &Rules, receiver: &Rules) -> Option<i16> {
     let Api::Controller(_) = api else {
         return version_for(api, &sender.raft, &receiver.raft);

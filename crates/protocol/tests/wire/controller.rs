@@ -1,4 +1,4 @@
-//! The controller's RPCs: the kafka-protocol crate reads the same bytes, and every `ControllerRequest` survives encoding and decoding.
+//! Tests that the controller's RPCs round-trip, and that their bytes match those of the independent kafka-protocol crate.
 
 use kafka_protocol::messages as reference;
 use kafka_protocol::protocol::Encodable;
@@ -77,7 +77,7 @@ pub(crate) fn requests() -> Vec<ControllerRequest> {
             broker_id: NodeId(11),
             broker_epoch: 5,
             metadata_offset: 9,
-            wish: RequestedBrokerState::ShutDown,
+            wish: RequestedBrokerState::ShutDown, // `wantShutDown`
             offline_log_dirs: vec![id],
             cordoned_log_dirs: None,
         }),

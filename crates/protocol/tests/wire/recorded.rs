@@ -1,4 +1,4 @@
-//! The bytes that Kafka's generated classes wrote, in every version of every release:
+//! Tests the codec against bytes that Kafka's generated classes wrote, in every API version of five releases. To record them again:
 //!
 //! ```text
 //! cd crates/protocol/tests/fixtures/wire
@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use crate::json;
 
-/// A line of the recording.
+/// One line of `recorded.jsonl`: a named message in one API version.
 pub(crate) struct Sample {
     pub kind: Kind,
     pub version: i16,

@@ -297,7 +297,7 @@ fn topics_are_in_the_order_of_the_request() {
     };
     check(delete(&[0, 1, 2]), deleted([2, 0, 1]), deleted([0, 1, 2]));
     check(create(&[0, 1, 2]), created([2, 0, 1]), created([0, 1, 2]));
-    // Kafka returns one result for a repeated name. The simulator deduplicates names only when creating topics.
+    // A repeated name gets one result from Kafka, but one per occurrence from a simulated deletion. A creation lists it last.
     check(
         delete(&[0, 1, 0, 2]),
         deleted([2, 0, 1]),

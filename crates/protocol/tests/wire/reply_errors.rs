@@ -169,7 +169,7 @@ fn item_errors_do_not_fail_the_request() {
         ControllerResponse::PartitionsCreated(items),
     );
 
-    // A leader with a newer epoch than the controller's gets `NOT_CONTROLLER` for its partition.
+    // If a partition leader sends a newer epoch than the controller knows, only that partition gets `NOT_CONTROLLER`.
     let (request, version, _) = newest_case(ControllerApi::AlterPartition);
     assert_round_trip(
         &request,

@@ -100,7 +100,7 @@ fn downgrade_response(response: &mut Response, version: i16) {
     }
 }
 
-/// The `kraft.version` range that survives encoding. Version 3 omits a range from 0 (KAFKA-17011); older versions have none.
+/// The `kraft.version` range that survives encoding. Version 3 omits a range that starts at 0 (KAFKA-17011); older ones omit any.
 fn reported_range(body: &ApiVersionsResponse, version: i16) -> Option<SupportedVersionRange> {
     body.kraft_version
         .filter(|range| version >= 4 || (version == 3 && range.min != 0))

@@ -75,7 +75,6 @@ fn fields_from_jars() -> FieldRows {
     fields
 }
 
-/// First and last version of a field that exists in all versions.
 const ALL_VERSIONS: (i16, i16) = (0, i16::MAX);
 
 fn parse_range(versions: &str) -> (i16, i16) {

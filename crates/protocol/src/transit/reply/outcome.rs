@@ -182,7 +182,7 @@ fn heartbeat_reply(request: &BrokerHeartbeat, data: &BrokerHeartbeatResponse) ->
     Ok(ControllerResponse::Heartbeat(HeartbeatReply {
         is_caught_up: data.is_caught_up,
         is_fenced: data.is_fenced,
-        // This flag is not on the wire. It holds for an unfenced broker that requested a shutdown and may not stop yet.
+        // This flag is not on the wire. It is true for an unfenced broker that requested a shutdown and may not stop yet.
         in_controlled_shutdown: wants_shutdown && !data.is_fenced && !data.should_shut_down,
         should_shut_down: data.should_shut_down,
     }))

@@ -43,7 +43,7 @@ fn to_outcomes<'a, K: Debug + Ord + 'a>(
     items.into_iter().map(convert).collect()
 }
 
-/// Sorts `results` into the order of `names`. Kafka returns only one result for a name that a request repeats.
+/// Sorts `results` into the order of `names`. A repeated name may have fewer results than occurrences: Kafka returns only one.
 fn order_by_names<'a, T>(
     names: impl IntoIterator<Item = &'a String>,
     results: impl IntoIterator<Item = (String, T)>,

@@ -1,5 +1,5 @@
 //! The wire schemas of the admin RPCs (`4.4:clients/src/main/resources/common/message`).
-//! `since` and `until` are API versions. An `ignorable` field is silently dropped in versions that lack it.
+//! `since` and `until` are API versions. An `ignorable` field is silently dropped in versions that lack it; a `secret` may be a password.
 
 use records::Uuid;
 use records::wire::message;

@@ -20,13 +20,13 @@ use crate::controller::{
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
-/// A valid message that is not a request, or that uses something the simulator does not implement. The string names it.
+/// A valid message that cannot be converted: a response, or a request for something unimplemented. The string says which.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the model does not serve {0}")]
 #[non_exhaustive]
 pub struct Unmodelled(pub &'static str);
 
-/// The error describes the content that the simulator does not implement.
+/// The error string names the content that the simulator does not implement.
 type ConversionResult = Result<ControllerRequest, &'static str>;
 
 impl ControllerMessage {

@@ -1,5 +1,5 @@
 //! The wire schemas of the partition, ACL, quota and credential RPCs (`4.4:clients/src/main/resources/common/message`).
-//! `since` is the first API version with a field. `secret` marks a credential.
+//! `since` is the first API version that has the field. `secret` marks a credential.
 
 use bytes::Bytes;
 use records::Float64;
