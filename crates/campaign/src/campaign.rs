@@ -29,7 +29,6 @@ enum Kind {
     Faults(Vec<Slot>),
     /// The upgrade paths of the `upgrade` profile.
     ProfilePaths(ProfilePaths),
-    /// The upgrade paths of a [`Generator`].
     Upgrades(GeneratedPaths),
 }
 
@@ -103,6 +102,7 @@ impl Campaign {
         &self.policy.accepted
     }
 
+    /// The generator of the seed's fault-injection run; `None` if the campaign runs upgrade paths.
     pub(crate) fn exploration(&self, seed: u64) -> Option<&Exploration> {
         match &self.kind {
             Kind::Faults(slots) => Some(&slot_of(slots, seed).exploration),
@@ -245,7 +245,7 @@ impl Campaign {
             seed,
             hash: outcome.hash,
             violations,
-            description: format!("{label}{}", outcome.drawn),
+            description: format!("{label}{}", outcome.drawn), // `drawn` describes the generated cluster.
             has_hidden,
             excused: to_strings(excused),
             skipped: to_strings(skipped.iter().map(|skip| skip.name())),
@@ -315,7 +315,7 @@ impl Campaign {
         for line in steps.chain(recovery) {
             writeln!(description, "  {line}").expect("writing to a string cannot fail");
         }
-        // The default scenario reports only the violations that the hash covers, which excludes most process exits.
+        // `outcome.scenario()` reports only the violations that are part of the run's hash, and most process exits are not.
         let has_unhashed_failure = !outcome.check_summary().exits.is_empty()
             && self
                 .judge(exploration, &outcome)

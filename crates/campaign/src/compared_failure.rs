@@ -26,7 +26,7 @@ pub enum Change {
 #[non_exhaustive]
 pub struct Attempts {
     pub runs: u64,
-    /// The number of runs that reproduced the failure on the build on which the example seed failed.
+    /// The number of runs that reproduced the failure on the build where `ComparedFailure::example_seed` failed.
     pub failed: u64,
     pub failed_on_other_build: u64,
 }

@@ -35,7 +35,7 @@ impl Summary {
     }
 }
 
-/// Reads a file that earlier runs wrote. A missing file reads as empty. `option` is the flag that selects the file.
+/// Reads a file that earlier runs wrote. A missing file reads as empty. `option` is the command-line flag that names the file.
 pub(super) fn read_state_file(path: &Path, option: &str) -> Result<String, Diagnosis> {
     let unreadable = |reason: String| {
         Diagnosis::new(format!("the file of earlier runs cannot be read: {reason}"))

@@ -7,7 +7,7 @@ use files::limits::MAX_CONFIG_BYTES;
 use scenario::nearest;
 use search::explore::{FaultContract, Profile, Recipe};
 
-use super::profile_file::recipe;
+use super::profile_file::parse_recipe;
 
 const BUNDLED_FILES: [(&str, &str); 6] = [
     ("chaos3", include_str!("../profiles/chaos3.toml")),
@@ -124,7 +124,7 @@ impl ProfileKind {
     pub fn from_toml(name: &str, text: &str) -> Result<Self, String> {
         Ok(ProfileKind::Recipe {
             name: name.to_owned(),
-            recipe: recipe(text)?,
+            recipe: parse_recipe(text)?,
         })
     }
 
@@ -189,7 +189,7 @@ mod tests {
         }
     }
 
-    /// Resume files identify a profile by a frozen copy of its `Debug` output. If a rename breaks this test, inline the old text.
+    /// Resume files identify a profile by `stored_identity`, which must never change. If `Debug` changes, compare with the old text here.
     #[test]
     fn the_stored_identity_matches_earlier_resume_files() {
         for name in ProfileKind::names() {

@@ -36,7 +36,7 @@ const ALIASES: [(&str, &str); 4] = [
     ("disk-mishaps", "disk-faults"),
 ];
 
-fn current_key(key: &str) -> &str {
+fn canonical_key(key: &str) -> &str {
     let alias = ALIASES.iter().find(|(old, _)| *old == key);
     alias.map_or(key, |(_, new)| new)
 }
@@ -56,7 +56,7 @@ struct FaultsOnly {
 }
 
 /// Parses a profile file into a [`Recipe`], the parameters from which each seed generates its cluster and its faults.
-pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
+pub(super) fn parse_recipe(text: &str) -> Result<Recipe, String> {
     let entries: Entries = toml::from_str(text).map_err(|error| {
         let line = error.span().map_or(1, |span| line_of(text, span.start));
         format!("line {line}: {}", visible(error.message()))
@@ -148,7 +148,7 @@ impl ProfileFile<'_> {
         if let Some((key, value)) = self
             .faults
             .iter()
-            .find(|(key, _)| KEYS.contains(&current_key(key)))
+            .find(|(key, _)| KEYS.contains(&canonical_key(key)))
         {
             return Err(self.error_at(
                 value,
@@ -236,7 +236,7 @@ impl ProfileFile<'_> {
     /// The error for a value that parses but does not describe a valid cluster.
     fn recipe_error(&self, error: &RecipeError) -> String {
         let value = match error {
-            RecipeError::Number { key, .. } => self.entries.get(current_key(key)),
+            RecipeError::Number { key, .. } => self.entries.get(canonical_key(key)),
             RecipeError::Fault(fault) => self.faults.get(&fault.0),
             RecipeError::Quirk(_) => None, // An unknown bug name, which no key of the file sets.
         };
@@ -257,34 +257,34 @@ fn line_of(text: &str, byte: usize) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::{ALIASES, FAULT_ALIASES, recipe};
+    use super::{ALIASES, FAULT_ALIASES, parse_recipe};
 
     #[test]
     fn legacy_and_current_key_names_give_the_same_recipe() {
         let text = include_str!("../profiles/chaos3.toml");
-        let current = recipe(text).unwrap();
+        let current = parse_recipe(text).unwrap();
         for (old, new) in ALIASES[2..].iter().chain(&FAULT_ALIASES) {
             assert!(text.contains(new), "{new}");
-            assert_eq!(recipe(&text.replace(new, old)).unwrap(), current);
-            let both = recipe(&text.replace(new, &format!("{old} = 1\n{new}")));
+            assert_eq!(parse_recipe(&text.replace(new, old)).unwrap(), current);
+            let both = parse_recipe(&text.replace(new, &format!("{old} = 1\n{new}")));
             assert!(both.unwrap_err().contains("remove one of them"), "{new}");
         }
         for (old, _) in FAULT_ALIASES {
             assert!(current.faults.contains_key(old), "{old}");
         }
-        let error = recipe(&text.replace("disk-faults = 20", "disk-faults = 101"));
+        let error = parse_recipe(&text.replace("disk-faults = 20", "disk-faults = 101"));
         assert!(error.unwrap_err().starts_with("line 6: "));
     }
 
     #[test]
     fn errors_are_reported_with_their_line_and_key() {
         let text = include_str!("../profiles/tiny.toml");
-        assert!(recipe(text).is_ok());
+        assert!(parse_recipe(text).is_ok());
         assert_eq!(
-            recipe(&text.replace("max-pause", "longest-pause")),
-            recipe(text)
+            parse_recipe(&text.replace("max-pause", "longest-pause")),
+            parse_recipe(text)
         );
-        assert!(recipe(&format!("longest-pause = \"1s\"\n{text}")).is_err());
+        assert!(parse_recipe(&format!("longest-pause = \"1s\"\n{text}")).is_err());
         let line_number = |key: &str| {
             let index = text.lines().position(|line| line.starts_with(key));
             index.unwrap_or_else(|| panic!("{key}")) + 1
@@ -340,7 +340,7 @@ mod tests {
         ] {
             let mut lines: Vec<_> = text.lines().collect();
             lines[line_number(key) - 1] = bad_line;
-            let error = recipe(&lines.join("\n")).unwrap_err();
+            let error = parse_recipe(&lines.join("\n")).unwrap_err();
             let prefix = if message.is_empty() {
                 "line ".to_owned()
             } else {
@@ -355,7 +355,7 @@ mod tests {
 
     #[test]
     fn a_missing_key_is_reported() {
-        let missing = recipe("voters = [1]\n").unwrap_err();
+        let missing = parse_recipe("voters = [1]\n").unwrap_err();
         assert!(
             missing.contains("the key `faults-for` is missing; it is two times"),
             "{missing}"

@@ -117,7 +117,7 @@ impl ProfilePaths {
                 from: transition.from.to_string(),
                 to: transition.to.to_string(),
                 step: transition.step.to_owned(),
-                fault: transition.trouble,
+                fault: transition.trouble, // `trouble` names the injected fault.
             });
         let transitions: Vec<Transition> = transitions.collect();
         let points = transitions.iter().map(|transition| {

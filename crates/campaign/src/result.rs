@@ -248,8 +248,9 @@ impl From<CoverageEvent> for CoveragePoint {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PathResult {
+    /// The category of the outcome.
     pub end: PathOutcome,
-    /// The known bugs and findings of [`PathOutcome::KnownCause`].
+    /// The known bugs and findings that caused the failure, if `end` is [`PathOutcome::KnownCause`].
     pub causes: Vec<String>,
     /// Whether the path fails the campaign because its known causes are not accepted.
     #[serde(default)]
@@ -279,7 +280,7 @@ pub enum PathEvent {
     Hazard(String),
     /// A rollback, as the names of its stage and its outcome: see [`Self::rollback`].
     Rollback(String, Option<String>),
-    /// `upgrade --release-version` has made a static quorum dynamic.
+    /// `kafka-features upgrade --release-version` turned a static quorum into a dynamic one.
     MadeDynamic,
 }
 
@@ -369,7 +370,7 @@ pub struct Transition {
     pub fault: Option<String>,
 }
 
-/// The complete run of a seed.
+/// A rerun of a seed, with the details that [`SeedResult`] omits.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Replay {

@@ -123,7 +123,6 @@ pub(super) fn add_seed(ranges: &mut Vec<Seeds>, seed: u64) {
     }
 }
 
-/// Adds ranges, then sorts all of them and merges adjacent ones.
 fn merge_ranges(ranges: &mut Vec<Seeds>, seeds: &[Seeds]) {
     ranges.extend(seeds);
     ranges.sort_by_key(|range| range.from);

@@ -27,7 +27,7 @@ pub enum StopReason {
     Saturated,
 }
 
-/// The maximum number of seeds that run before covered [rules](Runner::rules) are dropped. It is fixed, so the job count changes no result.
+/// The maximum batch size. Covered [`Runner::rules`] are dropped only between batches, so results do not depend on the number of threads.
 const MAX_BATCH_SEEDS: u64 = 128;
 
 /// The time after which a seed is reported as slow. Most take milliseconds, but no invariant detects an endless loop within one event.

@@ -235,7 +235,7 @@ pub enum ShardProblem {
     /// A half-open range of missing shard indexes, and the shard count. `Seeds` serves only as a range type: it holds no seeds here.
     Missing(Seeds, u64),
     Duplicate(Shard, PathBuf, PathBuf),
-    /// A file from another campaign, and how it differs from the campaign of most files.
+    /// A file that belongs to another campaign than the majority of the files, and a description of the difference.
     Foreign(PathBuf, String),
     /// An incomplete shard, and the seeds that it has not run.
     Unfinished(PathBuf, Shard, Seeds),

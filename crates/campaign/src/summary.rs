@@ -13,7 +13,6 @@ use crate::result::{
 use crate::runs_hash::RunsHash;
 use crate::stored_checks::StoredChecks;
 
-/// The maximum length of [`DistinctFailure::seeds`].
 const MAX_LISTED_SEEDS: usize = 10;
 
 /// The results of a set of seeds of one campaign.
@@ -85,7 +84,7 @@ pub struct Summary {
 #[non_exhaustive]
 pub struct DistinctFailure {
     pub count: u64,
-    /// The lowest seeds with this failure.
+    /// The lowest seeds with this failure; at most `MAX_LISTED_SEEDS`.
     pub seeds: Vec<u64>,
     /// The seed that fails earliest, so its run is the shortest.
     pub earliest: u64,
@@ -209,9 +208,9 @@ impl Summary {
     /// Adds other seeds of the same campaign. Merging is associative and commutative. On an error, the summary is unchanged.
     pub fn merge(&mut self, other: Summary) -> Result<(), Overlap> {
         for (from, hashes) in &other.hashes {
-            let before = self.hashes.range(..from + hashes.len() as u64).next_back();
+            let previous = self.hashes.range(..from + hashes.len() as u64).next_back();
             if let Some((start, _)) =
-                before.filter(|(start, existing)| *start + existing.len() as u64 > *from)
+                previous.filter(|(start, existing)| *start + existing.len() as u64 > *from)
             {
                 return Err(Overlap(*start.max(from)));
             }
@@ -277,7 +276,7 @@ impl Summary {
         let end = from + hashes.len() as u64;
         hashes.extend(self.hashes.remove(&end).unwrap_or_default());
         match self.hashes.range_mut(..from).next_back() {
-            Some((start, before)) if start + before.len() as u64 == from => before.extend(hashes),
+            Some((start, range)) if start + range.len() as u64 == from => range.extend(hashes),
             _ => drop(self.hashes.insert(from, hashes)),
         }
     }

@@ -130,7 +130,7 @@ impl GeneratedPaths {
                     PathEvent::FaultUnfired
                 }
             }));
-            // Each invariant reports only its first violation, so do not count a rollback that passes after an earlier failure.
+            // Each invariant reports only its first violation, so a rollback that passes after a failed step is not counted.
             if all_passed || report.outcome != Outcome::Passed {
                 let rollback = |stage| PathEvent::rollback(stage, Some(report.outcome));
                 events.extend(report.rolls_back.map(rollback));

@@ -30,7 +30,7 @@ pub(crate) fn argument(release: Release) -> String {
     }
 }
 
-/// The `--jars` option of `sweep`. It is separate from `SweepArgs`, whose fields are fixed for backward compatibility.
+/// The `--jars` option of `sweep`. It is separate from `SweepArgs`, because a new field would break that public struct.
 pub(crate) fn sweep_jars_flags() -> Vec<Arg> {
     let command = JarsArgs::augment_args(Command::new("jars"));
     let flags = command.get_arguments().cloned();

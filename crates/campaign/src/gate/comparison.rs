@@ -89,7 +89,7 @@ impl Gate {
     ) {
         let diverged = ratio(summary.diverged, summary.seed_count());
         let mut failures = tally(summary.pending.iter());
-        // Classify the failures of the patched build first, and each failure before those that follow it, which need its result.
+        // Classify the patched build's failures first. A failure precedes its possible consequences, whose verdicts depend on its own.
         let stage =
             |failure: &ComparedFailure| (failure.failing_build(), failure.follows.is_some());
         failures.sort_by_key(|failure| {
@@ -168,7 +168,7 @@ impl Gate {
                 (event_budget, &|| has_used_percent(20)),
             )
         });
-        let mut was_first = false;
+        let mut occurred_first = false;
         let (result, attempts) = Evidence {
             seeds,
             diverged,
@@ -192,10 +192,10 @@ impl Gate {
             let other =
                 position(1).or((!is_known && failure.baseline_seeds == 0).then_some(None))?;
             let suspected = position(0)?;
-            was_first |= suspected == Some(0);
+            occurred_first |= suspected == Some(0);
             Some([suspected.is_some(), other.is_some()])
         });
-        failure.follows.take_if(|_| was_first);
+        failure.follows.take_if(|_| occurred_first);
         failure.search = attempts;
         failure.result = match result {
             Change::Introduced if build == BASELINE && attempts.failed_on_other_build > 0 => {

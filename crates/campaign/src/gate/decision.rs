@@ -54,7 +54,7 @@ impl Evidence {
             return (Change::Shared, attempts);
         }
         let is_new = !self.is_known && !is_on_both;
-        // Exclude the first failing seed to avoid selection bias: that seed is the reason why this failure is tested.
+        // Double the p-value to discount the first failing seed: that seed is why this failure is tested (selection bias).
         let prior = (2.0 * p_seeds).min(1.0) * if is_new { p_divergence } else { 1.0 };
         let mut has_stopped_early = false;
         while attempts.runs < MAX_ROUNDS

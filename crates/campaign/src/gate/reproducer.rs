@@ -1,4 +1,4 @@
-//! Reproduces one failure: runs its shrunk scenario or upgrade path under other schedules, on either build.
+//! Reproduces one failure: runs its shrunk scenario or upgrade path under other schedules (random delays), on either build.
 //! The suspected build is the build on which the failure was observed.
 
 use engine::judge::{AcceptedBugs, Judgement};
@@ -14,7 +14,7 @@ use search::{InputFiles, shrink_until};
 
 use crate::campaign::Campaign;
 
-/// A reproducer for a failure. Each array is `[suspected build, other build]`.
+/// Each array is `[suspected build, other build]`.
 pub(super) enum Reproducer<'a> {
     /// The explorations, the seed, and its shrunk scenario. The scenario is `None` if it cannot run on both builds, or is valid
     /// only under the original schedule.

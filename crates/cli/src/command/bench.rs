@@ -83,6 +83,7 @@ impl Benchmark {
         }
     }
 
+    /// Whether `--voters` applies. `Workload::Rig`, the Raft simulation, chooses its own cluster sizes.
     fn takes_voters(self) -> bool {
         matches!(self, Benchmark::Fixed(workload) if workload != Workload::Rig)
     }

@@ -71,7 +71,7 @@ const CATEGORY_BY_ID_PREFIX: [(&str, &str); 15] = [
 pub(crate) fn skip_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
     let results = checks.results();
     let is_unchecked = |result: &CheckResult| matches!(result, CheckResult::NotChecked(_));
-    let has_gap = |result: &CheckResult| match result {
+    let is_incomplete = |result: &CheckResult| match result {
         CheckResult::Passed { skipped } => !skipped.is_empty(),
         other => is_unchecked(other),
     };
@@ -80,7 +80,7 @@ pub(crate) fn skip_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
         let mut members = results.iter().filter(|(id, _)| id.starts_with(prefix));
         if members.clone().all(|(_, result)| is_unchecked(result)) {
             unchecked.push(category);
-        } else if members.any(|(_, result)| has_gap(result)) {
+        } else if members.any(|(_, result)| is_incomplete(result)) {
             partial.push(category);
         }
     }
@@ -103,7 +103,7 @@ pub(crate) fn skip_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
 pub(crate) fn print_skip_notes(console: &mut Console, checks: &Checks) -> io::Result<()> {
     skip_notes(checks, "--json")
         .iter()
-        .try_for_each(|gap| print_line(console, Tone::Faint, gap))
+        .try_for_each(|note| print_line(console, Tone::Faint, note))
 }
 
 #[cfg(test)]

@@ -250,7 +250,7 @@ fn failing_scenario(
     Some(lines.join("\n") + "\n")
 }
 
-/// Writes a failing path as a scenario. Changed rules are written into the file, so that it runs without `--rule`.
+/// Writes a failing path as a scenario. The `--rule` overrides are written into the file, so that it runs without that option.
 fn write_scenario(
     file: &Path,
     (source, text): (&ScenarioText, &str),

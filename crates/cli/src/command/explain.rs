@@ -139,10 +139,10 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
     }
     tickets::find(name)
         .map(Topic::Ticket)
-        .ok_or_else(|| unknown_name(name))
+        .ok_or_else(|| unknown_name_error(name))
 }
 
-fn unknown_name(name: &str) -> Diagnosis {
+fn unknown_name_error(name: &str) -> Diagnosis {
     // A long argument is probably a log line, for which a spelling suggestion is useless.
     if name.split_whitespace().count() > 3 {
         return Diagnosis::new("this line contains no known error")

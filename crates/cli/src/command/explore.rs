@@ -65,6 +65,7 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
             .found(format!("--seeds {}..{}", args.seeds.from, args.seeds.to))
             .advice(format!("name one, such as --seeds {seed}")));
     }
+    // `counting` holds the coverage and resume options.
     if args.counting.resume && (args.needs_one_seed() || args.report.is_some()) {
         let message = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need their runs";
         return Err(Diagnosis::new(message).advice("leave out --resume"));

@@ -211,7 +211,7 @@ fn commands(run: &RunReport) -> impl Iterator<Item = &Statement> {
     })
 }
 
-/// One message for each line that the conversion added or changed, such as by a `try` prefix. The user should review these lines.
+/// One message for each line that the conversion added or changed, for example by adding `try`. The user should review these lines.
 fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
     let (mut old_commands, text) = (commands(old), new.display_text());
     let changed = commands(new).filter(|statement| {

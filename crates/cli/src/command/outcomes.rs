@@ -194,7 +194,6 @@ pub(crate) fn changed_rules(
         .collect()
 }
 
-/// Returns the rule overrides in the scenario `text` and in `options`.
 pub(crate) fn scenario_rule_changes(text: &str, options: &Options) -> Vec<RuleChange> {
     [
         scenario::rule_file::rule_changes(text),

@@ -90,7 +90,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let mut verdicts: Vec<Verdict> = verdicts.collect();
     // If several roll orders were tried, the worst verdict decides.
     verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
-    // After a failed step, later steps do not run, so unused Kafka jars are an error only after a success.
+    // A failed step skips the later ones, which may have used the jars. So unused jars are an error only if the rehearsal succeeded.
     if exit_status(&verdicts[0]) == Exit::SUCCESS {
         builds.check_jars_ran()?;
     }

@@ -39,7 +39,7 @@ impl Limit {
 #[derive(Default)]
 pub(super) struct Outcome {
     pub(super) rows: Vec<Row>,
-    /// The ids of the rule changes that affected no path.
+    /// The ids of the behaviour overrides (such as `--rule`) that affected no path.
     pub(super) unused_rules: Vec<String>,
     pub(super) results: SearchResult,
     /// All paths with at most this many faults have run without a violation. `None` if not even the fault-free path has.

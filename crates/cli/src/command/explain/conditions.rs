@@ -14,21 +14,21 @@ A group of nodes can follow `any of` or `all of`, as in `never fenced any of bro
 /// The `(syntax, meaning)` of each condition that matches a query.
 pub(super) struct Explanation(Vec<(&'static str, &'static str)>);
 
-/// The keywords that begin a condition: the first word of `syntax`, in which `|` separates alternatives.
-fn names(syntax: &str) -> impl Iterator<Item = &str> {
+/// The keywords that begin a condition: the first word of `syntax`, split into its `|`-separated alternatives.
+fn keywords(syntax: &str) -> impl Iterator<Item = &str> {
     syntax.split(' ').take(1).flat_map(|word| word.split('|'))
 }
 
 fn older_name(syntax: &str) -> Option<&'static str> {
     let mut pairs = OLDER_NAMES.iter();
-    pairs.find_map(|(old, standard)| names(syntax).any(|name| name == *standard).then_some(*old))
+    pairs.find_map(|(old, standard)| keywords(syntax).any(|name| name == *standard).then_some(*old))
 }
 
 /// Looks up a condition by name. The query `conditions` selects all of them.
 pub(super) fn find(query: &str) -> Option<Explanation> {
     let query = standard_name(query).unwrap_or(query);
     let mut rows = CONDITIONS.to_vec();
-    rows.retain(|(syntax, _)| query == "conditions" || names(syntax).any(|name| name == query));
+    rows.retain(|(syntax, _)| query == "conditions" || keywords(syntax).any(|name| name == query));
     (!rows.is_empty()).then_some(Explanation(rows))
 }
 
@@ -53,7 +53,7 @@ impl Explanation {
 
     pub(super) fn document(&self) -> impl Serialize {
         let rows = self.0.iter().map(|(syntax, meaning)| Entry {
-            condition: names(syntax).next(),
+            condition: keywords(syntax).next(),
             syntax,
             older_name: older_name(syntax),
             summary: meaning,

@@ -208,7 +208,7 @@ impl ExploreArgs {
         &self.quirks
     }
 
-    /// Fixes the bug, even if it was injected.
+    /// Adds the bug to the `--without` list (`mended`), and removes it from the `--with` list (`planted`).
     pub(super) fn fix_bug(&mut self, id: &'static str) {
         self.quirks.mended.push(id);
         self.quirks.planted.retain(|injected| *injected != id);
@@ -259,7 +259,7 @@ impl ExploreArgs {
         )
     }
 
-    /// A copy of the arguments that records a run in enough detail for an HTML report, with logging off.
+    /// A copy with logging off and `report` set. The path is a placeholder: any value makes runs record the detail that HTML needs.
     pub(super) fn for_html(&self) -> Self {
         ExploreArgs {
             report: Some(self.failures.clone()),

@@ -123,7 +123,6 @@ pub(super) fn run_without_causes(
     }
 }
 
-/// The error for a scenario that does not reproduce its seed, which is a bug in kraftsim.
 fn replay_error(replay: &Replay, reason: &str) -> Diagnosis {
     let seed = replay.seed;
     Diagnosis::new(format!(

@@ -12,7 +12,6 @@ use terminal::Diagnosis;
 use super::arguments::ExploreArgs;
 
 impl ExploreArgs {
-    /// The campaign on `releases`, with the parameters in `selection` fixed.
     pub(super) fn campaign(
         &self,
         releases: &[Release],
@@ -39,7 +38,7 @@ impl ExploreArgs {
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
         let injected = self.override_args().injected_bugs().iter().copied();
-        // Elsewhere, the bugs in `DELTA_BUGS` are disabled by default, so `--with` does have an effect.
+        // Only upgrade paths and the `limits` profile enable `DELTA_BUGS` by default. In other profiles, `--with` is needed for them.
         let enables_delta_bugs =
             self.runs_upgrade_paths() || self.profile == ProfileKind::Faults(Profile::Limits);
         injected
@@ -70,7 +69,8 @@ impl ExploreArgs {
         };
         match &self.profile {
             ProfileKind::UpgradePath => {
-                let scope = if self.beyond {
+                let allows_unsupported_steps = self.beyond;
+                let scope = if allows_unsupported_steps {
                     Scope::WITH_UNSUPPORTED
                 } else {
                     Scope::Supported

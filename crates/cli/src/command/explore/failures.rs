@@ -27,7 +27,7 @@ pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
 
 pub(super) struct FailureFolder {
     failures: Vec<DistinctFailure>,
-    /// For each failure, its own folder from an earlier run, if there is one.
+    /// For each element of `failures`, the separate folder that an earlier run wrote for it, if any.
     existing_folders: Vec<Option<PathBuf>>,
     /// The path of the folder; `None` if the failure was not saved.
     folder: Option<PathBuf>,
@@ -141,6 +141,7 @@ fn folder_for(
         Err(Diagnosis::new("there is no free name for a failure")
             .at(args.failures.display().to_string()))
     };
+    // Reuse a folder with the legacy long name if it holds this failure. New folders get the short name.
     match find_name(crate::compat::long_folder_name(violation))? {
         (_, false) => find_name(folder_name(violation)),
         existing => Ok(existing),

@@ -168,7 +168,6 @@ struct BaselineResult<'a> {
     shared: BTreeMap<String, verdict::SeedCount>,
 }
 
-/// The JSON keys about real nodes; `None` without jars.
 pub(super) fn document<'a>(args: &ExploreArgs, summary: &'a Summary) -> Option<Document<'a>> {
     let baseline = args.baseline.map(|_| BaselineResult {
         introduced: summary.failed,

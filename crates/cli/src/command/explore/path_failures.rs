@@ -157,7 +157,6 @@ impl FailedPath {
         Ok(())
     }
 
-    /// A heading, the steps of the upgrade path, and the shell commands that reproduce it.
     pub(super) fn lines(&self, args: &ExploreArgs) -> Vec<String> {
         let topic = self
             .known_bugs

@@ -87,7 +87,7 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
     lines
 }
 
-/// Advances the bar, and prints new failures on standard error while seeds still run.
+/// Advances the bar, and prints the first occurrence of each failure on standard error, while other seeds still run.
 pub(super) fn report_seed(
     console: &mut Console,
     args: &ExploreArgs,
@@ -194,7 +194,6 @@ pub(super) fn print_verdict(
     Ok(())
 }
 
-/// Describes how many seeds ran, and why the campaign stopped early if it did.
 pub(super) fn describe_seed_count(
     args: &ExploreArgs,
     summary: &Summary,

@@ -24,7 +24,6 @@ use crate::output_args::OutputFormat;
 const DEFAULT_VOTER_COUNTS: [u64; 2] = [3, 5];
 const MAX_FAILURES_PER_CELL: usize = 3;
 
-/// One cell of the table: a release set, a quorum size and kind, and a fault situation.
 struct Cell {
     releases: ReleaseSet,
     voters: u64,
@@ -132,7 +131,7 @@ fn pairs(voters: &[u64], quorums: &[QuorumKind]) -> Vec<(u64, QuorumKind)> {
 
 struct Total {
     cell_count: usize,
-    /// Includes the cells that Ctrl-C or `--for` skipped.
+    /// The number of cells, including those that Ctrl-C or `--for` skipped.
     planned: usize,
     seed_count: u64,
     failed: u64,

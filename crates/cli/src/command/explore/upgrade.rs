@@ -41,7 +41,6 @@ fn outcome_table(summary: &Summary) -> Table {
     cells.filter(|(_, _, count)| *count > 0).collect()
 }
 
-/// Prints the combinations of releases, step and fault that the paths covered, and the known causes that they hit.
 pub(super) fn print_tables(
     console: &mut Console,
     args: &ExploreArgs,
@@ -57,7 +56,8 @@ pub(super) fn print_tables(
     if summary.seed_count() > 1 {
         grid::print(console, &summary.transitions)?;
     }
-    if args.beyond {
+    let allows_unsupported_steps = args.beyond;
+    if allows_unsupported_steps {
         writeln!(console.out, "{}", outcome_table(summary))?;
     }
     for (cause, count) in summary.causes.iter().filter(|_| !args.new_only) {
@@ -184,11 +184,12 @@ pub(super) fn replays(
         .collect()
 }
 
-/// The number of paths with one outcome. `beyond` is their unsupported operation, if any, and `ending` is the id of `outcome`.
 #[derive(Clone, Serialize)]
 struct OutcomeCount {
-    beyond: Option<&'static str>,
-    ending: &'static str,
+    #[serde(rename = "beyond")]
+    unsupported_step: Option<&'static str>,
+    #[serde(rename = "ending")]
+    outcome_id: &'static str,
     outcome: &'static str,
     paths: u64,
 }
@@ -278,8 +279,8 @@ pub(super) fn document<'a>(
     let outcomes = table
         .cells()
         .map(|(unsupported, kind, count)| OutcomeCount {
-            beyond: unsupported.map(UnsupportedOperation::name),
-            ending: kind.name(),
+            unsupported_step: unsupported.map(UnsupportedOperation::name),
+            outcome_id: kind.name(),
             outcome: kind.label(),
             paths: count,
         });

@@ -146,7 +146,7 @@ impl Parser {
             Some((flag, value)) => (flag, Some(value.to_owned())),
             None => (token.as_str(), None),
         };
-        match resolve(flag)? {
+        match match_option(flag)? {
             OptionMatch::Help => self.wants_help = true,
             OptionMatch::Option(option) => self.parse_option(option, inline_value)?,
             OptionMatch::Unknown => self.parse_short_options(&token)?,
@@ -288,7 +288,7 @@ enum OptionMatch {
 }
 
 /// Finds the option that `flag` matches, either exactly or as a prefix. Fails if the prefix is ambiguous.
-fn resolve(flag: &str) -> Result<OptionMatch, String> {
+fn match_option(flag: &str) -> Result<OptionMatch, String> {
     let names =
         |option: &'static ToolOption| [option.long.to_owned(), format!("-{}", option.short)];
     if ["--help", "-h"].contains(&flag) {

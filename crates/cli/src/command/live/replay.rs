@@ -183,7 +183,7 @@ fn write_report(
     files: Files,
 ) -> Result<(), Diagnosis> {
     let name = recording.display().to_string();
-    let made_by = format!(
+    let command_line = format!(
         "kraftsim live --replay {}",
         engine::describe::shell::path(recording)
     );
@@ -193,11 +193,11 @@ fn write_report(
         scenario: &Scenario { lines: Vec::new() },
         outcome,
         options: &Options::default(),
-        // With loaded files, the report redacts secrets and limits its size.
+        // Pass the node's files as `loaded`: the report then redacts secrets and limits its size.
         loaded: &BTreeMap::from([(name.clone(), files)]),
     };
     let mut report = Report::default();
-    (report.verdict, report.made_by) = (Some(verdict), Some(made_by.as_str()));
+    (report.verdict, report.made_by) = (Some(verdict), Some(command_line.as_str()));
     let mut out = BufWriter::new(new_file(report_path, "--report")?);
     report
         .write(&mut out, &[run])

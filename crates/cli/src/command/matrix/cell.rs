@@ -30,10 +30,8 @@ pub(super) struct CellOutcome {
     pub verdict: PhaseVerdict,
     pub source: SourceKind,
     pub record_count: usize,
-    /// How the bootstrap records were written, if there were any.
     pub write: Option<WriteMode>,
     pub metadata_version: Option<&'static str>,
-    /// Why the process exited, or `None` if it did not.
     pub exit_reason: Option<String>,
 }
 

@@ -123,7 +123,6 @@ pub(super) struct Fixture {
 }
 
 impl Fixture {
-    /// The disk after formatting with a release's kafka-storage.
     pub(super) fn format(
         release: Release,
         quorum: QuorumKind,
@@ -173,7 +172,6 @@ impl Fixture {
             .expect("every release formats the matrix's configuration")
     }
 
-    /// Whether the fixture has `bootstrap.checkpoint` and `disk` does not.
     pub(super) fn is_legacy_file_deleted_on(&self, disk: &SimDisk) -> bool {
         self.disk.has_entry(LEGACY_FILE) && !disk.has_entry(LEGACY_FILE)
     }

@@ -226,7 +226,6 @@ impl CellScenario<'_> {
     }
 }
 
-/// Returns the verdict of a run, the source of its bootstrap records, and their count.
 fn bootstrap_outcome(report: &RunReport) -> (PhaseVerdict, SourceKind, usize) {
     let is_exit = |entry: &JournalEntry| {
         matches!(
