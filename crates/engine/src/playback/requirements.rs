@@ -53,7 +53,6 @@ pub(super) struct Requirements {
     /// The non-default requirements, keyed by the position of the command.
     by_position: BTreeMap<usize, ExpectedOutcome>,
     pub(super) unmet: Vec<IneffectiveCommand>,
-    /// The commands that were expected to be refused but were not.
     not_refused: Vec<IneffectiveCommand>,
     /// The positions of the commands that send an admin request.
     requests: BTreeSet<usize>,
@@ -103,7 +102,8 @@ impl Requirements {
         self.current = statement.command.span.clone();
         self.requests
             .extend(statement.command.value.is_request().then_some(position));
-        match statement.demand.value {
+        let expected_outcome = statement.demand.value;
+        match expected_outcome {
             ExpectedOutcome::Effect => self.by_position.remove(&position),
             other => self.by_position.insert(position, other),
         };

@@ -37,7 +37,6 @@ pub(super) enum Trigger {
 }
 
 impl DeferredCommand {
-    /// The error for a command whose time or condition never came.
     pub(super) fn never_triggered_error(&self, run: &Run) -> Problem {
         let command = run.spec().echo(&self.command);
         Problem::new(
@@ -145,7 +144,6 @@ fn limit_error(message: String) -> Problem {
 }
 
 impl ScenarioAgent {
-    /// Checks the limits for printed output and for deferred commands.
     pub(super) fn check_limits(&self) -> Result<(), Problem> {
         if self.printed_bytes > MAX_PRINTED_BYTES {
             return Err(limit_error(format!(

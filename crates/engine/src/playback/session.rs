@@ -139,15 +139,16 @@ impl<'l, 's> Session<'l, 's> {
         self.text.push_str(&Scenario { lines }.to_string());
     }
 
-    /// The warnings so far: weak checks and, in scenario version 1, commands that had no effect.
+    /// The warnings so far: assertions that check less than they seem to and, in scenario version 1, commands that had no effect.
     pub fn warnings(&self) -> &[Problem] {
         &self.executor.agent.warnings
     }
 
     /// Why the last command was refused or had no effect, if that is known yet; otherwise `None`.
     pub fn ineffective(&self) -> Option<&Problem> {
-        let (before, span) = &self.last_command;
-        let new_unmet = self.executor.agent.requirements.unmet.iter().skip(*before);
+        let (old_count, span) = &self.last_command;
+        let unmet = &self.executor.agent.requirements.unmet;
+        let new_unmet = unmet.iter().skip(*old_count);
         new_unmet
             .map(|unmet| &unmet.problem)
             .find(|problem| problem.span == *span)

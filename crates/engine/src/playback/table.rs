@@ -20,7 +20,6 @@ impl Table {
         }
     }
 
-    /// A table without headings, whose first column is aligned to the right.
     pub(super) fn with_first_column_right_aligned() -> Self {
         Table {
             right_aligned: vec![0],

@@ -61,7 +61,6 @@ fn a_valid_scenario_passes_and_is_deterministic() {
     assert_eq!(outcome(&with_expected_output).verdict(), Verdict::PASSED);
 }
 
-/// The messages of failures, without the simulated time at their end.
 fn without_times(failures: &[Problem]) -> Vec<&str> {
     let time_suffix_start = |message: &str| {
         let time = message.rfind(" (after ").expect("a failure has its time");

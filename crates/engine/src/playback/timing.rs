@@ -68,11 +68,11 @@ impl Executor<'_, '_> {
             }
             Timing::Upgrade(nodes, release) => {
                 let selected = self.run.select_all(nodes);
-                let before = self.agent.requirements.unmet.len();
+                let old_count = self.agent.requirements.unmet.len();
                 self.stop(nodes, None, span)?;
                 // A node that is already down only needs to be started, so its ineffective stop is not reported.
                 let unmet = &mut self.agent.requirements.unmet;
-                let added = unmet.split_off(before).into_iter();
+                let added = unmet.split_off(old_count).into_iter();
                 unmet.extend(
                     added.filter(|unmet| unmet.problem.span != *span || selected.is_empty()),
                 );
@@ -95,14 +95,14 @@ impl Executor<'_, '_> {
 
     /// Checks that the command ends within the maximum simulated time.
     pub(super) fn check_time(&self, timing: &Timing, span: &Span) -> Result<(), Problem> {
-        let until = match timing {
+        let end_time = match timing {
             Timing::RunFor(length)
             | Timing::RunUntil(_, length, _)
             | Timing::RunWhile(_, length, _) => self.run.now() + *length,
             Timing::At(at, _) => *at,
             _ => return Ok(()),
         };
-        if until <= MAX_TIME {
+        if end_time <= MAX_TIME {
             return Ok(());
         }
         let max = duration::print(MAX_TIME);

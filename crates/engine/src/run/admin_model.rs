@@ -106,6 +106,7 @@ fn convert_controller_request(request: &ControllerRequest) -> Option<model::Requ
     })
 }
 
+/// A disconnect, and the response to `describe-features` (`Told`), which the model does not cover, count as missing.
 pub(super) fn convert_response(response: &AdminResponse) -> model::Response {
     match response {
         AdminResponse::Disconnected | AdminResponse::Told(_) => model::Response::Missing,

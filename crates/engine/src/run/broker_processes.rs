@@ -1,4 +1,4 @@
-//! Starts, stops and polls the [lightweight brokers](super::registered_brokers), which have no simulated machine, disk or log.
+//! Starts, stops and polls each [`RegisteredBroker`]: a lightweight broker that has no simulated machine, disk or log.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

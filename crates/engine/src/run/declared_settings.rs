@@ -145,11 +145,11 @@ impl DeclaredSettings {
     }
 }
 
+/// Whether the injected test bugs (`mutants`) or the value of any rule (`rows`) differ.
 fn differs_for_process(before: &Rules, after: &Rules) -> bool {
     before.mutants != after.mutants || before.rows() != after.rows()
 }
 
-/// Whether a rule that the storage tool uses differs.
 fn differs_for_storage_tool(before: &Rules, after: &Rules) -> bool {
     let mut rows = before.rows().into_iter().zip(after.rows());
     before.mutants != after.mutants

@@ -55,9 +55,10 @@ pub(super) enum Expectation {
     /// The id of a known bug that was added or removed.
     Bug(String),
     DefaultRelease,
+    /// A response to the request with this sequence number.
     Response(u32),
-    /// The response that must report an injected error.
-    Error(u32),
+    /// Like `Response`, but the response must report an injected error.
+    InjectedError(u32),
     /// A pause, with the time at which it began.
     Pause(NodeId, Time),
     /// A clock drift, with the time at which it began.
@@ -68,7 +69,7 @@ pub(super) enum Expectation {
 pub(super) enum Impairment {
     Cut,
     Delay(Time),
-    Limit(u64),
+    Bandwidth(u64),
     Dns(DnsResult),
 }
 
@@ -77,7 +78,7 @@ impl Impairment {
         match self {
             Impairment::Cut => network.state(direction) == LinkState::Cut,
             Impairment::Delay(delay) => network.delay(direction) == delay,
-            Impairment::Limit(rate) => network.bandwidth(direction) == Some(rate),
+            Impairment::Bandwidth(rate) => network.bandwidth(direction) == Some(rate),
             Impairment::Dns(to) => network.dns_result(direction) == to,
         }
     }
@@ -87,7 +88,7 @@ impl Impairment {
         let traffic = network.traffic(direction);
         match self {
             Impairment::Cut => traffic.cut,
-            Impairment::Delay(_) | Impairment::Limit(_) => traffic.passed,
+            Impairment::Delay(_) | Impairment::Bandwidth(_) => traffic.passed,
             Impairment::Dns(_) => traffic.misdirected,
         }
     }
@@ -209,13 +210,13 @@ impl Effects {
 
     pub(super) fn record_response_code(&mut self, number: u32, code: ResponseCode) {
         let is_request = |pending: &PendingEffect| {
-            matches!(pending.expected, Expectation::Response(request) | Expectation::Error(request)
+            matches!(pending.expected, Expectation::Response(request) | Expectation::InjectedError(request)
             if request == number)
         };
         let Some(at) = self.pending.iter().position(is_request) else {
             return;
         };
-        let is_injected = matches!(self.pending[at].expected, Expectation::Error(_));
+        let is_injected = matches!(self.pending[at].expected, Expectation::InjectedError(_));
         let (effect, why) = match code {
             _ if is_injected && code.name == "UNKNOWN_SERVER_ERROR" => {
                 (Effect::Succeeded, "the error was raised".to_owned())
@@ -276,7 +277,7 @@ impl PendingEffect {
             Expectation::Pause(..) | Expectation::Drift(..) => {
                 "no time has passed while this was in force".to_owned()
             }
-            Expectation::Response(_) | Expectation::Error(_) => {
+            Expectation::Response(_) | Expectation::InjectedError(_) => {
                 "the run ended before the response; `run until requests-completed` waits for it"
                     .to_owned()
             }

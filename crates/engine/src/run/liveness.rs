@@ -196,6 +196,7 @@ impl Run {
         preconditions.collect()
     }
 
+    /// Whether a `ClearElrRecord` is committed, and some partitions are under-replicated, all with no ISR and no eligible leader replicas.
     fn has_cleared_elr(&self) -> bool {
         let Some(active) = self.active_process() else {
             return false;

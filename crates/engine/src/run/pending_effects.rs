@@ -82,9 +82,9 @@ impl Run {
 
     /// Checks the pending effect of a disk state. Call it before the state changes.
     pub(super) fn check_pending_disk_state(&mut self, id: NodeId) {
-        let degraded_count = self.degraded_operations(id);
+        let current = self.degraded_operations(id);
         self.effects.settle(|expected| match expected {
-            Expectation::DiskState(node, before) if *node == id => Some(degraded_count > *before),
+            Expectation::DiskState(node, baseline) if *node == id => Some(current > *baseline),
             _ => None,
         });
     }
@@ -95,9 +95,9 @@ impl Run {
     }
 
     pub(super) fn expect_disk_state(&mut self, nodes: &Nodes, id: NodeId, state: DiskState) {
-        let before = self.degraded_operations(id);
+        let baseline = self.degraded_operations(id);
         if state != DiskState::HEALTHY {
-            self.expect_effect_on(nodes, id, Expectation::DiskState(id, before));
+            self.expect_effect_on(nodes, id, Expectation::DiskState(id, baseline));
         }
     }
 
@@ -106,8 +106,8 @@ impl Run {
         let network = self.world.network();
         self.effects.settle(|expected| {
             let (has_happened, is_in_force) = match expected {
-                Expectation::Link(direction, impairment, before, _) => (
-                    impairment.affected_message_count(network, *direction) > *before,
+                Expectation::Link(direction, impairment, baseline, _) => (
+                    impairment.affected_message_count(network, *direction) > *baseline,
                     impairment.is_in_force(network, *direction),
                 ),
                 Expectation::Rule(index) => (network.rules_used()[*index], true),
@@ -164,7 +164,6 @@ impl Run {
         });
     }
 
-    /// Finishes all pending effects at the end of a run.
     pub(crate) fn finish_pending_effects(&mut self) {
         for id in self.machines().map(Machine::id).collect::<Vec<_>>() {
             self.check_pending_disk_faults(id);

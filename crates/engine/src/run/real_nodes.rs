@@ -1,4 +1,5 @@
 //! The restrictions on real nodes, which run Kafka's jars instead of the model (kraftsim's own implementation of a node).
+//! A *driver* runs the jars of one release; [`Runner`] wraps it.
 
 use config::ProcessRole;
 use disk::Operation;

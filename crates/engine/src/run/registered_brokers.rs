@@ -1,4 +1,4 @@
-//! Lightweight brokers, which `start-broker` and `stop-broker` control.
+//! Lightweight brokers, which `start-broker` creates from a registration in the metadata, and `stop-broker` stops.
 //!
 //! Such a broker has no simulated machine. It shares the active controller's metadata image instead of replaying the log, and sends its
 //! requests through the admin client, so hundreds of brokers are cheap to simulate.
@@ -34,7 +34,7 @@ pub(super) struct RegisteredBrokers {
     pub(super) expansions: IsrExpansions,
     /// The offset of the last published image.
     pub(super) offset: i64,
-    /// The broker with the earliest deadline, and that deadline.
+    /// The earliest deadline of any live broker, and the id of that broker.
     pub(super) next: Option<(Time, NodeId)>,
 }
 

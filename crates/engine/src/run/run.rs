@@ -33,7 +33,7 @@ fn configure_jitter(world: &mut World, spec: &ClusterSpec) {
     }
 }
 
-/// A world with its observer, and the methods that change it.
+/// A simulated cluster ([`World`]), and the [`Observer`] that journals its events and checks invariants (not a KRaft observer).
 ///
 /// A run is a plain value, like its world. A clone behaves exactly like the original.
 ///
@@ -53,7 +53,7 @@ pub struct Run {
     pub(super) input_files: BTreeMap<String, Files>,
     /// One pool of shared files for all disks, because files can move between nodes.
     pub(crate) shared_files: disk::SharedFiles,
-    /// The number of storage tool runs so far. Each run generates ids from its own random stream.
+    /// How often the storage tool has been invoked. Each invocation generates ids from its own random stream.
     pub(super) format_count: u32,
     pub(crate) effects: Effects,
     pub(super) open_requests: BTreeMap<u32, (NodeId, String, CommandKind)>,
@@ -64,13 +64,13 @@ pub struct Run {
     output: Vec<ActionOutput>,
     trace_events: u64,
     pub(super) iterations: u64,
-    /// The time that a stopped run reports, although its world no longer advances.
+    /// The time that an interrupted run reports, although its world no longer advances.
     pub(super) time_after_stop: Option<Time>,
     pub(super) machineless_brokers: RegisteredBrokers,
     /// See [`Self::stop_at`].
     pub(super) horizon: Time,
     pub(super) stops_at_endless_loop: bool,
-    /// The span of the first command that changes metadata, and the numbers of requests checked by LIN-3 and sent before it.
+    /// The span of the first command that changes metadata, and the request counts before it: `(checked by invariant LIN-3, sent)`.
     pub(super) first_admin_request: Option<(Span, (u64, u64))>,
     pub(super) event_stats: EventStats,
     /// The releases whose real Kafka jars have run a tool or a node.
@@ -374,7 +374,6 @@ impl Run {
         self.trace_events
     }
 
-    /// The number of event loop iterations so far.
     pub(crate) fn iterations(&self) -> u64 {
         self.iterations
     }

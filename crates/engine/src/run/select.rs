@@ -148,7 +148,7 @@ impl Run {
     }
 }
 
-/// Whether a controller leads and has completed its activation.
+/// Whether a controller leads and has completed its activation. [`NodeView::is_active`] does not wait for the activation.
 pub(crate) fn is_active(node: NodeView<'_>) -> bool {
     let claimed_epoch = node.claim_epoch();
     let latest = node.activations().last();

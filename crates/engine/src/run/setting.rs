@@ -45,7 +45,7 @@ pub struct ClusterSpec {
     pub small_appends: Option<u32>,
     /// Whether messages are encoded and decoded.
     pub wire: Wire,
-    /// Release rules that are given another value, to test whether they affect the run.
+    /// The behaviour switches in [`Rules`] that are given another value, to test whether they affect the run.
     pub variation: Variation,
     pub(crate) echo: Echo,
     /// The language version of the scenario; 1 for a run without a scenario.
@@ -314,6 +314,7 @@ impl ClusterSpec {
         for change in &self.changes {
             let before = rules.clone();
             change(&mut rules);
+            // Keep the rule for deleting the legacy bootstrap file consistent with the rule for writing it.
             rules.align_deletion(&before);
         }
         rules
@@ -339,7 +340,7 @@ impl ClusterSpec {
     /// The cache key for the rules of a release and its known bugs, before any variation or change.
     fn rules_key(&self, release: Release) -> Vec<u8> {
         let mut key = Vec::with_capacity(512);
-        push_text(&mut key, release.name());
+        push_length_prefixed(&mut key, release.name());
         let declared = self
             .declared_bugs
             .iter()
@@ -349,7 +350,7 @@ impl ClusterSpec {
         let without = without.iter().map(|bug| (BugChange::Without, bug));
         for (change, bug) in declared.chain(with).chain(without) {
             key.push(change as u8);
-            push_text(&mut key, bug);
+            push_length_prefixed(&mut key, bug);
         }
         key
     }
@@ -370,7 +371,7 @@ impl ClusterSpec {
         let mut key = self.rules_key(release);
         key.push(u8::MAX);
         for text in lines.iter().flat_map(|(key, value)| [key, value]) {
-            push_text(&mut key, text);
+            push_length_prefixed(&mut key, text);
         }
         CACHE.with(|recent| {
             recent.get_or_try_compute(&key, || ServerConfig::parse(&self.rules(release), lines))
@@ -456,7 +457,7 @@ impl ClusterSpec {
     }
 }
 
-fn push_text(key: &mut Vec<u8>, text: &str) {
+fn push_length_prefixed(key: &mut Vec<u8>, text: &str) {
     key.extend(text.len().to_le_bytes());
     key.extend(text.as_bytes());
 }

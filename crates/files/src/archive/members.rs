@@ -22,7 +22,6 @@ pub(super) struct Pass {
     pub(super) tree: TreeContents,
     /// The requested files whose content is still missing, keyed by the member that stores it.
     pub(super) deferred: BTreeMap<String, Vec<ReadFile>>,
-    /// Whether the requested files together exceed the budget.
     pub(super) is_over_budget: bool,
 }
 

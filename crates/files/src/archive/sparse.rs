@@ -1,5 +1,4 @@
-//! Sparse files in the pax formats 0.0, 0.1 and 1.0 of GNU tar. macOS writes 1.0 by default. The tar crate reads only the
-//! older GNU format.
+//! Sparse files in GNU tar's pax formats 0.0, 0.1 and 1.0 (the default on macOS). The tar crate reads only the older GNU format.
 
 use std::io::{self, Read};
 

@@ -50,7 +50,6 @@ impl Reason<'_> {
         self.describe(|| phrase.text(wording));
     }
 
-    /// Prefixes the collected description with the node's id.
     fn prefix_node(&mut self, id: NodeId) {
         if let Reason::Collect(text, _) = self {
             **text = format!("node {id}: {text}");

@@ -108,10 +108,10 @@ impl Run {
         reason.describe(|| {
             format!("none of them is active and commits anything beyond offset {offset}")
         });
-        let has_moved = running.any(|node| is_active(node) && node.high_watermark() > Some(offset));
+        let is_past = running.any(|node| is_active(node) && node.high_watermark() > Some(offset));
         match self.all_selectors_match(nodes) {
-            unknown @ Truth::Unknown(_) if !has_moved => unknown,
-            _ => has_moved.into(),
+            unknown @ Truth::Unknown(_) if !is_past => unknown,
+            _ => is_past.into(),
         }
     }
 

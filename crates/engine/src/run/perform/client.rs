@@ -66,7 +66,7 @@ impl Run {
             .rev()
             .take_while(|number| Some(**number) > last_open_number);
         let expected = if *action == ClientAction::INJECT_EXCEPTION {
-            Expectation::Error
+            Expectation::InjectedError
         } else {
             Expectation::Response
         };
@@ -113,9 +113,9 @@ impl Run {
             }
             ClientAction::DescribeQuorum => self.describe_quorum(leader),
             ClientAction::Metadata(request) => {
-                let before = self.observer.invariants().effect_check_counts();
+                let counts_so_far = self.observer.invariants().effect_check_counts();
                 self.first_admin_request
-                    .get_or_insert((span.clone(), before));
+                    .get_or_insert((span.clone(), counts_so_far));
                 self.metadata_request(leader, request)
                     .map(AdminRequest::Controller)
             }

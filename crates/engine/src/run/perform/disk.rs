@@ -307,7 +307,6 @@ impl Run {
     }
 }
 
-/// The content of a machine's `meta.properties`, if it can be read.
 pub(super) fn meta_properties_of(machine: &Machine) -> Option<MetaProperties> {
     let path = path::join(machine.metadata_dir(), meta_properties::FILE_NAME);
     let file = machine.disk().peek(&path)?;

@@ -19,7 +19,6 @@ use crate::run::effects::Effect;
 use crate::run::setting::{CLUSTER_ID, address};
 
 impl Run {
-    /// The configuration of a machine, as parsed by `release`.
     fn config_for_release(&self, id: NodeId, release: Release) -> Result<NodeConfig, Problem> {
         let current = self.machine(id).map(Machine::config);
         match current.filter(|config| config.server().release == release) {

@@ -120,12 +120,13 @@ impl Run {
                     self.push_warning(span, message.to_owned());
                 }
                 let directions = self.directions(link, span);
-                self.expect_impairment(&directions, Impairment::Limit(*bytes_per_second));
+                self.expect_impairment(&directions, Impairment::Bandwidth(*bytes_per_second));
                 for direction in directions {
                     let network = self.world.network_mut();
                     network.set_bandwidth(direction, *bytes_per_second);
                 }
             }
+            // A fault of individual messages, rather than of a whole link.
             NetworkAction::Single {
                 fate: fault,
                 kind,

@@ -132,7 +132,6 @@ impl Run {
         self.machine(id).is_some_and(Machine::is_paused)
     }
 
-    /// The selected nodes. Warns about each selector that matches no node.
     pub(super) fn select_or_warn(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
         for selector in &nodes.0 {
             if self.select(selector.value).is_empty() {

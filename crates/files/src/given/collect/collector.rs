@@ -110,8 +110,7 @@ impl Collector {
         &self.dirs
     }
 
-    /// Writes the archive, calling `progress(scanned, total)` with folder counts. Read errors go into the report; write errors are
-    /// returned.
+    /// Writes the archive, calling `progress(scanned, total)` with folder counts. Only write errors fail; read errors go into the report.
     pub fn write(
         self,
         out: &mut dyn Write,
