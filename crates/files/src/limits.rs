@@ -21,7 +21,7 @@ pub const MAX_SERVICES: usize = 256;
 pub const MAX_INSPECTED_ENTRIES: usize = 100_000;
 /// Maximum size of a scenario file: 1 MiB.
 pub const MAX_SCENARIO_BYTES: u64 = 1 << 20;
-/// Maximum size of a real cluster's `result.json`, from which a scenario's `write` takes records: 16 MiB.
+/// Maximum size of a `result.json`, the recording of a real cluster from which a scenario's `write` command takes records: 16 MiB.
 pub const MAX_RECORDING_BYTES: u64 = 16 << 20;
 /// Maximum size of a recorded run for `replay`: 256 MiB.
 pub const MAX_RECORDED_RUN_BYTES: u64 = 256 << 20;

@@ -71,7 +71,7 @@ impl Loader {
                 .ok_or_else(|| format!("{}: a name that is not UTF-8", path.display()))?;
             let mut disk = ReadOnlyDisk::new(StdDisk::new());
             let tree = read_tree(&mut disk, root, &mut self.budget, &mut read_policy);
-            return complete_files(&path, tree.map_err(|error| error.to_string())?);
+            return require_complete(&path, tree.map_err(|error| error.to_string())?);
         }
         let (file, subdir) = archive::split(&path)?;
         let io_error = |error: io::Error| format!("{}: {error}", file.display());
@@ -86,7 +86,7 @@ impl Loader {
                 .map_err(|why| format!("{}: {why}", file.display()));
         }
         let tree = self.read_archive(&file, &subdir);
-        let files = complete_files(&file, tree.map_err(io_error)?)?;
+        let files = require_complete(&file, tree.map_err(io_error)?)?;
         if files.is_empty() {
             return Err(match subdir.as_str() {
                 "" => format!("{}: there is no file in it", file.display()),
@@ -139,7 +139,7 @@ fn read_policy(entry: &Candidate) -> ReadPolicy {
     }
 }
 
-fn complete_files(path: &Path, tree: TreeContents) -> Result<Files, String> {
+fn require_complete(path: &Path, tree: TreeContents) -> Result<Files, String> {
     let files = tree.into_complete_files().map_err(|not_read| {
         let reasons = list_unreadable(&not_read).join("; ");
         format!(

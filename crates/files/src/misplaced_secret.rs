@@ -21,7 +21,7 @@ fn end_of_secret_key(text: &str) -> Option<usize> {
         .min()
 }
 
-/// Whether a text ends in the key of a secret with at most two typos.
+/// Whether `text` ends in a secret key, allowing for up to two typos.
 fn ends_in_misspelt_key(text: &str) -> bool {
     let text = as_key(text.trim_end());
     SECRET_KEYS.iter().any(|key| {
@@ -61,8 +61,7 @@ fn ends_in_secret_name(text: &str) -> bool {
     name.is_some_and(|name| name.contains("password") || name.contains("secret"))
 }
 
-/// Whether a value contains an assignment to a secret property.
-fn has_secret_line(value: &str) -> bool {
+fn has_secret_assignment(value: &str) -> bool {
     // Config provider references contain colons, so only `=` counts as a separator in such values.
     let separators: &[char] = if value.contains("${") {
         &['=']
@@ -76,9 +75,9 @@ fn has_secret_line(value: &str) -> bool {
     }) || possible_keys.any(|text| ends_in_misspelt_key(text) || ends_in_secret_name(text))
 }
 
-/// Whether the value of a property that is not a secret contains the line that sets a secret.
+/// Whether a non-secret property's value contains a secret assignment, because two lines were joined by mistake.
 pub(crate) fn has_joined_line(key: &str, value: &str) -> bool {
-    !may_be_secret(key) && has_secret_line(value)
+    !may_be_secret(key) && has_secret_assignment(value)
 }
 
 /// Rejects a value that was accidentally joined with a line that sets a secret, because error messages would print the secret.
@@ -87,7 +86,7 @@ pub(crate) fn check_joined_lines<'a>(
 ) -> Result<(), Diagnosis> {
     // A Docker image's cluster id variable is not a property, but errors print it too.
     let is_printed = |key: &str| !may_be_secret(key) || key.ends_with("CLUSTER_ID");
-    match lines.find(|(key, value)| is_printed(key) && has_secret_line(value)) {
+    match lines.find(|(key, value)| is_printed(key) && has_secret_assignment(value)) {
         None => Ok(()),
         Some((key, _)) => Err(Diagnosis::new(format!(
             "the value of {key} contains the line of a secret"

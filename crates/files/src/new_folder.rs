@@ -49,7 +49,7 @@ impl Access {
         DirBuilder::new().mode(self.mode()).create(path)
     }
 
-    /// [`new_file`] with this access.
+    /// Like [`new_file`], with these permissions.
     pub fn new_file(self, path: &Path, option: &str) -> Result<File, Diagnosis> {
         self.create_file(path)
             .map_err(|error| creation_error(path, option, &error))
@@ -75,7 +75,7 @@ pub struct NewFolder {
     access: Access,
 }
 
-/// Why something was not written.
+/// Why a file or folder could not be written.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
     /// The name is not a safe relative path, for example because it is absolute or leaves the folder.
@@ -159,7 +159,6 @@ pub fn check_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
     Err(diagnosis.at(existing.display().to_string()))
 }
 
-/// Creates a file in a folder, and removes it at once.
 fn check_writable(folder: &Path) -> io::Result<()> {
     temp_builder(0o600).tempfile_in(folder)?.close()
 }
@@ -246,7 +245,7 @@ impl NewFolder {
         NewFolder::with_access(dir, option, Access::Umask, fill)
     }
 
-    /// [`Self::for_option`], with this access for the folder and its content.
+    /// Like [`Self::for_option`], with the permissions `access` for the folder and its content.
     pub fn with_access(
         dir: &Path,
         option: &str,
@@ -273,7 +272,7 @@ impl NewFolder {
         NewFolder::create_with(parent, name, Access::Umask)
     }
 
-    /// [`Self::create`], with this access.
+    /// Like [`Self::create`], with the permissions `access`.
     pub fn create_with(parent: &Path, name: &str, access: Access) -> Result<Self, WriteError> {
         let name = validate_name(name)?;
         fs::create_dir_all(parent).map_err(io_error_at(parent))?;

@@ -10,7 +10,7 @@ use disk::regular::{self, RegularFile};
 use raft_log::batch::{BATCH_OVERHEAD, LOG_OVERHEAD};
 use serde::{Deserialize, Serialize};
 
-/// The header up to the last offset delta (`4.4:clients/…/record/internal/DefaultRecordBatch.java`).
+/// The size of the batch header up to and including the last offset delta (`4.4:clients/…/record/internal/DefaultRecordBatch.java`).
 const HEADER_BYTES: usize = 27;
 const MAGIC_AT: usize = 16;
 const CRC_AT: usize = 17;

@@ -30,7 +30,6 @@ static LOG_LINE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&format!("^[^=#]*({})", patterns.join("|"))).expect("the pattern is a constant")
 });
 
-/// Whether a file begins with the lines of a server's log.
 pub(crate) fn is_server_log(content: &[u8]) -> bool {
     let text = decode_lossy(&content[..content.len().min(SEARCHED_BYTES as usize)]);
     let is_log_line = |line: &str| {

@@ -4,10 +4,10 @@ use std::path::Path;
 
 use disk::regular;
 
-/// The byte order mark, which Windows editors and `PowerShell` write first.
+/// The byte order mark, which Windows editors and `PowerShell` put at the start of a file.
 pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 
-/// The text of a regular file of at most `max_bytes`. The error is worded to follow the prefix `FILE: `.
+/// The text of a regular file of at most `max_bytes`. The error does not name the file, so the caller must.
 pub fn read(path: &Path, max_bytes: u64) -> Result<String, String> {
     decode(&regular::read(path, max_bytes).map_err(|error| error.to_string())?)
 }

@@ -101,9 +101,8 @@ impl SnapshotGenerator {
         if self.disabled {
             return SnapshotDecision::Disabled(reason);
         }
-        if self.rules.batch_alignment == BatchAlignment::Tracked
-            && alignment == Alignment::WithinBatch
-        {
+        let requires_alignment = self.rules.batch_alignment == BatchAlignment::Tracked;
+        if requires_alignment && alignment == Alignment::WithinBatch {
             return SnapshotDecision::NotBatchAligned(reason);
         }
         self.writing = true;

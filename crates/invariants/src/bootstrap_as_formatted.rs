@@ -14,7 +14,7 @@ pub struct BootstrapAsFormatted {
     /// Epoch and start offset of the open bootstrap transaction.
     open_transaction: Option<(i32, i64)>,
     open_transaction_records: Vec<VersionedRecord>,
-    /// The offset at which the bootstrap records were committed; `None` until then.
+    /// The start offset of the committed bootstrap records; `None` until they are committed.
     bootstrapped_at: Option<i64>,
     /// The epochs in which an activation wrote bootstrap records without a transaction, each with the number of records.
     atomic_writes: Vec<(i32, usize)>,
@@ -160,13 +160,13 @@ impl BootstrapAsFormatted {
         offset: i64,
         record: &VersionedRecord,
     ) -> Result<(), Breach> {
-        if let Some((began_in, began)) = self
+        if let Some((start_epoch, start_offset)) = self
             .open_transaction
-            .filter(|(began_in, _)| *began_in != epoch)
+            .filter(|(start_epoch, _)| *start_epoch != epoch)
         {
             return Err(Breach::BootstrapLeftOpen {
-                began,
-                began_in,
+                began: start_offset,
+                began_in: start_epoch,
                 offset,
                 epoch,
             });
@@ -205,9 +205,9 @@ impl BootstrapAsFormatted {
 fn are_as_expected(written: &[VersionedRecord], expected: &[VersionedRecord]) -> bool {
     let mut rest = expected.iter().peekable();
     let all_match = written.iter().all(|record| {
-        let is_newer = introducing_builds(record).next().is_some();
+        let has_custom_version = introducing_builds(record).next().is_some();
         let matched = rest.next_if(|next| {
-            next.record == record.record && (is_newer || next.version == record.version)
+            next.record == record.record && (has_custom_version || next.version == record.version)
         });
         matched.is_some() || record.as_opaque().is_some()
     });

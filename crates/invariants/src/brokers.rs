@@ -25,6 +25,7 @@ impl Checker for BrokerImage {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         match *event {
+            // A leader's high watermark has moved to `offset`.
             Observed::Commits { offset, .. } => self.committed_end = self.committed_end.max(offset),
             Observed::BrokerImage(view) => {
                 let offset = view.offset;

@@ -40,9 +40,9 @@ impl<const K: u8> Checker for CallbackContract<K> {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         match *event {
-            Observed::Contract(broken) if broken.id() == Self::ID => {
+            Observed::Contract(violation) if violation.id() == Self::ID => {
                 cx.coverage.mark();
-                Err(Breach::Contract { broken })
+                Err(Breach::Contract { broken: violation })
             }
             _ => Ok(()),
         }

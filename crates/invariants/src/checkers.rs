@@ -59,7 +59,7 @@ struct CustomChecker {
 }
 
 impl CustomChecker {
-    /// Forwards an observation. A batch request with one item is converted to its single-item variant, which custom invariants expect.
+    /// Forwards an observation. A batch request is converted to the single-item variant for its first item, as custom invariants expect.
     fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
         self.coverage.mark();
         if let Observed::Requested {
@@ -124,7 +124,7 @@ impl Invariants {
     /// Like [`Self::observe`], for an inspection, which only the built-in invariants receive.
     #[doc(hidden)]
     pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) -> usize {
-        let before = self.violations().len();
+        let initial_count = self.violations().len();
         let mut report =
             |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
         if let Some(strict) = &mut self.strict {
@@ -143,7 +143,7 @@ impl Invariants {
         {
             self.skip(Skip::Spin);
         }
-        self.violations().len() - before
+        self.violations().len() - initial_count
     }
 
     /// Records a process exit, and checks it in a strict run. Returns the violation, if one belongs in the run's event journal.
@@ -282,7 +282,7 @@ impl Invariants {
     /// Adds a custom invariant, which receives all later observations.
     pub fn add(&mut self, invariant: impl CustomInvariant + 'static) {
         self.custom.push(CustomChecker {
-            initial: invariant.copied(),
+            initial: invariant.clone_box(),
             current: Box::new(invariant),
             coverage: Coverage::default(),
         });
@@ -290,7 +290,7 @@ impl Invariants {
 
     /// Handles an observation at `now`, and returns the number of new violations. Each invariant is reported once.
     pub fn observe(&mut self, now: Time, observation: &Observation<'_>) -> usize {
-        let before = self.violations().len();
+        let initial_count = self.violations().len();
         self.track_disk_replacement(observation);
         let first_new = self.logs.observe(observation);
         let (old_batches, new_batches) = self.logs.committed().split_at(first_new);
@@ -306,8 +306,8 @@ impl Invariants {
                 report(property.definition(), breach);
             }
             for custom in &mut self.custom {
-                if let Err(what) = custom.observe(&self.logs, observation) {
-                    report(definition(&*custom.current), Breach::Own { what });
+                if let Err(message) = custom.observe(&self.logs, observation) {
+                    report(definition(&*custom.current), Breach::Own { what: message });
                 }
             }
         };
@@ -334,7 +334,7 @@ impl Invariants {
         if has_ineffective_upgrade {
             self.begin_precondition(now, Precondition::KRaftVersionTooEarly);
         }
-        self.reports.violations.len() - before
+        self.reports.violations.len() - initial_count
     }
 
     /// Equivalent to one [`Observed::Appended`] per batch. Returns the number of new violations.
@@ -347,7 +347,7 @@ impl Invariants {
             };
             return batches.scan().map(observe).sum();
         }
-        let before = self.reports.violations.len();
+        let initial_count = self.reports.violations.len();
         self.logs.append_shared(node, batches);
         // No other built-in invariant looks at appended batches.
         let Checkers {
@@ -365,7 +365,7 @@ impl Invariants {
                 report(definition(&one_voter_change.checker), breach);
             }
         }
-        self.reports.violations.len() - before
+        self.reports.violations.len() - initial_count
     }
 
     /// Whether any invariant needs the records of an [`Observed::CheckpointContent`].

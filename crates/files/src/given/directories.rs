@@ -15,7 +15,7 @@ use super::host_copy::{HostCopy, LocatedDir, missing_directory};
 use super::metadata_logs;
 use super::node_source::NodeSource;
 
-/// The directories of a configuration, followed by other directories of the node that hold a metadata log.
+/// A node's configured log directories, followed by any unconfigured directories in which it has a metadata log.
 pub(super) enum Directories {
     /// Each directory path in the node's file system, with the mount that stores the directory.
     Local(Vec<(String, Mount)>),
@@ -54,7 +54,7 @@ impl Directories {
             .map(|service| service.mounts.0.clone())
             .unwrap_or_default();
         // Ignore `copy` if it is the source of a bind mount, because the mounts already map each directory to its host path.
-        let is_mounted = |copy: &&str| {
+        let is_bind_source = |copy: &&str| {
             let canonicalize = |path: &str| Path::new(path).canonicalize().ok();
             let copy_path = canonicalize(copy);
             dirs.iter()
@@ -64,7 +64,7 @@ impl Directories {
                     _ => false,
                 })
         };
-        if let Some(copy) = copy.filter(|copy| !is_mounted(copy)) {
+        if let Some(copy) = copy.filter(|copy| !is_bind_source(copy)) {
             let copy = HostCopy::open(copy)?;
             let host_paths: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
             let mut dirs_in_copy = copy

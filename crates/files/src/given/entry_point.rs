@@ -63,7 +63,7 @@ fn check_writable_paths(
     let Container { service, image, .. } = container;
     let mut written_paths = Vec::new();
     if let Some(file) = image
-        .generated_file()
+        .generated_config_path()
         .filter(|_| container.runs_entry_point)
     {
         written_paths.extend([path::parent(file), file]);
@@ -140,7 +140,7 @@ fn check_variables(
     needs_flag.then(|| Cause::NoStaticVoters(service.setting("KAFKA_CONTROLLER_QUORUM_VOTERS")))
 }
 
-/// The variables that must be set to file names. The scripts check the names of the listeners, not their protocols.
+/// The variables that must name SSL key stores and credential files. The scripts check the names of the listeners, not their protocols.
 fn required_file_variables(service: &Service) -> &'static [&'static str] {
     const FILES: &[&str] = &[
         "KAFKA_SSL_KEYSTORE_FILENAME",

@@ -151,13 +151,13 @@ fn compose_nodes(
         let is_stopped = replicas == 0 || service.is_disabled && selected.is_none();
         let mut node = NodeSource::from_service(service, image)?;
         let has_key = |key| node.properties.get(key).is_some();
-        let is_custom = node
+        let has_custom_startup = node
             .container
             .as_ref()
             .is_some_and(|container| container.service.startup(container.image) == Startup::Custom);
         node.participation = match node.properties.get("process.roles").map(str::trim) {
             // A client that uses Kafka's image for its tools.
-            None if !has_key("node.id") && !has_key("listeners") && is_custom => {
+            None if !has_key("node.id") && !has_key("listeners") && has_custom_startup => {
                 others.push(name);
                 continue;
             }
@@ -216,11 +216,11 @@ pub(super) fn select(
     let (mut brokers, mut stopped) = (Vec::new(), Vec::new());
     for node in rest {
         let service = service_name(&node).to_owned();
-        let is_same = |known: &NodeSource| {
+        let is_same_service = |known: &NodeSource| {
             service_name(known) == service && Path::new(&known.file) == Path::new(&node.file)
         };
         match node.participation {
-            _ if nodes.iter().any(is_same) => {}
+            _ if nodes.iter().any(is_same_service) => {}
             Participation::NoContainer => stopped.push(UncheckedInput::NoContainer { service }),
             _ if is_requested(&node) => nodes.push(node),
             _ => brokers.push(service),

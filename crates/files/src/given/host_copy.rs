@@ -24,7 +24,7 @@ const MARKER_FILES: [&str; 2] = [meta_properties::FILE_NAME, METADATA_LOG_DIR_NA
 /// A copy of a host's files, with the log directories found in it.
 #[derive(Debug)]
 pub(super) struct HostCopy {
-    /// The path from `--data`.
+    /// The path given with `--data`.
     path: String,
     kind: CopyKind,
     logs: MetadataLogs,
@@ -53,7 +53,7 @@ enum DirKind {
     LogDirectory,
 }
 
-/// A directory of a configuration, with its location in the copy.
+/// A configured log directory, with its location in the copy.
 #[derive(Clone, Debug)]
 pub(super) struct LocatedDir {
     /// The path on the original host.
@@ -79,7 +79,7 @@ impl HostCopy {
         let (file, subdir) = archive::split(Path::new(copy_path)).map_err(invalid_copy)?;
         let mut directories = BTreeMap::new();
         let (mut logs, mut log_files) = (MetadataLogs::new(), Vec::new());
-        let mut record = |entry: &Candidate| {
+        let mut index_entry = |entry: &Candidate| {
             let Some(path) = archive::strip_subdir(entry.path, &subdir) else {
                 return ReadPolicy::IGNORE;
             };
@@ -95,7 +95,7 @@ impl HostCopy {
             }
         };
         // Listing uses a separate budget, so that the caller's budget remains available for file contents.
-        let listing = archive::open(&file, &mut Budget::default(), &mut record);
+        let listing = archive::open(&file, &mut Budget::default(), &mut index_entry);
         let Some((_, listing)) = listing.map_err(|error| invalid_copy(error.to_string()))? else {
             return Err(
                 invalid_copy("it is neither a directory nor an archive".to_owned())

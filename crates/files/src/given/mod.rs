@@ -361,6 +361,7 @@ fn check_directories_exist(unformatted: &[i32], inputs: &[InputNode]) -> Result<
                 "correct the path, or name a copy with --data {id}=DIR|TAR; if node {id} was never formatted, say so with --unformatted {id}; --new-cluster needs no directories"
             )));
         }
+        // `input.found` lists the node's files as they were before any start script ran.
         let formatted = input.found.iter().find(|file| file.is_meta_properties());
         if let Some(file) = formatted.filter(|_| is_unformatted) {
             return Err(Diagnosis::new(format!(
@@ -374,7 +375,7 @@ fn check_directories_exist(unformatted: &[i32], inputs: &[InputNode]) -> Result<
     Ok(())
 }
 
-/// Rejects an unformatted node with an unknown command, because the result depends on whether that command formats it.
+/// Rejects an unformatted node whose container runs a custom command, because the result depends on whether that command formats it.
 fn check_formatted(input: &InputNode) -> Result<(), Diagnosis> {
     if input.exit.is_some() || input.found.iter().any(NodeFile::is_meta_properties) {
         return Ok(());
@@ -387,7 +388,7 @@ fn check_formatted(input: &InputNode) -> Result<(), Diagnosis> {
     .advice("if it does, give its id with --cluster-id, use --new-cluster, or name the base image with --image; if not, add --image other"))
 }
 
-/// The error for a node without a configuration.
+/// The error for a `requested` node id that is not among the configured `nodes`.
 pub fn no_such_node(nodes: &[NodeId], requested: NodeId) -> Diagnosis {
     let known_ids: Vec<String> = nodes.iter().map(ToString::to_string).collect();
     Diagnosis::new(format!("no configuration is given for node {requested}"))

@@ -12,8 +12,7 @@ use world::SimDisk;
 #[doc(hidden)]
 pub use crate::compat::StandingFile;
 
-/// Maximum size of a text file whose content is printed.
-const MAX_TEXT_BYTES: usize = 4096;
+const MAX_PRINTED_TEXT_BYTES: usize = 4096;
 /// Maximum number of records of one log that are printed, apart from its last batch.
 const MAX_SHOWN_RECORDS: i64 = 2_000;
 const TEXT_FILES: [&str; 4] = [
@@ -44,7 +43,7 @@ impl NodeFile {
     /// The content, if this is one of Kafka's small text files; otherwise `None`.
     pub fn text(&self) -> Option<&str> {
         let name = path::file_name(&self.name);
-        let is_text = TEXT_FILES.contains(&name) && self.content.len() <= MAX_TEXT_BYTES;
+        let is_text = TEXT_FILES.contains(&name) && self.content.len() <= MAX_PRINTED_TEXT_BYTES;
         std::str::from_utf8(&self.content).ok().filter(|_| is_text)
     }
 }
@@ -75,7 +74,7 @@ impl ListedFile {
 
     /// See [`NodeFile::text`].
     pub fn text(&self, disk: &mut impl Disk) -> Option<String> {
-        let file = (self.size <= MAX_TEXT_BYTES as u64).then(|| self.read(disk))??;
+        let file = (self.size <= MAX_PRINTED_TEXT_BYTES as u64).then(|| self.read(disk))??;
         file.text().map(str::to_owned)
     }
 }
@@ -124,9 +123,9 @@ pub fn shown_batches(log: &LogBatches, from: usize) -> Vec<&Batch> {
     let backwards = (from..log.len()).rev().filter_map(|index| log.get(index));
     let mut batches: Vec<&Batch> = backwards
         .take_while(|batch| {
-            let is_last = records == 0;
+            let is_newest = records == 0;
             records += i64::from(batch.count().max(1));
-            is_last || records <= MAX_SHOWN_RECORDS
+            is_newest || records <= MAX_SHOWN_RECORDS
         })
         .collect();
     batches.reverse();

@@ -132,7 +132,7 @@ impl NodeSource {
         let runs_entry_point = startup != Startup::Custom
             && (!is_unknown_image || is_name_unresolved && image != Image::Other);
         if service.name.is_some() && (runs_entry_point || !is_unknown_image) {
-            apply_image(&mut service, image);
+            apply_image_defaults(&mut service, image);
         }
         let environment = &service.environment;
         let properties = properties::for_service(&service, image)?;
@@ -285,13 +285,13 @@ impl NodeSource {
 }
 
 /// Adds the volumes that the image declares, and marks the inputs of its entry point that kraftsim cannot read as unsupported.
-fn apply_image(service: &mut Service, image: Image) {
+fn apply_image_defaults(service: &mut Service, image: Image) {
     for target in image.volumes() {
         let mount = service.mounts.0.entry((*target).to_owned());
         mount.or_insert(Mount::Anonymous);
     }
     // Bitnami's usual data volume also covers this path but rarely has the file, so only a config volume is reported.
-    if let Some(file) = image.mounted_file()
+    if let Some(file) = image.mounted_config_path()
         && let Some(Mount::Volume { .. }) = service.locate(file)
         && let Some(target) = service.mounts.target(file)
         && target.contains("config")

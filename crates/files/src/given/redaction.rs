@@ -16,7 +16,6 @@ const JAAS_CONFIG: &str = "sasl.jaas.config";
 /// The PBKDF2 iteration count, which equals Kafka's default for SCRAM credentials.
 const CHECKSUM_ITERATIONS: u32 = 4096;
 
-/// Returns the properties with all secrets removed or masked.
 pub(super) fn redact(mut properties: BTreeMap<String, String>) -> BTreeMap<String, String> {
     let has_secret = has_secret_key(properties.keys().map(String::as_str));
     // An unknown key can be the second line of a password, unless it is a misspelt property.

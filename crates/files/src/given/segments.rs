@@ -15,7 +15,7 @@ use crate::archive;
 use crate::segment_end::{self, SegmentEnd, UnreadableReason};
 use crate::topic_data::is_partition_file_name;
 
-/// The summaries of a node's partition folders, by path.
+/// For each partition folder of a node, by path: its offsets, or the reason why they could not be read.
 #[derive(Default)]
 pub(super) struct Summaries {
     pub(super) known: BTreeMap<String, SegmentOffsets>,
@@ -70,26 +70,27 @@ impl SegmentCollector {
     pub(super) fn add(&mut self, dir: &str, entry: &Candidate) {
         let folder = path::parent(entry.path);
         if entry.kind != EntryKind::Directory
-            && let Some(files) = self.folder(dir, folder)
+            && let Some(files) = self.folder_entry(dir, folder)
         {
             files.add(entry.name(), matches!(entry.kind, EntryKind::File { .. }));
         }
     }
 
     pub(super) fn add_unreadable(&mut self, directory: &ScannedDirectory) {
+        // `reading` is the result of reading the directory tree.
         let Ok(tree) = &directory.reading else {
             return;
         };
         for skipped in tree.clone().into_parts().1 {
             let folder = skipped.path.split('/').next().unwrap_or_default();
-            if let Some(files) = self.folder(&directory.dir, folder) {
+            if let Some(files) = self.folder_entry(&directory.dir, folder) {
                 files.has_unreadable_file = true;
             }
         }
     }
 
     /// The entry for a partition folder; `None` for nested folders and metadata logs. Any other name is accepted.
-    fn folder(&mut self, dir: &str, folder: &str) -> Option<&mut PartitionFiles> {
+    fn folder_entry(&mut self, dir: &str, folder: &str) -> Option<&mut PartitionFiles> {
         let is_partition =
             !folder.is_empty() && !folder.contains('/') && !world::is_metadata_log(folder);
         is_partition.then(|| {
@@ -234,9 +235,9 @@ impl PartitionFiles {
         offsets.skips_offsets = ends.clone().any(|(base, end)| {
             end.skips_offsets || end.first_batch.is_some_and(|((first, _), _)| first != base)
         });
-        let samples = &mut offsets.samples;
-        samples.extend(ends.clone().find_map(|(_, end)| end.first_batch));
-        samples.extend(ends.rev().find_map(|(_, end)| end.last_batch));
+        let fingerprints = &mut offsets.samples;
+        fingerprints.extend(ends.clone().find_map(|(_, end)| end.first_batch));
+        fingerprints.extend(ends.rev().find_map(|(_, end)| end.last_batch));
         // An index without a segment shows that the segment was lost, possibly with records.
         let orphan_end = self
             .last_index
@@ -249,7 +250,7 @@ impl PartitionFiles {
             .max(self.segments.is_empty().then_some(1))
             .max(Some(self.producer_snapshot_offset))
             .filter(|end| *end > last.offset);
-        // Report trailing bytes only for segments without missing records; the others are covered by `gaps` and `torn_end`.
+        // `excess` lists trailing garbage, but only for segments that lack no records. `gaps` and `torn_end` cover the others.
         let with_trailing_bytes = self.segments.iter().filter_map(|(base, end)| {
             let next = self
                 .segments

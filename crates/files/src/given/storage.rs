@@ -17,8 +17,7 @@ use super::entry_point_exit::Cause;
 use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
 
-/// The id of a new cluster whose files do not specify one.
-const NEW_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
+const FALLBACK_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
 
 /// Prepares `--new-cluster`: sets the cluster id and initial voters of each node that is not formatted by a container's entry point.
 pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
@@ -34,7 +33,7 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
     let cluster_id = nodes
         .iter()
         .find_map(container_cluster_id)
-        .unwrap_or_else(|| NEW_CLUSTER_ID.to_owned());
+        .unwrap_or_else(|| FALLBACK_CLUSTER_ID.to_owned());
     let mut random = SeededValues::new(Rng::from_seed(u64::MAX), 0);
     let voter = |(source, config): &(&mut NodeSource, &ServerConfig)| {
         let unadvertised = config.release.rules().config.unadvertised_controller;
@@ -105,7 +104,7 @@ pub(super) fn format(
     });
     let stored: Vec<(&str, Option<String>)> = stored.collect();
     let mut random = SeededValues::new(Rng::from_seed(config.node_id.0 as u64), clock_ms);
-    let id = cluster_id(source, &stored)?.unwrap_or_else(|| random.directory_id("").to_string());
+    let id = choose_cluster_id(source, &stored)?.unwrap_or_else(|| random.directory_id("").to_string());
     let ignores_formatted = matches!(image, None | Some(Image::Bitnami));
     if stored.len() == dirs.len() || !stored.is_empty() && !ignores_formatted {
         return Ok(());
@@ -114,7 +113,7 @@ pub(super) fn format(
     request.already_formatted = AlreadyFormatted::Skipped;
     let mut flag_note = "";
     if config.quorum_voters.is_empty() && config.has_role(ProcessRole::Controller) {
-        (request.quorum, flag_note) = quorum_flag(source);
+        (request.quorum, flag_note) = choose_quorum_flag(source);
     }
     let release = config.release;
     let format_error = |error: &dyn fmt::Display| Box::new(Cause::FormatFails(error.to_string()));
@@ -149,7 +148,7 @@ fn variable<'a>(source: &'a NodeSource, name: &str) -> Option<&'a str> {
 }
 
 /// The `kafka-storage format` quorum flag for a controller without static voters, and a description of the flag for the user.
-fn quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
+fn choose_quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
     let has_entry_point = source.container_with_entry_point().is_some();
     let from_image = variable(source, "KAFKA_INITIAL_CONTROLLERS").filter(|_| has_entry_point);
     match from_image.or(source.initial_controllers.as_deref()) {
@@ -169,7 +168,7 @@ fn quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
 }
 
 /// The cluster id to format with; `None` for a random one. `stored` has the path and cluster id of each formatted directory.
-fn cluster_id(
+fn choose_cluster_id(
     source: &mut NodeSource,
     stored: &[(&str, Option<String>)],
 ) -> Result<Option<String>, Box<Cause>> {

@@ -145,7 +145,7 @@ impl InputNode {
         image.cluster_id_variables().last().copied()
     }
 
-    /// Whether its container runs a command that only waits, instead of Kafka.
+    /// Whether the node's container runs an idle command, such as `sleep infinity`, instead of Kafka.
     pub fn has_idle_command(&self) -> bool {
         let is_idle = |word: &&str| {
             let program = disk::path::file_name(word);

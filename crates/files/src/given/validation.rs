@@ -61,7 +61,7 @@ impl Sources for &NodeSource {
     }
 }
 
-/// The error for a node or a service with `zookeeper.connect`, and without roles.
+/// The error for a node that sets `zookeeper.connect` but not `process.roles`.
 pub(super) fn zookeeper_mode_error(node_name: &str) -> Diagnosis {
     Diagnosis::new(format!(
         "{node_name} is configured for ZooKeeper, which Kafka 4.0 and later do not support, and which is not modelled"

@@ -21,7 +21,7 @@ fn scan(path: &str, content: &Bytes) -> (Vec<PositionedBatch>, Vec<Corrupt>) {
     let (mut batches, mut damage) = (Vec::new(), Vec::new());
     let mut position = 0;
     while position < content.len() as u64 {
-        let (batch, is_valid) = match read_batches(path, content, position).next() {
+        let (batch, has_valid_checksum) = match read_batches(path, content, position).next() {
             None => break,
             Some(Ok(batch)) => (batch, true),
             Some(Err(error)) => {
@@ -37,7 +37,7 @@ fn scan(path: &str, content: &Bytes) -> (Vec<PositionedBatch>, Vec<Corrupt>) {
         batches.push(PositionedBatch {
             position,
             batch,
-            checksum_holds: is_valid,
+            checksum_holds: has_valid_checksum,
         });
         position += size;
     }
@@ -69,7 +69,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     let path = report.path.clone();
     let (batches, damage) = scan(&path, content);
     if let Some(first) = damage.first() {
-        let valid_len = valid_bytes(&batches);
+        let valid_len = valid_prefix_len(&batches);
         let truncated_bytes = content.len() as u64 - valid_len;
         let problem = match first.damage {
             Damage::Torn => "ends inside a batch",
@@ -123,8 +123,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     report.content = Content::Batches(batches);
 }
 
-/// The length of the leading batches whose checksums are correct.
-fn valid_bytes(batches: &[PositionedBatch]) -> u64 {
+fn valid_prefix_len(batches: &[PositionedBatch]) -> u64 {
     let valid = batches.iter().take_while(|batch| batch.checksum_holds);
     valid
         .last()
@@ -154,7 +153,7 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
             "a server parses this name as {canonical_name} and opens that file, so it may not start: remove this file"
         ));
     }
-    match load(&Checkpoint::new(&path, id, content.clone())) {
+    match simulate_load(&Checkpoint::new(&path, id, content.clone())) {
         Err(error) if !is_partial => {
             report.note(format!("a server that loads it exits: {error}"));
             if !damage.iter().any(|known| known.position == error.position) {
@@ -182,7 +181,7 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
 }
 
 /// Reads the snapshot as a server does. Returns the position of a torn final batch, if there is one.
-fn load(checkpoint: &Checkpoint) -> Result<Option<u64>, Corrupt> {
+fn simulate_load(checkpoint: &Checkpoint) -> Result<Option<u64>, Corrupt> {
     let mut batches = checkpoint.batches();
     for result in batches.by_ref() {
         let (position, batch) = result?;

@@ -21,8 +21,7 @@ use crate::to_json::to_json;
 #[doc(hidden)]
 pub use crate::compat::is_whole;
 
-/// Maximum number of printed differences for each file.
-const MAX_PRINTED: usize = 40;
+const MAX_PRINTED_PER_FILE: usize = 40;
 
 /// The result of comparing a file in both sources.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -65,7 +64,7 @@ pub struct FileDiff {
     pub status: Status,
     /// The differences, at most [`MAX_DIFFERENCES`].
     pub differences: Vec<Difference>,
-    /// The number of differences omitted from `differences`. Once the limit is exceeded, each differing batch adds only one.
+    /// The number of differences omitted from `differences`. Past the limit, a differing batch counts as one difference.
     #[serde(rename = "more_differences")]
     pub more: usize,
 }
@@ -246,6 +245,7 @@ pub fn document(left: &InspectReport, right: &InspectReport, files: &[FileDiff])
     struct Document<'a> {
         left: &'a str,
         right: &'a str,
+        /// Whether both sides were read completely.
         whole: bool,
         not_read: BTreeMap<&'a str, Value>,
         files: &'a [FileDiff],
@@ -302,7 +302,7 @@ pub fn print(
         };
         let name = console.paint(Tone::Strong, &visible(&file.path));
         writeln!(console.out, "{name}: {}", console.paint(tone, label))?;
-        for difference in file.differences.iter().take(MAX_PRINTED) {
+        for difference in file.differences.iter().take(MAX_PRINTED_PER_FILE) {
             writeln!(console.out, "  {}", visible(&difference.at))?;
             for (sign, value) in [("-", &difference.left), ("+", &difference.right)] {
                 if let Some(value) = value {
@@ -310,7 +310,7 @@ pub fn print(
                 }
             }
         }
-        let more = file.differences.len().saturating_sub(MAX_PRINTED) + file.more;
+        let more = file.differences.len().saturating_sub(MAX_PRINTED_PER_FILE) + file.more;
         if more > 0 {
             writeln!(console.out, "  and {more} more differences")?;
         }

@@ -158,12 +158,12 @@ impl Serialize for FileDocument<'_> {
     }
 }
 
-/// The damage of a file.
+/// The corruption found in a file, as a JSON array.
 pub fn damage_json(file: &FileReport) -> Value {
-    file.damage.iter().map(damage).collect()
+    file.damage.iter().map(corruption_json).collect()
 }
 
-fn damage(damage: &Corrupt) -> Value {
+fn corruption_json(damage: &Corrupt) -> Value {
     to_json(DamageJson {
         position: damage.position,
         expected: &damage.expected,
@@ -179,7 +179,7 @@ fn damage(damage: &Corrupt) -> Value {
 pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Value)> {
     Some(match content {
         Content::None | Content::Batches(_) => return None,
-        Content::QuorumState(state) => ("quorum_state", quorum_state(state)),
+        Content::QuorumState(state) => ("quorum_state", quorum_state_json(state)),
         Content::Epochs(entries) => (
             "epochs",
             entries
@@ -198,13 +198,13 @@ pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Val
                 topic_id: metadata.topic_id.to_string(),
             }),
         ),
-        Content::MetaProperties(meta) => ("meta_properties", meta_properties(meta)),
-        Content::Properties(file) => ("properties", properties(file, secrets)),
+        Content::MetaProperties(meta) => ("meta_properties", meta_properties_json(meta)),
+        Content::Properties(file) => ("properties", properties_json(file, secrets)),
         Content::Text(text) => ("text", text.as_str().into()),
     })
 }
 
-/// A batch of a file.
+/// A batch as JSON, with its position, its records and whether its checksum is valid (`checksum_holds`).
 pub fn batch_json(entry: &PositionedBatch, secrets: Secrets) -> Value {
     to_json(BatchJson {
         position: entry.position,
@@ -223,7 +223,7 @@ fn batch_json_with_alias(entry: &PositionedBatch, secrets: Secrets) -> Value {
     value
 }
 
-fn quorum_state(state: &QuorumStateFile) -> Value {
+fn quorum_state_json(state: &QuorumStateFile) -> Value {
     let versioned = match &state.version {
         QuorumStateVersion::V0 { current_voters, .. } => {
             QuorumStateField::CurrentVoters(current_voters.iter().map(|id| id.0).collect())
@@ -242,7 +242,7 @@ fn quorum_state(state: &QuorumStateFile) -> Value {
     })
 }
 
-fn meta_properties(meta: &MetaProperties) -> Value {
+fn meta_properties_json(meta: &MetaProperties) -> Value {
     to_json(ContentJson::MetaProperties {
         version: meta.version.number(),
         cluster_id: meta.cluster_id.as_deref(),
@@ -251,7 +251,7 @@ fn meta_properties(meta: &MetaProperties) -> Value {
     })
 }
 
-fn properties(file: &Properties, secrets: Secrets) -> Value {
+fn properties_json(file: &Properties, secrets: Secrets) -> Value {
     let mut redacted_keys = 0;
     let has_secret = has_secret_key(file.iter().map(|(key, _)| key));
     let entries = file.iter().map(|(key, value)| {

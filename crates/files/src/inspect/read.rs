@@ -60,7 +60,7 @@ fn parse_content(report: &mut FileReport, content: &Bytes) {
             MetaProperties::parse(&path, content).map(Content::MetaProperties)
         }
         FileKind::Properties => Properties::parse(&path, content).map(Content::Properties),
-        FileKind::Text => text(&path, content),
+        FileKind::Text => decode_text(&path, content),
     };
     match result {
         Ok(content) => report.content = content,
@@ -71,7 +71,7 @@ fn parse_content(report: &mut FileReport, content: &Bytes) {
     }
 }
 
-fn text(path: &str, content: &Bytes) -> Result<Content, Corrupt> {
+fn decode_text(path: &str, content: &Bytes) -> Result<Content, Corrupt> {
     match std::str::from_utf8(content) {
         Ok(text) => Ok(Content::Text(text.to_owned())),
         Err(error) => {

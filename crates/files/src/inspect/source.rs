@@ -33,7 +33,7 @@ pub struct SourceFile {
     /// Path of the file in the source; for a single file its name.
     pub path: String,
     pub kind: FileKind,
-    /// Content; `None` if the file does not belong to a controller and was not read.
+    /// `None` if the file was not read, because it is not one of a controller's files.
     pub content: Option<Bytes>,
     /// Size in bytes according to the directory listing.
     pub size: u64,
@@ -210,7 +210,7 @@ fn source_file(mut file: ReadFile) -> SourceFile {
     }
 }
 
-/// What to read from a directory or an archive: a controller's files and their directories. Adds lock warnings to `in_use`.
+/// Selects a controller's files and their directories for reading. Adds lock warnings to `in_use`.
 fn read_policy(
     root: &str,
     entry: &Candidate,

@@ -17,13 +17,13 @@ use crate::json::{self, Secrets};
 #[doc(hidden)]
 pub use crate::compat::Depth;
 
-/// Shorter runs of no-op batches are printed like other batches.
+/// The minimum number of consecutive no-op batches that are collapsed into one line.
 const MIN_COLLAPSED_BATCHES: usize = 3;
 
 /// The level of detail for each file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verbosity {
-    /// One line for the file, and its damage.
+    /// A summary line, followed by any corruption and notes.
     Brief,
     Full,
 }
@@ -120,11 +120,11 @@ fn summary(file: &FileReport) -> String {
         return String::new();
     };
     // Derive each last offset from the record count, because the last offset delta may be corrupt.
-    let ends = batches.iter().map(|entry| {
+    let last_offsets = batches.iter().map(|entry| {
         let records = i64::from(entry.batch.count()).max(1);
         entry.batch.base_offset().saturating_add(records - 1)
     });
-    match (batches.first(), batches.last(), ends.max()) {
+    match (batches.first(), batches.last(), last_offsets.max()) {
         (Some(first), Some(last), Some(end)) => format!(
             ", {} batches, offsets {} to {end}, epochs {} to {}",
             batches.len(),

@@ -15,7 +15,6 @@ use serde_json::Value;
 #[doc(hidden)]
 pub use crate::compat::{Expected, filled_in, given};
 
-/// The record type that every controller writes itself.
 const CONTROLLER_REGISTRATION_TYPE: &str = "REGISTER_CONTROLLER_RECORD";
 
 /// The batches for a path in a `result.json`. Each batch is returned as a file that is named after its offset and contains the
@@ -51,7 +50,7 @@ pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
     Ok(files)
 }
 
-/// The records of a batch that a controller does not write itself.
+/// The records of a batch, except controller registrations, which every controller writes itself.
 pub fn external_records(batch: &Value) -> impl Iterator<Item = &Value> {
     let records = batch["records"].as_array().into_iter().flatten();
     records.filter(|record| record["type"] != CONTROLLER_REGISTRATION_TYPE)

@@ -11,7 +11,7 @@ use super::fault::{LoadingFault, RecordFault};
 use super::publication::{Manifest, Publication};
 use crate::{Alignment, Delta, Dialect, MetadataImage, Provenance};
 
-/// The state of the loader with respect to transactions.
+/// The state of the metadata transaction (KIP-868) in the records loaded so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TransactionState {
     None,

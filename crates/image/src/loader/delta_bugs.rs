@@ -39,7 +39,6 @@ impl DeltaBugs {
         }
     }
 
-    /// Resets the state for the next delta.
     pub(super) fn clear(&mut self) {
         self.changed_users.clear();
         self.deleted_topics.clear();

@@ -154,7 +154,7 @@ impl Loader {
         self.last_snapshot_id.is_some_and(|id| id.offset > 0)
     }
 
-    /// Runs one event. An error is fatal for the process.
+    /// Processes one event. An error is fatal for the process.
     pub fn poll_event(
         &mut self,
         now: Time,
@@ -166,7 +166,7 @@ impl Loader {
                 self.initialize_publishers(now, raft)
             }
             _ => match self.queue.pop_front() {
-                Some((_, event)) => self.run(now, event, raft),
+                Some((_, event)) => self.process_event(now, event, raft),
                 None => Ok(()),
             },
         };
@@ -188,7 +188,7 @@ impl Loader {
         }
     }
 
-    fn run(
+    fn process_event(
         &mut self,
         now: Time,
         event: Event,
@@ -424,6 +424,7 @@ impl Loader {
             let caught_up = raft
                 .high_watermark()
                 .is_some_and(|high_watermark| high_watermark - 1 <= offset);
+            // With the safeguard `image_has_a_record`, the loader also waits for its first metadata record.
             let has_content = has_seen_record || !self.safeguards.image_has_a_record.is_present();
             self.catching_up = !(caught_up && has_content);
         }

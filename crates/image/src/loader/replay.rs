@@ -11,8 +11,7 @@ use super::fault::{FaultPolicy, LoadingFault};
 use super::publication::Publication;
 use crate::{DecodedCheckpoint, Delta, Dialect, MetadataImage, SnapshotRecords, metadata_records};
 
-/// The error text for a checkpoint without batches.
-const NO_HEADER: &str = "it holds no batch, and so no header";
+const NO_HEADER_ERROR: &str = "it holds no batch, and so no header";
 
 /// The result of reading a checkpoint (a snapshot file).
 #[derive(Clone)]
@@ -79,7 +78,7 @@ impl LoadedSnapshot {
             }
             batches
                 .last_contained_log_time_ms()
-                .ok_or_else(|| unreadable(NO_HEADER.to_owned()))
+                .ok_or_else(|| unreadable(NO_HEADER_ERROR.to_owned()))
         };
         let log_time_ms = apply_all();
         LoadedSnapshot {

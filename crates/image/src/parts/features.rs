@@ -100,7 +100,7 @@ impl FeaturesImage {
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
         match dialect.zk_migration {
-            // 4.0:metadata/…/controller/QuorumController.java keeps this record type only so that it can read old logs.
+            // Migration support was removed. 4.0:metadata/…/controller/QuorumController.java accepts the record only to read old logs.
             ZkMigration::Gone => Ok(()),
             ZkMigration::Supported => {
                 let state = record.zk_migration_state;

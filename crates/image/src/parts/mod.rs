@@ -35,7 +35,6 @@ pub(crate) fn insert<K: Ord + Clone, R: RecordBody + Text>(
     }
 }
 
-/// Removes an entry and updates the hash.
 pub(crate) fn remove<K: Ord + Clone, R: RecordBody + Text>(
     map: &mut imbl::OrdMap<K, Arc<R>>,
     key: &K,

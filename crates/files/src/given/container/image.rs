@@ -18,7 +18,7 @@ pub enum Image {
 }
 
 impl Image {
-    /// The name of the image's repository.
+    /// The image's name in a registry, without a tag.
     pub fn name(self) -> &'static str {
         match self {
             Image::Apache => "apache/kafka",
@@ -62,7 +62,7 @@ impl Image {
         }
     }
 
-    /// The variable that sets a property.
+    /// The name of the environment variable that sets the property `key`.
     pub(crate) fn variable(self, key: &str) -> String {
         match self {
             Image::Bitnami => format!(
@@ -103,7 +103,7 @@ impl Image {
     }
 
     /// The properties file that the image's scripts read if the user mounts one.
-    pub(crate) fn mounted_file(self) -> Option<&'static str> {
+    pub(crate) fn mounted_config_path(self) -> Option<&'static str> {
         match self {
             Image::Apache => Some("/mnt/shared/config/server.properties"),
             Image::Bitnami => Some("/bitnami/kafka/config/server.properties"),
@@ -112,7 +112,7 @@ impl Image {
     }
 
     /// The properties file that the image's scripts write.
-    pub(crate) fn generated_file(self) -> Option<&'static str> {
+    pub(crate) fn generated_config_path(self) -> Option<&'static str> {
         match self {
             Image::Apache => Some("/opt/kafka/config/server.properties"),
             Image::Confluent | Image::ConfluentLocal => Some("/etc/kafka/kafka.properties"),

@@ -16,7 +16,7 @@ pub(super) enum Dialect {
 
 /// Expands `$NAME`, `${NAME}`, the operators `-`, `+` and `?` with or without a colon, and `$$`.
 ///
-/// A variable without a value stays as `${NAME}` and is added to `unset`. It may well be set where the file is
+/// A reference to an unset variable stays as `${NAME}` and is added to `unset`. It may well be set where the file is
 /// deployed, so an empty value would be a guess.
 pub(super) struct Interpolation<'a> {
     pub(super) dialect: Dialect,
@@ -157,7 +157,7 @@ fn split_name(text: &str) -> (&str, &str) {
     text.split_at(end.unwrap_or(text.len()))
 }
 
-/// The position of the bracket that closes the one before `text`.
+/// The position of the matching `close` in `text`, which begins just after an `open` bracket.
 fn closing_bracket(text: &str, open: char, close: char) -> Result<usize, String> {
     let mut depth = 1;
     for (position, ch) in text.char_indices() {

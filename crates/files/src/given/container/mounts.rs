@@ -14,7 +14,7 @@ pub(crate) enum Mount {
         name: String,
         path: String,
     },
-    /// A volume without a name, which the service or its image declares.
+    /// An anonymous volume, which the service or its image declares.
     Anonymous,
     Tmpfs,
     /// No mount: the file system of the container.

@@ -47,11 +47,10 @@ const CONFLUENT_LOCAL_DEFAULTS: [(&str, &str); 4] = [
     ),
 ];
 
-/// The properties with which Kafka starts.
 pub(crate) fn for_service(service: &Service, image: Image) -> Result<NodeProperties, Diagnosis> {
-    let mut properties = match custom_properties_file(service) {
+    let mut properties = match custom_config_host_path(service) {
         Some(file) => NodeProperties::read(&file)?,
-        None => generated_by_image(service, image)?,
+        None => generate_from_environment(service, image)?,
     };
     for pair in service
         .command_words()
@@ -78,8 +77,8 @@ pub(crate) fn for_service(service: &Service, image: Image) -> Result<NodePropert
     Ok(properties)
 }
 
-/// The mounted file that a custom command passes to Kafka.
-fn custom_properties_file(service: &Service) -> Option<String> {
+/// The host path of the bind-mounted properties file that a custom command passes to `kafka-server-start`.
+fn custom_config_host_path(service: &Service) -> Option<String> {
     let words = service.command_words();
     let start = words
         .windows(2)
@@ -87,10 +86,10 @@ fn custom_properties_file(service: &Service) -> Option<String> {
     service.host_path(start[1])
 }
 
-fn generated_by_image(service: &Service, image: Image) -> Result<NodeProperties, Diagnosis> {
+fn generate_from_environment(service: &Service, image: Image) -> Result<NodeProperties, Diagnosis> {
     let mut properties = NodeProperties::default();
     let mounted_properties = image
-        .mounted_file()
+        .mounted_config_path()
         .map(|file| read_mounted(service, file))
         .transpose()?
         .flatten();
@@ -137,9 +136,9 @@ fn read_mounted(
 ) -> Result<Option<NodeProperties>, Diagnosis> {
     let must_read = |file: &String| {
         let mounts = &service.mounts.0;
-        let lacks_folder = mounts.contains_key(path::parent(container_path))
+        let mount_source_is_missing = mounts.contains_key(path::parent(container_path))
             && !Path::new(path::parent(file)).exists();
-        Path::new(file).exists() || mounts.contains_key(container_path) || lacks_folder
+        Path::new(file).exists() || mounts.contains_key(container_path) || mount_source_is_missing
     };
     service
         .host_path(container_path)

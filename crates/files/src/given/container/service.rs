@@ -29,13 +29,13 @@ pub(crate) struct Service {
     pub(crate) is_disabled: bool,
     /// The host names of the service that are valid on all of its networks.
     pub(crate) host_names: Vec<String>,
-    /// The names and aliases of all services of its project, including those that do not run Kafka.
+    /// The names and aliases of all services in the Compose project, including those that do not run Kafka.
     pub(crate) project_hosts: Arc<BTreeSet<String>>,
     /// The service's network-specific aliases and addresses, keyed by Docker network name.
     pub(crate) networks: BTreeMap<String, Vec<String>>,
     /// Whether keys such as `network_mode` and `extra_hosts` change how host names resolve.
     pub(crate) has_custom_network: bool,
-    /// Ports of the host, as `[ADDRESS:]PORT/PROTOCOL`.
+    /// The published host ports, as `[ADDRESS:]PORT/PROTOCOL`.
     pub(crate) published_ports: BTreeSet<String>,
     /// Parts of the definition that kraftsim does not interpret.
     pub(crate) unsupported: Vec<String>,
@@ -109,8 +109,7 @@ impl Service {
         }
     }
 
-    /// Resolves a container path against the working directory.
-    fn absolute(&self, container_path: &str) -> String {
+    fn absolute_path(&self, container_path: &str) -> String {
         match &self.working_dir {
             _ if container_path.starts_with('/') => container_path.to_owned(),
             dir => path::join(dir.as_deref().unwrap_or("/"), container_path),
@@ -119,7 +118,7 @@ impl Service {
 
     /// Where a path of the container is stored; `None` if no mount contains it.
     pub(crate) fn locate(&self, container_path: &str) -> Option<Mount> {
-        self.mounts.locate(&self.absolute(container_path))
+        self.mounts.locate(&self.absolute_path(container_path))
     }
 
     /// The path on the host, if it is bind-mounted.
@@ -132,7 +131,7 @@ impl Service {
 
     /// The target of the read-only mount that contains a path, or `/` for a read-only container.
     pub(crate) fn read_only_mount(&self, container_path: &str) -> Option<&str> {
-        match self.mounts.target(&self.absolute(container_path)) {
+        match self.mounts.target(&self.absolute_path(container_path)) {
             Some(target) => self.read_only_targets.get(target).map(String::as_str),
             None => self.has_read_only_root.then_some("/"),
         }

@@ -28,7 +28,7 @@ pub(crate) struct Environment {
 }
 
 impl Environment {
-    /// The value, unless it is empty: the images' start scripts treat an empty variable as unset.
+    /// The value of a variable; `None` if it is empty, because the images' start scripts treat an empty variable as unset.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         let value = self.variables.get(name)?.value.as_str();
         (!value.is_empty()).then_some(value)
