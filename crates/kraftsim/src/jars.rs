@@ -67,7 +67,7 @@ impl Jars {
     pub fn judge(&self, text: &str) -> Result<Judgement, Problem> {
         let releases = [self.release, self.driver.bind(self.release.base())];
         let judgement = scenario::play_with_jars(text, &releases)?.judgement;
-        // Some checks are skipped on real nodes, so such a skip proves that a real node ran.
+        // Some checks are skipped on real nodes, so such a skip proves that a node ran these jars.
         if judgement
             .checks()
             .skipped()
@@ -82,7 +82,7 @@ impl Jars {
         Err(problem.with_suggestion(format!("start a controller on {}", self.release)))
     }
 
-    /// Warnings about these jars from the runs so far. They affect no verdict. An example is a capped RPC version.
+    /// Warnings about these jars from the runs so far. They affect no verdict. One example is that an RPC is limited to an older version.
     pub fn notes(&self) -> Vec<String> {
         self.driver.notes()
     }

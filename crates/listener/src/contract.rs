@@ -19,9 +19,9 @@ use crate::{Event, LeaderAndEpoch};
 #[derive(Clone, Debug)]
 pub struct Contract {
     local: NodeId,
-    /// The listener's next expected offset; `None` before the first event with an offset.
+    /// The listener's position, which is its next expected offset; `None` before the first event with an offset.
     position: Option<i64>,
-    /// Whether the last event with an offset was a load. The next load must then have a higher offset.
+    /// Whether a snapshot was loaded after the last commit. The next snapshot must then have a higher end offset.
     last_event_was_load: bool,
     /// The epoch that the local replica leads, according to the delivered events.
     leader_epoch: Option<i32>,

@@ -18,7 +18,6 @@ use crate::{
 /// Source: `ListenerContext` in `4.4:raft/…/KafkaRaftClient.java`.
 #[derive(Clone, Debug)]
 pub struct Dispatcher {
-    /// The offset after the last one that the listener acknowledged; −1 before its first event.
     next_offset: i64,
     /// Commits that were queued but not acknowledged, oldest first.
     outstanding: VecDeque<PendingCommit>,
@@ -61,7 +60,7 @@ impl Dispatcher {
         }
     }
 
-    /// The default is [`ReadMode::Later`].
+    /// Sets whether the listener reads synchronously. By default it reads asynchronously ([`ReadMode::Later`]).
     #[must_use]
     pub fn with_read_mode(mut self, read_mode: ReadMode) -> Self {
         self.read_mode = read_mode;

@@ -1,5 +1,5 @@
 //! The metadata log directory on the real disk: Kafka's lock file, and a marker file that records how far `kraftsim live` has written
-//! the log. A *foreign* log has records past the marker, which Kafka must have written.
+//! the log. A *foreign* log has records past the marker, so another program, presumably Kafka, wrote them.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Seek as _, Write as _};

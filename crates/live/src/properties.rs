@@ -9,10 +9,10 @@ use releases::{Definitions, is_known_key, may_be_secret, may_print_key};
 use crate::limits::{MAX_IDLE, MAX_REQUEST_BYTES};
 use crate::network::PLUGIN_KEYS;
 
-const REQUEST_BYTES: &str = "socket.request.max.bytes";
-const IDLE_MS: &str = "connections.max.idle.ms";
+const MAX_BYTES_KEY: &str = "socket.request.max.bytes";
+const IDLE_KEY: &str = "connections.max.idle.ms";
 
-/// The keys that the node reads, if its release defines them. `is_supported` handles the special cases.
+/// The keys that the node applies, provided that its Kafka release defines them. `is_supported` accepts some more.
 const SUPPORTED_KEYS: &[&str] = &[
     "advertised.listeners",
     "auto.leader.rebalance.enable",
@@ -70,13 +70,13 @@ impl SocketLimits {
 
 /// The configured request size limit; `None` if it is unset, invalid or above the built-in limit.
 fn request_bytes(config: &ServerConfig) -> Option<usize> {
-    parse_java_integer(config.lines.get(REQUEST_BYTES)?.trim())
+    parse_java_integer(config.lines.get(MAX_BYTES_KEY)?.trim())
         .filter(|bytes| *bytes <= MAX_REQUEST_BYTES)
 }
 
 fn idle_timeout(config: &ServerConfig) -> Option<Duration> {
     let idle_timeout =
-        Duration::from_millis(parse_java_integer(config.lines.get(IDLE_MS)?.trim())?);
+        Duration::from_millis(parse_java_integer(config.lines.get(IDLE_KEY)?.trim())?);
     (idle_timeout <= MAX_IDLE).then_some(idle_timeout)
 }
 
@@ -90,8 +90,8 @@ fn is_supported(config: &ServerConfig, key: &str) -> bool {
             .any(|topic| topic.synonyms.iter().any(|synonym| synonym.name == key))
     };
     match key {
-        REQUEST_BYTES => request_bytes(config).is_some(),
-        IDLE_MS => idle_timeout(config).is_some(),
+        MAX_BYTES_KEY => request_bytes(config).is_some(),
+        IDLE_KEY => idle_timeout(config).is_some(),
         "controller.quorum.bootstrap.servers" => {
             !config.quorum_bootstrap_servers.is_empty() || config.lines[key].trim().is_empty()
         }
@@ -181,7 +181,7 @@ mod tests {
     fn a_socket_limit_is_either_applied_or_reported() {
         let lower = config(
             Release::V4_4_0,
-            &[(REQUEST_BYTES, "100"), (IDLE_MS, "3000")],
+            &[(MAX_BYTES_KEY, "100"), (IDLE_KEY, "3000")],
         );
         let limits = SocketLimits::from_config(&lower);
         assert_eq!(
@@ -195,7 +195,7 @@ mod tests {
         for idle_timeout in ["600001", "-1"] {
             let higher = config(
                 Release::V4_4_0,
-                &[(REQUEST_BYTES, "104857600"), (IDLE_MS, idle_timeout)],
+                &[(MAX_BYTES_KEY, "104857600"), (IDLE_KEY, idle_timeout)],
             );
             let limits = SocketLimits::from_config(&higher);
             assert_eq!(
@@ -204,7 +204,7 @@ mod tests {
             );
             assert_eq!(
                 IgnoredProperties::from_config(&higher).names,
-                [IDLE_MS, REQUEST_BYTES]
+                [IDLE_KEY, MAX_BYTES_KEY]
             );
         }
     }

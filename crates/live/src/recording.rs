@@ -90,11 +90,11 @@ impl Start {
             .chain([path::join(dir, METADATA_LOG_DIR_NAME)])
         {
             for entry in disk.list(&directory)? {
-                // Record the lock file and indexes as empty: reading the former would release the lock, and the latter are large.
                 let EntryKind::File { size } = entry.kind else {
                     continue;
                 };
                 let file = path::join(&directory, &entry.name);
+                // Record the lock file and indexes as empty: reading the former would release the lock, and the latter are large.
                 let content =
                     if entry.name == LOCK || FileKind::from_name(&entry.name) == FileKind::Index {
                         Bytes::new()

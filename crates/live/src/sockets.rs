@@ -122,7 +122,6 @@ async fn serve_request(
     Ok(true)
 }
 
-/// A connection from this node to a peer.
 pub(crate) struct OutgoingConnection {
     pub(crate) id: u64,
     pub(crate) requests: mpsc::UnboundedReceiver<Bytes>,

@@ -25,7 +25,7 @@ use server::{Input, Output, Server};
 const UNSUPPORTED_VERSION: i16 = 35;
 const ENVELOPE: i16 = 58;
 const DESCRIBE_CLUSTER: i16 = 60;
-/// Ignored fields: messages, timestamps, the served APIs, and values that depend on the offset at which a record was written.
+/// Fields that are not compared: error messages, timestamps, the served APIs, and values that depend on the offset of a record.
 const IGNORED_FIELDS: [&str; 6] = [
     "errorMessage",
     "lastFetchTimestamp",
@@ -371,13 +371,13 @@ fn find_differences(server: Server, request_count: usize) -> BTreeMap<String, St
 fn only_the_documented_responses_differ_from_kafka() {
     let mut differences = find_differences(Server::default(), 1_370);
     let docs = include_str!("../../../docs/live.md");
-    for (kind, names) in KNOWN_DIFFERENCES {
+    for (description, names) in KNOWN_DIFFERENCES {
         for name in *names {
             assert!(differences.remove(*name).is_some(), "{name} agrees now");
         }
         assert!(
-            docs.contains(&format!("| {kind} | {} |", names.len())),
-            "{kind}"
+            docs.contains(&format!("| {description} | {} |", names.len())),
+            "{description}"
         );
     }
     assert!(differences.is_empty(), "{differences:#?}");

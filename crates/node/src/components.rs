@@ -53,7 +53,6 @@ pub(crate) struct Listeners {
 }
 
 impl Listeners {
-    /// Each listener with its id in raft.
     pub(crate) fn registered(&self) -> impl Iterator<Item = (Listener, ListenerId)> + use<> {
         let loader = self.metadata.is_some().then_some(Listener::Loader);
         let controller_or_recorder = match (&self.metadata, &self.controller) {

@@ -39,7 +39,7 @@ pub enum AddressMatch {
 impl NodeConfig {
     /// Derives the node's endpoints from its server configuration.
     pub fn new(server: ServerConfig) -> Self {
-        // The simulated network routes by these addresses. Those in the controller registration depend on the release and can differ.
+        // For routing, an unadvertised listener uses the node's voter address. The controller may register other endpoints.
         let listeners = server
             .effective_advertised_controller_listeners(UnadvertisedController::AtItsVoterAddress);
         let endpoints = Endpoints::in_order(listeners.iter().map(|listener| {
@@ -107,7 +107,7 @@ impl NodeConfig {
 
     /// Matches `address` against the controller listeners and, depending on [`AdvertisedRouting`], their advertised addresses.
     pub fn match_address(&self, address: &Address) -> AddressMatch {
-        // Raft requests to a broker's listener fail.
+        // Only controller listeners count, because a broker listener does not serve raft requests.
         let is_controller = |listener: &&Listener| {
             let mut names = self.server.controller_listener_names.iter();
             names.any(|name| name.eq_ignore_ascii_case(&listener.name))
@@ -156,7 +156,6 @@ pub(crate) fn port_of(listener: &Listener) -> u16 {
     u16::try_from(listener.port).unwrap_or(0)
 }
 
-/// Converts a listener to the endpoint in a registration request.
 pub(crate) fn endpoint_of(listener: Listener) -> quorum_controller::Endpoint {
     quorum_controller::Endpoint {
         port: port_of(&listener),

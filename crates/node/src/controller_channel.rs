@@ -9,7 +9,6 @@ const NO_CONTROLLER_BACKOFF: Time = Time::from_millis(100);
 /// The default age after which a queued request times out instead of being sent.
 pub(crate) const RETRY_TIMEOUT: Time = Time::from_millis(5_000);
 
-/// The action that the caller of [`RequestChannel::poll`] must take.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum ChannelAction<T> {
     Nothing,
@@ -81,7 +80,7 @@ impl<T: Clone> RequestChannel<T> {
             return ChannelAction::Nothing;
         };
         if pending.is_in_flight {
-            self.on_response(now, self.last_id, None);
+            self.on_response(now, self.last_id, None); // Treat the overdue response as a lost connection.
             return ChannelAction::Nothing;
         }
         if now.since(pending.created_at) >= self.timeout {

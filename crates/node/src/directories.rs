@@ -80,7 +80,6 @@ pub(crate) enum DirectoriesError {
 #[derive(Debug, Default)]
 struct Ensemble {
     properties: BTreeMap<String, MetaProperties>,
-    /// The directories without a `meta.properties`.
     unformatted_dirs: Vec<String>,
     /// The error for each directory whose file cannot be read or parsed.
     unreadable: BTreeMap<String, String>,

@@ -151,6 +151,7 @@ pub(crate) fn for_controller(fault: &FatalFault, rules: &Rules) -> Exception {
             ..
         } => for_bootstrap(refusal),
         FatalFault::Activation(_) => RUNTIME,
+        // `OwnRecord`: the active controller failed to apply a record that it had just written.
         FatalFault::OwnRecord { reason, .. }
         | FatalFault::CommittedRecord { reason, .. }
         | FatalFault::SnapshotRecord { reason, .. } => for_replay(reason, rules),

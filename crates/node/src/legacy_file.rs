@@ -32,6 +32,7 @@ impl DeletionState {
         disk: &mut dyn Disk,
     ) -> Result<(), DiskError> {
         let is_due = match rules.bootstrap.legacy_file_deletion {
+            // The file is never deleted, or only by the storage tool.
             LegacyFileDeletion::Nobody | LegacyFileDeletion::Formatter => false,
             LegacyFileDeletion::AfterCommit => loader.provenance().last_contained_offset >= 0,
             LegacyFileDeletion::AfterSnapshot => loader.has_loaded_snapshot(),

@@ -84,7 +84,6 @@ impl PublishedFeatures {
 }
 
 impl Metadata {
-    /// When the registration thread has work.
     pub(crate) fn next_registration_at(&self) -> Option<Time> {
         let broker = self.broker.as_deref().and_then(Broker::next_at);
         let registrar = self.registrar.as_ref().and_then(Registrar::next_at);

@@ -64,7 +64,6 @@ pub struct Node {
     pub(crate) callbacks: Vec<(Listener, Callback)>,
     pub(crate) handled: LastHandledRequest,
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
-    /// The first violation of the `RaftClient.Listener` contract.
     pub(crate) violation: Option<listener::ContractViolation>,
     exit: Option<Exit>,
 }
@@ -117,7 +116,7 @@ impl Node {
         self.replica.set_clock(now, clock);
     }
 
-    /// Resumes after a pause. Restarts the listener contract's deadline for a new leader's controller to become active.
+    /// Call this after the process was paused. It restarts the timeout within which a raft leader's controller must become active.
     pub fn resume(&mut self, now: Time) {
         for (_, id) in self.listeners.registered() {
             if let Some(contract) = self.replica.contract_mut(id) {
@@ -440,7 +439,6 @@ pub enum RaftEvent {
     Iteration,
 }
 
-/// The messages that have arrived so far.
 struct Inbox<'a> {
     queue: &'a mut VecDeque<(Time, Inbound)>,
     now: Time,

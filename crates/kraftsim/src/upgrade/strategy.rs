@@ -11,7 +11,7 @@ pub fn paths() -> Paths {
     Paths(Scope::Supported)
 }
 
-/// Generates paths of which most contain one step that Kafka's documentation does not support.
+/// Like [`paths`], but most paths contain one step that Kafka's documentation does not support.
 pub fn any_paths() -> Paths {
     Paths(Scope::WITH_UNSUPPORTED)
 }
@@ -50,6 +50,7 @@ pub struct Shrinking<P = Path> {
     current: P,
     /// Simplifications of the shortest path. The last one is tried next.
     candidates: Vec<P>,
+    /// Lists the simplifications of a path.
     simpler: fn(&P) -> Vec<P>,
 }
 

@@ -7,7 +7,7 @@ use kraftsim::upgrade::{
 };
 use kraftsim::{Invariant, Logs, NodeId, Observation, Observed, Release};
 
-fn roll() -> PathBuilder {
+fn roll_to_4_4() -> PathBuilder {
     Path::builder(Release::V3_9_2).roll(Release::V4_4_0)
 }
 
@@ -24,7 +24,7 @@ fn crash_count(outcome: &Outcome) -> usize {
 fn a_crash_either_happens_or_is_reported_as_unfired() {
     let builders: [fn() -> PathBuilder; 3] = [
         || Path::builder(Release::V4_4_0),
-        roll,
+        roll_to_4_4,
         || Path::builder(Release::V4_4_0).step(Step::Reformat(NodeId(2))),
     ];
     let mut runs_by_unfired_count = [0, 0];
@@ -44,7 +44,7 @@ fn a_crash_either_happens_or_is_reported_as_unfired() {
 
 #[test]
 fn an_unfired_crash_is_reported_in_the_outcome_and_the_scenario() {
-    let path = roll().with_crash(NodeId(2), CRASH_POINTS[0]);
+    let path = roll_to_4_4().with_crash(NodeId(2), CRASH_POINTS[0]);
     let outcome = run(&path.build().unwrap(), 1);
     assert!(outcome.is_as_requested(), "{outcome}");
     let [(1, fault @ PhaseFault::Crash(NodeId(2), _))] = outcome.unfired_faults()[..] else {
@@ -57,7 +57,7 @@ fn an_unfired_crash_is_reported_in_the_outcome_and_the_scenario() {
     }
 }
 
-/// Limits the number of committed records that set metadata.version.
+/// An invariant that allows at most this many committed records that set metadata.version.
 #[derive(Clone, Debug)]
 struct MaxUpdates(u32);
 
@@ -91,7 +91,7 @@ impl Invariant for MaxUpdates {
 
 #[test]
 fn a_custom_invariant_checks_the_committed_records() {
-    let path = roll().upgrade_metadata_version("4.4-IV2").build().unwrap();
+    let path = roll_to_4_4().upgrade_metadata_version("4.4-IV2").build().unwrap();
     let bugs = BugOverrides::default();
     let outcome = run_with_invariants(&path, 1, &bugs, &[&MaxUpdates(2)]);
     assert!(outcome.is_as_requested(), "{outcome}");

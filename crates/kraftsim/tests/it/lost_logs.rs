@@ -149,6 +149,7 @@ fn the_manual_lists_the_worst_impact_for_every_subset() {
     for (quorum, name) in [
         (Quorum::Static, "static"),
         (Quorum::Dynamic, "dynamic"),
+        // If the voter set survives, a dynamic quorum must behave like a static one.
         (Quorum::DynamicWithVoters, "static"),
     ] {
         for lost_ids in ["1", "2", "3", "1 2", "1 3", "2 3", "1 2 3"] {

@@ -131,7 +131,7 @@ fn each_outcome_has_a_command_that_reproduces_it() {
     }
 }
 
-/// `kraftsim matrix` is an independent check: it builds its disks without a scenario, and looks only at the bootstrap source.
+/// `kraftsim matrix` tabulates the bootstrap outcome by disk state. It is an independent check, because it uses no scenario.
 #[test]
 fn outcomes_agree_with_the_matrix_in_every_state() {
     let zero_checkpoint = "1:__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";

@@ -8,7 +8,7 @@ use crate::workdir::{PROGRAM, Workdir, assert_contains};
 
 const SCENARIO: &str = "../../simulations/tours/01-first-activation.scenario";
 
-/// `kraftsim step` must not write control codes into a file, and must not wait for keys that cannot come.
+/// Without a terminal, the interactive `kraftsim step` must neither print control codes nor wait for key presses.
 #[test]
 fn step_without_a_terminal_suggests_run() {
     let output = Command::new(PROGRAM)
@@ -174,7 +174,7 @@ fn ctrl_c_interrupts_a_running_simulation() {
     }
 }
 
-/// `timeout` sends its signal twice: to the process, and to the process group.
+/// `timeout` signals both the process and its process group. The duplicate signal must not suppress the summary.
 #[test]
 #[cfg(target_os = "linux")]
 fn explore_prints_its_summary_under_timeout() {

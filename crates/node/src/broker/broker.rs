@@ -38,7 +38,7 @@ pub struct Broker {
     image: MetadataImage,
     image_offset: Option<i64>,
     has_loaded_logs: bool,
-    /// When the broker next compares its replicas with the image.
+    /// When the broker next reconciles its replicas with the image.
     replicas_due: Option<Time>,
     replica_channel: RequestChannel<ControllerRequest>,
     /// The time of a state change that [`Self::poll`] has not handled yet.
@@ -106,8 +106,8 @@ impl Broker {
 
     /// Creates a broker from its registration record. The broker uses the timeouts of `host`, the node that provides its images.
     ///
-    /// Without `rules`, the broker keeps its registered features; if it is also unfenced and not shutting down, it keeps running.
-    /// Otherwise it restarts as after a clean shutdown. `new_ids` are the new incarnation id and a fallback log directory id.
+    /// Without `rules`, the broker keeps its registered features and, unless it is fenced or shutting down, its incarnation. A new
+    /// incarnation starts as after a clean shutdown. `new_ids` are the new incarnation id and a fallback log directory id.
     pub fn from_registration(
         record: &RegisterBrokerRecord,
         rules: Option<Arc<Rules>>,
@@ -192,17 +192,17 @@ impl Broker {
         if !is_first && (image.hash() == self.image.hash() || drops_update) {
             return;
         }
-        let supported_jbod = self.supports(Capability::DirectoryAssignment);
+        let had_jbod_support = self.supports(Capability::DirectoryAssignment);
         self.image = image.clone();
         self.replicas_due.get_or_insert(now + RECONCILE_DELAY);
         if is_first {
             self.wakeup_at = Some(now);
         }
         // Register again once metadata.version supports directory ids (`4.4:metadata/…/publisher/BrokerRegistrationTracker.java`).
-        let lacks_directories = self
+        let lacks_dirs = self
             .registration()
             .is_some_and(|record| record.log_dirs.is_empty());
-        if lacks_directories && !supported_jbod && self.supports(Capability::DirectoryAssignment) {
+        if lacks_dirs && !had_jbod_support && self.supports(Capability::DirectoryAssignment) {
             self.lifecycle.register_again(now);
         }
     }

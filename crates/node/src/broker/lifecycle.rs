@@ -13,8 +13,7 @@ use releases::{Mutants, Rules, Safeguard, mutant}; // `mutant!` is true if a tes
 use super::fault::BrokerFault;
 use crate::controller_channel::RequestChannel;
 
-/// The heartbeat interval while the broker catches up with the metadata log.
-const CATCH_UP_INTERVAL: Time = Time::from_millis(10);
+const CATCH_UP_HEARTBEAT_INTERVAL: Time = Time::from_millis(10);
 const SHUTDOWN_FIRST_RETRY_DELAY: Time = Time::from_millis(50);
 const REGISTRATION_TIMEOUT_MS: u64 = 60_000;
 
@@ -33,7 +32,7 @@ pub enum BrokerState {
 }
 
 impl BrokerState {
-    /// A phrase that completes "the broker …".
+    /// The state for messages, as a verb phrase such as "is unfenced".
     pub fn description(self) -> &'static str {
         match self {
             BrokerState::Starting => "starts",
@@ -199,7 +198,6 @@ impl Lifecycle {
         })
     }
 
-    /// Schedules a retry after a full heartbeat interval.
     pub(super) fn on_failure(&mut self, now: Time) {
         self.is_overdue = false;
         if !mutant!(self.mutants, HeartbeatNotRepeated) {
@@ -241,7 +239,7 @@ impl Lifecycle {
                 if response.is_caught_up {
                     self.state = BrokerState::Recovery;
                 }
-                return CATCH_UP_INTERVAL;
+                return CATCH_UP_HEARTBEAT_INTERVAL;
             }
             BrokerState::Recovery if !response.is_fenced => self.state = BrokerState::Running,
             BrokerState::PendingControlledShutdown if response.should_shut_down => {

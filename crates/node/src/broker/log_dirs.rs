@@ -1,4 +1,4 @@
-//! The partition folders in `log.dirs` (`4.4:storage/…/log/LogManager.java`). A folder holds only its `partition.metadata`.
+//! The partition folders in `log.dirs` (`4.4:storage/…/log/LogManager.java`). Only their `partition.metadata` is simulated.
 
 use std::collections::BTreeMap;
 
@@ -136,7 +136,7 @@ impl LogDirs {
         let file = path::join(&folder, partition_metadata::FILE_NAME);
         let bytes = read_if_exists(disk, &file).map_err(BrokerFault::Disk)?;
         let metadata = match bytes.map(|bytes| PartitionMetadata::parse(&file, &bytes)) {
-            // Kafka writes the file atomically. The simulator does not, so damage is ignored if the folder has no other file.
+            // Unlike Kafka, the simulator does not write the file atomically. So damage is a fault only if the folder has other files.
             Some(Err(damage)) if disk.list(&folder).map_err(BrokerFault::Disk)?.len() > 1 => {
                 return Err(unreadable_topic_id(file, &damage));
             }

@@ -196,7 +196,7 @@ pub enum Severity {
     Endless,
 }
 
-/// The scalar state that a process reports after each step.
+/// The state, other than collections and metadata, that a process reports after each step.
 #[derive(Clone, Debug)]
 pub struct State {
     /// The time of each thread's next event, in the order of [`Thread::ALL`].
@@ -216,7 +216,7 @@ pub struct State {
     /// The number of consecutive polls of raft that neither waited nor took a message.
     pub idle_polls: i64,
     pub waiting_fetches: i64,
-    /// The last offset in the loader's image.
+    /// The last offset in the metadata loader's image.
     pub loaded_offset: i64,
     pub is_catching_up: bool,
     pub loader_leader: LeaderAndEpoch,

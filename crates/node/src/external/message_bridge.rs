@@ -28,7 +28,6 @@ const TIMEOUT_MS: i32 = 60_000;
 /// An input and the thread that handles it; `None` if there is nothing to deliver.
 type ThreadInput = Option<(Thread, Input)>;
 
-/// An inbound request that has not been answered yet.
 #[derive(Clone, Debug)]
 struct PendingRequest {
     from: Destination,
@@ -240,7 +239,7 @@ impl MessageBridge {
                     else {
                         return None;
                     };
-                    // Retry without the field that older request versions lack. Those releases do not support cordoning.
+                    // Older versions of `BrokerHeartbeat` cannot express cordoned log directories, so encode it without them.
                     heartbeat.cordoned_log_dirs = None;
                     ControllerMessage::from_request(
                         &ControllerRequest::BrokerHeartbeat(heartbeat),

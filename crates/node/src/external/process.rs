@@ -35,7 +35,7 @@ pub struct ExternalNode {
     pub(crate) lifecycle: Lifecycle,
     pub(crate) stable: StableState,
     driver: &'static dyn Driver,
-    /// The steps executed by all clones, and the process handle. A count that differs from `step_count` means that another clone has run.
+    /// The step count of all clones together, and the process handle. If that count differs from `step_count`, another clone has run.
     handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,
     step_count: u64,
     inputs: [VecDeque<Input>; Thread::ALL.len()],
@@ -114,7 +114,7 @@ impl ExternalNode {
             _ => None,
         });
         let Some(state) = state else {
-            return start_failure(&outputs).map(Err);
+            return find_start_failure(&outputs).map(Err);
         };
         let mut node = ExternalNode {
             reported: ReportedState::new(state, server, disk),
@@ -133,7 +133,7 @@ impl ExternalNode {
         Ok(
             match node.apply_outputs(now, Thread::Raft, outputs.clone())? {
                 Ok(()) => Ok(node),
-                Err(_) => Err(start_failure(&outputs)?),
+                Err(_) => Err(find_start_failure(&outputs)?),
             },
         )
     }
@@ -242,8 +242,7 @@ impl ExternalNode {
     }
 }
 
-/// Extracts the cause of a failed start from the driver's outputs.
-fn start_failure(outputs: &[Output]) -> Result<Box<StartFailure>, DriverError> {
+fn find_start_failure(outputs: &[Output]) -> Result<Box<StartFailure>, DriverError> {
     let mut faults = outputs.iter().filter_map(|output| match output {
         Output::Crashed => Some(StartFailure {
             error: StartError::Crashed,

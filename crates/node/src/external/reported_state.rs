@@ -34,7 +34,7 @@ pub(crate) struct ReportedState {
     pub(crate) fetched_snapshot: Option<OffsetAndEpoch>,
     pub(crate) callbacks: Vec<(Listener, Callback)>,
     pub(crate) activations: Vec<Activation>,
-    /// Kafka's messages for all faults.
+    /// Kafka's log messages for its fatal and non-fatal faults.
     pub(crate) warnings: Vec<String>,
     /// The controller's last non-fatal fault.
     pub(crate) controller_fault: Option<String>,

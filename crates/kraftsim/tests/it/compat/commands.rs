@@ -40,8 +40,7 @@ impl RecordedCommand {
         }
     }
 
-    /// Describes each stable value that differs between the recorded output and `current`.
-    fn changed_values(&self, current: &str) -> Vec<String> {
+    fn describe_changes(&self, current: &str) -> Vec<String> {
         let (old, new) = (json::flatten(&self.out), json::flatten(current));
         let paths = self.stable_paths.iter().filter(|path| *path != "status");
         let changes = paths.filter_map(|path| {
@@ -92,7 +91,7 @@ pub(crate) fn incompatibilities(
         }
         if !record.out.is_empty() {
             let current = String::from_utf8(current.stdout).unwrap();
-            incompatibilities.extend(record.changed_values(&current));
+            incompatibilities.extend(record.describe_changes(&current));
             let (old, new) = outputs.entry(line.split(' ').next().unwrap()).or_default();
             old.push_str(&record.out);
             new.push_str(&current);

@@ -21,6 +21,7 @@ use kraftsim::cli::Cli;
 use release::{RELEASES, Release};
 use sha2::{Digest as _, Sha256};
 
+/// The folder that past releases wrote below `failures`, named after the violated invariant and its message.
 const FAILURE_DIR: &str = "BOOT-1-it-is-active-in-epoch-all-that-it-wrote-is-committed";
 const SCENARIOS_0_SHA256: &str = "1924fff8813351500c60021e89529b055e231898d9bc87ca67850d54331beac0";
 

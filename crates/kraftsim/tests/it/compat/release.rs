@@ -140,8 +140,8 @@ const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
     ),
 ];
 
-/// The manuals of 0.1.0 and 0.1.1 say that `working` needs an active controller. In these scenarios, `run until working` returned
-/// while the new leader was still a standby, so each frozen transcript shows the activation under the following command.
+/// `run until working` must wait for an active controller. In 0.1.0 and 0.1.1, it returned in these scenarios while the new leader
+/// was still a standby, so each frozen transcript shows the controller's activation one command too late.
 const CORRECTED_SCENARIOS_OF_0_1_1: [(&str, &str); 4] = [
     (
         "simulations/findings/lost-truncation.scenario",

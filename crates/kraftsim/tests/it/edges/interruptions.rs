@@ -23,7 +23,8 @@ fn should_stop() -> bool {
     POLLS.get() > STOP_AT.get()
 }
 
-/// Stops `run`, which returns a hash of its events, at several points: `unless_stopped` must return `None`, `until_stopped` another hash.
+/// Interrupts `run`, which returns a hash of its events, at several points. `unless_stopped` must then discard the result, and
+/// `until_stopped` must return the hash of a partial run.
 fn assert_stoppable(name: &str, run: impl Fn() -> u64) {
     let stop_at = |poll| {
         POLLS.set(0);
@@ -247,7 +248,7 @@ mod signals {
             "exhaust short.scenario --crashes 3 --drops 3 --window 600ms",
         );
         let run = run_and_interrupt(&dir, "run short.scenario --seeds 1000000");
-        assert_eq!(run["held"], 0, "{run}");
+        assert_eq!(run["held"], 0, "{run}"); // The number of passing scenarios.
         assert_eq!(run["scenarios"][0]["verdict"], "interrupted");
         dir.format("", "");
         for command in ["rehearse", "diagnose"] {

@@ -26,7 +26,7 @@ fn lines_per_key(line: impl Fn(&str) -> String) -> String {
     password_keys().into_iter().map(line).collect()
 }
 
-fn from_base64(text: &str) -> Vec<u8> {
+fn decode_base64(text: &str) -> Vec<u8> {
     const DIGITS: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let (mut bytes, mut pending, mut bits) = (Vec::new(), 0_usize, 0);
     for ch in text.bytes() {
@@ -62,7 +62,7 @@ fn find_marker(bytes: &[u8], depth: u8) -> Option<String> {
     let depth = depth.checked_sub(1)?;
     words()
         .filter(may_be_base64)
-        .find_map(|word| find_marker(&from_base64(word), depth))
+        .find_map(|word| find_marker(&decode_base64(word), depth))
 }
 
 #[track_caller]
@@ -86,7 +86,7 @@ fn find_leak(dir: &Workdir, arguments: &str) -> Option<String> {
     find_marker(&bytes, 3)
 }
 
-fn assert_hidden(dir: &Workdir, command: &str, flag_sets: &[&str]) {
+fn assert_no_leak(dir: &Workdir, command: &str, flag_sets: &[&str]) {
     for flags in flag_sets {
         let arguments = format!("{command} {flags}");
         assert_eq!(find_leak(dir, arguments.trim_end()), None, "{arguments}");
@@ -94,7 +94,7 @@ fn assert_hidden(dir: &Workdir, command: &str, flag_sets: &[&str]) {
 }
 
 fn assert_needs_show_secrets(dir: &Workdir, arguments: &str) {
-    assert_hidden(dir, arguments, &[""]);
+    assert_no_leak(dir, arguments, &[""]);
     assert!(
         find_leak(dir, &format!("{arguments} --show-secrets")).is_some(),
         "{arguments}"
@@ -136,14 +136,14 @@ fn scenario_commands_are_redacted() {
     ] {
         assert_needs_show_secrets(&dir, &format!("run a.scenario{flags}"));
     }
-    assert_hidden(&dir, "replay a.scenario --kafka 4.3.1", &["", "--json"]);
+    assert_no_leak(&dir, "replay a.scenario --kafka 4.3.1", &["", "--json"]);
 
     // The saved metadata log contains the config records that the requests wrote.
     dir.run_ok("run a.scenario --kafka 4.4.0 --keep kept");
     let config = "kept/a/node-1/server.properties";
     assert_needs_show_secrets(&dir, "inspect kept/a/node-1");
     assert_needs_show_secrets(&dir, "inspect kept/a/node-1 --json");
-    assert_hidden(
+    assert_no_leak(
         &dir,
         &format!("rehearse -c {config} --on 4.4.0 --seeds 1"),
         &REHEARSE_OUTPUT_FLAGS,
@@ -198,8 +198,8 @@ fn properties_and_scram_credentials_are_redacted() {
     assert_needs_show_secrets(&dir, "inspect data --json");
     let input = "-c server.properties --on 4.4.0 --seeds 1";
     assert_needs_show_secrets(&dir, &format!("rehearse {input} --report page.html"));
-    assert_hidden(&dir, &format!("rehearse {input}"), &REHEARSE_OUTPUT_FLAGS);
-    assert_hidden(
+    assert_no_leak(&dir, &format!("rehearse {input}"), &REHEARSE_OUTPUT_FLAGS);
+    assert_no_leak(
         &dir,
         &format!("diagnose {input}"),
         &["-v --log ALL", "--json"],
@@ -232,8 +232,8 @@ fn environment_and_compose_files_are_redacted() {
     ] {
         dir.write(file, &text);
         let input = format!("-c {file} --on 4.4.0 --seeds 1");
-        assert_hidden(&dir, &format!("rehearse {input}"), &REHEARSE_OUTPUT_FLAGS);
-        assert_hidden(&dir, &format!("diagnose {input}"), &["-v", "--json"]);
+        assert_no_leak(&dir, &format!("rehearse {input}"), &REHEARSE_OUTPUT_FLAGS);
+        assert_no_leak(&dir, &format!("diagnose {input}"), &["-v", "--json"]);
     }
 }
 

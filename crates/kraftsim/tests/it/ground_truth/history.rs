@@ -63,8 +63,8 @@ pub(super) struct History {
 impl History {
     /// Formats and starts three controllers, and brokers 11 and 12 if `settings` declares brokers.
     pub(super) fn new(seed: u64, settings: &str, format_commands: &str) -> Self {
-        let count = if settings.contains("brokers") { 5 } else { 3 };
-        let nodes = [1, 2, 3, 11, 12].into_iter().take(count);
+        let node_count = if settings.contains("brokers") { 5 } else { 3 };
+        let nodes = [1, 2, 3, 11, 12].into_iter().take(node_count);
         let mut history = History {
             disks: nodes.map(|id| (id, Vec::new())).collect(),
             ..History::default()

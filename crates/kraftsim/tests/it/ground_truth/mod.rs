@@ -47,6 +47,7 @@ impl<'a> Archives<'a> {
         let document = self.json("rehearse --require metadata", nodes);
         let (verdict, leader) = (&document["verdict"], &document["phases"][0]["leader"]);
         let context = format!("{}\n{nodes:?} {verdict}", self.history.lines.join("\n"));
+        // `obligations` lists the metadata logs that must be preserved, each with its state.
         for log in verdict["metadata"]["obligations"].as_array().unwrap() {
             if let Some(node) = log["node"].as_u64().filter(|_| log["state"] == "kept") {
                 let lost_changes = self.history.lost_changes(node, leader.as_u64().unwrap());
@@ -298,11 +299,11 @@ fn unreplicated_records_are_ignored_only_if_they_just_change_broker_liveness() {
 fn diagnose_passes_if_an_election_occurs_while_nodes_are_being_copied() {
     for copied_first in [[1, 2], [2, 3]] {
         let mut history = History::new(0, "", "format all");
-        let before = history.back_up();
+        let backup = history.back_up();
         history.start();
         history.add("kill all");
         for node in copied_first {
-            history.restore(before, node);
+            history.restore(backup, node);
         }
         let configs = [1, 2, 3].map(|id| format!("-c kept/past/node-{id}/server.properties"));
         let output = Archives::collect(&history).folder.run(&format!(

@@ -237,7 +237,7 @@ fn unassigned_partition_folders_are_reported() {
     assert_eq!(causes(&document), ["partitions-elsewhere"]);
 }
 
-/// After a clean shutdown, a real broker took the end of its log from a wrong index entry, and its follower truncated to that end.
+/// After a clean shutdown, Kafka derives the log end from the index, so a wrong entry can make a follower truncate its log.
 #[test]
 fn messages_are_unchecked_if_an_index_entry_has_a_wrong_position() {
     let state = |script| diagnose_after(script)["verdict"]["messages"]["state"].clone();
@@ -245,7 +245,7 @@ fn messages_are_unchecked_if_an_index_entry_has_a_wrong_position() {
     assert_eq!([state("true"), state(corrupt_index)], ["kept", "unchecked"]);
 }
 
-/// Real brokers exited in the first two cases.
+/// Real Kafka brokers exit on the `-future` folder and on the dangling link.
 #[test]
 fn an_unmodelled_directory_entry_is_reported_as_an_assumption() {
     let future_dir = "orders-0.0123456789abcdef0123456789abcdef-future";

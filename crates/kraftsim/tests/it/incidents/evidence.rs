@@ -1,5 +1,5 @@
 //! Tests that `diagnose` neither recommends a recovery procedure nor reports messages as kept if the input files do not prove the
-//! log end offsets. In the JSON output, `ways_out` also lists the procedures.
+//! log end offsets. In JSON, `procedures` and `ways_out` list the procedures, each with its description (`do`) and result (`then`).
 
 use serde_json::{Value, json};
 
@@ -15,7 +15,7 @@ pub(super) fn strip_segments(incident: &Incident, directories: &str) {
     ));
 }
 
-/// Asserts that a diagnosis has findings and backup commands, but no procedure. Returns the nodes whose complete directories it requests.
+/// Asserts that a diagnosis has findings and backup commands, but no procedure. Returns the nodes whose segments it asks for.
 fn requested_nodes(document: &Value) -> Vec<&str> {
     assert_eq!(strings_at(&document["procedures"], "do"), [""; 0]);
     assert!(!list(&document["findings"]).is_empty() && !list(&document["backup"]).is_empty());

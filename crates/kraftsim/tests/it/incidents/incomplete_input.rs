@@ -19,7 +19,7 @@ use super::evidence::strip_segments;
 use super::{Incident, incidents_with, read_recording, strings};
 
 const SEED_COUNT: u64 = 2;
-/// Incidents that always run, as regression tests. The others run only if `KRAFTSIM_LONG` is set.
+/// The broken clusters in `tests/incidents` that always run. The others run only if `KRAFTSIM_LONG` is set.
 const REGRESSIONS: [&str; 9] = [
     "disk-lost-while-node-down",
     "empty-partitions",
@@ -207,7 +207,7 @@ impl IncidentInput {
 fn lost_data(trial: &Trial) -> BTreeSet<String> {
     let losses = trial.messages.losses.iter();
     let losses = losses.filter(|loss| !loss.held_by.is_empty());
-    // A node that does not start keeps its partition folders.
+    // `trial.missing` lists the lost metadata entities and folders. A node that does not start keeps its partition folders.
     let is_untouched = |entity: &Entity| matches!(entity, Entity::PartitionFolder { node, .. } if trial.unhealthy_nodes().contains(node));
     let entities = trial
         .missing
@@ -234,8 +234,8 @@ fn warns_about(procedure: &Procedure, partition: &str) -> bool {
         })
 }
 
-/// Whether the procedure applies only if the nodes missing from the input are permanently lost. The kinds from `ShrinkQuorum` on
-/// replace the voter set, and `only_if` is the precondition.
+/// Whether the procedure applies only if the nodes missing from the input are permanently lost: it replaces the voter set
+/// (`ShrinkQuorum` and all later variants), and has a precondition (`only_if`).
 fn presumes_lost_nodes(procedure: &Procedure) -> bool {
     procedure.kind >= ProcedureKind::ShrinkQuorum && procedure.only_if.is_some()
 }

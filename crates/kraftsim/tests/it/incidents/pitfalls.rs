@@ -42,7 +42,7 @@ fn start_order(procedure: &Value) -> String {
 }
 
 /// Executes the first procedure except for its elections, which need a running cluster. Returns the diagnosis after its edits.
-fn after_first_procedure(incident: &Incident, options: &str) -> Value {
+fn repair_and_diagnose(incident: &Incident, options: &str) -> Value {
     let script = incident.text(&format!("diagnose {options} --procedure 1"));
     incident.shell(&script.replace("kafka-leader-election.sh", "true"));
     incident.json(&format!("diagnose {options}"))
@@ -115,7 +115,7 @@ fn a_cloned_disk_gets_a_new_directory_id() {
     assert_eq!(document["verdict"]["missing"], json!([]));
     assert_eq!(start_order(&document["ways_out"][0]), "1 2 3 E");
     assert_eq!(
-        causes(&after_first_procedure(&incident, "--on 3.9.2")),
+        causes(&repair_and_diagnose(&incident, "--on 3.9.2")),
         ["replicas-gone"]
     );
 }
@@ -150,15 +150,15 @@ fn executed_procedures_leave_a_healthy_cluster_with_all_messages() {
         let document = assert_diagnosis(&incident, options, cause);
         let procedures = list(&document["ways_out"]);
         // The controllers' restored logs end before the broker's log begins, so the files cannot prove that they share a history.
-        let is_comparable = name != "controllers-restored-broker-newer";
+        let is_proven_lossless = name != "controllers-restored-broker-newer";
         assert!(
             procedures
                 .iter()
-                .all(|procedure| procedure["lossless"] == is_comparable
+                .all(|procedure| procedure["lossless"] == is_proven_lossless
                     && procedure["kind"] != "reformat"),
             "{name}"
         );
-        let verdict = &after_first_procedure(&incident, options)["verdict"];
+        let verdict = &repair_and_diagnose(&incident, options)["verdict"];
         assert!(
             verdict["status"] == "passed" && verdict["messages"]["state"] == "kept",
             "{name}: {verdict}"

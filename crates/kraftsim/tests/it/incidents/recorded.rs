@@ -70,7 +70,7 @@ fn normalized_commands(procedure: &Value) -> String {
 
 /// Checks the diagnosis of an incident against its recording. Returns whether the diagnosis found one of the injected causes, or
 /// `None` if the real cluster was unharmed.
-fn check_finds_cause(name: &str) -> Option<bool> {
+fn check_incident(name: &str) -> Option<bool> {
     let recording = read_recording(name).unwrap();
     let arguments: Vec<&str> = strings(&recording["arguments"]).collect();
     let incident = Incident::new(name);
@@ -159,7 +159,7 @@ fn no_incident_passes_wrongly_or_loses_more_than_reported() {
     let results: Vec<bool> = names
         .filter(|name| name.starts_with("seed-"))
         .filter(|name| is_long_test_run || name.len() < 9 || regressions.contains(name))
-        .filter_map(|name| check_finds_cause(&name))
+        .filter_map(|name| check_incident(&name))
         .collect();
     let diagnosed_count = results.iter().filter(|found_cause| **found_cause).count();
     assert!(

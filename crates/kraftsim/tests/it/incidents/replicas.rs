@@ -26,8 +26,7 @@ fn message_verdict(incident: &Incident, options: &str) -> Value {
     incident.json(&format!("rehearse {OPTIONS_4_4}{options}"))["verdict"]["messages"].take()
 }
 
-/// The reasons for which replicas are listed as unknown.
-fn reasons(messages: &Value) -> BTreeSet<&str> {
+fn unknown_reasons(messages: &Value) -> BTreeSet<&str> {
     strings_at(&messages["unknown"], "reason")
         .into_iter()
         .collect()
@@ -146,7 +145,7 @@ fn messages_are_unchecked_if_the_input_omits_shutdown_markers() {
             "{name}"
         );
         assert!(
-            reasons(&verdict["messages"]).contains("shutdown-marker-not-given"),
+            unknown_reasons(&verdict["messages"]).contains("shutdown-marker-not-given"),
             "{name}"
         );
         assert_eq!(
@@ -198,7 +197,7 @@ fn deleted_segments_are_a_loss_unless_the_input_omits_all_segments() {
     assert_eq!(messages("")["state"], "lost");
     assert_eq!(messages(" --live-copies"), messages(""));
     strip_segments(&incident, ".");
-    assert_eq!(reasons(&messages("")), ["segments-not-given"].into());
+    assert_eq!(unknown_reasons(&messages("")), ["segments-not-given"].into());
 }
 
 #[test]
@@ -226,7 +225,7 @@ fn records_in_flight_are_no_loss_unless_the_replica_that_lacks_them_is_damaged()
         (&document["verdict"]["exit_status"], &document["procedures"]),
         (&json!(0), &json!([]))
     );
-    assert!(reasons(&document["verdict"]["messages"]).contains("uncommitted-records"));
+    assert!(unknown_reasons(&document["verdict"]["messages"]).contains("uncommitted-records"));
     incident.shell("find . -name replication-offset-checkpoint -delete");
     assert_eq!(
         incident.json(line)["verdict"]["messages"]["state"],

@@ -45,7 +45,7 @@ impl Case {
         case
     }
 
-    /// Creates the properties files of controllers 1 to 3. `quorum` is a `controller.quorum.` property without that prefix.
+    /// Creates the properties files of controllers 1 to 3. `quorum`, such as `voters=…`, is appended to `controller.quorum.`.
     pub(super) fn with_controllers(quorum: &str) -> Self {
         let case = Case::empty();
         for id in 1..=3 {

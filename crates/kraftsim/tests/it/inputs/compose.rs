@@ -2,7 +2,7 @@
 
 use crate::inputs::case::Case;
 
-/// Three controllers, each configured with different Compose syntax, and three services that are skipped.
+/// Three controllers, each configured with different Compose syntax, and three services that `rehearse` skips.
 const CLUSTER: &str = "
 x-env: &env
   KAFKA_PROCESS_ROLES: controller

@@ -11,7 +11,7 @@ const NODES: &str =
     "--seeds 1 -c kept/before/node-1/server.properties -c kept/before/node-11/server.properties";
 const CREATE_WITH_CONFIG: &str = "create-topic orders config retention.ms 1000";
 const CREATE: &str = "create-topic orders";
-/// Restarts the controller so that it writes a snapshot after every batch.
+/// Reconfigures the controller to write a snapshot after every batch, and restarts it.
 const RESTART: &str = "set 1 metadata.log.max.record.bytes.between.snapshots 1\nrestart 1\nrun 5s";
 const DELETE: &str = "delete-topic orders";
 
