@@ -1,4 +1,4 @@
-//! Runs the suite on the disks of this crate, and compares random operations on both of them.
+//! Runs the `Disk` conformance suite on `MemDisk` and `StdDisk`, and compares the two under random operations.
 
 use bytes::Bytes;
 use proptest::prelude::*;

@@ -23,7 +23,6 @@ pub(super) fn directory_id(node: NodeId) -> Uuid {
     nth_directory_id(node, 0)
 }
 
-/// The directory id of a node whose directory was replaced `replacements` times.
 fn nth_directory_id(node: NodeId, replacements: u64) -> Uuid {
     uuid(0x4b72_6166_7453_6d00 + replacements, node.0.into())
 }

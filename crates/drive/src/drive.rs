@@ -40,8 +40,7 @@ pub struct Drive {
     operation_count: u64,
     /// The number of UUIDs that all controllers together have generated.
     pub(super) generated_id_count: u64,
-    /// The last reported state of each node, for detecting changes.
-    last_states: BTreeMap<NodeId, NodeState>,
+    reported_states: BTreeMap<NodeId, NodeState>,
 }
 
 impl Drive {
@@ -58,7 +57,7 @@ impl Drive {
             next_message_id: 1,
             operation_count: 0,
             generated_id_count: 0,
-            last_states: BTreeMap::new(),
+            reported_states: BTreeMap::new(),
             setup,
         };
         drive.world.set_clock(drive.now());
@@ -125,7 +124,7 @@ impl Drive {
         trace: Trace,
     ) -> CommandResponse {
         let changed = (self.setup.trace == Trace::Changes && trace == Trace::Changes)
-            .then(|| self.take_changes());
+            .then(|| self.take_changed_states());
         CommandResponse {
             outcome,
             changed,
@@ -134,7 +133,7 @@ impl Drive {
         }
     }
 
-    fn take_changes(&mut self) -> Vec<NodeState> {
+    fn take_changed_states(&mut self) -> Vec<NodeState> {
         let mut changed = Vec::new();
         for (node, driver_node) in &mut self.nodes {
             if driver_node.status == ProcessStatus::FailedAtStartup {
@@ -142,8 +141,8 @@ impl Drive {
             }
             let state = driver_node.take_state(*node, self.world.machine(*node));
             let current = state.without_events();
-            if state.has_events() || self.last_states.get(node) != Some(&current) {
-                self.last_states.insert(*node, current);
+            if state.has_events() || self.reported_states.get(node) != Some(&current) {
+                self.reported_states.insert(*node, current);
                 changed.push(state);
             }
         }

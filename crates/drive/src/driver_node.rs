@@ -180,7 +180,7 @@ impl DriverNode {
             message: fault.event.clone(),
             cause: fault.text.clone(),
         });
-        // The exception is a fault while the controller renounces leadership, which can occur only after it has resigned.
+        // A `Renounce` fault can occur only after the resignation, so it is listed with `rest`, at the end.
         let (first, rest) = match fatal_faults.split_first() {
             Some((first, rest)) if !matches!(first, FatalFault::Renounce(_)) => (Some(first), rest),
             _ => (None, fatal_faults),
@@ -240,10 +240,11 @@ impl DriverNode {
     /// Returns the state of the node, and clears its calls, results and random numbers, which are reported only once.
     pub(crate) fn take_state(&mut self, node: NodeId, machine: Option<&Machine>) -> NodeState {
         let process = machine.and_then(|machine| machine.process()?.model());
+        let replica_state = process.map(|process| self.replica_state(process));
         NodeState {
             node,
             up: process.is_some() && self.status != ProcessStatus::Failed,
-            standing: process.map(|process| self.replica_state(process)),
+            standing: replica_state,
             calls: self.calls.drain(..).map(|(_, call)| call).collect(),
             operations: std::mem::take(&mut self.outcomes),
             draws: std::mem::take(&mut self.random_values),

@@ -110,13 +110,13 @@ impl Drive {
             raft,
             controller: ControllerRng {
                 placer: logging_rng(seed.wrapping_add(1)),
-                ids: IdSource::Counted(0),
+                ids: IdSource::Counted(0), // Sequential UUIDs.
             },
             process: Rng::from_seed(seed.cast_unsigned()),
         })
     }
 
-    /// Kills the process. Its files are unchanged, unless `keep_below` truncates the log.
+    /// Kills the process. Its files are unchanged, except that the log is truncated to the offset `keep_below`, if given.
     pub(super) fn crash(
         &mut self,
         node: NodeId,

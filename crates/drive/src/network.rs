@@ -43,7 +43,7 @@ fn is_unencodable(response: &Response) -> bool {
     matches!(response, Response::FetchSnapshot(fetch) if fetch.error_code == Errors::UNKNOWN_SERVER_ERROR)
 }
 
-/// The immediate response to an empty request, even on a standby; `None` for other requests (`4.4:…/controller/QuorumController.java`).
+/// Even a standby responds at once to a request without entries; `None` for other requests (`4.4:…/controller/QuorumController.java`).
 fn response_to_empty_request(request: &ControllerRequest) -> Option<ControllerResponse> {
     use ControllerRequest as Req;
     use ControllerResponse as Res;
@@ -354,7 +354,7 @@ impl Drive {
         Ok(CommandResult::Operation(operation))
     }
 
-    /// Sends a request as an administrator. Returns the request number and the undelivered messages.
+    /// Sends a request from the simulated admin client. Returns the request number and the undelivered messages.
     fn send_request(&mut self, node: NodeId, request: AdminRequest) -> (u32, Vec<PendingMessage>) {
         let number = self.world.send_admin_request(node, request);
         (number, self.world.take_pending())

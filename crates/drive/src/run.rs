@@ -7,7 +7,6 @@ use super::{CommandRefusal, CommandResult, Drive, RunPlan, StopCondition};
 /// Maximum number of steps in one run. A run with more steps is assumed not to terminate.
 const MAX_STEPS: usize = 1_000_000;
 
-/// The steps that a `run` command has executed, and whether its stop condition is met.
 #[derive(Default)]
 struct Progress {
     steps: Vec<String>,

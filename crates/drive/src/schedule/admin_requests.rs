@@ -83,6 +83,7 @@ pub(super) fn read_partial(
         "alterPartition" => (ControllerApi::AlterPartition, 2),
         "alterPartitionReassignments" => (
             ControllerApi::AlterPartitionReassignments,
+            // Version 1 if the release has the `allowReplicationFactorChange` field, and 0 otherwise.
             (client_rules.fixed_replication_factor == FixedReplicationFactor::Known).into(),
         ),
         "assignReplicasToDirs" => (ControllerApi::AssignReplicasToDirs, 0),
@@ -147,14 +148,14 @@ pub(super) fn read_complete(
             )));
         }
     };
-    Ok(match driver_rejection(&request) {
+    Ok(match harness_rejection_reason(&request) {
         Some(text) => ControllerOperation::Refused(CommandRefusal::illegal_argument(text)),
         None => ControllerOperation::Request(request),
     })
 }
 
-/// Returns the reason why the Java harness rejects a request before it reaches the controller; `None` if the request is accepted.
-fn driver_rejection(request: &ControllerRequest) -> Option<&'static str> {
+/// Why the Java harness rejects a request before it reaches the controller; `None` if the request is accepted.
+fn harness_rejection_reason(request: &ControllerRequest) -> Option<&'static str> {
     fn has_duplicate<T: Ord>(mut keys: impl Iterator<Item = T>) -> bool {
         let mut seen = BTreeSet::new();
         keys.any(|key| !seen.insert(key))

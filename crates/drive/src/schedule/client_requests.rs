@@ -1,4 +1,4 @@
-//! Reads client requests to a replica like Kafka's own JSON converters: every field of the version must be present.
+//! Parses client requests to a replica. As in Kafka's JSON converters, every untagged field of the API version is required.
 
 use std::sync::Arc;
 
@@ -178,7 +178,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Like the other parsers that return an `Option`, this returns `None` if the request is not for the metadata partition.
+/// Parses a `Vote` request. In all request parsers, `None` means that the request is not for the metadata partition.
 fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> {
     let prefix = match rules.raft.pre_vote {
         PreVote::Absent => "candidate", // Kafka renamed these fields when it added pre-vote.

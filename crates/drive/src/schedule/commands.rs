@@ -138,6 +138,7 @@ fn parse_node_command(
         _ => DriveCommand::Restart {
             node,
             keep_below: keep_below()?,
+            // What happens to the log directory.
             remainder: match (fields.flag("wipe")?, fields.flag("new_directory")?) {
                 (Some(true), Some(true)) => RestartDirectory::Replaced,
                 (Some(true), _) => RestartDirectory::Wiped,

@@ -120,18 +120,19 @@ fn feature_update(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exce
 fn heartbeat(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exception> {
     let metadata_offset = fields.integer("offset")?.unwrap_or(0);
     let (fence, shutdown) = (fields.flag("fence")?, fields.flag("shutdown")?);
+    let requested_state = match (fence, shutdown) {
+        (Some(true), Some(true)) => RequestedBrokerState::FenceAndShutDown,
+        (Some(true), _) => RequestedBrokerState::Fence,
+        (_, Some(true)) => RequestedBrokerState::ShutDown,
+        _ => RequestedBrokerState::Serve,
+    };
     let (id, epoch) = (fields.number("id")?, fields.integer("epoch")?);
     Ok(id.zip(epoch).map(|(id, broker_epoch)| {
         ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
             broker_id: NodeId(id),
             broker_epoch,
             metadata_offset,
-            wish: match (fence, shutdown) {
-                (Some(true), Some(true)) => RequestedBrokerState::FenceAndShutDown,
-                (Some(true), _) => RequestedBrokerState::Fence,
-                (_, Some(true)) => RequestedBrokerState::ShutDown,
-                _ => RequestedBrokerState::Serve,
-            },
+            wish: requested_state,
             offline_log_dirs: Vec::new(),
             cordoned_log_dirs: None,
         })

@@ -23,7 +23,7 @@ struct ResponseLine<'a> {
     changed: Option<Vec<Value>>,
     now: i64,
     sent: Vec<Message>,
-    /// An error that prevented execution. It is the last key, whereas the `error` of [`Outcome::Refused`] directly follows `ok` or `nodes`.
+    /// An error that prevented execution. It is separate from the `error` of [`Outcome::Refused`] so that it is serialized last.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<String>,
 }

@@ -15,7 +15,6 @@ use crate::{CommandResponse, CommandResult, Drive, DriveCommand, RunPlan};
 pub struct ScheduleSession {
     context: ScheduleContext,
     drive: Option<Drive>,
-    /// The value of the clock in ms, used until the `init` command creates the cluster.
     clock_before_init_ms: i64,
     bad_input: Option<String>,
 }

@@ -61,7 +61,7 @@ fn describe_snapshot(name: &str, content: &Bytes) -> String {
     if count == 0 {
         parts.push("no metadata records".to_owned());
     }
-    with_damage(&parts.join(", "), result.err())
+    with_corruption_note(&parts.join(", "), result.err())
 }
 
 fn is_header_or_footer(view: &RecordView) -> bool {
@@ -103,12 +103,12 @@ fn describe_segment(name: &str, content: &Bytes) -> String {
         ),
         _ => "no batch".to_owned(),
     };
-    with_damage(&summary, result.err())
+    with_corruption_note(&summary, result.err())
 }
 
-fn with_damage(summary: &str, damage: Option<raft_log::Corrupt>) -> String {
-    match damage {
-        Some(damage) => format!("{summary}; damaged: {damage}"),
+fn with_corruption_note(summary: &str, error: Option<raft_log::Corrupt>) -> String {
+    match error {
+        Some(error) => format!("{summary}; damaged: {error}"),
         None => summary.to_owned(),
     }
 }
@@ -125,7 +125,6 @@ fn describe_epochs(content: &Bytes) -> String {
         .map_or_else(|| describe_text(content), |pairs| pairs.join(", "))
 }
 
-/// Joins the lines of a small text file, without its comments.
 fn describe_text(content: &Bytes) -> String {
     match std::str::from_utf8(content) {
         Ok(text) => {

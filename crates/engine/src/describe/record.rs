@@ -79,7 +79,6 @@ pub(crate) fn config_resource_label(resource_type: i8, resource_name: &str) -> S
     }
 }
 
-/// A configuration value for a report; secrets are hidden.
 pub(crate) fn config_value<'a>(key: &str, value: &'a str) -> &'a str {
     if is_secret(key, value) {
         "(redacted)"
@@ -121,7 +120,6 @@ pub fn control_record(record: &ControlRecord) -> String {
     }
 }
 
-/// Formats ids as a sorted set, such as `{1, 2, 3}`.
 fn format_id_set(ids: impl Iterator<Item = i32>) -> String {
     let mut ids: Vec<i32> = ids.collect();
     ids.sort_unstable();

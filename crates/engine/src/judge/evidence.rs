@@ -11,7 +11,7 @@ use scenario::Problem;
 /// The source of a violation. The [`Exits`](super::Exits) policy selects the sources that fail a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
-    /// An invariant reported the violation, and the run's hash covers it.
+    /// An invariant reported the violation, and it is part of the run hash, the digest that identifies a run.
     Invariant,
     /// EXIT-1 (no process exits) reported an exit that is documented Kafka behaviour. The run hash omits such exits.
     DocumentedExit,
@@ -38,7 +38,7 @@ pub(super) fn candidates<'a>(
         .chain(other_exits.map(|exit| (&exit.violation, Origin::OtherExit)))
 }
 
-/// The node and the reason of an exit; `None` for the violation of another invariant.
+/// The node and the reason of an exit; `None` if the violation is not of EXIT-1.
 pub(super) fn exit_of(violation: &Violation) -> Option<(NodeId, ExitReason)> {
     let exit = violation.node.zip(violation.breach.exit_reason());
     exit.filter(|_| violation.id == StrictProperty::NoExit.definition().0)

@@ -24,7 +24,7 @@ pub struct JudgedViolation {
 }
 
 impl JudgedViolation {
-    /// Whether the run's hash covers the violation, in which case every scenario version reports it.
+    /// Whether the violation is part of the run hash. Only such violations are reported in every version of the scenario language.
     pub fn is_hashed(&self) -> bool {
         self.origin == Origin::Invariant
     }
@@ -53,7 +53,7 @@ impl Judgement {
         Self::with_expected_failures(violations, summary, policy, ExpectedFailures::default())
     }
 
-    /// The known bugs and findings that a violation resembles on these releases. On Kafka's jars, no rerun can confirm them.
+    /// The known bugs and findings that a violation resembles on these releases. For real Kafka, where no rerun can confirm a cause.
     pub fn likely_causes(
         &self,
         violation: &Violation,

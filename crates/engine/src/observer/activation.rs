@@ -1,4 +1,4 @@
-//! Describes controller activations, and reads bootstrap records and snapshots from a machine's disk.
+//! Describes controller activations (becoming the active controller), and reads bootstrap records and snapshots from a machine's disk.
 
 use bytes::Bytes;
 use disk::{Disk, path};

@@ -1,4 +1,4 @@
-//! Checks each distinct metadata image and snapshot of a cluster once. `readers` has the rules of the releases that read the snapshots.
+//! Checks each distinct metadata image and snapshot of a cluster once.
 
 use std::collections::BTreeSet;
 
@@ -12,6 +12,7 @@ use super::activation::{data_values, snapshot_file};
 use super::results::Results;
 
 impl Results {
+    /// `readers` has the rules of the releases that read the snapshots.
     pub(super) fn audit(&mut self, world: &World, readers: &[Rules]) {
         let (now, mut audited_images) = (world.now(), BTreeSet::new());
         for machine in world.machines() {

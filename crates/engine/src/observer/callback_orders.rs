@@ -42,8 +42,8 @@ impl CallbackOrders {
             Callback::LeaderChange(_) => 3,
             Callback::BeginShutdown => 4,
         };
-        let before = std::mem::replace(&mut last.0[listener as usize], callback_index);
-        self.0[listener as usize] |= 1 << (before * START + callback_index);
+        let previous = std::mem::replace(&mut last.0[listener as usize], callback_index);
+        self.0[listener as usize] |= 1 << (previous * START + callback_index);
     }
 
     /// Each observed pair as the listener, a callback, and the callback that followed it.
@@ -52,8 +52,8 @@ impl CallbackOrders {
             let pairs = 0..(START + 1) * START;
             let observed = pairs.filter(move |pair| self.0[listener as usize] >> pair & 1 == 1);
             observed.map(move |pair| {
-                let (before, after) = (usize::from(pair / START), usize::from(pair % START));
-                (listener, CALLBACKS[before], CALLBACKS[after])
+                let (previous, next) = (usize::from(pair / START), usize::from(pair % START));
+                (listener, CALLBACKS[previous], CALLBACKS[next])
             })
         })
     }

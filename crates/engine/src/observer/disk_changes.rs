@@ -29,7 +29,7 @@ pub(super) struct DiskChanges {
     /// The stopped nodes whose disks have changed.
     pub(super) changed_nodes: BTreeSet<NodeId>,
     pub(super) cluster_ids: BTreeMap<NodeId, String>,
-    /// Whether single files were ever edited. A copy of a disk may then have these edits too.
+    /// Whether a command has edited files on any disk. From then on, an imported disk may be a copy of an edited one.
     has_edits: bool,
 }
 
@@ -41,7 +41,7 @@ pub(super) fn damage_between(old: &SimDisk, new: &SimDisk) -> BTreeSet<Damage> {
         .map(|file| file.name)
         .collect();
     let differs = |name: &&str| match (old.peek(name), new.peek(name)) {
-        // Input files are large and shared, so avoid comparing their bytes.
+        // Loaded files can be large and share their buffer, so compare the pointers first.
         (Some(old), Some(new)) => !std::ptr::eq(&raw const *old, &raw const *new) && old != new,
         _ => true,
     };
@@ -104,8 +104,8 @@ impl DiskChanges {
             .is_some_and(|damage| damage.contains(&Damage::Content))
     }
 
-    /// Whether the node belongs to a foreign cluster: another cluster id is at least as common as the node's.
-    pub(super) fn is_of_other_cluster(&self, node: NodeId) -> bool {
+    /// Whether another cluster id is at least as common as the node's.
+    pub(super) fn has_foreign_cluster_id(&self, node: NodeId) -> bool {
         let ids = || self.cluster_ids.values();
         let count = |id: &String| ids().filter(|other| *other == id).count();
         let cluster_id = self.cluster_ids.get(&node);
@@ -117,7 +117,7 @@ impl DiskChanges {
     pub(super) fn damage_of(&self, node: NodeId) -> BTreeSet<Damage> {
         let mut damage = self.damage.get(&node).cloned().unwrap_or_default();
         damage.extend(
-            self.is_of_other_cluster(node)
+            self.has_foreign_cluster_id(node)
                 .then_some(Damage::OtherCluster),
         );
         damage

@@ -30,8 +30,7 @@ const MAX_RECOVERY_TIME: Time = Time::from_secs(20);
 /// How long a process may need from the arrival of a fatal response to its exit, also on a slow disk.
 const MAX_EXIT_DELAY: Time = Time::from_secs(5);
 
-/// Feature levels in the order in which they were set.
-type Levels = Vec<(String, i16)>;
+type Levels = Vec<(String, i16)>; // Feature levels, oldest first.
 
 fn level_in(record: &VersionedRecord) -> Option<(String, i16)> {
     match &record.record {
@@ -130,7 +129,7 @@ impl MachineObserver<'_> {
         };
         let mut damage = self.results.disks.damage_of(self.id);
         damage.extend(has_io_error.then_some(Damage::IoError));
-        // An ignored sync and a flipped bit fail no system call. The process reads wrong bytes instead.
+        // A dropped fsync or a flipped bit is silent corruption: no system call fails, but the process reads wrong bytes.
         let has_fired = |effect: FaultEffect| {
             machine
                 .disk()
@@ -260,7 +259,6 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Records the voter set in an appended batch, if there is one.
     pub(super) fn track_voters(&mut self, batch: &Batch) {
         let Some(voters) = voters_in(batch) else {
             return;
@@ -277,7 +275,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Ends `KRaftVersionUpgrade` once the committed voter set has no lost voter: one recorded with a directory id that its disk lacks.
+    /// Ends the `KRaftVersionUpgrade` precondition once no committed voter is lost, that is, listed with a stale directory id.
     pub(super) fn track_lost_voters(&mut self) {
         let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
         if !history.lost_voters.is_empty()

@@ -21,7 +21,7 @@ use world::Machine;
 
 use super::activation::{checkpoint_content, legacy_records, source};
 
-/// The states of `3.9:metadata/…/migration/ZkMigrationState.java` with which a cluster begins.
+/// The initial ZooKeeper migration states (`3.9:metadata/…/migration/ZkMigrationState.java`).
 const ZK_NONE: i8 = 0;
 const ZK_PRE_MIGRATION: i8 = 2;
 
@@ -128,7 +128,7 @@ fn default_bootstrap(machine: &Machine) -> (SourceKind, Vec<VersionedRecord>) {
             let name = machine
                 .started_config()
                 .server()
-                .lines
+                .lines // The raw properties.
                 .get("inter.broker.protocol.version");
             let configured = name.and_then(|name| features.metadata_version_named(name.trim()));
             let version = configured.map_or(features.latest_production, |info| info.version);

@@ -14,7 +14,7 @@ pub(super) struct Listing {
     segments: BTreeMap<String, (Option<i64>, u64, bool)>,
     /// Whether each complete snapshot is durable.
     snapshots: BTreeMap<(OffsetAndEpoch, String), bool>,
-    has_unsynced_election: bool,
+    has_unsynced_election: bool, // Whether the `quorum-state` file is not yet durable.
     /// The snapshots that have appeared since [`Self::take_new_snapshots`].
     new_snapshots: Vec<OffsetAndEpoch>,
 }
@@ -38,12 +38,12 @@ impl Listing {
             .filter(|_| is_normalized && machine.process().is_some())
             .and_then(|since| disk.changed_paths(since))
         else {
-            let before = std::mem::replace(self, Listing::of(machine));
+            let previous = std::mem::replace(self, Listing::of(machine));
             let added_snapshots = self
                 .snapshots
                 .keys()
-                .filter(|key| since.is_some() && !before.snapshots.contains_key(key));
-            self.new_snapshots = before.new_snapshots;
+                .filter(|key| since.is_some() && !previous.snapshots.contains_key(key));
+            self.new_snapshots = previous.new_snapshots;
             self.new_snapshots
                 .extend(added_snapshots.map(|(id, _)| *id));
             return;

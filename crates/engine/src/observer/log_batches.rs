@@ -10,17 +10,16 @@ use raft_log::batch::{Batch, BatchRange, read_segment};
 use raft_log::log::{offset_in_name, segment_file_name, try_advance_offset};
 use world::{FileView, SimDisk};
 
-/// Shared ranges below this size are split into single batches, so that the event history of a run lists each batch of a short log.
+/// Shared ranges below this size are split into single batches, so that the journal lists each batch of a short log.
 const MIN_SHARED_BYTES: u64 = 64 * 1024;
 
-/// Consecutive batches of a log.
 #[derive(Clone, Debug)]
 pub(crate) enum LogPart {
     Single(Batch),
     Shared(SharedBatches),
 }
 
-/// Reads the segment with this base offset from byte `from` on, up to the first error. Errors use `name` for the file.
+/// Reads the segment with this base offset from byte `from` on, up to the first error. `name` is the file name in error messages.
 pub(super) fn read_parts(
     file: &FileView<'_>,
     name: &str,

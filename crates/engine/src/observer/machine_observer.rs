@@ -192,6 +192,7 @@ impl MachineObserver<'_> {
                         .record_comparison(Comparison::ActiveListener);
                 }
             }
+            // The server expects `bootstrap.checkpoint`, but a newer storage tool wrote the bootstrap records to the snapshot at offset 0.
             if let Callback::LoadSnapshot(id) = callback
                 && id.offset == 0
                 && node.rules().storage.bootstrap_file == BootstrapFile::LegacyFile

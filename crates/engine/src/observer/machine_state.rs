@@ -79,7 +79,7 @@ pub(super) struct LeaderState {
     pub(super) epoch: i32,
     /// The log offset of the leader's voter set; `None` for static voters.
     pub(super) voters: Option<i64>,
-    /// When the node began to lead this voter set.
+    /// When the node became leader, its voter set changed, or it resumed from a pause, whichever is latest.
     pub(super) since: Time,
     pub(super) next_check: Time,
 }

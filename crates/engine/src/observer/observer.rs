@@ -126,7 +126,7 @@ impl Observer {
             reformatted: _,
             looping_nodes: _,
             is_strict,
-            // Only commands change the disks from outside, and the history only explains failures.
+            // Omitted: `disks` changes only through commands, and `history` only serves to attribute failures to known bugs.
             disks: _,
             history: _,
             crashes_at_disk: _,
@@ -175,6 +175,7 @@ impl Observer {
         self.results.keeps_progress = true;
     }
 
+    /// The number of crashes that were injected at a disk operation.
     pub fn crashes_at_disk(&self) -> u64 {
         self.results.crashes_at_disk
     }
@@ -256,7 +257,7 @@ impl Observer {
         // The run hash omits the exit, disk and snapshot violations of a node whose files a command has altered.
         if is_formatted
             && machine.has_role(ProcessRole::Controller)
-            && !results.disks.is_of_other_cluster(node)
+            && !results.disks.has_foreign_cluster_id(node)
         {
             results.invariants.unhashed_nodes_mut().remove(&node);
         } else if !is_unchanged {

@@ -10,7 +10,7 @@ use super::callback_orders::CallbackOrders;
 use super::event_data::EventData;
 use super::journal::{JournalEntry, JournalEvent};
 
-/// The journal contains only this many batches from the end of a long input segment.
+/// The journal contains only this many batches from the end of a long segment that a scenario loads.
 const MAX_JOURNALED_BATCHES: usize = 50;
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -118,8 +118,8 @@ impl Results {
     #[inline]
     fn record_last_violations(&mut self, now: Time, new_count: usize) {
         let count = self.invariants.violations().len();
-        for at in count - new_count..count {
-            self.record_violation(now, &self.invariants.violations()[at].clone());
+        for index in count - new_count..count {
+            self.record_violation(now, &self.invariants.violations()[index].clone());
         }
     }
 

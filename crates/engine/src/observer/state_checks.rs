@@ -43,8 +43,8 @@ impl MachineObserver<'_> {
             voted: node.voted_key().filter(|_| remembers_vote),
             log_end: node.log_end_offset(),
         };
-        let before = state.checked.election_states.as_ref();
-        if !disk_changed && before.is_some_and(|(previous, _)| *previous == memory) {
+        let last_states = state.checked.election_states.as_ref();
+        if !disk_changed && last_states.is_some_and(|(previous, _)| *previous == memory) {
             return;
         }
         let files = ElectionState {
@@ -66,9 +66,9 @@ impl MachineObserver<'_> {
         if node.role() != raft::Role::Leader || !is_responsive || self.machine.process().is_none() {
             return;
         }
-        let (now, epoch, voters) = (self.now, node.epoch(), state.voters.offset());
-        let before = state.checked.leading;
-        let unchanged = before.filter(|leading| leading.epoch == epoch && leading.voters == voters);
+        let (now, epoch, voters_offset) = (self.now, node.epoch(), state.voters.offset());
+        let is_same = |old: &LeaderState| (old.epoch, old.voters) == (epoch, voters_offset);
+        let unchanged = state.checked.leading.filter(is_same);
         if unchanged.is_some_and(|leading| now < leading.next_check) {
             return;
         }
@@ -76,7 +76,7 @@ impl MachineObserver<'_> {
         let since = unchanged.map_or(now, |leading| leading.since.max(machine.resumed_at()));
         state.checked.leading = Some(LeaderState {
             epoch,
-            voters,
+            voters: voters_offset,
             since,
             next_check: now + Time::from_millis(CHECK_INTERVAL_MS),
         });
@@ -157,7 +157,7 @@ impl MachineObserver<'_> {
         listener: Listener,
         callback: Callback,
     ) -> Option<ContractViolation> {
-        // Under `UnlessResigned`, a resigned leader may notify a listener early. Only the listener's contract check can detect that case.
+        // Releases with `UnlessResigned` may notify a listener early if the leader has resigned. Only the listener itself checks them.
         let promise = self.machine.started_rules().listener.leader_promise;
         let (position, snapshot_epoch) = &mut state.checked.listeners[listener as usize];
         match callback {

@@ -1,4 +1,4 @@
-//! Warns about scenario conditions that may hold only because broker sessions never expire without a `brokers` declaration.
+//! Warns about scenario conditions that may hold only because no broker is fenced: sessions expire only if `brokers` is declared.
 
 use scenario::condition::{Entity, Fact};
 use scenario::{Command, Problem, Scenario};

@@ -42,7 +42,7 @@ impl Continuation<'_, '_, '_> {
 }
 
 /// Runs a scenario under a policy, and calls `add_commands` after its first `statement_count` statements. Returns the outcome and the
-/// added commands. `overlaps` receives the run's overlapping crashes, even on error.
+/// added commands. Even on error, `overlaps` is set to where an injected crash overlapped a scenario command.
 pub fn run_continued(
     scenario: &Scenario,
     (options, policy): (&Options, &Policy),
@@ -100,7 +100,7 @@ impl PendingChecks {
             end_times.push((executor.run.now(), statement.command.span.clone()));
         }
         let Executor { run, mut agent, .. } = executor;
-        // An invariant reports only its first violation, so an expected violation would mask later ones. Exits are all reported.
+        // An invariant reports only its first violation, so an expected violation would mask later ones. Expected exits mask nothing.
         let expected = &agent.expected.invariants;
         let masks_later_violations =
             |violation: &Violation| expected.iter().any(|id| id == violation.id);
@@ -108,9 +108,9 @@ impl PendingChecks {
             .violations(&run)
             .find(|(violation, fails)| *fails || masks_later_violations(violation));
         if let Some((violation, _)) = blocking_violation {
-            let line = end_times.into_iter().find(|(end, _)| *end >= violation.at);
+            let statement = end_times.into_iter().find(|(end, _)| *end >= violation.at);
             let message = format!("the scenario itself fails: {violation}");
-            return Err(Problem::new(line.map_or(0..0, |(_, span)| span), message)
+            return Err(Problem::new(statement.map_or(0..0, |(_, span)| span), message)
                 .with_suggestion("`kraftsim run` shows how; if a last line expects an exit, put `run 0s` after it"));
         }
         let untriggered = agent

@@ -49,7 +49,7 @@ pub fn convert_scenario(
         .unexpected_violations()
         .filter(|violation| !old_violations.contains(violation));
     let added_ids: BTreeSet<&str> = added_violations.map(|violation| violation.id).collect();
-    // `expect exited` expects a violation of EXIT-1 only from version 3 on.
+    // From version 3 on, `expect exited` also expects the violation of EXIT-1 (no process exits), so an old failure can disappear.
     let still_fails = |id| {
         !added_ids.contains(id)
             && new
@@ -114,7 +114,6 @@ fn append_until_ready_to_rolls(text: &str) -> Result<String, Problem> {
     Ok(text)
 }
 
-/// Returns the scenario converted to `version`, and the outcome of its run.
 fn convert_to(
     text: &str,
     version: u32,
@@ -172,7 +171,8 @@ fn add_outcome_prefixes(
                 .rev()
             {
                 if let Some(expected) = prefixes.get(&old.command.span.start) {
-                    text.replace_range(statement.demand.span.clone(), expected.prefix());
+                    let prefix_span = statement.demand.span.clone();
+                    text.replace_range(prefix_span, expected.prefix());
                 }
             }
             Ok(text)

@@ -298,14 +298,14 @@ fn a_converted_scenario_has_the_same_run_and_passes() {
     ] {
         let new = convert_scenario(old, &Options::default(), refusals, &mut no_files).unwrap();
         let scenario = parse(&new).unwrap();
-        let requirements: Vec<_> = scenario
+        let expected_outcomes: Vec<_> = scenario
             .statements()
             .skip(2)
             .map(|statement| statement.demand.value)
             .collect();
         // `start all` is refused for only one of its nodes, so it gets `try`.
         assert_eq!(
-            requirements,
+            expected_outcomes,
             [
                 start,
                 ExpectedOutcome::Effect,

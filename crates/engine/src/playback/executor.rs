@@ -184,7 +184,7 @@ impl<'l, 's> Executor<'l, 's> {
                 Timing::At(..) | Timing::After(..) | Timing::When(..) | Timing::MarkLeader,
             ) => SavePoint::PartOfAction,
             Command::Timing(_) => SavePoint::Wait,
-            Command::Looking(_) | Command::Judging(_) => SavePoint::Inspection,
+            Command::Looking(_) | Command::Judging(_) => SavePoint::Inspection, // Inspections and assertions.
             Command::Action(_) => SavePoint::Action,
         };
         self.agent.save_state(&mut self.run, point);
@@ -262,10 +262,10 @@ impl<'l, 's> Executor<'l, 's> {
                 .map(|id| run.spec().properties_of(id))
                 .collect::<Vec<_>>()
         };
-        let before = properties(&self.run);
+        let old_config = properties(&self.run);
         self.run.declare(declaration, span)?;
         self.run
-            .track_declaration(declaration, span, before != properties(&self.run));
+            .track_declaration(declaration, span, old_config != properties(&self.run));
         Ok(())
     }
 
@@ -280,7 +280,6 @@ impl<'l, 's> Executor<'l, 's> {
     }
 }
 
-/// Builds the cluster specification from the declarations at the top of a scenario.
 fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
     let mut spec = ClusterSpec::default();
     spec.quorum = implied_quorum(scenario);
@@ -369,7 +368,7 @@ pub(super) fn coverage_warnings(
     scenario: &Scenario,
     run: &Run,
 ) -> impl Iterator<Item = Problem> + use<> {
-    // Most scenarios with brokers have requests that no invariant checks, so only those that declare `strict` get that warning.
+    // Most scenarios with brokers send requests that the invariant LIN-3 cannot check, so warn only if `strict` is declared.
     let strict = Command::Declaration(Declaration::Strict);
     let mut statements = scenario.statements();
     run.lin3_coverage_warning()

@@ -33,7 +33,8 @@ impl ExternalRun {
         for (path, content) in files {
             disk.put(path, content.clone());
         }
-        world.start_manually(id, start.parts, start.chance);
+        let (components, rng) = (start.parts, start.chance);
+        world.start_manually(id, components, rng);
         let mut run = Run::with_world(world, ClusterSpec::default());
         run.observer_mut().keep_progress();
         ExternalRun {

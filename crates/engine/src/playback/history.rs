@@ -130,7 +130,7 @@ impl History {
         None
     }
 
-    /// The last saved state from which the stop can be reached.
+    /// The latest saved state at or before the stop.
     fn nearest_saved_state(&self, stop: usize) -> SavedState<ScenarioAgent> {
         let saved = self.saved.partition_point(|saved| saved.next_stop <= stop);
         self.saved[saved - 1].clone()

@@ -25,8 +25,8 @@ pub(super) fn ignored_setting_warnings(scenario: &Scenario, run: &Run) -> Vec<Pr
     let statements = scenario.all_statements();
     let requires_effect = |problem: &Problem| {
         statements.iter().any(|statement| {
-            statement.command.span == problem.span
-                && statement.demand.value == ExpectedOutcome::Effect
+            let expected_outcome = statement.demand.value;
+            statement.command.span == problem.span && expected_outcome == ExpectedOutcome::Effect
         })
     };
     run.tolerated_settings().filter(requires_effect).collect()
@@ -34,8 +34,8 @@ pub(super) fn ignored_setting_warnings(scenario: &Scenario, run: &Run) -> Vec<Pr
 
 /// Warns of the lines that scenario version 3 rejects because they lack a quantifier (`any of` or `all of`).
 pub(super) fn missing_quantifier_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
-    let has_group = run.spec().nodes().len() > 1;
-    let statements = scenario.all_statements().into_iter().filter(|_| has_group);
+    let has_peers = run.spec().nodes().len() > 1;
+    let statements = scenario.all_statements().into_iter().filter(|_| has_peers);
     let problems = statements.filter_map(|statement| {
         let (command, span) = (&statement.command.value, &statement.command.span);
         group::missing_quantifier(command, span)
@@ -166,7 +166,7 @@ pub(super) fn weak_assertion_warning(
     let message = condition.clauses.iter().find_map(|clause| {
         trimmed_log_warning(run, &clause.fact).or_else(|| {
             if clause.polarity() == forbidden {
-                partial_group_warning(run, &clause.fact)
+                implicit_all_warning(run, &clause.fact)
             } else {
                 no_quorum_warning(run, &clause.fact).filter(|_| !checks_writable)
             }
@@ -176,7 +176,7 @@ pub(super) fn weak_assertion_warning(
 }
 
 /// Warns if a fact about `all` holds for only some nodes: `never exited all` passes unless every node exits.
-fn partial_group_warning(run: &Run, fact: &Fact) -> Option<String> {
+fn implicit_all_warning(run: &Run, fact: &Fact) -> Option<String> {
     let ids = run.select_all(&group::nodes_of(fact).filter(|nodes| *nodes == Nodes::all())?);
     let holds = |fact: Fact| run.holds(&fact.into());
     let id = ids

@@ -1,7 +1,7 @@
-//! Accepts a difference between real nodes (Kafka's jars) and the expected output if the model also shows it under another schedule.
+//! Accepts a difference between real nodes (Kafka's jars) and the expected output if the simulator also shows it under another schedule.
 //!
-//! Real nodes use different random numbers, so the same seed gives them a different schedule. Only schedules in which all assertions
-//! hold are used, so a scenario that expects a bug is compared with runs that hit it.
+//! A schedule is an interleaving of events. Real nodes draw other random numbers, so theirs differs. Only schedules in which all
+//! assertions hold are used, so a scenario that expects a bug is compared with runs that hit it.
 
 use scenario::action::Declaration;
 use scenario::{Command, Scenario, ScenarioLine};
@@ -10,7 +10,6 @@ use super::executor::{LoadFiles, Options, run};
 use super::outcome::{Mismatch, ScenarioOutcome};
 use super::real_output::{normalize, normalize_like};
 
-/// The maximum number of schedules that are tried on the model.
 const MAX_SCHEDULES: u64 = 64;
 
 /// A command whose output differs from the transcript.
@@ -19,8 +18,7 @@ struct Difference {
     position: usize,
     expected: Vec<String>,
     printed: Vec<String>,
-    /// What the model prints under other schedules.
-    other_outputs: Vec<Vec<String>>,
+    other_outputs: Vec<Vec<String>>, // Of the model, under other schedules.
 }
 
 impl ScenarioOutcome {

@@ -57,8 +57,7 @@ pub(super) struct Recorder {
     nodes: BTreeMap<NodeId, RecordedNode>,
     changes: Vec<StateChange>,
     steps: Vec<u64>,
-    /// The length of the journal at the last observation.
-    journal_len: usize,
+    journal_len: usize, // At the last observation.
 }
 
 #[derive(Clone, Debug, Default)]
@@ -91,7 +90,7 @@ impl Recorder {
     pub(super) fn observe(&mut self, run: &Run, point: SavePoint) {
         let journal = run.observer().journal();
         let new_entries = &journal[self.journal_len.min(journal.len())..];
-        // Only commands cut links.
+        // Only commands (`Acted` entries) cut network links, so the links are examined only after one.
         let has_command = new_entries
             .iter()
             .any(|entry| matches!(entry.what, JournalEvent::Acted(_)));
@@ -151,14 +150,14 @@ impl RecordedNode {
         }
         self.disk_operations = disk.operations();
         let mut deltas = Vec::new();
-        let mut before = std::mem::take(&mut self.files);
+        let mut old_files = std::mem::take(&mut self.files);
         for file in disk.files_in(dir).filter(|file| !is_topic_data(file.name)) {
             let (name, size) = (file.name.to_owned(), file.size());
             let kind = FileKind::from_name(path::file_name(&name));
             if matches!(kind, FileKind::Index | FileKind::Lock) {
                 continue;
             }
-            let previous = before.remove(&name);
+            let previous = old_files.remove(&name);
             let is_new = previous.is_none();
             let RecordedFile {
                 mut skipped,
@@ -196,7 +195,7 @@ impl RecordedNode {
             }
             self.files.insert(name, RecordedFile { skipped, parts });
         }
-        let removed = before.into_keys().map(|path| StateDelta::Removed { path });
+        let removed = old_files.into_keys().map(|path| StateDelta::Removed { path });
         deltas.extend(removed);
         deltas
     }
@@ -253,7 +252,7 @@ impl RecordedNode {
     }
 }
 
-/// Whether a file belongs to a topic partition of a combined node. No controller reads those.
+/// Whether a file belongs to a topic partition of a combined broker and controller. No controller reads those.
 fn is_topic_data(name: &str) -> bool {
     !name.starts_with(METADATA_LOG_DIR_NAME) && name.contains('/')
 }

@@ -1,4 +1,4 @@
-//! Tests that conditions agree with a reference implementation of the manual, after every event of generated scenarios.
+//! Tests that conditions agree with a reference implementation of docs/scenarios.md, after every event of generated scenarios.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -128,7 +128,7 @@ struct Sample {
 
 fn condition(text: &str) -> Condition {
     match parse_command(&format!("never {text}")) {
-        Ok(Command::Judging(Assertion::Never(condition))) => condition,
+        Ok(Command::Judging(Assertion::Never(condition))) => condition, // `Judging` wraps an assertion.
         other => panic!("{text}: {other:?}"),
     }
 }
@@ -159,9 +159,8 @@ fn sample(rng: &mut Rng, template: &'static str) -> Sample {
 
 struct Comparison {
     rng: Rng,
-    /// For each template, some samples.
     samples: Vec<Vec<Sample>>,
-    /// Samples with `no` and `and`.
+    /// Conditions that combine samples with negation (`no`) and conjunction (`and`).
     compounds: Vec<(String, Condition)>,
     coverage: BTreeSet<(&'static str, Value)>,
     mismatches: BTreeMap<&'static str, String>,
@@ -237,7 +236,7 @@ struct Watcher<'c> {
     agent: ScenarioAgent,
     requests: Vec<ClientAction>,
     last_request: Option<(String, usize)>,
-    /// The conditions of `never`, and their highest value so far: unknown is below false, and false below true.
+    /// The conditions of the `never` assertions, and their highest value so far: unknown is below false, and false below true.
     never: Vec<(Condition, Value)>,
     state_hash: u64,
 }
@@ -396,11 +395,11 @@ fn every_condition_has_its_documented_value() {
     let never: BTreeSet<Value> = (0..40)
         .flat_map(|seed| run_seed(&mut comparison, seed))
         .collect();
-    let two_valued_cases = TWO_VALUED
+    let boolean_cases = TWO_VALUED
         .iter()
         .chain(THREE_VALUED)
         .flat_map(|template| [(*template, Some(false)), (*template, Some(true))]);
-    let documented = two_valued_cases.chain(THREE_VALUED.iter().map(|template| (*template, None)));
+    let documented = boolean_cases.chain(THREE_VALUED.iter().map(|template| (*template, None)));
     let uncovered_cases: Vec<_> = documented
         .filter(|case| !comparison.coverage.contains(case))
         .collect();

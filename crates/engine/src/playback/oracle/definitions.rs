@@ -33,7 +33,7 @@ fn not(value: Value) -> Value {
     value.map(|value| !value)
 }
 
-fn leads(node: &Node) -> bool {
+fn is_leader(node: &Node) -> bool {
     matches!(node.replica().role(), Role::Leader | Role::Resigned)
 }
 
@@ -92,7 +92,7 @@ impl<'a> Reference<'a> {
     }
 
     fn fact(&self, fact: &Fact) -> Value {
-        let runs = |test: fn(&Node) -> bool| {
+        let runs_and = |test: fn(&Node) -> bool| {
             move |machine: &Machine| Some(machine.node().is_some_and(test))
         };
         match fact {
@@ -100,9 +100,9 @@ impl<'a> Reference<'a> {
             Fact::Claimed(on) => {
                 self.selected_or_any(on, |node| claim_epoch(node).is_some() && !is_active(node))
             }
-            Fact::Leader(on) => self.selected_or_any(on, leads),
+            Fact::Leader(on) => self.selected_or_any(on, is_leader),
             Fact::Leads(id, epoch) => {
-                let leaders = || self.running().filter(|node| leads(node));
+                let leaders = || self.running().filter(|node| is_leader(node));
                 let leads_epoch =
                     leaders().any(|node| (node.id(), node.epoch()) == (id.value, *epoch));
                 Some(leads_epoch && leaders().all(|node| node.epoch() <= *epoch))
@@ -111,6 +111,7 @@ impl<'a> Reference<'a> {
                 committed_image(node)
                     .is_some_and(|image| image.features().metadata_version().is_some())
             })),
+            // One of the nodes is active with a high watermark above `offset`.
             Fact::MovedOn(nodes, offset) => not(self.each(nodes, |machine| {
                 let active = machine.node().filter(|node| is_active(node));
                 Some(active.and_then(|node| node.replica().high_watermark()) <= Some(*offset))
@@ -128,7 +129,7 @@ impl<'a> Reference<'a> {
                 voter.is_some_and(|voter| voter.listeners.iter().any(|(_, at)| at.port == *port))
             }),
             Fact::NonVoter(id) => not(self.is_voter(id.value)),
-            Fact::Running(nodes) => self.each(nodes, runs(|_| true)),
+            Fact::Running(nodes) => self.each(nodes, runs_and(|_| true)),
             Fact::Down(nodes) => self.each(nodes, |machine| Some(machine.node().is_none())),
             Fact::Exited(nodes, text) => {
                 self.each(nodes, |machine| Some(has_exited(machine, text.as_deref())))
@@ -138,7 +139,7 @@ impl<'a> Reference<'a> {
             Fact::Fenced(nodes) => self.each(nodes, |machine| self.fenced(machine)),
             Fact::Partitions(state, count) => Some(count_matches(
                 *count,
-                count_partitions(self.loaded_image()?, *state),
+                count_partitions(self.active_image()?, *state),
             )),
             &Fact::REQUESTS_COMPLETED => Some(self.run.world().pending_admin_requests() == 0),
             Fact::Response(code) => Some(self.response()? == code),
@@ -160,13 +161,12 @@ impl<'a> Reference<'a> {
         }
     }
 
-    /// Evaluates the facts about logs, files and metadata images.
     fn storage_fact(&self, fact: &Fact) -> Value {
         match fact {
             Fact::InIsr(nodes) => self.each(nodes, |machine| {
-                Some(self.unfenced(machine)? && is_in_isrs(self.loaded_image()?, machine.id()))
+                Some(self.unfenced(machine)? && is_in_isrs(self.active_image()?, machine.id()))
             }),
-            Fact::Exists(entity, None) => has_entity(self.loaded_image()?, entity),
+            Fact::Exists(entity, None) => has_entity(self.active_image()?, entity),
             Fact::Exists(entity, on) => {
                 self.on_running(on, |node| has_entity(loaded_image(node)?, entity))
             }
@@ -212,7 +212,7 @@ impl<'a> Reference<'a> {
         let first = self.run.observer().activations().first()?;
         let is_superseded = self
             .running()
-            .any(|node| leads(node) && node.epoch() > first.epoch);
+            .any(|node| is_leader(node) && node.epoch() > first.epoch);
         let mut states = self
             .running()
             .map(|node| (node.id(), node.epoch(), node.replica().role()));
@@ -225,7 +225,7 @@ impl<'a> Reference<'a> {
 
     fn leader(&self) -> Option<&'a Node> {
         self.running()
-            .filter(|node| leads(node))
+            .filter(|node| is_leader(node))
             .max_by_key(|node| node.epoch())
     }
 
@@ -235,12 +235,11 @@ impl<'a> Reference<'a> {
             .max_by_key(|node| claim_epoch(node))
     }
 
-    /// The metadata of the active controller, once it has loaded it.
-    fn loaded_image(&self) -> Option<&'a MetadataImage> {
+    fn active_image(&self) -> Option<&'a MetadataImage> {
         loaded_image(self.active()?)
     }
 
-    fn follows(&self, node: &Node) -> bool {
+    fn follows_leader(&self, node: &Node) -> bool {
         self.leader()
             .is_some_and(|leader| leader.leader_and_epoch() == node.leader_and_epoch())
     }
@@ -261,7 +260,7 @@ impl<'a> Reference<'a> {
             NodeSelector::Follower => {
                 let followers = self
                     .running()
-                    .filter(|node| self.follows(node) && !leads(node));
+                    .filter(|node| self.follows_leader(node) && !is_leader(node));
                 followers
                     .filter(|node| node.replica().is_voter())
                     .map(Node::id)
@@ -414,7 +413,7 @@ impl<'a> Reference<'a> {
             self.is_idle(node, Thread::Controller)
                 && (!can_register || is_registered_controller(node))
         });
-        self.follows(node) && is_notified && has_loaded && controller_is_done
+        self.follows_leader(node) && is_notified && has_loaded && controller_is_done
     }
 
     fn is_idle(&self, node: &Node, thread: Thread) -> bool {
@@ -464,7 +463,7 @@ impl<'a> Reference<'a> {
         if let Some(node) = machine.node() {
             return Some(is_registered(node));
         }
-        let (cluster, id) = (self.loaded_image()?.cluster(), machine.id());
+        let (cluster, id) = (self.active_image()?.cluster(), machine.id());
         (cluster.controller(id).is_none() && cluster.broker(id).is_none()).then_some(false)
     }
 

@@ -23,8 +23,7 @@ struct Observations {
     reported: BTreeSet<usize>,
     /// The journal, which includes messages and disk operations if the run was traced.
     journal: Vec<JournalEntry>,
-    /// Before each line, the length of the journal.
-    journal_starts: Vec<usize>,
+    journal_starts: Vec<usize>, // One per line.
     /// The state fingerprint after each line.
     states: Vec<u128>,
     /// After each line, the number of faults that have fired on each disk.
@@ -70,7 +69,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
     let mut executor = Executor::new(&scenario, &options, &mut load).unwrap();
     let mut observed = Observations::default();
     for statement in scenario.statements() {
-        let before = executor.run.observer().journal().len();
+        let journal_start = executor.run.observer().journal().len();
         executor
             .execute(statement)
             .map_err(|problem| Problem::new(statement.command.span.clone(), problem.message))?;
@@ -82,7 +81,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
             statement.command.value,
             Command::Action(Action::Disk(DiskAction::Format(_)))
         );
-        for entry in &run.observer().journal()[before..] {
+        for entry in &run.observer().journal()[journal_start..] {
             let is_start = matches!(
                 entry.what,
                 JournalEvent::Started(_) | JournalEvent::Refused(_)
@@ -100,7 +99,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
                 ));
             }
         }
-        observed.journal_starts.push(before);
+        observed.journal_starts.push(journal_start);
         observed.states.push(state_fingerprint(run));
         let disks = run.world().machines().map(Machine::disk);
         observed.faults.extend(
@@ -139,7 +138,7 @@ fn changes_state(command: &Command) -> bool {
 }
 
 /// Why docs/scenarios.md lets the command at line `at` go unreported although the run is the same without it; `None` if it does not.
-/// `reduced` is the run without the command. `Single` is a fault of individual messages.
+/// `reduced` is the run without the command. `NetworkAction::Single` is a fault that affects individual messages.
 fn exemption(
     command: &Command,
     at: usize,

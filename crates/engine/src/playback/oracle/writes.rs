@@ -1,4 +1,4 @@
-//! Tests `writable` against an actual write in a clone of the run.
+//! Tests the scenario condition `writable` against an actual write in a clone of the run.
 
 use determinism::{Rng, Time};
 use quorum_controller::ControllerRequest;
