@@ -7,21 +7,21 @@ pub struct SafetySteps {
     pub sync_new_names: Step,
     /// `leader-epoch-checkpoint` is synced before it replaces the old file (KAFKA-16541).
     pub sync_epochs: Step,
-    /// A checkpoint (snapshot) is synced before it gets its final name (KAFKA-15312).
+    /// A snapshot is synced before it gets its final name (KAFKA-15312).
     pub sync_snapshots: Step,
-    /// The checksums of a checkpoint are verified when it is read (KAFKA-14104).
+    /// The checksums of a snapshot are verified when it is read (KAFKA-14104).
     pub verify_snapshots: Step,
     /// Time-based topic retention does not delete segments (KAFKA-14238).
     pub keep_old_segments: Step,
-    /// A log that starts after its latest checkpoint fails to open (KAFKA-14240).
+    /// A log that starts after its latest snapshot fails to open (KAFKA-14240).
     pub require_first_snapshot: Step,
-    /// The directory is synced after a checkpoint is renamed to its final name.
+    /// The directory is synced after a snapshot is renamed to its final name.
     pub sync_snapshot_names: Step,
     /// Recovery truncates the invalid tail of a segment.
     pub cut_torn_ends: Step,
-    /// Cleaning advances the log start offset only as far as a checkpoint.
+    /// Cleaning advances the log start offset only as far as a snapshot.
     pub start_at_snapshot: Step,
-    /// The checkpoint at the start of the log is kept.
+    /// The snapshot at the start of the log is kept.
     pub keep_first_snapshot: Step,
     /// The segment that contains the start of the log is kept.
     pub keep_first_segment: Step,
@@ -29,7 +29,7 @@ pub struct SafetySteps {
     pub note_epochs: Step,
     /// At startup, the epochs are read from the log if `leader-epoch-checkpoint` begins later than the log.
     pub complete_epochs: Step,
-    /// A follower with a diverging log receives the point of divergence.
+    /// The leader detects that a follower's log diverges, and tells it where.
     pub find_divergence: Step,
 }
 

@@ -2,7 +2,7 @@
 
 use crate::Corrupt;
 
-/// One line: its position, and its text without the line end.
+/// One line: its byte offset in the file, and its text without the line terminator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TextLine<'a> {
     pub position: usize,

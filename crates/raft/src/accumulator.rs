@@ -35,7 +35,6 @@ pub(crate) struct Accumulator {
     drain: DrainState,
 }
 
-/// The batch that receives the next records.
 #[derive(Clone, Debug)]
 struct OpenBatch {
     builder: BatchBuilder,
@@ -45,9 +44,9 @@ struct OpenBatch {
 /// Whether the next drain must complete the open batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DrainState {
-    ClosesOpenBatch,
+    CompletesOpenBatch,
     /// A control batch completed the previous batch. Later appends have their own linger time.
-    AlreadyClosed,
+    AlreadyCompleted,
 }
 
 /// A batch that is ready to be appended to the log.
@@ -55,11 +54,10 @@ enum DrainState {
 pub(crate) struct CompletedBatch {
     pub(crate) batch: Batch,
     pub(crate) origin: BatchOrigin,
-    /// The buffer of the batch; it is released when the batch is in the log.
+    /// Released once the batch is in the log.
     pub(crate) buffer: BufferId,
 }
 
-/// Who appended the records of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BatchOrigin {
     /// The state machine (a raft listener), such as the controller. After the commit, the listener receives the batch from memory.
@@ -92,7 +90,7 @@ impl Accumulator {
             completed: VecDeque::new(),
             drain_offset: i64::MAX,
             linger_deadline_ms: None,
-            drain: DrainState::ClosesOpenBatch,
+            drain: DrainState::CompletesOpenBatch,
         }
     }
 
@@ -215,7 +213,7 @@ impl Accumulator {
     ) -> i64 {
         let buffer = buffers.take();
         self.complete_current_and_stop_linger(buffers);
-        self.drain = DrainState::AlreadyClosed;
+        self.drain = DrainState::AlreadyCompleted;
         let batch = control_batch::build(self.next_offset, self.epoch, now_ms, records);
         self.next_offset = batch.last_offset() + 1;
         buffers.record_batch_size(buffer, &batch);
@@ -237,7 +235,7 @@ impl Accumulator {
     pub(crate) fn time_until_drain_ms(&self, now_ms: i64) -> i64 {
         let first_completed = self.completed.front();
         let is_due = match self.drain_rule {
-            BatchDrain::AfterLinger => self.drain == DrainState::AlreadyClosed,
+            BatchDrain::AfterLinger => self.drain == DrainState::AlreadyCompleted,
             BatchDrain::WhenComplete => {
                 first_completed.is_some_and(|batch| batch.is_drainable(self.drain_offset))
             }
@@ -255,9 +253,9 @@ impl Accumulator {
 
     /// Completes the open batch, unless a control batch was added since the last drain, and returns all batches that can be drained.
     pub(crate) fn drain(&mut self, buffers: &mut BufferPool) -> Vec<CompletedBatch> {
-        match std::mem::replace(&mut self.drain, DrainState::ClosesOpenBatch) {
-            DrainState::ClosesOpenBatch => self.complete_current_and_stop_linger(buffers),
-            DrainState::AlreadyClosed => {}
+        match std::mem::replace(&mut self.drain, DrainState::CompletesOpenBatch) {
+            DrainState::CompletesOpenBatch => self.complete_current_and_stop_linger(buffers),
+            DrainState::AlreadyCompleted => {}
         }
         let is_drainable = |batch: &mut CompletedBatch| batch.is_drainable(self.drain_offset);
         std::iter::from_fn(|| self.completed.pop_front_if(is_drainable)).collect()

@@ -21,8 +21,7 @@ pub(crate) struct BufferPool {
 pub(crate) struct BufferId(usize);
 
 impl BufferPool {
-    /// Maximum number of free buffers that the pool keeps.
-    const MAX_RETAINED: usize = 5;
+    const MAX_FREE_BUFFERS: usize = 5;
 
     /// Returns the buffer that has been free for the longest time, or a new one.
     pub(crate) fn take(&mut self) -> BufferId {
@@ -59,7 +58,7 @@ impl BufferPool {
     }
 
     pub(crate) fn release(&mut self, buffer: BufferId) {
-        if self.free.len() < Self::MAX_RETAINED {
+        if self.free.len() < Self::MAX_FREE_BUFFERS {
             self.free.push_back(buffer);
         }
     }

@@ -9,7 +9,7 @@ use crate::quorum::majority;
 /// Source: `4.4:raft/…/internals/EpochElection.java`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct EpochElection {
-    /// In the order of Kafka's `HashMap`.
+    /// In the iteration order of the Java `HashMap` that Kafka uses, which `HashTable::sort` reproduces.
     voters: Vec<(ReplicaKey, VoteState)>,
 }
 
@@ -21,7 +21,7 @@ pub(crate) enum VoteState {
 }
 
 impl EpochElection {
-    /// Begins an election in which this replica votes for itself. `voters` must be in Kafka's set order. `None`
+    /// Begins an election in which this replica votes for itself. `voters` must be in the iteration order of Kafka's voter key set. `None`
     /// if this replica is not one of the voters.
     pub(crate) fn new(voters: Vec<ReplicaKey>, local_id: NodeId) -> Option<Self> {
         let unrecorded = voters.into_iter().map(|key| (key, VoteState::Unrecorded));

@@ -42,7 +42,7 @@ pub enum RaftFault {
     Assertion(Assertion, String),
 }
 
-/// An assumption of Kafka's raft client whose violation is fatal.
+/// An invariant of Kafka's raft client whose violation is fatal. Each variant states what should hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Assertion {

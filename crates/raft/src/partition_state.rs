@@ -37,13 +37,13 @@ enum DataCheck {
     Skip,
 }
 
-/// The value of `PartitionState::next_offset` before anything was read.
+/// The value of `PartitionState::next_offset` before the first read.
 const STARTING_NEXT_OFFSET: i64 = -1;
 
 const NEWEST_KRAFT_VERSION: i16 = 1;
 
-/// Whether an unreleased Kafka build may have written this batch, with record types that older releases cannot decode.
-fn may_be_from_newer_build(batch: &Batch) -> bool {
+/// Whether a custom Kafka build with its own record types may have written this batch. `Schemas::Declared` covers all such builds.
+fn may_be_from_custom_build(batch: &Batch) -> bool {
     Schemas::Declared.has_new_records() && batch.data_records_in(Schemas::Declared).is_ok()
 }
 
@@ -171,7 +171,7 @@ impl PartitionState {
     ) -> Result<(), RaftFault> {
         if !batch.is_control() {
             // Kafka's raft thread also decodes data records, and terminates the process if it cannot read one.
-            if data_check == DataCheck::Decode || may_be_from_newer_build(batch) {
+            if data_check == DataCheck::Decode || may_be_from_custom_build(batch) {
                 batch.shared_data_records_in(self.schemas)?;
             }
             return Ok(());
@@ -269,7 +269,6 @@ impl PartitionState {
         self.voters.value_at_or_before(offset)
     }
 
-    /// The level of kraft.version that applies at an offset.
     pub(crate) fn kraft_version_at(&self, offset: i64) -> i16 {
         self.kraft_versions
             .value_at_or_before(offset)

@@ -74,7 +74,6 @@ impl<T> Purgatory<T> {
         }
     }
 
-    /// The earliest deadline; `None` if no item is waiting.
     pub(crate) fn next_deadline_ms(&self) -> Option<i64> {
         self.entries.iter().map(|entry| entry.deadline_ms).min()
     }

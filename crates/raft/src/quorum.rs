@@ -1,6 +1,5 @@
 //! Pure functions that compute majorities and the high watermark.
 
-/// The smallest number of voters that is more than half of them.
 pub(crate) fn majority(voter_count: usize) -> usize {
     voter_count / 2 + 1
 }

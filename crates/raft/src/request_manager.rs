@@ -26,8 +26,7 @@ struct Connection {
     state: State,
     last_send_ms: i64,
     last_fail_ms: i64,
-    /// The correlation id of the request in flight.
-    correlation_id: Option<i32>,
+    in_flight_correlation_id: Option<i32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,7 +35,6 @@ enum State {
     BackingOff,
 }
 
-/// Whether a request was sent, and how long to wait before the next attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SendResult {
     pub(crate) request_sent: bool,
@@ -156,7 +154,7 @@ impl RequestManager {
             .cloned()
     }
 
-    /// Unlike `backoff_before_available_bootstrap_server`, this does not wait for a request in flight to another voter.
+    /// The time until some voter has neither a backoff nor a request in flight. In Kafka 3.7, the bootstrap servers are the voters.
     pub(crate) fn until_any_voter_ready_ms(&self, now_ms: i64) -> i64 {
         let busy_ms = |node: &Node| {
             self.remaining_backoff_ms(node.id, now_ms)
@@ -214,7 +212,7 @@ impl RequestManager {
 
     pub(crate) fn is_response_expected(&self, node_id: i32, correlation_id: i32) -> bool {
         self.connection(node_id)
-            .is_some_and(|c| c.correlation_id == Some(correlation_id))
+            .is_some_and(|c| c.in_flight_correlation_id == Some(correlation_id))
     }
 
     /// Records that the response to a request was handled, with or without success.
@@ -234,7 +232,7 @@ impl RequestManager {
                 if let Some(connection) = self.connection_mut(node_id) {
                     connection.last_fail_ms = now_ms;
                     connection.state = State::BackingOff;
-                    connection.correlation_id = None;
+                    connection.in_flight_correlation_id = None;
                 }
             }
         }
@@ -247,7 +245,7 @@ impl RequestManager {
             state: State::AwaitingResponse,
             last_send_ms: now_ms,
             last_fail_ms: 0,
-            correlation_id: Some(correlation_id),
+            in_flight_correlation_id: Some(correlation_id),
         };
         if let Some(existing) = self.connection_mut(node_id) {
             *existing = connection;

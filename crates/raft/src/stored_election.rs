@@ -41,6 +41,7 @@ impl Replica {
             State::Candidate(self.candidate_state(cx, stored.epoch, None, 1)?)
         } else if let (Some(leader), None) = (stored.leader, self.vote_overriding_leader(stored)) {
             let endpoints = voters.listeners(leader);
+            // Some releases require the stored leader to be a voter; `Readable` accepts any file that can be read.
             if endpoints.is_empty()
                 && self.shared.rules.raft.stored_election != StoredElection::Readable
             {

@@ -194,7 +194,7 @@ impl VoterSet {
         keys
     }
 
-    /// The voters in the iteration order of Kafka's set.
+    /// The voters in the iteration order of a Java `HashSet` of them.
     pub(crate) fn nodes_in_set_order(&self) -> Vec<&VoterNode> {
         let mut nodes: Vec<&VoterNode> = self.in_map_order().collect();
         HashTable::copy_of_collection(nodes.len()).sort(&mut nodes, |node| node.hash_code());

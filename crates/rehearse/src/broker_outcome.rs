@@ -18,7 +18,7 @@ const MAX_LISTED: usize = 5;
 #[non_exhaustive]
 pub struct BrokerOutcome {
     /// The brokers that serve no clients at the end of the phase, with the reason.
-    /// An exited broker is listed only if it is simulated from its registration record. Nodes with input files are reported separately.
+    /// A broker that exited is listed only if it is known just from its registration in the metadata, not from files of the operator.
     pub not_serving: BTreeMap<NodeId, String>,
     /// Non-fatal errors that a broker logged, except those already reported for an earlier phase.
     pub warnings: BTreeSet<(NodeId, String)>,
@@ -174,6 +174,7 @@ fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize 
         .filter(|id| run.brokers().all(|broker| broker.id() != *id))
         .collect();
     let mut under_replicated = 0;
+    // This visits only the partitions that lack a replica or a leader.
     PartitionStates::of_process(run, node).visit(&down, |topic, number, state| {
         under_replicated += 1;
         if state != PartitionState::UnderReplicated {

@@ -15,7 +15,7 @@ use crate::plan::{NodeChanges, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 
 impl PlanRunner<'_> {
-    /// The broker-only nodes that no step has stopped. A combined node is upgraded with its controller.
+    /// The broker-only nodes that no step has stopped. Combined nodes are left out, because they are rolled as controllers.
     pub(super) fn separate_brokers(&self) -> Vec<NodeId> {
         let mut all = BTreeSet::from_iter(self.cluster.ids());
         all.retain(|id| !self.is_controller(*id));

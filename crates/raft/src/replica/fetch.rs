@@ -160,7 +160,7 @@ impl Leader {
                     return Ok(shared.empty_fetch_response(self, context, error));
                 }
             }
-            let max_bytes = shared.bytes_to_read(request)?;
+            let max_bytes = shared.max_bytes_to_read(request)?;
             (records, partial_batch) = shared.log.read_bytes(request.fetch_offset, max_bytes)?;
             let key = ReplicaKey::new(NodeId(request.replica_id), request.replica_directory_id);
             let end_offset = match (shared.rules.raft.snapshot_alignment, records.first()) {
@@ -227,8 +227,7 @@ impl Shared {
             || has_newer_high_watermark
     }
 
-    /// Maximum number of log bytes in the response.
-    fn bytes_to_read(&self, request: &FetchRequest) -> Result<u64, RaftFault> {
+    fn max_bytes_to_read(&self, request: &FetchRequest) -> Result<u64, RaftFault> {
         match (
             self.rules.raft.fetch_limit,
             u64::try_from(request.max_bytes),
@@ -261,7 +260,7 @@ impl Shared {
             leader_epoch: state.epoch(),
             snapshot_id: None,
             records: Vec::new(),
-            cut: Bytes::new(),
+            cut: Bytes::new(), // No trailing partial batch.
         };
         FetchResponse {
             error_code: Errors::NONE,

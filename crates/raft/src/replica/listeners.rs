@@ -29,7 +29,7 @@ impl Replica {
         self.shared.listeners.get_mut(listener.0)?.poll()
     }
 
-    /// Takes a violation of the listener contract (the guarantees that raft gives its listeners); `None` if there is none.
+    /// Removes and returns a recorded violation of the listener contract (the guarantees that raft gives its listeners), if any.
     pub fn take_violation(&mut self) -> Option<ContractViolation> {
         self.shared
             .listeners

@@ -85,6 +85,7 @@ impl Replica {
         outcome: PollOutcome,
     ) -> Result<(), RaftFault> {
         let safeguards = &self.shared.rules.safeguards;
+        // `timeout_ms` is the poll timeout of Kafka's thread. `due` is the time of the next simulated poll, which skips a busy loop.
         let (timeout_ms, due) = match outcome {
             PollOutcome::Wait(timeout_ms) => (timeout_ms, deadline(now, timeout_ms)),
             PollOutcome::Spin(idle_ms)

@@ -54,6 +54,7 @@ impl Follower {
             self.maybe_send_fetch_or_fetch_snapshot(shared, cx)?
         };
         let until_timeout_ms = self.fetch_timer.remaining_ms(cx.now_ms);
+        // Only some releases count the `UPDATE_RAFT_VOTER` timer toward the poll timeout.
         let until_update_ms = match shared.rules.raft.voter_update_wakeup {
             VoterUpdateWakeup::Counted => self.update_voter_timer.remaining_ms(cx.now_ms),
             VoterUpdateWakeup::NotCounted => i64::MAX,

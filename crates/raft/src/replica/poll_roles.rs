@@ -135,8 +135,8 @@ impl Candidate {
                     ElectionLoss::BacksOff => 1 + draws.next_int(factor_bound),
                     _ => draws.next_int_between(1, factor_bound),
                 };
-                let longest_ms = max_ms + draws.next_int(RETRY_BACKOFF_BASE_MS);
-                (RETRY_BACKOFF_BASE_MS * factor).min(longest_ms)
+                let jittered_max_ms = max_ms + draws.next_int(RETRY_BACKOFF_BASE_MS);
+                (RETRY_BACKOFF_BASE_MS * factor).min(jittered_max_ms)
             }
         };
         let backoff_ms = i64::from(backoff_ms);

@@ -71,6 +71,7 @@ impl Replica {
         {
             follower.fetch_timer.restart(cx.now_ms, backoff_ms);
             let safeguards = &self.shared.rules.safeguards;
+            // Only in some releases does the resignation allow the follower to grant pre-votes.
             follower.has_leader_resigned = safeguards.resignation_frees_pre_vote.is_present();
         }
         Ok(self.quorum_epoch_response(context, Errors::NONE))
@@ -93,9 +94,9 @@ impl Replica {
             None if self.shared.rules.raft.unnamed_successor == UnnamedSuccessor::StandsAtOnce => 0,
             None => max_ms,
             Some(position) => {
-                let shift = |by: usize| u32::try_from(by).unwrap_or(u32::MAX).min(31);
-                let base_ms = max_ms >> shift(preferred.len() - 1);
-                max_ms.min(base_ms.wrapping_shl(shift(position - 1)))
+                let to_shift = |by: usize| u32::try_from(by).unwrap_or(u32::MAX).min(31);
+                let base_ms = max_ms >> to_shift(preferred.len() - 1);
+                max_ms.min(base_ms.wrapping_shl(to_shift(position - 1)))
             }
         };
         i64::from(backoff_ms)

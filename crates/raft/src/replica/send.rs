@@ -58,16 +58,16 @@ impl Shared {
         voters: &[ReplicaKey],
         build: impl Fn(&Shared, ReplicaKey) -> Result<Request, RaftFault>,
     ) -> Result<i64, RaftFault> {
-        let mut shortest_ms = i64::MAX;
+        let mut min_wait_ms = i64::MAX;
         for voter in self.in_request_order(voters)?.iter() {
             let to = self.voter_node(voter.id)?;
             let result = self.maybe_send_request(cx.now_ms, &to, |shared| build(shared, *voter))?;
-            shortest_ms = shortest_ms.min(result.time_to_wait_ms);
+            min_wait_ms = min_wait_ms.min(result.time_to_wait_ms);
         }
-        Ok(shortest_ms)
+        Ok(min_wait_ms)
     }
 
-    /// The voters in the order in which they get a request. `voters` is in the order of a Java set.
+    /// Returns `voters` in Kafka's send order: the iteration order of a Java hash table of keys, ids or nodes, depending on the release.
     fn in_request_order<'v>(
         &self,
         voters: &'v [ReplicaKey],

@@ -49,7 +49,6 @@ pub(crate) struct Shared {
     pub(super) schedule: PollSchedule,
 }
 
-/// The data for computing the time of the next poll.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PollSchedule {
     pub(super) wait: WaitState,

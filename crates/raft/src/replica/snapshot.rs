@@ -89,7 +89,6 @@ impl Replica {
         batches.first().map(raft_log::batch::Batch::base_offset)
     }
 
-    /// The level of kraft.version and the voters that apply at an offset.
     fn kraft_records_at(&self, offset: i64) -> Result<KRaftRecords, CreateSnapshotError> {
         let version = self.shared.partition.kraft_version_at(offset);
         let uses_latest_voters = mutant!(self.shared.rules, CheckpointWithNewestVoters);

@@ -82,7 +82,6 @@ impl Replica {
 }
 
 impl Leader {
-    /// Handles `UPDATE_RAFT_VOTER` and returns the error code.
     fn update_voter(
         &mut self,
         shared: &mut Shared,

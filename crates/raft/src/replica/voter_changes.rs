@@ -21,6 +21,7 @@ use crate::{RaftFault, VoterNode, VoterSet, control_batch};
 
 type ErrorResponse = VoterChangeResponse;
 
+/// `failed` only sets the error code, so `Errors::NONE` makes a successful response.
 fn success() -> VoterChangeResponse {
     VoterChangeResponse::failed(Errors::NONE)
 }

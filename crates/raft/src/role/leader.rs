@@ -62,7 +62,8 @@ pub(crate) struct LeaderStart {
 pub(crate) struct LeaderRules {
     check_quorum: CheckQuorum,
     commit_epoch: CommitEpoch,
-    outside_voters: LeaderOutsideVoters,
+    /// Whether a leader that is not a voter counts its own log toward the high watermark.
+    non_voter_leader: LeaderOutsideVoters,
     /// A leader that is not a voter does not count itself for check-quorum (KAFKA-16531).
     non_voter_excludes_itself: Safeguard,
     /// A replica's fetch offset may decrease (KAFKA-12181).
@@ -75,7 +76,7 @@ impl LeaderRules {
         LeaderRules {
             check_quorum: rules.raft.check_quorum,
             commit_epoch: rules.raft.commit_epoch,
-            outside_voters: rules.raft.leader_outside_voters,
+            non_voter_leader: rules.raft.leader_outside_voters,
             non_voter_excludes_itself: rules.safeguards.leader_outside_voters_needs_more,
             fetch_offset_may_go_back: rules.safeguards.fetch_offset_may_go_back,
             mutants: rules.mutants,
@@ -232,7 +233,7 @@ impl Leader {
         if self.is_voter(key) || mutant!(mutants, CheckQuorumCountsObservers) {
             self.fetched_voters.insert(key.id);
         }
-        // If the leader is a voter, it counts itself.
+        // Before the fix of KAFKA-16531, the leader counts itself even if it is not a voter.
         let counts_itself = self.voter(self.local_id()).is_some()
             || !self.start.rules.non_voter_excludes_itself.is_present();
         let mut required_count = majority(self.voters.len());
@@ -335,7 +336,7 @@ impl Leader {
         let mut voters: Vec<&ReplicaState> = self.voters.iter().collect();
         voters.sort_by_key(|state| state.key);
         let mut ends: Vec<Option<(i64, LogPosition)>> = voters.into_iter().map(end).collect();
-        if self.start.rules.outside_voters == LeaderOutsideVoters::Counted {
+        if self.start.rules.non_voter_leader == LeaderOutsideVoters::Counted {
             ends.extend(self.observer(self.local_key()).map(end));
         }
         if mutant!(self.start.rules.mutants, CommittedWithoutMajority) {
@@ -401,7 +402,6 @@ impl Leader {
         })
     }
 
-    /// The other voters; the voter with the longest log comes first.
     pub(crate) fn other_voters_by_descending_end_offset(&self) -> Vec<ReplicaKey> {
         let mut states: Vec<&ReplicaState> = self.voters.iter().collect();
         states.sort_by_key(|state| (Reverse(state.end_offset), state.key));

@@ -66,7 +66,6 @@ impl std::fmt::Display for Role {
     }
 }
 
-/// A role with its state.
 #[derive(Clone, Debug)]
 pub(crate) enum State {
     Unattached(Unattached),

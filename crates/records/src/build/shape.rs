@@ -53,24 +53,24 @@ fn field_index(fields: &[(String, Shape)], expected: &FieldSchema) -> Option<usi
 impl Shape {
     /// The first field of a known record that is missing from this shape or has another type; `None` if all match.
     pub fn missing_field(&self, kind: RecordKind, version: i16) -> Option<&'static str> {
-        self.mismatch(kind.name(), FieldKind::Struct(kind.schema()), version)
+        self.find_mismatch(kind.name(), FieldKind::Struct(kind.schema()), version)
     }
 
-    fn mismatch(
+    fn find_mismatch(
         &self,
         name: &'static str,
         expected: FieldKind,
         version: i16,
     ) -> Option<&'static str> {
         match (self, expected) {
-            (_, FieldKind::Nullable(inner)) => self.mismatch(name, *inner, version),
+            (_, FieldKind::Nullable(inner)) => self.find_mismatch(name, *inner, version),
             (Shape::Array(element), FieldKind::Array(inner)) => {
-                element.mismatch(name, *inner, version)
+                element.find_mismatch(name, *inner, version)
             }
             (Shape::Struct(fields), FieldKind::Struct(schema)) => untagged_fields(schema, version)
                 .find_map(|field| {
                     field_index(fields, field).map_or(Some(field.name), |index| {
-                        fields[index].1.mismatch(field.name, field.kind, version)
+                        fields[index].1.find_mismatch(field.name, field.kind, version)
                     })
                 }),
             (Shape::Fixed(1), FieldKind::Bool | FieldKind::Int8)

@@ -1,6 +1,6 @@
 //! `message!` generates the complete codec of a struct from one description.
 
-/// Describes structs. For each struct, the macro generates the type, its defaults, its schema, and the code for
+/// Declares Kafka message structs. For each, the macro generates the type, its defaults, its schema, and the code for
 /// reading, writing and visiting.
 ///
 /// ```text
@@ -168,6 +168,7 @@ macro_rules! __message {
                 visitor.end_struct();
             }
 
+            // Downgrades the message: resets the fields that `version` lacks.
             fn reduce(&mut self, version: i16) -> Result<(), $crate::EncodeError> {
                 let mut schema = Self::SCHEMA.fields.iter();
                 $(

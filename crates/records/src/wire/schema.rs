@@ -31,7 +31,7 @@ pub enum FieldKind {
 pub enum Exposure {
     Public,
     Secret,
-    /// Hidden from visitors, because callers print the value beside the other fields, as with the version of a control record.
+    /// Hidden from visitors, because callers print the value separately, as with the version of a control record.
     Beside,
 }
 

@@ -33,7 +33,7 @@ pub trait Wire: Sized + PartialEq {
     ) -> Result<(), EncodeError>;
     fn read(path: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError>;
     fn visit(&self, layout: Layout, visitor: &mut dyn Visitor);
-    /// Resets the nested fields that a version lacks, as a round trip through that version would.
+    /// Downgrades the value: resets the nested fields that a version lacks, as a round trip through that version would.
     fn reduce(&mut self, _version: i16) -> Result<(), EncodeError> {
         Ok(())
     }
@@ -84,7 +84,7 @@ pub trait Described: Sized {
         reader: &mut Reader<'_>,
     ) -> Result<Self, DecodeError>;
     fn visit_fields(&self, layout: Layout, visitor: &mut dyn Visitor);
-    /// Resets the fields that `version` lacks, as a round trip through that version would.
+    /// Downgrades the struct: resets the fields that `version` lacks, as a round trip through that version would.
     fn reduce(&mut self, version: i16) -> Result<(), EncodeError>;
     /// Calls the callback for the structs among the fields, then for this struct.
     fn each_struct(&mut self, path: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>);

@@ -8,7 +8,7 @@ use records::feature::{
 };
 use records::metadata::{RecordKind, record_version_for};
 
-use crate::common::{Row, fact_table, parse_line};
+use crate::common::{Row, fact_table, parse_branch};
 
 fn number(row: &Row, column: &str) -> i16 {
     row[column]
@@ -30,7 +30,7 @@ fn table_and_level(
     row: &Row,
     level_column: &str,
 ) -> (&'static FeatureTable, &'static MetadataVersionInfo) {
-    let table = FeatureTable::for_line(parse_line(&row["branch"]));
+    let table = FeatureTable::for_line(parse_branch(&row["branch"]));
     let version = MetadataVersion(number(row, level_column));
     let info = table.metadata_version(version);
     (
@@ -152,7 +152,7 @@ fn version_limits_match_every_row() {
     let rows = fact_table("metadata_version_limits.tsv");
     assert_eq!(rows.len(), records::feature::ReleaseLine::ALL.len());
     for row in &rows {
-        let table = FeatureTable::for_line(parse_line(&row["branch"]));
+        let table = FeatureTable::for_line(parse_branch(&row["branch"]));
         for (column, version) in [
             ("latest_production", table.latest_production),
             ("latest_testing", table.latest_testing),
@@ -176,7 +176,7 @@ fn features_match_every_row() {
     let rows = fact_table("features.tsv");
     let mut levels_by_branch: BTreeMap<String, Vec<(String, i16)>> = BTreeMap::new();
     for row in &rows {
-        let table = FeatureTable::for_line(parse_line(&row["branch"]));
+        let table = FeatureTable::for_line(parse_branch(&row["branch"]));
         let feature = table
             .feature(&row["feature"])
             .expect("the line has the feature");
@@ -222,7 +222,7 @@ fn features_match_every_row() {
         levels.push((row["feature"].clone(), level_id));
     }
     for (branch, expected) in levels_by_branch {
-        let features = FeatureTable::for_line(parse_line(&branch)).features;
+        let features = FeatureTable::for_line(parse_branch(&branch)).features;
         let actual: Vec<(String, i16)> = features
             .iter()
             .flat_map(|feature| {
@@ -308,7 +308,7 @@ fn version_names_resolve_as_in_kafka() {
 #[test]
 fn supported_features_match_recorded_registrations() {
     let registered = |branch: &str, unstable| -> Vec<(&str, i16, i16)> {
-        let table = FeatureTable::for_line(parse_line(branch));
+        let table = FeatureTable::for_line(parse_branch(branch));
         let supported = table.supported_features(unstable);
         supported
             .into_iter()

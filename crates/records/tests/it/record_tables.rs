@@ -8,7 +8,7 @@ use records::metadata::{RecordKind, record_version_for, valid_versions};
 use records::{FieldKind, StructSchema};
 
 use crate::common::{
-    FlatField, Row, fact_table, field_type_name, flatten, json_path, parse_line,
+    FlatField, Row, fact_table, field_type_name, flatten, json_path, parse_branch,
     schema_default_json, table_default_json,
 };
 
@@ -18,7 +18,6 @@ fn kind_named(name: &str) -> RecordKind {
         .unwrap_or_else(|| panic!("{name} is not described"))
 }
 
-/// Compares one field of a schema with its row, column by column.
 fn check_field(record: &str, field: &FlatField, row: &Row, type_column: &str) {
     let label = format!("{record}.{}", field.path);
     let schema = field.schema;
@@ -194,7 +193,7 @@ fn add_expected_versions(row: &Row, expected: &mut BTreeMap<(ReleaseLine, i16, R
     let kind = kind_named(&row["record"]);
     let lines: Vec<ReleaseLine> = match row["branches"].as_str() {
         "all" => ReleaseLine::ALL.to_vec(),
-        list => list.split(',').map(parse_line).collect(),
+        list => list.split(',').map(parse_branch).collect(),
     };
     let version: i16 = row["version_written"].parse().expect("a number");
     for line in lines {
@@ -238,7 +237,7 @@ fn written_versions_match_every_row() {
         let version = row["register_broker_rec_ver"].parse().expect("a number");
         let level = row["level"].parse().expect("a number");
         let key = (
-            parse_line(&row["branch"]),
+            parse_branch(&row["branch"]),
             level,
             RecordKind::RegisterBroker,
         );

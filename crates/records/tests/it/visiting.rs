@@ -16,8 +16,7 @@ fn to_json(version: i16, record: impl Into<MetadataRecord>) -> String {
     json.0
 }
 
-/// Names of the fields that the visitor receives as secret.
-fn secrets(record: impl Into<MetadataRecord>) -> Vec<&'static str> {
+fn secret_fields(record: impl Into<MetadataRecord>) -> Vec<&'static str> {
     #[derive(Default)]
     struct Secrets(Vec<&'static str>);
     impl Visitor for Secrets {
@@ -106,8 +105,8 @@ fn credentials_are_secret() {
         salt: Bytes::from_static(b"salt"),
         ..Default::default()
     };
-    assert_eq!(secrets(scram), ["salt", "storedKey", "serverKey"]);
-    assert_eq!(secrets(ConfigRecord::default()), ["value"]);
+    assert_eq!(secret_fields(scram), ["salt", "storedKey", "serverKey"]);
+    assert_eq!(secret_fields(ConfigRecord::default()), ["value"]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Checks the addresses of the voters against the listeners of the input nodes.
+//! Checks the addresses of the voters against the listeners of the input nodes: the nodes whose files the operator supplied.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -19,8 +19,7 @@ use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::Quorum;
 use crate::plan::Edit;
 
-/// One node's voter set, with the address of each voter.
-type Voters = [(NodeId, Address)];
+type VoterAddressList = [(NodeId, Address)];
 
 pub(super) fn voter_addresses(node: NodeView<'_>) -> Vec<(NodeId, Address)> {
     let listener = node.config().controller_listener();
@@ -115,20 +114,20 @@ fn check_address(config: &NodeConfig, address: &Address) -> AddressCheck {
     }
 }
 
-/// Whether no request to this address reaches the controller. A sole voter's port may be forwarded, unless its broker listener uses it.
+/// Whether no request to this address reaches the controller. For a sole voter, port forwarding is assumed unless the port is in use.
 fn is_unreachable(config: &NodeConfig, address: &Address, voter_count: usize) -> bool {
-    let is_taken = config
+    let is_port_in_use = config
         .server()
         .listeners
         .iter()
         .any(|listener| listener.port == i32::from(address.port));
     config.server().has_role(ProcessRole::Controller)
         && config.match_address(address) == AddressMatch::No
-        && (voter_count > 1 || is_taken)
+        && (voter_count > 1 || is_port_in_use)
 }
 
 /// The input node that has the voter's address, if the voter itself does not have it.
-fn other_node<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Option<&'a Machine> {
+fn node_at_address<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Option<&'a Machine> {
     let is_own = quorum
         .world
         .machine(*id)
@@ -144,9 +143,9 @@ pub(super) fn before_start<'a>(
     config_override: impl Fn(NodeId) -> Option<&'a NodeConfig>,
 ) -> (Vec<Finding>, Option<Assumption>) {
     let config = |id| config_override(id).or_else(|| Some(quorum.world.machine(id)?.config()));
-    let (mut faults, mut assumed, mut decides_leader) = (Vec::new(), BTreeSet::new(), false);
+    let (mut findings, mut assumed, mut decides_leader) = (Vec::new(), BTreeSet::new(), false);
     let newest = quorum.newest_log().map(|facts| facts.node);
-    // A node with outdated stored voters learns the current ones from the leader.
+    // In a dynamic quorum only the newest log matters, because the other nodes learn the current voters from the leader.
     for facts in quorum
         .facts
         .values()
@@ -164,7 +163,7 @@ pub(super) fn before_start<'a>(
             .count();
         let lacks_verified_majority = voters.len() > 1 && verified <= voters.len() / 2;
         for voter in &voters {
-            // A leader of a dynamic quorum stores the new address of a voter.
+            // A dynamic quorum that can elect a leader corrects a wrong address by itself, through `UPDATE_RAFT_VOTER`.
             let is_wrong = check_voter(voter) == AddressCheck::Wrong
                 && (lacks_verified_majority || facts.kraft_version == 0);
             // An unreachable voter can go unnoticed in a run until it wins an election.
@@ -172,8 +171,8 @@ pub(super) fn before_start<'a>(
                 && config(voter.0)
                     .is_some_and(|local| is_unreachable(local, &voter.1, voters.len()));
             let is_wrong = is_wrong || is_unreachable;
-            if is_wrong || other_node(quorum, voter).is_some() {
-                faults.push(finding(quorum, facts, &voters, voter));
+            if is_wrong || node_at_address(quorum, voter).is_some() {
+                findings.push(wrong_address_finding(quorum, facts, &voters, voter));
             } else if check_voter(voter) != AddressCheck::Verified && quorum.facts.len() > 1 {
                 assumed.insert((voter.0, voter.1.to_string()));
                 decides_leader |= lacks_verified_majority;
@@ -185,7 +184,7 @@ pub(super) fn before_start<'a>(
         addresses,
         decides_leader,
     });
-    (faults, assumption)
+    (findings, assumption)
 }
 
 /// The voters that a node without a leader cannot reach. Voters that are not in the input are skipped, because they may be running.
@@ -195,26 +194,26 @@ pub(super) fn unreachable_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec
         .iter()
         .filter(|voter| has_wrong_address(quorum, voter));
     wrong
-        .map(|voter| finding(quorum, &quorum.facts[&node.id()], &voters, voter))
+        .map(|voter| wrong_address_finding(quorum, &quorum.facts[&node.id()], &voters, voter))
         .collect()
 }
 
 fn has_wrong_address(quorum: &Quorum<'_>, voter: &(NodeId, Address)) -> bool {
     let config = quorum.world.machine(voter.0).map(Machine::config);
-    other_node(quorum, voter).is_some()
+    node_at_address(quorum, voter).is_some()
         || config.is_some_and(|config| {
             config.match_address(&voter.1) == AddressMatch::No
                 || check_address(config, &voter.1) == AddressCheck::Wrong
         })
 }
 
-fn finding(
+fn wrong_address_finding(
     quorum: &Quorum<'_>,
     source: &NodeFacts,
-    voters: &Voters,
+    voters: &VoterAddressList,
     voter: &(NodeId, Address),
 ) -> Finding {
-    let actual_listener = other_node(quorum, voter).map_or_else(
+    let actual_listener = node_at_address(quorum, voter).map_or_else(
         || "and no configuration given has a controller listener there".to_owned(),
         |other| format!("where node {} listens", other.id()),
     );
@@ -228,7 +227,7 @@ fn finding(
         // If the list has an unknown id, the operator probably meant the id of the node that listens at that address.
         let intended = voters.iter().map(|voter| {
             let other =
-                other_node(quorum, voter).filter(|_| quorum.world.machine(voter.0).is_none());
+                node_at_address(quorum, voter).filter(|_| quorum.world.machine(voter.0).is_none());
             other.map_or(voter.0, Machine::id)
         });
         let intended = Vec::from_iter(intended.collect::<BTreeSet<_>>());
@@ -243,7 +242,7 @@ fn finding(
 /// A procedure that sets `controller.quorum.voters` to `voters`; `None` if a voter has no known address.
 pub(super) fn set_static_voters(
     quorum: &Quorum<'_>,
-    addresses: &Voters,
+    addresses: &VoterAddressList,
     voters: &[NodeId],
 ) -> Option<RecoveryProcedure> {
     let address = |id: &NodeId| {
@@ -287,7 +286,7 @@ pub(super) fn set_static_voters(
 
 /// A procedure that moves the controller listener of each unreachable voter to the address in the voters record; `None` if none of
 /// them is in the input.
-fn move_listeners(quorum: &Quorum<'_>, voters: &Voters) -> Option<RecoveryProcedure> {
+fn move_listeners(quorum: &Quorum<'_>, voters: &VoterAddressList) -> Option<RecoveryProcedure> {
     let (mut edits, mut title) = (Vec::new(), Vec::new());
     for (id, address) in voters
         .iter()

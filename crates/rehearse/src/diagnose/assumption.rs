@@ -27,6 +27,7 @@ pub enum Assumption {
     /// The parts of the deployment that are not simulated, such as a custom command, do not keep a node from working.
     #[non_exhaustive]
     Deployment {
+        /// A description of those parts.
         what: String,
         /// Whether no leader can be elected without the affected controllers.
         decides_leader: bool,

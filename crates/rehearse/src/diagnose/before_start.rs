@@ -28,7 +28,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let mut findings: Vec<Finding> = plan
         .nodes
         .iter()
-        .filter_map(|node| partitions_elsewhere(inventory, node))
+        .filter_map(|node| find_misplaced_partitions(inventory, node))
         .collect();
     let clusters = inventory.cluster_ids();
     if suspects.is_empty() && clusters.len() < 2 {
@@ -58,21 +58,21 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
             findings.push(
                 finding
                     .with_procedures(misplaced_log_procedures(&quorum, machine, &log.dir))
-                    .with_procedures(remove_leftover_log(inventory, log)),
+                    .with_procedures(leftover_log_procedure(inventory, log)),
             );
         }
     }
     findings
 }
 
-/// Reports a renamed metadata log, unless the node's own log continues it: then it is only a backup.
+/// Reports a renamed metadata log, unless the node's configured log contains all of its records: then it is only a backup.
 fn renamed_log(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Option<Finding> {
     let (node, from) = (log.node, log.folder());
     let to = path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME);
     let fact = format!("has a metadata log under the name {}", log.name);
     let title = format!("rename {from} of node {node} to {to}");
     let finding = Finding::for_node(Cause::LogElsewhere, node, &fact);
-    let is_backup = remove_leftover_log(inventory, log).is_some();
+    let is_backup = leftover_log_procedure(inventory, log).is_some();
     (!is_backup).then(|| finding.with_edits(title, [Edit::Move { node, from, to }]))
 }
 
@@ -106,7 +106,7 @@ fn cluster_id_mismatch(
     )
 }
 
-fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Finding> {
+fn find_misplaced_partitions(inventory: &Inventory, node: &PlannedNode) -> Option<Finding> {
     let (id, server) = (node.id(), node.server());
     let mut unused_dirs = inventory.partition_dirs(id);
     for dir in &server.log_dirs {
@@ -133,7 +133,7 @@ fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Fin
 }
 
 /// A procedure that moves `log` away, as a leftover copy. `None` unless the node's configured log contains all of its records.
-fn remove_leftover_log(inventory: &Inventory, log: &StoredLog) -> Option<RecoveryProcedure> {
+fn leftover_log_procedure(inventory: &Inventory, log: &StoredLog) -> Option<RecoveryProcedure> {
     let configured = inventory
         .logs_in_use()
         .find(|other| other.node == log.node)?;
@@ -181,7 +181,7 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
     findings.collect()
 }
 
-/// Finds the causes of a metadata loss although all nodes start: diverged logs, or bootstrap records that the leader does not read.
+/// Explains why metadata is lost even though all nodes start: diverged logs, or bootstrap records that the leader does not read.
 pub fn causes_of_loss(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     if inventory.is_new_cluster() {
         let description = "no metadata log has content yet, and the first active controller appends only the records of its own bootstrap file, if its release reads that file";

@@ -55,7 +55,7 @@ fn advertised_loopback(
         .as_deref()
         .filter(|host| is_loopback(host))?;
     // Two controllers with one port cannot both be at the loopback address of one machine.
-    let is_elsewhere = |other: &ServerConfig| {
+    let is_on_other_host = |other: &ServerConfig| {
         isolated.contains(&other.node_id)
             || are_on_different_hosts(server, other)
             || other
@@ -63,7 +63,7 @@ fn advertised_loopback(
                 .any(|listener| listener.port == advertised.port)
     };
     all.iter().find(|other| {
-        other.node_id != id && other.has_role(ProcessRole::Controller) && is_elsewhere(other)
+        other.node_id != id && other.has_role(ProcessRole::Controller) && is_on_other_host(other)
     })?;
     let fact = format!(
         "advertises {name}://{host}, so its followers connect to themselves when it leads: advertise its host name from controller.quorum.voters"
@@ -189,7 +189,7 @@ fn port_conflict(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) ->
             && (is_on_localhost(from) && is_on_localhost(to) && overlap
                 || shared_ip.is_some_and(|ip| !ip.is_loopback()))
     };
-    // `config::preflight` reports two controllers at one address.
+    // Only broker listeners are checked here: `config::preflight` reports two controllers at one address.
     let is_broker_listener = |server: &ServerConfig, listener: &Listener| {
         !server.controller_listener_names.contains(&listener.name)
     };
@@ -229,11 +229,11 @@ fn fetch_failure(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) ->
         ));
     }
     let endpoint = address(peer)?;
-    let controller = to.controller_listeners().filter_map(address);
+    let controller_addrs = to.controller_listeners().filter_map(address);
     let voter = to
         .quorum_voter(id)
         .map(|voter| format!("{}:{}", voter.host.to_lowercase(), voter.port));
-    if controller.chain(voter).any(|taken| taken == endpoint)
+    if controller_addrs.chain(voter).any(|taken| taken == endpoint)
         && to
             .controller_listeners()
             .any(|listener| listener.port == peer.port)

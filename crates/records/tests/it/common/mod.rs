@@ -43,7 +43,7 @@ pub(crate) fn fact_table(file: &str) -> Vec<Row> {
 }
 
 /// Parses the `branch` column of a fact table as a release line.
-pub(crate) fn parse_line(branch: &str) -> ReleaseLine {
+pub(crate) fn parse_branch(branch: &str) -> ReleaseLine {
     branch.parse().expect("fact tables name known lines")
 }
 
@@ -182,14 +182,12 @@ impl Visitor for JsonWriter {
     }
 }
 
-/// The default of a field, as JSON.
 pub(crate) fn schema_default_json(field: &FieldSchema) -> String {
     let mut text = JsonWriter::default();
     (field.visit_default)(&mut text);
     text.0
 }
 
-/// Converts a default value of the fact tables to JSON.
 pub(crate) fn table_default_json(cell: &str) -> String {
     match cell {
         "zero-uuid" => format!("\"{}\"", Uuid::ZERO),
