@@ -27,7 +27,7 @@ pub(crate) fn balance_leaders(
         }
         records.extend(elect(view, *tp, Election::Preferred)?);
     }
-    Ok(with_more_work(records))
+    Ok(attach_more_work_flag(records))
 }
 
 /// Elects leaders for leaderless partitions whose topics allow unclean elections.
@@ -46,7 +46,7 @@ pub(crate) fn elect_unclean_leaders(
             records.extend(elect(view, tp, Election::Unclean)?);
         }
     }
-    Ok(with_more_work(records))
+    Ok(attach_more_work_flag(records))
 }
 
 pub(crate) fn elect_leaders(
@@ -105,7 +105,7 @@ fn elect_leader(
     }
 }
 
-/// The record for an election; `None` if the leader does not change.
+/// Runs an election for one partition. Returns the change record, or `None` if the partition does not change.
 pub(crate) fn elect(
     view: View<'_>,
     tp: TopicPartition,
@@ -120,7 +120,7 @@ pub(crate) fn has_leader(partition: &PartitionRecord) -> bool {
 }
 
 /// Pairs the records with `MoreWork::Maybe` if the run stopped at `MAX_ELECTIONS`, because more elections may be needed.
-fn with_more_work(records: Vec<VersionedRecord>) -> (Vec<VersionedRecord>, MoreWork) {
+fn attach_more_work_flag(records: Vec<VersionedRecord>) -> (Vec<VersionedRecord>, MoreWork) {
     if records.len() >= MAX_ELECTIONS {
         (records, MoreWork::Maybe)
     } else {

@@ -59,7 +59,7 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         Ok(())
     }
 
-    /// Runs the event at `deadline`, or at the existing deadline of the tag if that is earlier.
+    /// Schedules the event for `deadline`, or for the tag's existing deadline if that is earlier. It replaces the tag's old event.
     pub fn schedule(&mut self, tag: T, deadline: Time, event: E) {
         if self.closed {
             return;

@@ -26,7 +26,6 @@ use crate::result::{ControllerResult, RequestResult, WriteFailure};
 use crate::view::{DISABLED, View};
 use crate::zk_migration;
 
-/// Why a feature was not changed.
 enum UpdateError {
     /// The response contains this error for the feature.
     Refused(RequestError),
@@ -68,11 +67,11 @@ pub(crate) fn update_features(
         proposed_levels.insert(update.feature.clone(), update.level);
     }
     // Raft upgrades kraft.version immediately, so that upgrade stays even if another feature of the request is refused.
-    let may_apply_partially = request.execution == Execution::Apply
+    let risks_partial_update = request.execution == Execution::Apply
         && updates.len() > 1
         && updates.iter().any(|update| update.feature == KRAFT_VERSION)
         && view.rules.controller.kraft_version_update == KRaftVersionUpdate::ByRaft;
-    if may_apply_partially && view.rules.safeguards.update_is_checked_first.is_present() {
+    if risks_partial_update && view.rules.safeguards.update_is_checked_first.is_present() {
         let dry_run = UpdateFeatures {
             execution: Execution::ValidateOnly,
             ..request.clone()
@@ -115,7 +114,7 @@ pub(crate) fn update_features(
     let is_dry_run = request.execution == Execution::ValidateOnly;
     if mutant!(mutants, UpdateIsNotWritten) || is_dry_run && !mutant!(mutants, DryRunIsWritten) {
         records.clear();
-    } else if enables_eligible_leaders(view, &updates) {
+    } else if enables_elr(view, &updates) {
         let safety_records = elr_safety_records(view)?;
         records.splice(0..0, safety_records);
     }
@@ -127,7 +126,8 @@ pub(crate) fn update_features(
     Ok((ControllerResult::atomic(records), Ok(response)))
 }
 
-fn enables_eligible_leaders(view: View<'_>, updates: &[&FeatureUpdate]) -> bool {
+/// Whether the updates enable eligible leader replicas (ELR).
+fn enables_elr(view: View<'_>, updates: &[&FeatureUpdate]) -> bool {
     match view.rules.replication.eligible_leaders {
         EligibleLeaders::Never => false,
         EligibleLeaders::ByFeature => updates

@@ -61,6 +61,7 @@ impl Broker {
     }
 }
 
+/// Session tracking: Kafka 3.9 keeps a list of the unfenced brokers, later releases the last heartbeat time of each broker.
 #[derive(Clone, Debug)]
 enum Sessions {
     Unfenced(UnfencedList),
@@ -123,7 +124,6 @@ impl Heartbeats {
         }
     }
 
-    /// Handles a new or changed registration.
     pub(crate) fn register(&mut self, now: Time, id: NodeId, fenced: bool) {
         let previous = self.brokers.get(&id);
         // Kafka resets the broker's metadata offset to -1 unless the fenced state changes.

@@ -48,7 +48,7 @@ pub enum OffsetError {
 #[derive(Clone, Debug)]
 pub struct OffsetControl<S> {
     timeline: Timeline<S>,
-    /// Whether only committed markers (`AsCommitted`) or also uncommitted ones (`AsWritten`) decide if a transaction is open.
+    /// Which begin, end and abort markers decide if a transaction is open: committed ones (`AsCommitted`), or all (`AsWritten`).
     failover_rule: TransactionAfterLeadership,
     loading_snapshot: Option<OffsetAndEpoch>,
     last_committed_offset: i64,
@@ -62,7 +62,7 @@ pub struct OffsetControl<S> {
 }
 
 impl<S: Revert> OffsetControl<S> {
-    /// The offsets before any record was read.
+    /// Creates a standby that has replayed nothing. `failover_rule` selects which transaction markers count after a failover.
     pub fn new(initial: S, failover_rule: TransactionAfterLeadership) -> Self {
         OffsetControl {
             timeline: Timeline::new(initial),
@@ -244,7 +244,7 @@ impl<S: Revert> OffsetControl<S> {
         Ok(())
     }
 
-    /// Commits the open transaction.
+    /// Ends the open transaction and keeps its changes.
     pub fn end_transaction(&mut self, offset: i64) -> Result<(), OffsetError> {
         self.close_transaction("EndTransactionRecord", offset)
             .map(|_| ())

@@ -249,7 +249,7 @@ impl<'a> PartitionChange<'a> {
     }
 
     fn write_elr(&mut self, record: &mut PartitionChangeRecord) {
-        let is_clean = record.isr.is_none();
+        let is_clean = record.isr.is_none(); // So far, only an unclean election has set `isr`.
         if !is_clean || !self.context.is_elr_enabled {
             self.elr.clear();
         }
@@ -277,6 +277,7 @@ impl<'a> PartitionChange<'a> {
         }
         let last_known_elr = self.partition.last_known_elr.as_deref().unwrap_or_default();
         let current = self.partition.leader;
+        // Kafka stores the last known leader when the ISR becomes empty (`WithInSyncReplicas`) or the leader is lost (`WithLeader`).
         let (should_set, should_clear) = match self.context.rules.last_known_leader_note {
             LastKnownLeaderNote::WithInSyncReplicas => {
                 let empties_isr = record.isr.as_ref().is_some_and(Vec::is_empty);

@@ -10,7 +10,7 @@ use releases::{Rules, Safeguard};
 
 use crate::request::{ControllerRegistration, ControllerResponse, Endpoint, RequestError};
 
-/// The data of a node for its registration.
+/// What a controller reports about itself when it registers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegistrationConfig {
     pub node_id: NodeId,
@@ -54,7 +54,6 @@ enum PublishedVersion {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RequestState {
-    /// Requests cannot be sent yet.
     NotStarted,
     Idle,
     /// A request waits to be sent.

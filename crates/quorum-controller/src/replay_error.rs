@@ -26,7 +26,7 @@ pub enum ReplayError {
         kind: &'static str,
         node: NodeId,
     },
-    /// The log directory already belongs to a broker.
+    /// The log directory already belongs to another broker, `owner`.
     #[error("broker {broker} names log directory {directory}, which broker {owner} has")]
     DirectoryTaken {
         broker: NodeId,
@@ -50,8 +50,7 @@ pub enum ReplayError {
     /// The record removes a SCRAM credential that does not exist.
     #[error("{user} has no SCRAM credential of mechanism {mechanism}")]
     UnknownCredential { user: String, mechanism: i8 },
-    /// The index of in-sync or eligible replicas does not contain the entry to remove, because an earlier record
-    /// contained a replica twice.
+    /// The broker's ISR or ELR index lacks the partition to remove, because an earlier record listed the replica twice.
     #[error(
         "broker {broker} does not count as a replica of partition {partition} of topic {topic}"
     )]

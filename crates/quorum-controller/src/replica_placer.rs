@@ -147,7 +147,7 @@ impl Racks {
         let (mut rack_index, mut misses) = (self.start, 0);
         while placement.len() < replica_count && misses <= rack_count {
             let broker = if first_rack == Some(rack_index) {
-                // This rack has already received its replica.
+                // Skip this rack once, because it already holds the first replica.
                 first_rack = None;
                 None
             } else {

@@ -218,6 +218,7 @@ pub(crate) fn handle_broker_restart(
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
     let state = view.state;
+    // Some releases treat every restart as an unclean shutdown; the others (`ByShutdown`) use `was_clean_shutdown`.
     let is_unclean = match view.rules.replication.new_incarnation {
         NewIncarnation::UncleanWithElrRecords if view.supports(Capability::ElrRecords) => true,
         NewIncarnation::UncleanWithElrRecords => return Ok(()),

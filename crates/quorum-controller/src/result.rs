@@ -77,7 +77,7 @@ impl WriteFailure {
         matches!(self, WriteFailure::NotLeader | WriteFailure::Unexpected(_))
     }
 
-    /// Wraps every kind of failure, because a failed task must not cause a failover. Transcripts quote the text.
+    /// Converts any failure to `TaskFailed`, so that it causes no failover. Recorded test output contains the message text.
     pub(crate) fn into_task_failure(self, task: PeriodicTask) -> Self {
         let cause = match self {
             Self::NotController | Self::NotLeader => "NotController".to_owned(),

@@ -19,7 +19,7 @@ pub struct ControllerRng {
 pub enum IdSource {
     /// Random ids from a seeded generator.
     Drawn(Rng),
-    /// Sequential ids, like those of the Java harness that runs real Kafka in differential tests. Holds the last number used.
+    /// Sequential ids, like those of the Java driver that runs real Kafka in differential tests. Holds the last number used.
     Counted(u64),
 }
 

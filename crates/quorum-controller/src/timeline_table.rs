@@ -16,8 +16,8 @@ const FIBONACCI: i64 = -7_046_029_254_386_353_131;
 /// A table never has more than 2^30 slots.
 const MAX_SLOT_BITS: u32 = 30;
 
-/// A hash table that iterates slot by slot, newest entry first. The table starts with two slots, doubles when its load factor
-/// would exceed 4/3, and never shrinks.
+/// A hash table that iterates slot by slot, newest entry first. The table starts with two slots, doubles when it would average
+/// more than 4/3 entries per slot, and never shrinks.
 #[derive(Clone, Debug)]
 pub(crate) struct TimelineTable<K: Ord, V> {
     hash: Hash<K>,
@@ -147,7 +147,6 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         table
     }
 
-    /// Whether the undo history contains any removals.
     pub(crate) fn has_removals(&self) -> bool {
         !self.removals.is_empty()
     }

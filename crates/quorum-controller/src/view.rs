@@ -77,7 +77,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Whether a topic has this name, or had it before its id was reused under another name.
+    /// Whether a topic has this name. A name also stays taken if a later `TopicRecord` reused its topic's id under another name.
     pub(crate) fn is_name_taken(self, name: &str) -> bool {
         self.image().topics().by_name(name).is_some() || self.state.orphaned_names.contains(name)
     }

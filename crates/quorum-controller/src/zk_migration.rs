@@ -14,7 +14,6 @@ const NONE: i8 = 0;
 pub(crate) const PRE_MIGRATION: i8 = 2;
 /// Dual-write mode: metadata goes to both `ZooKeeper` and the log.
 const MIGRATION: i8 = 1;
-/// The migration is complete.
 const POST_MIGRATION: i8 = 3;
 
 /// Whether the migration has begun and is not complete.

@@ -15,7 +15,7 @@ pub struct EpochEntry {
     pub start_offset: i64,
 }
 
-/// The entries in the file, in their order.
+/// Parses the entries, in file order. `file` is the file name for errors.
 pub fn parse(file: &str, bytes: &Bytes) -> Result<Vec<EpochEntry>, Corrupt> {
     checkpoint_entries(file, bytes, |at, line| {
         let invalid = |expected| Corrupt::invalid(file, at as u64, expected, quoted(line));
@@ -115,9 +115,9 @@ impl LeaderEpochs {
 
     /// Removes the epochs that begin at or after `end_offset`.
     pub fn truncate_from_end(&mut self, end_offset: i64) -> Changed {
-        let before = self.entries.len();
+        let old_len = self.entries.len();
         self.entries.retain(|entry| entry.start_offset < end_offset);
-        Changed::from(self.entries.len() != before)
+        Changed::from(self.entries.len() != old_len)
     }
 
     /// Removes the epochs that ended before `start_offset`. The epoch that contains `start_offset` then begins there.
@@ -128,10 +128,10 @@ impl LeaderEpochs {
         if count_up_to_start == 0 {
             return Changed::No;
         }
-        let before = self.entries[0];
+        let old_first = self.entries[0];
         self.entries.drain(..count_up_to_start - 1);
         self.entries[0].start_offset = start_offset;
-        Changed::from(count_up_to_start > 1 || self.entries[0] != before)
+        Changed::from(count_up_to_start > 1 || self.entries[0] != old_first)
     }
 
     pub fn clear(&mut self) -> Changed {

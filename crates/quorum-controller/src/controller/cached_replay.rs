@@ -82,7 +82,7 @@ impl Controller {
     ) -> Option<Self> {
         let decoded = DecodedCheckpoint::decode_cached(files, &reader.bytes)?;
         let hash = self.rules.replication.partition_hash;
-        // Only the tables with partitions as keys differ between releases.
+        // Only the tables keyed by partition depend on the release's hash function, so the base state is cached separately.
         let base_state = files.cached(&reader.bytes, (), || {
             ControlState::from_topics_and_acls(&decoded)
         });

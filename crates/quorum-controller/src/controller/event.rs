@@ -8,7 +8,6 @@ use crate::request::{ControllerRequest, RequestId};
 #[derive(Clone, Debug)]
 pub(super) enum ControllerEvent {
     Raft(Event),
-    /// Writes the activation records after the controller has claimed leadership.
     CompleteActivation,
     Request(RequestId, ControllerRequest),
     Task(PeriodicTask),

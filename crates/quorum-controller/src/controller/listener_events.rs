@@ -203,8 +203,7 @@ impl Controller {
         }
     }
 
-    /// Claims leadership. The activation runs before all waiting events, so that no request uses a state that is not initialized
-    /// (KAFKA-13966).
+    /// Claims leadership. With the fix for KAFKA-13966, the activation runs before all queued requests, so none sees uninitialized state.
     fn claim(&mut self, now: Time, epoch: i32, next_write_offset: i64) -> Result<(), FatalFault> {
         tracing::info!(epoch, next_write_offset, "claims leadership");
         self.cache.detach();
@@ -237,8 +236,8 @@ impl Controller {
         for (request, _) in self.deferred.drain().into_iter().flatten() {
             self.reply(request, Err(RequestError::NotController { active: None }));
         }
-        let keeps_state = mutant!(self.rules, RenouncedStateStays);
-        let unreverted_state = keeps_state.then(|| self.offsets.state().clone());
+        let skips_revert = mutant!(self.rules, RenouncedStateStays);
+        let unreverted_state = skips_revert.then(|| self.offsets.state().clone());
         self.offsets
             .deactivate()
             .map_err(|error| FatalFault::Renounce(error.to_string()))?;

@@ -42,7 +42,7 @@ use crate::view::View;
 ///
 /// * `handle_listener_event` and `handle_request` only add events to the queue, like Kafka's raft thread.
 /// * `poll_event` runs one event of the queue. `next_event_at` returns the time of the next event. After a fatal fault,
-///   no further event runs, unless [`ControllerConfig::fatal_faults`] only logs it.
+///   no further event runs, unless [`ControllerConfig::fatal_faults`] is set to only log such faults.
 /// * `poll_reply` returns the replies, and `activations` describes each activation.
 #[derive(Clone, Debug)]
 pub struct Controller {
@@ -129,8 +129,8 @@ impl Controller {
         &mut self.rng
     }
 
-    /// Handles a Raft listener event. Most events go into the queue. Two are handled immediately, as on Kafka's raft
-    /// thread: the shutdown, and the bootstrap snapshot in releases that ignore it.
+    /// Handles a Raft listener event. The event is queued, with two exceptions: `BeginShutdown` takes effect at once, and
+    /// `LoadBootstrap` is dropped in releases that ignore the bootstrap snapshot.
     pub fn handle_listener_event(&mut self, now: Time, event: Event) {
         match event {
             Event::BeginShutdown => self.queue.begin_shutdown(),
@@ -300,7 +300,7 @@ impl Controller {
         self.view().metadata_version()
     }
 
-    /// Borrows the view and the mutable leader state together. Fails on a standby.
+    /// Borrows the read-only [`View`] and the mutable [`ActiveState`] together. Fails on a standby.
     fn active_state(&mut self) -> Result<(View<'_>, ActiveState<'_>), WriteFailure> {
         let Some(heartbeats) = &mut self.heartbeats else {
             let text = "the active controller keeps no heartbeats".to_owned();

@@ -17,8 +17,7 @@ use crate::{broker_control, election};
 
 /// Delay before the next run of a task that has more to do.
 const MORE_WORK_DELAY: Time = Time::from_millis(10);
-/// Delay before the next run of a task that failed.
-const FAILURE_DELAY: Time = Time::from_millis(300_000);
+const FAILURE_RETRY_DELAY: Time = Time::from_millis(300_000);
 
 impl Controller {
     fn schedule(&mut self, task: PeriodicTask, deadline: Time) {
@@ -64,7 +63,7 @@ impl Controller {
                 let delay = match &outcome {
                     Ok((_, MoreWork::Maybe)) => Some(MORE_WORK_DELAY),
                     Ok((_, MoreWork::No)) => task.period(&self.config),
-                    Err(_) => Some(FAILURE_DELAY),
+                    Err(_) => Some(FAILURE_RETRY_DELAY),
                 };
                 if let Some(delay) = delay {
                     self.schedule(task, now + delay);

@@ -322,6 +322,7 @@ impl Controller {
             }
             return self.append_batch(now, epoch, records, raft);
         }
+        // `small_appends` is a simulator setting: the number of records per append, to spread a transaction over several batches.
         if let Some(size) = self.config.small_appends.filter(|_| !records.is_empty()) {
             let mut last_offset = 0;
             for chunk in records.chunks(size.max(1)) {
@@ -329,8 +330,7 @@ impl Controller {
             }
             return Ok(last_offset);
         }
-        // As in Kafka, if the number of records is a multiple of the limit, the last append is empty, and raft
-        // refuses it (`appendRecords`, 3.9 to 4.4).
+        // Without the fix for KAFKA-21129, a record count that is a multiple of the limit ends in an empty append, which raft refuses.
         let mut rest = records.as_slice();
         let avoids_empty_last_append = self.rules.safeguards.last_append_has_records.is_present();
         while rest.len() > limit || (rest.len() == limit && !avoids_empty_last_append) {
@@ -348,8 +348,8 @@ impl Controller {
         records: &[VersionedRecord],
         raft: &mut impl RaftClient,
     ) -> Result<i64, WriteError> {
-        // In releases that predict the offsets of their records, Kafka replays before it appends, so even a failed append sets
-        // `has_ever_replayed` (KAFKA-20839).
+        // In some releases the controller predicts the offsets of its records instead of getting them from raft. It then replays
+        // before it appends, so even a failed append sets `has_ever_replayed` (KAFKA-20839).
         let predicts_offsets = !self.rules.safeguards.offsets_come_from_raft.is_present();
         self.has_ever_replayed |= predicts_offsets;
         let append_result = match self

@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use crate::support::{TestEnv, config};
 
-/// Records that the activation adds to the bootstrap records.
+/// Record types that the activation writes in addition to the bootstrap records.
 const ADDED_BY_ACTIVATION: [&str; 4] = [
     "BEGIN_TRANSACTION_RECORD",
     "END_TRANSACTION_RECORD",

@@ -137,7 +137,7 @@ impl BatchBuilder {
         self.bytes[COUNT_AT..COUNT_AT + 4].copy_from_slice(&self.count.to_be_bytes());
         let checksum = crc32c::crc32c(&self.bytes[ATTRIBUTES_AT..]);
         self.bytes[CRC_AT..CRC_AT + 4].copy_from_slice(&checksum.to_be_bytes());
-        // The log keeps these bytes for days of simulated time, so they must not have unused capacity.
+        // Drop the spare capacity, because the log keeps these bytes in memory for a long time.
         Batch::new_unchecked(Bytes::from(self.bytes.into_boxed_slice()))
     }
 }

@@ -25,8 +25,8 @@ pub(super) enum CodecError {
     Corrupt(i16),
 }
 
-/// The header of a compressed batch, followed by its decompressed records.
-pub(super) fn decompressed(batch: &Batch) -> Result<Bytes, CodecError> {
+/// Returns the batch's unchanged header, followed by its decompressed records.
+pub(super) fn decompress(batch: &Batch) -> Result<Bytes, CodecError> {
     let (header, records) = batch.bytes().split_at(BATCH_OVERHEAD);
     match batch.compression() {
         // Check the magic first, so that a flipped attribute bit does not allocate a decoder.
@@ -74,7 +74,7 @@ pub fn first_unsupported(kind: FileKind, content: &Bytes) -> Option<UnsupportedB
         if i16::from(rest[ATTRIBUTES_AT + 1]) & COMPRESSION_MASK != 0
             && let Ok(batch) = Batch::parse("", &content.slice(position..position + size))
             && let Err(cause @ (CodecError::Unsupported(_) | CodecError::TooLarge)) =
-                decompressed(&batch)
+                decompress(&batch)
         {
             return Some(UnsupportedBatch { position, cause });
         }

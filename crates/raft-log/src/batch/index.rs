@@ -62,7 +62,7 @@ impl SegmentIndex {
         }
     }
 
-    /// The batches from a byte position on. They are not cached.
+    /// Parses the batches from byte `position` on, without caching them.
     pub(super) fn scan(&self, position: usize) -> impl Iterator<Item = Batch> + use<> {
         read_batches_with("", &self.content, position as u64, Checksum::Ignore)
             .map_while(Result::ok)

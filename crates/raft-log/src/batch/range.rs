@@ -11,7 +11,7 @@ use super::index::SegmentIndex;
 use super::{Batch, BatchReader, read_batches};
 
 /// One or more consecutive batches of a file in [`SharedFiles`]. Their checksums are valid and their offsets ascend. A clone is
-/// cheap. Indexes count from the first batch of the range.
+/// cheap. An `index` argument is the number of a batch, counted from the start of the range.
 #[derive(Clone)]
 pub struct BatchRange {
     index: Arc<SegmentIndex>,

@@ -5,7 +5,7 @@ use records::build::Schemas;
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 
-use super::compression::{CodecError, decompressed};
+use super::compression::{CodecError, decompress};
 use super::{BATCH_OVERHEAD, Batch};
 use crate::Corrupt;
 use crate::varint::{read_varint, read_varlong};
@@ -155,7 +155,7 @@ impl Records {
             let unreadable = |error: CodecError| {
                 self.error(super::ATTRIBUTES_AT, "readable records", error.to_string())
             };
-            self.batch = Batch::new_unchecked(decompressed(&self.batch).map_err(unreadable)?);
+            self.batch = Batch::new_unchecked(decompress(&self.batch).map_err(unreadable)?);
         }
         if self.batch.count() < 0 {
             let found = self.batch.count().to_string();

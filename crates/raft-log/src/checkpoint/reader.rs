@@ -10,7 +10,7 @@ use records::control::{ControlRecord, SnapshotHeaderRecord};
 use crate::batch::{Batch, BatchReader, Checksum, read_batches_with};
 use crate::{Corrupt, CorruptionKind, Damage};
 
-/// Number of bytes of a batch up to its magic byte. They contain the length of the batch.
+/// Size of the header prefix that ends with the magic byte. It includes the batch's length field.
 const HEADER_SIZE_UP_TO_MAGIC: u64 = 17;
 
 /// A checkpoint file: name, id and shared bytes. The content is checked only when it is read.
@@ -192,7 +192,7 @@ impl Iterator for CheckpointBatches {
         }
         let position = self.reader.position();
         let next = match self.reader.next()? {
-            // Kafka needs these first bytes to find the size of the first batch. In a shorter file, it finds no batch
+            // A file too short to give the size of its first batch is an error in Kafka, not a torn tail
             // (4.4:raft/…/internals/RecordsIterator.java).
             Err(error) if position == 0 && self.size < HEADER_SIZE_UP_TO_MAGIC => Some(Err(error)),
             Err(error) if error.damage == Damage::Torn => {

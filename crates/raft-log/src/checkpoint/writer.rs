@@ -48,7 +48,6 @@ pub enum BufferStep {
     Released(usize),
 }
 
-/// The batch that receives the next records.
 #[derive(Clone, Debug)]
 struct OpenBatch {
     number: usize,
@@ -199,6 +198,7 @@ impl CheckpointWriter {
             }
             self.next_offset = builder.next_offset();
         }
+        // If this call filled a batch, the new batch is completed and written with it.
         if was_drained && !self.completed.is_empty() {
             self.complete_current();
         }

@@ -4,10 +4,8 @@ use disk::{Disk, DiskError, path};
 
 use crate::file::remove_if_exists;
 
-/// Suffix of a file that will be removed.
 pub(super) const DELETED_SUFFIX: &str = ".deleted";
 
-/// The files that are scheduled for removal, with their deadlines.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Deletions {
     files: Vec<PendingDeletion>,

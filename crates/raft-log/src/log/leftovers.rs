@@ -46,13 +46,13 @@ impl MetadataLog {
         {
             self.remove(disk, name)?;
         }
-        let mut first_cleaned = i64::MAX;
+        let mut min_cleaned_offset = i64::MAX;
         for name in with_suffix(CLEANED_SUFFIX) {
-            first_cleaned = first_cleaned.min(parse_offset(name)?);
+            min_cleaned_offset = min_cleaned_offset.min(parse_offset(name)?);
         }
         let mut swaps = Vec::new();
         for name in with_suffix(SWAP_SUFFIX) {
-            if parse_offset(name)? >= first_cleaned {
+            if parse_offset(name)? >= min_cleaned_offset {
                 self.remove(disk, name)?;
             } else {
                 swaps.push(name.clone());
@@ -100,6 +100,7 @@ impl MetadataLog {
         corrupt.with_kind(crate::CorruptionKind::Batch).into()
     }
 
+    /// Removes a file and records that as a recovery step.
     fn remove(&mut self, disk: &mut dyn Disk, name: &str) -> Result<(), DiskError> {
         disk.remove(&self.path(name))?;
         self.recovery.push(RecoveryStep::RemovedFile {

@@ -72,7 +72,7 @@ impl MetadataLog {
             .collect())
     }
 
-    /// Reads `leader-epoch-checkpoint`. If the file is missing, it is created, and has no entries.
+    /// Reads `leader-epoch-checkpoint`, or creates it empty if it is missing.
     fn load_epochs(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
         let path = self.path(leader_epochs::FILE_NAME);
         let content = match disk.size(&path)? {
@@ -96,12 +96,12 @@ impl MetadataLog {
             base_offsets.push(offset_in_name(&name).ok_or(OpenError::SegmentName { name })?);
         }
         base_offsets.sort_unstable();
-        let mut is_truncated = false;
+        let mut was_truncated = false;
         for base_offset in base_offsets {
-            if is_truncated {
+            if was_truncated {
                 self.drop_segment(disk, base_offset, now_ms)?;
             } else {
-                is_truncated = self.load_segment(disk, base_offset, now_ms)?;
+                was_truncated = self.load_segment(disk, base_offset, now_ms)?;
             }
         }
         if self.segments.is_empty() {
@@ -160,7 +160,7 @@ impl MetadataLog {
             }
         }
         self.recover_epochs(&segment);
-        let is_truncated = corruption.is_some();
+        let was_truncated = corruption.is_some();
         if let Some(cause) = corruption {
             let valid_bytes = segment.size();
             let lost_bytes = reader.remaining().len() as u64;
@@ -176,7 +176,7 @@ impl MetadataLog {
             });
         }
         self.segments.push(Arc::new(segment));
-        Ok(is_truncated)
+        Ok(was_truncated)
     }
 
     /// Adds each epoch in the segment that is above the latest known epoch (4.4:storage/…/LogSegment.java, `recover`).

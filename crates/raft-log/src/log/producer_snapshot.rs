@@ -19,7 +19,6 @@ pub(super) fn is_snapshot(name: &str) -> bool {
     name.ends_with(SUFFIX)
 }
 
-/// Writes the file for a log without producers.
 pub(super) fn write(disk: &mut dyn Disk, dir: &str, offset: i64) -> Result<(), DiskError> {
     let path = path::join(dir, &file_name(offset));
     disk.create(&path)?;

@@ -162,8 +162,8 @@ impl MetadataLog {
     ///
     /// # Errors
     ///
-    /// Fails if the log has no records, was truncated to an offset before its latest checkpoint, and does not begin
-    /// again at that checkpoint (`lastFetchedEpoch` in 4.4:raft/…/internals/KafkaRaftLog.java).
+    /// Fails if the leader epoch cache is empty and the log does not both start and end at its latest checkpoint, as after a
+    /// truncation below that checkpoint (`lastFetchedEpoch` in 4.4:raft/…/internals/KafkaRaftLog.java).
     pub fn last_epoch(&self) -> Result<i32, NoLastEpoch> {
         let (start_offset, end_offset) = (self.start_offset, self.end_offset);
         match (self.epochs.latest(), self.latest_snapshot_id()) {

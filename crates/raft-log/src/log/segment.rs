@@ -40,7 +40,7 @@ pub fn check_offsets(
     Err(Corrupt::invalid(file, position, expected, found))
 }
 
-/// Whether [`check_offsets`] accepts every batch of a range. If so, `next` moves to the end of the range.
+/// Whether [`check_offsets`] accepts every batch of `range`. If so, advances the expected offset `next` past the range.
 pub fn try_advance_offset(base: i64, next: &mut i64, range: &BatchRange) -> bool {
     let fits = |batch| check_offsets("", 0, (base, *next), batch).is_ok();
     let is_valid = fits(range.first()) && fits(range.last());
@@ -134,7 +134,6 @@ impl Segment {
         partition_point_near_end(&self.entries, |entry| entry.batch.last_offset() < offset)
     }
 
-    /// Offset after the last record.
     pub(super) fn next_offset(&self) -> i64 {
         self.batches()
             .next_back()
@@ -175,8 +174,8 @@ impl Segment {
         self.size
     }
 
-    /// The age of the segment, which an append of a batch with `timestamp_ms` compares with `segment.ms`. It counts from the
-    /// first batch, or, in an empty segment, from its creation (4.4:storage/…/LogSegment.java, `timeWaitedForRoll`).
+    /// The segment's age, to compare with `segment.ms`: from the first batch's timestamp to `timestamp_ms`, or, without such a
+    /// timestamp, from creation to `now_ms` (4.4:storage/…/LogSegment.java, `timeWaitedForRoll`).
     pub(super) fn time_waited_for_roll_ms(&self, now_ms: i64, timestamp_ms: i64) -> i64 {
         match self.batches().next().map(Batch::max_timestamp) {
             Some(first) if first >= 0 => timestamp_ms.saturating_sub(first),

@@ -244,7 +244,7 @@ pub(crate) fn activation_error(env: &mut TestEnv) -> ActivationError {
 }
 
 impl TestEnv {
-    /// A controller with the bootstrap records of a legacy file.
+    /// A controller whose `bootstrap.checkpoint` (the legacy file) contains `records`.
     pub(crate) fn new(release: Release, records: Vec<VersionedRecord>) -> Self {
         Self::with_config(&release.rules(), config(), records)
     }
