@@ -59,8 +59,8 @@ fn parse_event_kind(name: &str) -> Result<EventKind, &'static str> {
     EventKind::from_name(name).ok_or("there is no such family")
 }
 
-/// The commands of a file. Its lines contain only commands, or `{"c": command, "a": response}`.
-fn commands(path: &Path) -> Result<Vec<Value>, String> {
+/// Reads a schedule or a recording. Each line is a bare command, or `{"c": command, "a": response}`.
+fn read_commands(path: &Path) -> Result<Vec<Value>, String> {
     let lines = read_json_lines(path).map_err(|error| format!("{}: {error}", path.display()))?;
     let command = |line: Value| line.get("c").cloned().unwrap_or(line);
     Ok(lines.into_iter().map(command).collect())
@@ -146,7 +146,7 @@ fn compare_with_jvm(args: &Args, out: &mut impl io::Write) -> TaskResult {
         };
         for seed in seeds {
             let schedule = if let Some(path) = replay_files.get(seed as usize) {
-                commands(path)?
+                read_commands(path)?
             } else {
                 let profile = Profile::from_seed(seed, &args.event_kinds);
                 let profile = match args.voters {
@@ -170,7 +170,7 @@ fn compare_with_jvm(args: &Args, out: &mut impl io::Write) -> TaskResult {
                 continue;
             };
             tally.differed += 1;
-            let command = shortened(schedule.get(difference.index).unwrap_or(&Value::Null));
+            let command = abbreviate(schedule.get(difference.index).unwrap_or(&Value::Null));
             writeln!(out, "{release} seed {seed}: {command}\n{difference}")?;
             if args.shrink_attempts > 0 {
                 let shrunk = comparison.minimize(&schedule, &difference);
@@ -186,7 +186,7 @@ fn compare_with_jvm(args: &Args, out: &mut impl io::Write) -> TaskResult {
     Ok(all_agree)
 }
 
-/// The number of schedules of a release that agree, differ, or do not reach their end.
+/// The number of schedules of a release that agree, differ, or do not reach their end, and the total number of their commands.
 #[derive(Default)]
 struct Tally {
     agreed: usize,
@@ -204,7 +204,6 @@ impl Tally {
     }
 }
 
-/// Compares kraftsim with all recordings in a folder.
 fn compare_recorded(
     folder: &Path,
     differing_dir: Option<&PathBuf>,
@@ -230,7 +229,7 @@ fn compare_recorded(
                 continue;
             };
             tally.differed += 1;
-            let command = shortened(&recording.schedule[difference.index]);
+            let command = abbreviate(&recording.schedule[difference.index]);
             writeln!(
                 out,
                 "{file_name}, recording {index}: {command}\n{difference}"
@@ -247,8 +246,8 @@ fn compare_recorded(
     Ok(tallies.values().all(|tally| tally.differed == 0))
 }
 
-/// The command for a report. It can contain thousands of records, so it is shortened.
-fn shortened(command: &Value) -> String {
+/// Formats the first 300 characters of a command, which can contain thousands of records.
+fn abbreviate(command: &Value) -> String {
     let text = command.to_string();
     match text.char_indices().nth(300) {
         Some((end, _)) => format!("{}…", &text[..end]),

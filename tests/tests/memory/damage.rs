@@ -18,8 +18,7 @@ enum Coverage {
     Everything,
 }
 
-/// Files up to this size are damaged at every byte in every run. Such a file has space for a header, a few records
-/// and a footer.
+/// Files up to this size are always damaged at every byte. The size fits a header, a few records and a footer.
 const SMALL_FILE_BYTES: usize = 300;
 /// Number of damaged positions in any larger file.
 const SAMPLED_POSITIONS: usize = 16;
@@ -163,7 +162,7 @@ fn check_insertions(coverage: Coverage) {
         for position in positions(file, coverage) {
             let (before, after) = file.content.split_at(position);
             let context = format!("{} inflated at byte {position}", file.origin);
-            // Insert bytes at the position, and then overwrite the position with a huge length.
+            // Insert bytes at the position. Separately, overwrite the bytes at the position with a huge length.
             for inserted in [&[0_u8][..], &[0xff; 5]] {
                 let bytes = Bytes::from([before, inserted, after].concat());
                 read_damaged_batches(&bytes, &context);

@@ -28,7 +28,7 @@ fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
-/// The known bugs of the release remain enabled, so that a wrong attribution is possible.
+/// The known bugs of the release remain enabled, so that a wrong attribution is possible. `hit` is a recorded run that finds the mutant.
 #[test]
 fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
     let searches = read_searches(RESULTS).unwrap();

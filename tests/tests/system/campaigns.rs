@@ -6,7 +6,7 @@ use campaign::shard::ShardFile;
 
 use crate::support::{Workdir, assert_bad_input, assert_contains};
 
-/// The command that the tests split into shards. Some of its seeds fail.
+/// The command that the tests split into shards. Some of its seeds fail. In command lines, `@name` is a path in the `Workdir`.
 const CAMPAIGN: &str = "explore --profile setup --with KAFKA-17868 --seeds 1..13";
 
 fn run_shards() -> Workdir {

@@ -1,5 +1,4 @@
-//! Tests that `diagnose` explains each recorded outage of real Kafka, and proposes the procedure that recovered the real
-//! cluster.
+//! Tests that `diagnose` explains each recorded outage of real Kafka, and proposes the procedure that recovered the real cluster.
 
 use std::fs;
 

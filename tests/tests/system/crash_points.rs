@@ -84,7 +84,7 @@ fn snapshot(
     Ok(())
 }
 
-/// The workload: two epochs, a truncation, rolled segments, checkpoints, cleaning, and a clean stop.
+/// The workload: two epochs, a truncation, rolled segments, snapshots, deletion of old segments, and a clean shutdown.
 fn run_workload(disk: &mut SimDisk, progress: &mut Progress, config: LogConfig) -> StepResult {
     let mut log = MetadataLog::open(disk, DIR, config, 0)?;
     save_epoch(disk, progress, 1)?;
@@ -222,10 +222,10 @@ fn a_crash_at_any_point_of_recovery_is_recoverable() {
         disk
     };
     let mut intact_disk = damaged_disk();
-    let before = intact_disk.operations();
+    let first_operation = intact_disk.operations();
     let recovered = MetadataLog::open(&mut intact_disk, DIR, CONFIG, 0).expect("it recovers");
     assert!(!recovered.recovery().is_empty());
-    for crash_point in before..intact_disk.operations() {
+    for crash_point in first_operation..intact_disk.operations() {
         let mut disk = damaged_disk();
         disk.crash_at_operation(crash_point);
         assert!(MetadataLog::open(&mut disk, DIR, CONFIG, 0).is_err());

@@ -8,7 +8,6 @@ use simulator::search::cause_of_violation;
 
 use crate::support::{Workdir, assert_contains};
 
-/// Runs a command on `scenario` with `--json`. Returns the exit status and the parsed output.
 fn run_json(command: &[&str], scenario: &str) -> (u8, Value) {
     let folder = Workdir::new();
     let file = folder.write("case.scenario", scenario);
@@ -104,7 +103,7 @@ fn a_sweep_continues_runs_that_end_before_their_restart() {
 fn the_causal_trace_includes_the_injected_fault() {
     let start = "controllers 1 2 3\nsmall appends 3\nset controller.quorum.fetch.max.bytes 100\n\
                  format all with 4.3.1 scram alice\nstart all on 4.4.0\nwhen log-end at-least 4 on 2";
-    // Record commands (`Acted`) and message trace events (`Saw`) in the journal. `Ended` is a process exit.
+    // In the journal, `Acted` is a scenario command, `Saw` a trace event such as a lost message, and `Ended` a process exit.
     let mut options = scenarios::Options::default();
     (options.detail.messages, options.states) = (true, scenarios::States::Recorded);
     for (fault, effect_kind) in [("crash", "exit"), ("isolate", "message")] {

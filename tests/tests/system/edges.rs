@@ -284,7 +284,6 @@ fn a_name_with_control_characters_is_shown_escaped() {
     }
 }
 
-/// A standard output whose reader has closed the pipe.
 struct ClosedPipe;
 
 impl Write for ClosedPipe {
@@ -331,7 +330,7 @@ fn a_closed_pipe_does_not_change_the_exit_status() {
     }
 }
 
-fn hash_in(text: &str) -> String {
+fn parse_hash(text: &str) -> String {
     let start = text.rfind("hash ").expect(text) + "hash ".len();
     text[start..start + 16].to_owned()
 }
@@ -349,7 +348,7 @@ fn text_and_json_output_show_the_same_run_hash() {
     for command in commands {
         let text = run_cli(command).out;
         let json = run_cli(&[command, &["--json"]].concat()).json();
-        assert_eq!(json["hash"], hash_in(&text), "{command:?}");
+        assert_eq!(json["hash"], parse_hash(&text), "{command:?}");
         if let Some(scenario) = json["scenarios"][0].as_object() {
             assert_eq!(scenario["hash"], json["hash"], "one scenario, one hash");
         }

@@ -152,7 +152,7 @@ fn passing_seeds_exit_with_zero() {
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
     assert_eq!(document["ran"], 4);
-    assert_eq!(document["held"], 4); // The number of seeds that passed.
+    assert_eq!(document["held"], 4); // `held` is the number of seeds that passed.
 }
 
 /// Runs `explore --table`. Returns the exit status and the output lines without wall-clock durations.
@@ -190,7 +190,7 @@ fn a_table_has_a_line_for_each_fault_situation_and_cluster_setup() {
     assert_starts_with(last, "16 cells, 32 seeds: all passed;");
 }
 
-fn error_message(args: &[&str]) -> String {
+fn bad_input_error(args: &[&str]) -> String {
     let (exit, out, err) = run_captured(&[&["explore"], args].concat());
     assert_eq!((exit, out.as_str()), (Exit::BadInput, ""));
     err
@@ -219,12 +219,12 @@ fn bad_arguments_are_reported() {
         ),
         (&["--for=-2s"], "`-2s` is negative"),
     ] {
-        let printed = error_message(&[&quorum[..], args].concat());
+        let printed = bad_input_error(&[&quorum[..], args].concat());
         assert!(printed.contains(phrase), "{args:?}: {printed}");
     }
     let bootstrap = ["--profile", "bootstrap", "--kafka", "4.4.0", "--table"];
-    assert!(error_message(&bootstrap).contains("--table is for --profile quorum"));
-    assert!(error_message(&["--profile", "quorun"]).contains("`quorum`"));
+    assert!(bad_input_error(&bootstrap).contains("--table is for --profile quorum"));
+    assert!(bad_input_error(&["--profile", "quorun"]).contains("`quorum`"));
 }
 
 /// An unusable output path must be refused before a long run begins.
@@ -260,7 +260,7 @@ fn output_paths_are_checked_before_the_first_seed() {
             "the coverage cannot be written",
         ),
     ] {
-        let printed = error_message(&[&endless[..], args].concat());
+        let printed = bad_input_error(&[&endless[..], args].concat());
         assert_contains(&printed, phrase);
         assert_contains(&printed, "hint:");
     }

@@ -24,7 +24,7 @@ const EMPTY_PRODUCER_SNAPSHOT: &[u8] = b"\x00\x01\x48\x67\x4b\xc7\x00\x00\x00\x0
 #[test]
 fn every_file_round_trips() {
     let files = distinct_files();
-    // "discarded" files are indexes and temporary producer snapshots, which kraftsim does not decode.
+    // Skip the kind "discarded": indexes and temporary producer snapshots, which kraftsim does not decode.
     let checked_files = files.par_iter().filter(|file| kind(file) != "discarded");
     let outcomes: Vec<(&'static str, Option<String>)> = checked_files
         .map(|file| (kind(file), round_trip_error(file)))
@@ -42,7 +42,7 @@ fn every_file_round_trips() {
     for (kind, _) in &outcomes {
         *counts.entry(kind).or_default() += 1;
     }
-    // There must be files of each kind, so that a change of the archives cannot make this test empty.
+    // There must be files of each kind, so that the test cannot pass vacuously.
     for (kind, minimum) in [
         ("bootstrap.checkpoint", 100),
         ("checkpoint", 200),

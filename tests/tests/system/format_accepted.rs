@@ -1,4 +1,4 @@
-//! Tests in both directions: real Kafka uses directories that kraftsim formatted, and kraftsim writes the same bytes
+//! Tests that real Kafka starts on directories that kraftsim formatted, and that kraftsim writes the same bytes
 //! as real kafka-storage. `tests/format-accepted` recorded the results in `tests/fixtures/format-accepted`. This test
 //! compares them with the recorded cases in `tests/golden` and with the current kraftsim.
 

@@ -23,7 +23,7 @@ use records::metadata::MetadataRecord;
 use releases::Release;
 use storage_tool::{FormatPlan, FormatRequest, ValueSource, plan};
 
-/// The path of a recorded case's directories on the in-memory disk.
+/// The path of a recorded case's directories on the in-memory disk. Recorded configs call it `@WORK@`.
 const WORK: &str = "/work";
 
 #[test]
@@ -325,7 +325,6 @@ fn parse_date_ms(bytes: &[u8]) -> Result<i64, String> {
         .ok_or("no such month")? as i64;
     let number = |text: &str| text.parse::<i64>().map_err(|error| error.to_string());
     let (day, year) = (number(day)?, number(year)?);
-    // Count the days since 1970-01-01.
     let is_leap = |year: i64| (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
     let mut days: i64 = (1970..year)
         .map(|year| if is_leap(year) { 366 } else { 365 })

@@ -34,7 +34,7 @@ struct Case {
     deleted_files: Vec<String>,
 }
 
-/// A step that prepares the working directory before the tool runs.
+/// An item of `Case::before`: a step that prepares the working directory before the tool runs.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 enum Step {

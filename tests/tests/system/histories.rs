@@ -1,5 +1,5 @@
-//! Replays the recorded histories of real clusters in `tests/lived`, and compares the results. The generated page and
-//! scenarios must be up to date, and a change to a recording must be detected.
+//! Replays the histories (recorded actions and results) of real clusters in `tests/lived`, and compares the results. The generated
+//! Markdown page and scenarios must be up to date, and a change to a recording must be detected.
 
 use std::fs;
 use std::sync::OnceLock;

@@ -66,7 +66,7 @@ impl SavedDirectory {
         let entries = properties.iter().filter_map(|(key, value)| match key {
             "log.dirs" | "metadata.log.dir" => Some((key, "/data".to_owned())),
             "advertised.listeners" => None,
-            // From 4.1 on, releases refuse a small value, and have another key for tests.
+            // From 4.1 on, Kafka accepts a small segment size only under the internal key.
             "metadata.log.segment.bytes" if has_internal_key => {
                 Some(("internal.metadata.log.segment.bytes", value.to_owned()))
             }

@@ -21,7 +21,6 @@ pub(crate) fn runs(html: &str) -> Vec<Value> {
     decoded_runs.collect()
 }
 
-/// Parses an HTML report's summary of all runs.
 fn summary(html: &str) -> Value {
     serde_json::from_str(script_text(html, "application/json", "about").unwrap()).unwrap()
 }

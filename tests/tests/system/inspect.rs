@@ -64,7 +64,7 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
             let case = path.parent().and_then(Path::file_name).unwrap_or_default();
             let case = case.to_string_lossy().into_owned();
             let report = json_report(path);
-            assert_eq!(report["whole"], true, "{case}");
+            assert_eq!(report["whole"], true, "{case}"); // `whole` means that all input was read.
             assert_eq!(report["not_read"], json!([]), "{case}");
             let file_reports = report["files"].as_array().expect("files are listed");
             assert!(!file_reports.is_empty(), "{case}");

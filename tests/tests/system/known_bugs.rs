@@ -82,6 +82,7 @@ fn the_limits_profile_fails_only_for_known_bugs() {
 
 #[test]
 fn the_busy_loop_check_is_skipped_unless_the_scenario_declares_pedantic() {
+    // `pedantic` enables checks for defects that lose no data, such as LIVE-5 for a busy loop (`Spin`).
     let text = fs::read_to_string(root().join("simulations/museum/KAFKA-21657.scenario")).unwrap();
     let lines = text.lines().filter(|line| {
         ["|", "pedantic", "expect"]

@@ -91,7 +91,6 @@ fn documented_limits_match_the_constants() {
     assert!(page.contains(&ratio_text), "{ratio_text}");
 }
 
-/// Checks that [`constants`] has an entry for each limit that the source files define.
 #[test]
 fn every_constant_is_in_the_list() {
     let mut count = 0;
@@ -110,7 +109,7 @@ fn every_constant_is_in_the_list() {
         count += text
             .lines()
             .filter(|line| line.starts_with("pub const ") && !line.contains(" VERSION:"))
-            .filter(|line| !line.contains(" MOST_")) // `MOST_*` are old aliases of `MAX_*`.
+            .filter(|line| !line.contains(" MOST_")) // `MOST_*` are aliases of `MAX_*`.
             .count();
     }
     // `constants` omits `MAX_COMPRESSION_RATIO`, which the page documents in the row of `MIN_UNPACK_LIMIT_BYTES`.

@@ -1,5 +1,5 @@
 //! Tests the scenario commands for brokers, partitions, configs and security. Also tests the invariant LIN-3, which compares the
-//! responses and effects of these commands with a reference model. It reports a mismatch as `OtherResponse` or `OtherEffect`.
+//! responses and effects of these commands with a reference model. A mismatch has the symptom `OtherResponse` or `OtherEffect`.
 
 use determinism::Time;
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment, ReassignmentEnd};

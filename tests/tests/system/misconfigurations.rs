@@ -238,7 +238,6 @@ fn rotate_voter_addresses(tmp: &Path) {
     }
 }
 
-/// Points the voter addresses at a host that does not exist.
 fn use_unknown_host(tmp: &Path) {
     for node in 1..=3 {
         let file = format!("node-{node}/server.properties");

@@ -80,7 +80,7 @@ const ONLY_IN_SCENARIOS: &str =
     "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 KAFKA-18907 KAFKA-20914 LATE-REGISTRATION OLD-LEADER-ADDRESS
     REFUSED-UPGRADE TIMED-OUT-REMOVAL";
 
-/// Whether the seed stalls the quorum. Attributing a stall is slow, because each rerun lasts until the time limit.
+/// Whether `hit`, a recorded failing seed, stalls the quorum. Attributing a stall is slow, because each rerun lasts until the time limit.
 fn is_stall(hit: &Hit) -> bool {
     hit.invariants.iter().any(|id| id == "LIVE-1")
 }

@@ -121,7 +121,6 @@ fn real_kafka_continued_the_simulated_log() {
     }
 }
 
-/// Each scenario must print its expected output on the release that it declares.
 #[test]
 fn the_scenarios_pass() {
     let folder = tests_dir().join("opened-by-kafka").display().to_string();

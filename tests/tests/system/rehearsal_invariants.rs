@@ -58,7 +58,7 @@ fn a_violation_caused_by_an_injected_bug_is_reported() {
     assert_eq!(document["violations"][0]["id"], "BOOT-1", "{printed}");
 }
 
-/// Clusters whose metadata really begins without a metadata.version: their first active controller was killed (KAFKA-20839).
+/// Recorded clusters whose log begins without a metadata.version, because their first active controller was killed (KAFKA-20839).
 const WITHOUT_METADATA_VERSION: [&str; 3] = [
     "l6-interrupted-3.9.2",
     "l6-interrupted-4.0.2",

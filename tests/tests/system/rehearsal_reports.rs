@@ -28,7 +28,7 @@ const SECRETS_IN_DATA_FILES: [&str; 8] = [
 ];
 
 impl Workdir {
-    /// The files of one controller. Each secret in them is `DUMMY` followed by a name, such as `DUMMYSALT`.
+    /// Creates a controller whose log has secrets, then `count` no-ops. Each secret is `DUMMY` and a name, such as `DUMMYSALT`.
     fn with_no_op_records(count: usize) -> Self {
         let node = Workdir::new();
         let config = format!(
@@ -167,7 +167,7 @@ fn a_report_begins_with_the_verdict_printed_on_stdout() {
                 "{top}: {output:?}"
             );
             assert_eq!(top.contains("✗ Failed"), code == 1, "{top}");
-            assert_eq!(runs(&html)[0]["held"], code == 0); // Whether the run passed.
+            assert_eq!(runs(&html)[0]["held"], code == 0); // `held` means that the run passed.
             assert_eq!(secrets_in(&html), [""; 0]);
         }
     }

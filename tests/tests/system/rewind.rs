@@ -12,7 +12,7 @@ fn a_rewound_state_equals_the_state_of_a_forward_run() {
     let mut no_file_loader = |_: &str| Err(String::new());
     let scenario = parse(&format!("{HEADER}{START_AND_CRASH}run 5min\n")).unwrap();
     let history = History::of(&scenario, &mut no_file_loader).unwrap();
-    let stops = history.stops(); // The commands and events that the run can be rewound to.
+    let stops = history.stops(); // A stop is a command or event that the run can be rewound to.
     assert!(stops.len() > 10_000, "{} stops", stops.len());
     let after_crash = stops.partition_point(|stop| stop.at <= Time::from_secs(21));
     let reverse_indexes = (after_crash..stops.len()).rev().step_by(stops.len() / 20);

@@ -101,6 +101,7 @@ impl Harness {
         }
     }
 
+    /// Sends a request frame and returns the response frame, both without their four-byte size prefix.
     fn exchange(&mut self, frame: Bytes) -> Result<Bytes, Rejection> {
         let mut responses = self.run(
             &mut Server::default(),
@@ -333,7 +334,7 @@ fn a_broker_can_register_heartbeat_and_manage_topics() {
     assert_eq!(errors, [0, 3]); // `NONE` and `UNKNOWN_TOPIC_OR_PARTITION`.
 }
 
-/// A request of each API that kafka-protocol can encode with default values, in the newest version of that crate.
+/// A request of each API that kafka-protocol can encode with default values, in the newest version that the crate supports.
 fn valid_frames() -> Vec<Bytes> {
     macro_rules! defaults {
         ($($request:ident)*) => { vec![$(frame(&kafka::$request::default(), <kafka::$request as kafka_protocol::protocol::Message>::VERSIONS.max)),*] };

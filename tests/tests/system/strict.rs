@@ -54,7 +54,7 @@ fn violations(text: &str) -> Vec<(&'static str, Symptom)> {
 }
 
 #[test]
-fn a_log_that_is_not_cleaned_is_reported() {
+fn overdue_log_retention_is_reported() {
     let scenario = |fault: &str| {
         format!(
             "controllers 1 2 3\nstrict\nset metadata.log.max.record.bytes.between.snapshots 1000\nset metadata.max.retention.bytes 2000\n\

@@ -148,20 +148,18 @@ pub(crate) fn read_json(path: &Path) -> Value {
     serde_json::from_str(&fs::read_to_string(path).unwrap()).unwrap()
 }
 
-/// The JSON documents in `tests/fixtures/<folder>`.
 pub(crate) fn json_fixtures(folder: &str) -> Vec<Value> {
     let paths = files(&root().join("tests/fixtures").join(folder), "");
     paths.iter().map(|path| read_json(path)).collect()
 }
 
-/// Runs kraftsim with `-c` for each of `configs` after `args`.
 pub(crate) fn run_with_configs(args: &[&str], configs: &[String]) -> CliOutput {
     let mut args = args.to_vec();
     args.extend(configs.iter().flat_map(|config| ["-c", config]));
     run_cli(&args)
 }
 
-/// Runs a scenario that loads no files through the library, with the default options.
+/// Runs a scenario through the library, with the default options. The scenario must not load files.
 pub(crate) fn outcome_of(text: &str) -> ScenarioOutcome {
     let scenario = parse(text).expect("the scenario parses");
     run(&scenario, &Options::default(), &mut |_| Err(String::new())).expect("the scenario runs")

@@ -78,8 +78,9 @@ const UNREADABLE_ENTRIES: [UnreadableEntry; 8] = [
     ),
 ];
 
-const IS_RERUN_ENV_VAR: &str = "KRAFTSIM_TEST_AS_NOBODY";
+const AS_NOBODY_ENV_VAR: &str = "KRAFTSIM_TEST_AS_NOBODY";
 
+/// The files of a data directory that the tests replace with each of `UNREADABLE_ENTRIES`.
 const REPLACED_FILES: [&str; 4] = [
     "__cluster_metadata-0/00000000000000000000.log",
     "__cluster_metadata-0/00000000000000000008-0000000001.checkpoint",
@@ -158,6 +159,7 @@ fn inspect_lists_unreadable_files_first_and_fails() {
 
             let output = run_with_timeout(&["inspect", &data, "--json"]);
             let report = output.json();
+            // `whole` means that all input was read.
             assert_eq!((output.code, &report["whole"]), (2, &Value::Bool(false)));
             assert_eq!(report["not_read"][0]["path"], file_name, "{case}");
 
@@ -186,13 +188,13 @@ fn inspect_lists_unreadable_files_first_and_fails() {
 fn rerun_as_nobody(test: &str) {
     const NOBODY_ID: u32 = 65_534;
     assert_eq!(
-        std::env::var_os(IS_RERUN_ENV_VAR),
+        std::env::var_os(AS_NOBODY_ENV_VAR),
         None,
         "already rerun as nobody"
     );
     let rerun = Command::new(std::env::current_exe().unwrap())
         .args(["--exact", test])
-        .env(IS_RERUN_ENV_VAR, "1")
+        .env(AS_NOBODY_ENV_VAR, "1")
         .uid(NOBODY_ID)
         .gid(NOBODY_ID)
         .output()

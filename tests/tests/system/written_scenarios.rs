@@ -1,5 +1,4 @@
-//! Tests the scenarios, reports and recordings that commands write. The files must work from their output folder, and must
-//! not overwrite existing files.
+//! Tests the scenarios, reports and recordings that commands write. They must work from their output folder and overwrite nothing.
 
 use std::fs;
 

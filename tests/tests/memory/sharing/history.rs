@@ -21,7 +21,7 @@ pub(super) const PARTITION_DIR: &str = "/data/__cluster_metadata-0";
 const METADATA_VERSION: i16 = 21;
 const TIME_MS: i64 = 2_000_000_000_000;
 
-/// The batches of one log.
+/// The batches of one log. `epoch` is the leader epoch of the next appended batch.
 #[derive(Clone)]
 pub(super) struct History {
     pub batches: Vec<Batch>,

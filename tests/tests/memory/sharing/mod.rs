@@ -136,13 +136,13 @@ fn random_node(id: i32, mut history: History, rng: &mut Rng) -> PlannedNode {
 fn damaged_and_diverged_logs_give_equal_results() {
     let history = History::new(1000);
     let mut outcomes = BTreeSet::new();
-    // In case 97, a log with a high start offset lacks the first difference between the other two.
+    // In case 97, one log starts after the offset at which the other two logs diverge.
     for case in (0..24).chain([97]) {
         let mut rng = Rng::from_seed(case);
         let mut plan = roll_plan([1, 2, 3].map(|id| random_node(id, history.clone(), &mut rng)));
         match case % 4 {
             0 => plan.steps.insert(0, Step::Reformat(NodeId(2))),
-            // Also roll back after each phase.
+            // `way_back` is the rollback check: also try a rollback after each phase.
             1 => plan.way_back = RollbackCheck::Tried,
             _ => {}
         }

@@ -138,7 +138,7 @@ fn paths_cover_every_release_and_feature() {
 /// Replays the exported scenario of each path, and checks in the journal that the nodes started on the intended releases.
 #[test]
 fn a_path_executes_its_steps_and_matches_its_scenario() {
-    let mut fired = Vec::new();
+    let mut fired = Vec::new(); // For each scheduled fault, whether it was triggered.
     // In seed 305, KAFKA-19497 keeps a broker fenced.
     for seed in (1..=tier::sample_or_full(60, 1_000)).chain([305]) {
         let path = any_release_generator().generate(seed).unwrap();

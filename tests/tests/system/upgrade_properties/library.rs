@@ -29,7 +29,7 @@ impl Invariant for SingleElection {
     }
 
     fn observe(&mut self, _: &Logs, observation: &Observation<'_>) -> Result<(), String> {
-        self.0 += u32::from(matches!(observation.what, Observed::Leads(_))); // A replica became the leader.
+        self.0 += u32::from(matches!(observation.what, Observed::Leads(_))); // `Leads`: a replica became the leader.
         if self.0 > 1 {
             Err("a second leader was elected".to_owned())
         } else {

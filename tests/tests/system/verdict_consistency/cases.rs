@@ -122,7 +122,7 @@ fn a_sweep_fails_a_controller_that_stays_down() {
         let row = &sweep["endings"][1];
         assert_eq!(row["known_bugs"], json!(["sole-voter-killed-while-voting"]));
         for rerun_command in [
-            row["again"].as_str().unwrap(), // The command that reruns this outcome.
+            row["again"].as_str().unwrap(), // `again` is the command that reruns this outcome.
             &format!("kraftsim run '{}'", output_dir.display()),
         ] {
             assert_eq!(run_json_command(rerun_command).0, 1, "{rerun_command}");

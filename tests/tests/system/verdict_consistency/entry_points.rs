@@ -33,7 +33,6 @@ pub(super) fn results(checks: &Checks) -> Results {
     results.collect()
 }
 
-/// Reads the `checks` object of a command's JSON output.
 pub(super) fn json_results(document: &Value) -> Results {
     let results = document["checks"]
         .as_object()
@@ -78,7 +77,6 @@ pub(super) fn run_json_command(line: &str) -> (u8, Value) {
     )
 }
 
-/// A scenario in a temporary folder.
 pub(super) struct ScenarioFile {
     pub(super) folder: Workdir,
     pub(super) text: String,

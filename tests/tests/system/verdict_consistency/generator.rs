@@ -33,7 +33,6 @@ const RISKY_STEPS: &[&str] = &[
     "try drop vote-request next 1\nheal\nrun 1s",
 ];
 
-/// Pairs of scenario text and an equivalent replacement.
 const EQUIVALENT_SYNTAX: &[(&str, &str)] = &[
     (
         " metadata-version",

@@ -18,7 +18,7 @@ fn recorded_phases(name: &str) -> Vec<Value> {
     list(&result["phases"]).to_vec()
 }
 
-/// Describes the first difference between a simulated phase and the real phase. Returns `None` if the phases match.
+/// Describes the first difference between a simulated and a real phase. `granted` means that the admin request of the phase succeeded.
 fn phase_difference(real: &Value, simulated: &Value) -> Option<String> {
     let nodes = real["nodes"].as_object().unwrap();
     let exited = nodes.iter().filter(|(_, state)| *state == "exited");

@@ -113,7 +113,7 @@ impl TestEnv {
         env
     }
 
-    /// Unpacks the copy named `label` of the directories of the recorded cluster `name`.
+    /// Unpacks the directories of the recorded cluster `name`, as saved at the stage `label`, such as `final`.
     pub(super) fn from_history(name: &str, label: &str) -> TestEnv {
         let (folder, configs) = unpack_history(name, label);
         TestEnv { folder, configs }

@@ -400,9 +400,9 @@ fn divergence_within_an_epoch_requires_replacing_the_log() {
 
 #[test]
 fn divergence_visible_only_in_snapshots_is_a_loss() {
-    let cleaning = "set metadata.log.max.record.bytes.between.snapshots 500\nset metadata.max.retention.bytes 1\n\
+    let expire_logs = "set metadata.log.max.record.bytes.between.snapshots 500\nset metadata.max.retention.bytes 1\n\
         set metadata.log.segment.ms 5000\nstart 2 3\nrun until active within 20s\nstart 1\nrun 200s\nstop 1\nrun 2s\nstop all\n";
-    let env = TestEnv::from_scenario(&format!("{DIVERGED_LOGS}{cleaning}"));
+    let env = TestEnv::from_scenario(&format!("{DIVERGED_LOGS}{expire_logs}"));
     let verdict = &env.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
     assert_eq!(verdict["lossless"], false);
 }

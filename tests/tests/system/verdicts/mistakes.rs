@@ -1,5 +1,5 @@
 //! Property test: after random operator mistakes, a verdict or recovery procedure that claims to be lossless must be lossless. The
-//! test compares the metadata before the mistake with the leader's after the recovery, without using kraftsim's loss detection.
+//! test compares the metadata before the mistake with the leader's metadata after the recovery, without kraftsim's loss detection.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -141,7 +141,7 @@ fn rehearse_start(
     (document["verdict"].clone(), is_intact)
 }
 
-/// Starts the nodes in the order of a recovery procedure. `original_ids` are the node ids from before it was applied.
+/// Rehearses a start in the order that `procedure` prescribes. `original_ids` are the node ids before the procedure was applied.
 fn rehearse_start_after(
     env: &TestEnv,
     original_ids: &[String],
@@ -219,7 +219,7 @@ fn check_seed(seed: u64) -> Vec<String> {
         .map(|config| get_property(config, "node.id").unwrap())
         .collect();
     let message_checksums = || env.shell("find data-1/orders-0 -type f -exec cksum {} + | sort");
-    let (before, procedures) = (message_checksums(), list(&diagnosis["procedures"]));
+    let (checksums, procedures) = (message_checksums(), list(&diagnosis["procedures"]));
     env.shell("mkdir .broken && cp -R ./* .broken");
     for procedure in procedures {
         assert_eq!(
@@ -228,7 +228,7 @@ fn check_seed(seed: u64) -> Vec<String> {
         );
         env.shell("rm -rf ./* && cp -R .broken/* .");
         env.apply_procedure(procedure);
-        assert_eq!(message_checksums(), before, "seed {seed}: {procedure:#}");
+        assert_eq!(message_checksums(), checksums, "seed {seed}: {procedure:#}");
         if procedure["lossless"] == true {
             let (verdict, is_intact) =
                 rehearse_start_after(&env, &original_ids, procedure, &expected);
