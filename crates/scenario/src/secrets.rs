@@ -168,7 +168,7 @@ fn mask_command(line: &str) -> Option<String> {
     })
 }
 
-/// The `(key, value)` pairs that a command sets.
+/// The config `(key, value)` pairs that a command sets.
 fn properties(command: &Command) -> Vec<(&str, &str)> {
     match command {
         Command::Declaration(Declaration::Set { key, value, .. }) => vec![(&key.value, value)],

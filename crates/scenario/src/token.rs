@@ -143,7 +143,6 @@ pub(crate) fn optional(keyword: &str, value: Option<impl std::fmt::Display>) -> 
     value.map_or_else(String::new, |value| format!(" {keyword} {value}"))
 }
 
-/// `text` as one token, with quotes only if they are necessary.
 pub(crate) fn word_or_quoted(text: &str) -> String {
     let bare = !text.is_empty()
         && !text.starts_with('#')

@@ -51,6 +51,7 @@ pub trait Rerunnable {
         false
     }
 
+    /// Whether the run may contain this bug, so that a rerun without it is worthwhile.
     fn may_reach(&self, bug: &KnownBug) -> bool;
     /// Whether a power loss discarded records that a process had found unsynced in its log.
     fn loses_unsynced_tail(&self) -> bool;
@@ -67,7 +68,7 @@ pub trait Rerunnable {
         tail.into_iter().collect()
     }
 
-    /// The preconditions that held for the failure at this time.
+    /// The preconditions of known failures that held when this failure occurred.
     #[doc(hidden)]
     fn preconditions_of(&self, _failure: &Failure, _at: Time) -> BTreeSet<Precondition> {
         self.circumstances()
@@ -107,7 +108,7 @@ pub fn attribute(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'stati
     let mut search = Attribution::new(simulation, run);
     let causes = run.failures.iter().map(|(failure, at)| {
         let bugs = search.causes_of_listed_symptom(failure, *at);
-        if bugs.is_empty() && search.finding(failure, *at).is_none() {
+        if bugs.is_empty() && search.finding_for(failure, *at).is_none() {
             return search.causes_of_unlisted_symptom(failure, *at);
         }
         bugs
@@ -124,7 +125,7 @@ pub fn causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static s
     let causes = run.failures.iter().map(|(failure, at)| {
         let mut bugs = search.causes_of_listed_symptom(failure, *at);
         if bugs.is_empty() {
-            if let Some(finding) = search.finding(failure, *at) {
+            if let Some(finding) = search.finding_for(failure, *at) {
                 return [
                     vec![finding],
                     bugs_that_exit_first(simulation, run, failure),
@@ -300,8 +301,7 @@ impl<'a> Attribution<'a> {
         bugs
     }
 
-    /// The name of the finding that explains `failure`, if any.
-    fn finding(&self, failure: &Failure, at: Time) -> Option<&'static str> {
+    fn finding_for(&self, failure: &Failure, at: Time) -> Option<&'static str> {
         let mut rows = KNOWN_FAILURES.iter().filter(|row| row.bugs.is_empty());
         let (name, _) = rows
             .find(|row| self.matches_row(row, failure, at))?

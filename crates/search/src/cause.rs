@@ -10,11 +10,10 @@ use world::TraceEvent;
 
 use super::removable::{ends_fault, is_fault};
 
-/// For each node, the position of its last change in the journal.
+/// For each node, a position in the journal (the event log of a run): that of its last known state change.
 type VectorClock = BTreeMap<NodeId, usize>;
 
-/// A message in flight.
-struct Message {
+struct InFlightMessage {
     arrives: Time,
     send_position: usize,
     sender_clock: VectorClock,
@@ -130,13 +129,13 @@ fn trigger_positions(journal: &[JournalEntry]) -> Vec<usize> {
 /// Finds the messages that advanced the receiver's vector clock. Maps each one's arrival position to its send position.
 fn clock_advancing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
     let mut clocks: BTreeMap<NodeId, VectorClock> = BTreeMap::new();
-    let mut in_flight: BTreeMap<(NodeId, NodeId, &str), VecDeque<Message>> = BTreeMap::new();
+    let mut in_flight: BTreeMap<(NodeId, NodeId, &str), VecDeque<InFlightMessage>> = BTreeMap::new();
     let mut clock_advancing_arrivals = BTreeMap::new();
     for (at, entry) in journal.iter().enumerate() {
         let Some(node) = entry.node else { continue };
         match entry.what.as_trace() {
             Some(TraceEvent::Sent { to, kind, arrives }) => {
-                let message = Message {
+                let message = InFlightMessage {
                     arrives: *arrives,
                     send_position: at,
                     sender_clock: clocks.get(&node).cloned().unwrap_or_default(),

@@ -1,5 +1,5 @@
 //! Handles the *delta bugs*: known bugs that depend on which records share a `MetadataDelta`. Most runs with clients would trigger one,
-//! so by default only the profile `limits` enables them.
+//! so every fault profile except `limits` disables them by default.
 
 use engine::run::BugOverrides;
 use releases::Rules;
@@ -16,19 +16,19 @@ pub const DELTA_BUGS: [&str; 3] = [
 /// Returns the delta bugs to disable: those active in `rules` that the user did not request. Empty if any node runs Kafka jars.
 pub(crate) fn bugs_to_disable(rules: &[Rules], bugs: &BugOverrides) -> Vec<String> {
     let has_jars = rules.iter().any(|rules| rules.release.runs_on_jars());
-    let is_removed = |id: &&str| {
+    let should_disable = |id: &&str| {
         let mut active_bugs = rules.iter().flat_map(Rules::active_bugs);
         let is_injected = bugs.with.iter().any(|bug| Rules::known_bug(bug) == Ok(id));
         !has_jars && !is_injected && active_bugs.any(|bug| bug.id == *id)
     };
     DELTA_BUGS
         .into_iter()
-        .filter(is_removed)
+        .filter(should_disable)
         .map(str::to_owned)
         .collect()
 }
 
-/// Whether the command deletes a topic or a SCRAM user, which each of the bugs needs.
+/// Whether the command deletes a topic or a SCRAM user, which is needed to trigger a delta bug.
 pub(crate) fn is_deletion(command: &Command) -> bool {
     matches!(
         command.deferred().unwrap_or(command),
@@ -42,7 +42,7 @@ pub(crate) fn is_deletion(command: &Command) -> bool {
     )
 }
 
-/// Whether the command removes one of the bugs. A scenario with such a line cannot run on real Kafka jars.
+/// Whether the command is a `without` line that disables a delta bug. A scenario with such a line cannot run on real Kafka jars.
 pub(crate) fn is_removal(command: &Command) -> bool {
     matches!(command, Command::Declaration(Declaration::Without(id)) if DELTA_BUGS.contains(&id.value.as_str()))
 }

@@ -225,10 +225,10 @@ impl Search<'_> {
         // Waits are removed last: which of them give the cluster time to recover depends on the actions that remain.
         self.remove_ranges(false);
         loop {
-            let before = self.best.len();
+            let previous_len = self.best.len();
             self.remove_ranges(true);
             self.remove_ineffective();
-            if self.best.len() == before {
+            if self.best.len() == previous_len {
                 break;
             }
         }

@@ -18,7 +18,6 @@ use super::failure::Failure;
 use super::shrink::file_loader;
 use crate::InputFiles;
 
-/// A scenario with everything that its run depends on.
 struct RerunnableScenario<'a> {
     scenario: &'a Scenario,
     options: &'a Options,

@@ -1,4 +1,4 @@
-//! Decides which commands shrinking may remove without making the failure legitimate, for example by leaving a partition unhealed.
+//! Decides which commands shrinking may remove without causing a trivial failure, such as a timeout behind an unhealed partition.
 
 use std::collections::BTreeSet;
 

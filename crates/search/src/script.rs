@@ -139,7 +139,7 @@ impl Script {
     }
 
     /// Returns smaller candidate scripts, the most aggressive first.
-    pub(super) fn simpler(&self, is_removable: impl Fn(&Command) -> bool) -> Vec<Self> {
+    pub(super) fn candidates(&self, is_removable: impl Fn(&Command) -> bool) -> Vec<Self> {
         let nodes = self.all_nodes().into_iter().rev();
         let mut simpler: Vec<Self> = nodes.map(|id| self.without_node(id)).collect();
         simpler.push(self.with_simultaneous_start());
@@ -162,7 +162,6 @@ impl Script {
         (self.len() - seed_count, self.last_command_time())
     }
 
-    /// The time of the last `at` command.
     pub(super) fn last_command_time(&self) -> Time {
         let times = self.commands.iter().filter_map(time_of);
         times.max().unwrap_or(Time::ZERO)
@@ -248,7 +247,6 @@ impl Script {
         Some(Script { commands })
     }
 
-    /// Removes random delays, so that every message takes the same time.
     pub(super) fn without_jitter(&self) -> Self {
         let is_delays =
             |command: &Command| matches!(command, Command::Declaration(Declaration::RandomDelays));

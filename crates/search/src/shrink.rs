@@ -338,11 +338,10 @@ impl Search<'_> {
     /// Looks for a simpler script that fails with at least one of the tried seeds. Returns whether it found one.
     fn simplify(&mut self) -> bool {
         let removable = self.removable;
-        let simpler = self.script.simpler(|command| removable.allows(command));
+        let simpler = self.script.candidates(|command| removable.allows(command));
         self.try_with_seeds(&simpler, MAX_SEEDS)
     }
 
-    /// Rounds the times as far as the failure allows.
     fn round_times(&mut self) {
         for step in ROUNDING_STEPS {
             let rounded = self.script.rounded_to(step);

@@ -75,7 +75,7 @@ pub struct SweepTrial {
     pub recovery: Vec<Command>,
     /// The source position at which [`Self::recovery`] is inserted; `None` for the end of the scenario.
     pub recovery_position: Option<usize>,
-    /// Where a crash coincided with a shutdown, or blocked a command of the scenario.
+    /// The injected crashes that happened during a shutdown, or blocked a command of the scenario.
     overlaps: CrashOverlaps,
 }
 

@@ -85,7 +85,6 @@ pub(super) fn metadata_version() -> Gen<String> {
     one_of(names::metadata_versions())
 }
 
-/// A feature name and a level.
 pub(super) fn feature() -> Gen<(String, i16)> {
     (one_of(names::features()), any::<i16>()).boxed()
 }

@@ -1,4 +1,4 @@
-//! Tests that `CONDITIONS`, the syntax and meaning of each condition, agrees with the parser and with the manual.
+//! Tests that the table `CONDITIONS` (the syntax and meaning of each condition) agrees with the parser and with the manual.
 
 use std::collections::BTreeSet;
 

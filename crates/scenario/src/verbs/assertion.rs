@@ -63,7 +63,6 @@ pub(super) fn else_clause(input: &mut Input<'_>) -> ParseResult<ElseInvariant> {
     opt(after("else", text("an invariant"))).parse_next(input)
 }
 
-/// Formats ` else ID`, or returns an empty string if there is no invariant.
 pub(super) fn format_else(invariant: &ElseInvariant) -> String {
     let id = invariant.as_ref().map(|id| word_or_quoted(&id.value));
     optional("else", id)

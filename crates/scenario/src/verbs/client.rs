@@ -29,12 +29,12 @@ pub(crate) fn client(input: &mut Input<'_>) -> ParseResult<ClientAction> {
             (after("on", release), opt(keyword("amend"))),
         )
         .map(|(release, amend)| match amend {
-            Some(_) => ClientAction::AmendBrokers(release),
+            Some(_) => ClientAction::AmendBrokers(release), // keeps the incarnation ids
             None => ClientAction::RegisterBrokers(release),
         }),
         keyword("describe-quorum").value(ClientAction::DescribeQuorum),
         after("describe-features", node).map(ClientAction::DescribeFeatures),
-        topics_and_brokers,
+        other_request,
         after("upgrade-feature", update_feature(UpgradeType::Upgrade)),
         after("downgrade-feature", update_feature(UpgradeType::Downgrade)),
     ))
@@ -57,7 +57,7 @@ fn update_feature(direction: UpgradeType) -> impl Fn(&mut Input<'_>) -> ParseRes
 }
 
 /// Parses the commands for topics, brokers and other metadata, and `inject-error` with its alias `meet-bug`.
-fn topics_and_brokers(input: &mut Input<'_>) -> ParseResult<ClientAction> {
+fn other_request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let topic = || text("a topic");
     alt((
         request,

@@ -20,6 +20,7 @@ pub(crate) fn machine(input: &mut Input<'_>) -> ParseResult<MachineAction> {
     .parse_next(input)
 }
 
+/// `forward` and `back` make the clock jump. `gains` and `loses` set its drift per second, and `steady` ends the drift.
 fn clock_change(input: &mut Input<'_>) -> ParseResult<ClockChange> {
     alt((
         after("forward", time).map(ClockChange::Forward),

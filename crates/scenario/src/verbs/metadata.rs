@@ -38,7 +38,6 @@ pub(super) fn request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     .parse_next(input)
 }
 
-/// Parses the optional `dry-run` flag.
 pub(super) fn execution(input: &mut Input<'_>) -> ParseResult<Execution> {
     let dry_run = opt(keyword("dry-run")).parse_next(input)?;
     Ok(dry_run.map_or(Execution::Apply, |_| Execution::ValidateOnly))

@@ -144,7 +144,7 @@ fn strand_argument(input: &mut Input<'_>) -> ParseResult<MessageFault> {
     delay.map(MessageFault::Stranded).parse_next(input)
 }
 
-/// Parses the arguments of `delay`, `drop` or `strand`. `fault` parses the effect on the matching messages.
+/// Parses `delay`, `drop` or `strand` into `Single`, a fault on individual messages. `fault` parses the effect on them.
 fn message_rule<'i>(
     mut fault: impl FnMut(&mut Input<'i>) -> ParseResult<MessageFault>,
 ) -> impl FnMut(&mut Input<'i>) -> ParseResult<NetworkAction> {
@@ -158,6 +158,7 @@ fn message_rule<'i>(
     }
 }
 
+/// Parses a DNS override: `name` is the node whose host name changes, and `on` the nodes that see the change.
 fn resolve(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     let target = alt((keyword("nothing").value(None), node.map(Some)));
     (node, after("to", target), opt(after("on", nodes)))

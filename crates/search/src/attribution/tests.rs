@@ -18,7 +18,7 @@ fn run(symptoms: &[Symptom], events: u64) -> Evidence {
     }
 }
 
-/// Returns the first symptom of a run. The argument tells whether the run has the bug with a given id.
+/// Returns the symptom of a run. Its argument, `has(id)`, tells whether the run has the bug `id`.
 type SymptomFn = fn(&dyn Fn(&str) -> bool) -> Option<Symptom>;
 
 struct MockRun {
@@ -27,7 +27,7 @@ struct MockRun {
     mutants: Vec<&'static str>,
     stuck_at: Option<Time>,
     other_schedule_symptom: Option<Symptom>,
-    /// Whether other schedules give the same result.
+    /// Whether other schedules give the original symptom instead of `other_schedule_symptom`.
     recurs: bool,
     /// Whether bug `A` first violates another invariant.
     has_earlier_failure: bool,

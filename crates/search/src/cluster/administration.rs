@@ -18,7 +18,6 @@ pub(crate) struct Administration {
     max_interval_ms: u64,
     /// The minimum number of voters, so that the nodes that can lose data remain a minority.
     min_voters: usize,
-    /// The releases that nodes can run.
     releases: Vec<Release>,
 }
 

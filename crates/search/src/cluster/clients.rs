@@ -78,11 +78,11 @@ impl Clients {
                     partitions: self.rng.range(1, 3) as u32,
                 })
             }
-            7 => self.topic().map(ClientAction::DeleteTopic),
+            7 => self.pick_topic().map(ClientAction::DeleteTopic),
             11 if self.injects_exceptions && self.rng.chance(1, 5) => {
                 Some(ClientAction::INJECT_EXCEPTION)
             }
-            _ => self.topic().map(|topic| ClientAction::SetTopicConfig {
+            _ => self.pick_topic().map(|topic| ClientAction::SetTopicConfig {
                 topic,
                 key: Spanned::unspanned((*self.rng.pick(&CONFIGS).expect("not empty")).to_owned()),
                 value: Spanned::unspanned(self.rng.range(1, 3).to_string()),
@@ -92,7 +92,7 @@ impl Clients {
     }
 
     /// Picks a recently requested topic, which may not exist. `None` before the first topic is requested.
-    fn topic(&mut self) -> Option<Spanned<String>> {
+    fn pick_topic(&mut self) -> Option<Spanned<String>> {
         let first = self.topic_count.saturating_sub(5);
         let number = self.rng.range(first + 1, self.topic_count.max(first + 1));
         (self.topic_count > 0).then(|| Spanned::unspanned(format!("t{number}")))

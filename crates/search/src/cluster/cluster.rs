@@ -201,7 +201,6 @@ impl Cluster {
         self.director.record(Command::from(Assertion::Audit));
     }
 
-    /// Records that a check was skipped.
     pub(crate) fn skip(&mut self, skip: Skip) {
         self.run.observer_mut().skip(skip);
     }

@@ -16,7 +16,7 @@ use super::faults::Faults;
 #[derive(Clone, Debug)]
 enum Task {
     Act(Action),
-    /// Start this process, if the supervisor is allowed to.
+    /// Start this node, unless its restarts are disabled.
     Start(NodeId),
     /// Inject a fault on a random node.
     Fault,
@@ -108,7 +108,7 @@ impl Director {
         self.tasks.insert((at, self.task_sequence), task);
     }
 
-    /// Plans an action.
+    /// Schedules an action for time `at`.
     pub fn act_at(&mut self, at: Time, action: impl Into<Action>) {
         self.schedule(at, Task::Act(action.into()));
     }
@@ -140,7 +140,7 @@ impl Director {
         self.nodes.get(&id).copied()
     }
 
-    /// The number of `delay` actions that left a process suspended.
+    /// The number of `pause` actions after which a process was paused.
     pub(crate) fn pause_count(&self) -> u64 {
         self.pause_count
     }
@@ -357,7 +357,6 @@ impl Director {
         }
     }
 
-    /// Whether the supervisor must start a process on this machine.
     fn needs_restart(&self, machine: &Machine) -> bool {
         match (self.supervision, machine.down_reason()) {
             (_, None) => false,
@@ -380,6 +379,7 @@ impl Agent for Director {
         self.tasks.first_key_value().map(|((at, _), _)| *at)
     }
 
+    /// Called at the time that `next_at` returned. Runs the earliest task.
     fn woken(&mut self, run: &mut Run) -> Result<(), Problem> {
         let Some((_, task)) = self.tasks.pop_first() else {
             return Ok(());

@@ -44,7 +44,6 @@ impl FaultContract {
 #[derive(Clone, Debug)]
 pub struct Faults {
     pub(super) kinds: Vec<(FaultKind, &'static str)>,
-    /// Maximum time between two faults.
     max_interval_ms: u64,
     timing: FaultTiming,
     /// The nodes that can lose unsynced data. Within the fault contract, they never crash between an append and its sync: Kafka would treat
@@ -184,7 +183,7 @@ impl Faults {
         self
     }
 
-    /// Allows no node to lose unsynced data, because a node has lost its whole disk.
+    /// Disables power losses. For runs in which a node has already lost its whole disk.
     pub(crate) fn without_data_loss(mut self) -> Self {
         self.lossy_nodes.clear();
         self.kinds.retain(|(kind, _)| *kind != FaultKind::PowerLoss);

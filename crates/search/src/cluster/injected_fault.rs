@@ -280,7 +280,6 @@ impl FaultParams {
     }
 }
 
-/// The message kinds that a fault can target individually.
 const TARGETED_KINDS: [MessageKind; 12] = [
     MessageKind::VoteRequest,
     MessageKind::VoteResponse,

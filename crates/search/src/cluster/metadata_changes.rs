@@ -11,7 +11,7 @@ use super::metadata_requests::{BROKERS, MetadataRequests};
 const ADMIN_TIMEOUT: Time = Time::from_secs(30);
 
 impl Cluster {
-    /// Registers those of `BROKERS` that are missing (they have no process), and sends `request_count` random requests one by one.
+    /// Registers any unregistered `BROKERS` (ids without a process), and sends `request_count` random requests one by one.
     /// Returns `None` if there is no leader, or a request gets no response.
     pub fn change_metadata(&mut self, rng: &mut Rng, request_count: u64) -> Option<()> {
         for broker in BROKERS {

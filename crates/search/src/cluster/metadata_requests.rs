@@ -15,7 +15,7 @@ use super::requests::TOPICS;
 
 pub const BROKERS: [NodeId; 4] = [NodeId(101), NodeId(102), NodeId(103), NodeId(104)];
 const UNKNOWN_BROKER: NodeId = NodeId(109);
-/// Config keys with candidate values. The last value of each key is invalid, as is the last key.
+/// Config keys with candidate values. The last value in each list is invalid, and the last key does not exist.
 const TOPIC_CONFIGS: [(&str, &[&str]); 10] = [
     ("min.insync.replicas", &["1", "2", "2", "3", "0"]),
     ("min.insync.replicas", &["1", "2", "3", "x"]),

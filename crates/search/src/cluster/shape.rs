@@ -46,7 +46,7 @@ pub struct ClusterShape {
     pub(super) first_release: Option<Release>,
     /// The seed for delays and faults. It differs from `seed` only when the same cluster is rerun with another schedule.
     pub(crate) world_seed: u64,
-    /// The run ends soon after this time.
+    /// The time limit: the run is cut short soon after it.
     pub(crate) horizon: Time,
 }
 
@@ -85,6 +85,7 @@ pub const FIRST_BROKER: i32 = 11;
 
 const LONG_IDLE_INTERVAL: (&str, &str) = ("metadata.max.idle.interval.ms", "8000");
 
+/// Whether the release has the config key of [`SMALL_SEGMENTS`].
 pub(crate) fn has_segment_key(rules: &Rules) -> bool {
     let definitions = Definitions::of(rules.release);
     definitions.get(SMALL_SEGMENTS.0).is_some()
@@ -255,7 +256,7 @@ impl ClusterShape {
         self
     }
 
-    /// Adds a broker for each release, with ids from 11. Topics get three replicas, or as many as there are brokers, and need two in sync.
+    /// Adds a broker for each release, with ids from 11. The replication factor is up to 3, and `min.insync.replicas` up to 2.
     #[must_use]
     pub fn with_brokers(mut self, releases: &[Release], is_combined: bool) -> Self {
         self.brokers = (FIRST_BROKER..)

@@ -27,6 +27,7 @@ pub(super) struct Deviation {
     /// The only node that the deviation affects in the next instant.
     pub(super) node: NodeId,
     pub(super) kind: Kind,
+    /// How much of the budget it uses: the number of overtaking events for a reordering, otherwise 1.
     pub(super) cost: u32,
     pub(super) action: Action,
 }
@@ -73,7 +74,6 @@ fn clone_with_tracing(cluster: &Cluster) -> Cluster {
     probe
 }
 
-/// The effects of the next instant, and the deviations that are possible in it.
 pub(super) struct Lookahead {
     pub(super) deviations: Vec<Deviation>,
     /// The nodes that write or send in the next instant.
@@ -135,7 +135,7 @@ pub(super) fn look_ahead(
         }
         for message in outgoing() {
             add(Kind::Drop, 1, message.action(MessageFault::Dropped));
-            let delays = delays(cluster, *message, budget.remaining(Kind::Reordering));
+            let delays = reordering_delays(cluster, *message, budget.remaining(Kind::Reordering));
             for (cost, delay) in (1..).zip(delays) {
                 let action = message.action(MessageFault::Delayed(delay));
                 add(Kind::Reordering, cost, action);
@@ -195,7 +195,7 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
 
 /// Returns up to `count` delays, each of which lets one more message or timeout at the receiver overtake `message`. Events of other
 /// nodes are ignored, because they commute with the delivery.
-fn delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
+fn reordering_delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
     let mut delays = Vec::new();
     if count == 0 {
         return delays;

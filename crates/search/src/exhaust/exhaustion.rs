@@ -208,6 +208,7 @@ impl ExhaustiveSearch {
         }
     }
 
+    /// The number of tasks.
     pub fn tasks(&self) -> usize {
         self.task_count
     }

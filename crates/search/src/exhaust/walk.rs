@@ -198,7 +198,7 @@ impl Walk<'_> {
     }
 
     /// Searches the paths from `state` that spend the whole budget. Paths with fewer deviations are searched at a smaller depth.
-    pub(super) fn follow(&mut self, mut state: State, mut sleep_set: Vec<Deviation>) {
+    pub(super) fn explore_from(&mut self, mut state: State, mut sleep_set: Vec<Deviation>) {
         // Paths that differ in a crash often converge after disk recovery, so the states around a restart are compared.
         let mut may_converge = false;
         while !self.is_end(&state) {
@@ -213,7 +213,7 @@ impl Walk<'_> {
                 Self::step(&mut state, Vec::new());
                 continue;
             }
-            if may_converge && self.was_visited(&state) {
+            if may_converge && self.check_and_mark_visited(&state) {
                 self.result.pruned += 1;
                 return;
             }
@@ -253,13 +253,14 @@ impl Walk<'_> {
                 .filter(|other| is_deferred && other.node != deviation.node)
                 .cloned()
                 .collect();
-            self.follow(next, commuting);
+            self.explore_from(next, commuting);
             explored.extend(is_deferred.then_some(deviation));
         }
         lookahead.active_nodes
     }
 
-    fn was_visited(&mut self, state: &State) -> bool {
+    /// Marks `state` as visited, and returns whether it already was.
+    fn check_and_mark_visited(&mut self, state: &State) -> bool {
         if self.reductions == Reductions::Off {
             return false;
         }

@@ -1,5 +1,5 @@
-//! Attributes the failures of a seed. Reruns use the seed, because its recorded scenario waits for the epochs and
-//! offsets of the original run.
+//! Attributes the failures of a seed. Reruns regenerate the run from the seed, because its recorded scenario waits for the
+//! epochs and offsets of the original run.
 
 use std::collections::BTreeSet;
 
@@ -111,7 +111,7 @@ impl Rerunnable for SeedRun<'_> {
         let horizon = schedule.map_or(self.horizon(without), |_| Time::MAX);
         let run = self
             .exploration
-            .rerun(without, horizon, schedule)
+            .variant(without, horizon, schedule)
             .run_seed(self.outcome.seed);
         let mut result = evidence(
             run.all_violations()

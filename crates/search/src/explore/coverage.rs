@@ -128,7 +128,6 @@ pub(super) fn reached_points(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
     points
 }
 
-/// The coverage point of a journal entry other than a role change, if it has one.
 fn event_point(entry: &JournalEntry) -> Option<CoverageEvent> {
     Some(match (&entry.what, &entry.data) {
         (JournalEvent::Active(_, message), _) => point("activation", without_numbers(message)),

@@ -192,7 +192,7 @@ impl Exploration {
     /// Runs the cluster of a seed with other delays and faults.
     #[doc(hidden)]
     pub fn run_with_schedule(&self, seed: u64, schedule: u64) -> SeedOutcome {
-        self.rerun(&[], Time::MAX, Some(schedule)).run_seed(seed)
+        self.variant(&[], Time::MAX, Some(schedule)).run_seed(seed)
     }
 
     pub fn bug_overrides(&self) -> &BugOverrides {
@@ -200,7 +200,7 @@ impl Exploration {
     }
 
     /// Returns a copy in which the bugs `without` are fixed, and whose runs stop at `horizon`.
-    pub(super) fn rerun(&self, without: &[&str], horizon: Time, schedule: Option<u64>) -> Self {
+    pub(super) fn variant(&self, without: &[&str], horizon: Time, schedule: Option<u64>) -> Self {
         let mut fixed = Exploration {
             horizon,
             schedule,

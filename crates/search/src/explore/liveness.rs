@@ -166,7 +166,7 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
 }
 
 /// Checks that every node catches up, and returns the outcome. Unless this wait fails, it does not count towards the hash and the
-/// counters, so that existing seeds keep their hashes. Its commands go to `tail`.
+/// counters, so that existing seeds keep their hashes. Its commands go to [`SeedOutcome::tail`].
 pub(super) fn finish_run(
     mut cluster: Cluster,
     seed: u64,

@@ -13,7 +13,6 @@ use world::Machine;
 use super::liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND};
 use crate::cluster::{Cluster, add_voter, leader_voters, non_voters, remove_voter, set_config};
 
-/// How long the administrator waits before retrying a request after the faults.
 const RETRY_INTERVAL: Time = Time::from_secs(2);
 
 const NEW_PORT: u16 = 9193;

@@ -6,7 +6,7 @@ use std::str::FromStr;
 pub enum Profile {
     /// The first start of a quorum of one to five controllers, with faults at every stage of it.
     Bootstrap,
-    /// One of ten situations, modelled on Kafka's raft simulation, then random faults.
+    /// One of ten scripted failure patterns, modelled on Kafka's raft simulation, then random faults.
     Quorum,
     /// Voters are added, removed and moved, and kraft.version is upgraded, while faults are injected.
     Membership,

@@ -1,4 +1,4 @@
-//! Ten situations, modelled on the nine of Kafka's raft simulation (`4.4:raft/src/test/…/RaftEventSimulationTest.java`).
+//! Ten failure patterns, modelled on the nine tests of `4.4:raft/src/test/…/RaftEventSimulationTest.java`.
 
 use std::fmt;
 use std::str::FromStr;

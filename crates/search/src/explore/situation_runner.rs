@@ -25,7 +25,6 @@ const STABLE_FOR: Time = Time::from_secs(15);
 type Links = &'static [(usize, usize)];
 /// The links to cut among five nodes. Two nodes are left with one link each, and the other three still reach each other.
 const INITIAL_CUTS_5_NODES: Links = &[(0, 1), (0, 3), (0, 4), (1, 2), (1, 4)];
-/// The link to cut among three nodes.
 const INITIAL_CUTS_3_NODES: Links = &[(0, 1)];
 /// The links to cut among five nodes. Index 0 is the leader and reaches three followers, two of which reach each other. Index 2
 /// reaches only one of those two.

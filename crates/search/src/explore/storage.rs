@@ -123,7 +123,7 @@ fn idle(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 }
 
 /// Picks a follower whose data the other nodes can replace; `None` if there is no such follower.
-fn redundant_follower(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
+fn pick_redundant_follower(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
     cluster.eventually(Fact::CONVERGED, ALL_CATCH_UP)?;
     let has_original_disks = leader_voters(&cluster.run)?.0.iter().all(|voter| {
         let actual = cluster
@@ -139,7 +139,7 @@ fn redundant_follower(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
 }
 
 fn replace_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
-    let id = redundant_follower(cluster, rng)?;
+    let id = pick_redundant_follower(cluster, rng)?;
     lose_disk(cluster, id);
     cluster.allow_restart(id, Time::from_secs(1));
     cluster.run_for(Time::from_secs(2));
@@ -148,7 +148,7 @@ fn replace_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 
 /// Runs a follower on a damaged disk, and then restores the disk. The process may exit, but must not serve wrong metadata.
 fn damage_files(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
-    let id = redundant_follower(cluster, rng)?;
+    let id = pick_redundant_follower(cluster, rng)?;
     cluster.crash_without_restart(id);
     cluster.act(back_up(id));
     cluster.run_for(Time::ZERO);

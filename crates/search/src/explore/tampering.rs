@@ -1,4 +1,4 @@
-//! Corrupts a running world, and checks that the observer reports each corruption under the right invariant.
+//! Corrupts a running simulated cluster, and checks that the observer reports each corruption under the right invariant.
 
 use bytes::Bytes;
 use determinism::Time;

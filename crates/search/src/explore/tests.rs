@@ -4,10 +4,10 @@ use scenario::{Problem, parse};
 
 use super::{BugOverrides, Exploration, Profile, QuorumKind, Selection, Situation};
 
-/// A range that contains a seed that triggers the injected bug. About one seed in 750 does.
+/// These seeds include one that triggers the injected bug, KAFKA-20839. About one seed in 750 does.
 const INJECTED_BUG_SEEDS: std::ops::Range<u64> = 440..460;
 
-/// About one seed in two hundred of profile `membership` triggers the known bug VOTERS-AFTER-TRUNCATION. This is one.
+/// About one seed in two hundred of profile `membership` triggers the known bug `VOTERS-AFTER-TRUNCATION`. This is one.
 const SEED_OF_VOTERS_AFTER_TRUNCATION: u64 = 92;
 
 fn with_injected_bug() -> BugOverrides {
